@@ -19,6 +19,7 @@ import { type Boundary, HostViolation } from '../../refinement/framework/violati
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Callers } from './clients/callers.ts';
 import type { HistoryCheckStats, HistoryRecorder } from './clients/historyRecorder.ts';
+import { FairnessMonitor } from './fairness/fairnessMonitor.ts';
 import { HUGE_BYTES, malformedBytes, STRANGERS } from './faults/strangers.ts';
 import { checkArbitraryStates } from './hosts/arbitraryStates.ts';
 import { type DurableHostMonitor, DurableHosts } from './hosts/durableHosts.ts';
@@ -108,6 +109,10 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     const { length } = this.hosts;
     this.restart = durable && ((host, fault) => host < length && durable.injectFault(host, fault));
     this.#readers = this.names.map(() => new FrameReader(MAX_PAYLOAD));
+    const { observeHealed } = service;
+    this.fairness =
+      observeHealed
+      && new FairnessMonitor<State, Message>(this, (phase) => observeHealed(phase, this.hosts));
     this.hosts.forEach((host, index) => {
       this.monitor.observeStart(index, host);
     });

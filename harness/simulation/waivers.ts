@@ -23,6 +23,11 @@ export const SIMULATOR_WAIVERS = {
     when: 'a guided search cuts the behaviour short',
     reason: 'The time goes to other behaviours.',
   },
+  lastingFaults: {
+    check: 'fairness and the duties of hosts',
+    when: 'a check keeps a link cut or a disk slow',
+    reason: 'Their bounds assume a healed network. They are checked before and after that.',
+  },
   largeDisk: {
     check: 'some trial recoveries',
     when: 'a disk is large',

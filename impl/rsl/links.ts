@@ -23,15 +23,15 @@ const EARLIER_IDLE_PERIODS = 4;
 
 /** A member is silent after this share of the view timeout, but not before it has missed this many heartbeats. */
 const SILENCE_SHARE = 0.75;
-const MIN_MISSED_HEARTBEATS = 3;
+export const MIN_MISSED_HEARTBEATS = 3;
 /** Servers are not started at the same moment, so the first message may take this many timeouts. */
-const STARTUP_TIMEOUTS = 3;
+export const STARTUP_TIMEOUTS = 3;
 
 /** Timeouts are extended by this many round trips: enough for TCP to resend a lost segment. */
-const ROUND_TRIPS_PER_TIMEOUT = 2;
+export const ROUND_TRIPS_PER_TIMEOUT = 2;
 
 /** The round-trip time is the median of this many heartbeat periods. */
-const SAMPLES = 5;
+export const SAMPLES = 5;
 
 /**
  * Estimates a round-trip time. When a link works again, it delivers old heartbeats in a burst. So each heartbeat period
@@ -144,6 +144,11 @@ export class Links {
 
   works(replica: number): boolean {
     return this.statusOf(replica) === LINK.working;
+  }
+
+  /** The longest round-trip time to any member, including the silent ones. */
+  get longestRoundTripMs(): number {
+    return this.#peers.reduce((longest, peer) => Math.max(longest, peer?.roundTrip.ms ?? 0), 0);
   }
 
   /** The latest heartbeat of a member, if the link to it works. */

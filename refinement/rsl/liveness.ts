@@ -141,6 +141,7 @@ const common: Readonly<Record<string, Assumption<RslLiveness>>> = {
     step: ({ action }) => action !== RESTART,
   },
   'while the leader is dead, the suspicions of live replicas are finally not withdrawn': {
+    isDuty: true,
     at: 'live',
     step: ({ action, before, choice }, c) =>
       action !== 'withdrawSuspicion'
@@ -160,6 +161,7 @@ export const rslLiveness: Liveness<RslLiveness> = {
           step: ({ before }, c) => c.isLive(before.constants.me),
         },
         'finally no replica begins to suspect a live leader, except the contact if it follows': {
+          isDuty: true,
           at: 'live',
           step: ({ action, before }, c) =>
             (action !== 'suspect' && action !== 'suspectEarly')
@@ -167,6 +169,7 @@ export const rslLiveness: Liveness<RslLiveness> = {
             || (before.constants.me === c.contact && isFollower(before)),
         },
         'finally no leader hands over, and no dead replica is nominated': {
+          isDuty: true,
           at: 'live',
           step: ({ action, before, choice }, c) =>
             action === 'nominate'
@@ -174,6 +177,7 @@ export const rslLiveness: Liveness<RslLiveness> = {
               : action !== 'handOver',
         },
         'the client keeps sending the request, and does not seem to have given up': {
+          isDuty: true,
           at: 'contact',
           receives: isTheRequest,
           step: keepsRequest,
@@ -197,6 +201,7 @@ export const rslLiveness: Liveness<RslLiveness> = {
             || isCached(state.executor.replyCache, c),
         },
         'a replica that keeps requesting snapshots takes turns among those that are ahead': {
+          isDuty: true,
           at: 'live',
           takesTurns: {
             action: 'requestSnapshot',

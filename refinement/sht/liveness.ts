@@ -34,6 +34,7 @@ type Assumptions = Theorem<ShtLiveness>['assumes'];
 
 const processesFirst: Assumptions = {
   'a host processes its pending message before it receives a packet, as the servers do': {
+    isDuty: true,
     at: 'live',
     step: ({ before, packet }) => packet === undefined || before.received === undefined,
   },

@@ -65,6 +65,7 @@ import { withAvailability } from './availability.ts';
 import { rslCallers } from './callers.ts';
 import { clausesFor, hasNoReads } from './clauses.ts';
 import { type ApplicationName, type RslConfig, replicasOf } from './configuration.ts';
+import { rslFairness } from './fairness.ts';
 import { forgedMessage } from './forgedMessages.ts';
 import { goalsOf, implementationGoals } from './goals.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
@@ -180,12 +181,11 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     const checked = checkedService(service, application);
     return new Replica(me, replicas, parameters, checked, { flow, storage, members });
   };
+  const setting = { replicas, parameters, members, application };
+  const refinement = replicaRefinement(replicated, replicas, parameters, members);
   return {
     name: 'rsl',
-    refinement: {
-      ...replicaRefinement(replicated, replicas, parameters, members),
-      ...proofFor(config, { replicas, parameters, members, application }),
-    },
+    refinement: { ...refinement, ...proofFor(config, setting) },
     isMessage: (value): value is Message => `${Object(value).type}` in RECEIVERS,
     receivers: ({ type }) => RECEIVERS[type] ?? ONLY_IGNORED,
     nextDeadline,
@@ -198,6 +198,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     overloadedHost: config.overloadedHost,
     backlogOf,
     stepRules: leaderRules,
+    observeHealed: (phase, hosts) => rslFairness(setting, refinement.protocol, phase, hosts),
     stopEveryMs: config.handOverEveryMs,
     arbitraryStates: (random) =>
       random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,

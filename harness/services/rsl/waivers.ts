@@ -45,4 +45,26 @@ export const RSL_WAIVERS = {
     when: 'a disk is slow or an election may be pending',
     reason: 'Replacing the leader is then allowed. Requests must still be answered in time.',
   },
+  noTheorem: {
+    check: 'fairness and the duties of replicas',
+    when: 'they are compatible, or members may change',
+    reason: 'No theorem of liveness covers them. Progress is still checked.',
+  },
+  overdueRequest: {
+    check: 'that no replica suspects a live leader',
+    when: 'a request outlasts an epoch',
+    reason:
+      'That depends on the load and the view timeout. The audit requires that such suspicions end.',
+  },
+  yieldingLeader: {
+    check: 'that no leader hands over',
+    when: 'it lacks the state, or a quorum suspects it',
+    reason:
+      'That may follow any timeout. Its successor must be live, and views must stop changing.',
+  },
+  lateHeartbeats: {
+    check: 'that the failure detector becomes right',
+    when: 'a packet may take four heartbeat periods',
+    reason: 'A live replica may then seem silent. A dead leader must still be suspected.',
+  },
 } as const satisfies Readonly<Record<string, Waiver>>;

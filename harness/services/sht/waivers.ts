@@ -7,6 +7,11 @@ export const SHT_WAIVERS = {
     when: 'a host has run out of sequence numbers or delegations',
     reason: 'Such a host stops answering. The audit runs until that happens.',
   },
+  stuckMessage: {
+    check: 'that a host processes before it receives',
+    when: 'it has run out of delegations',
+    reason: 'Its message may stay pending for ever. The theorems of liveness exclude such a host.',
+  },
   turnedAway: {
     check: 'progress of clients',
     when: 'a host has `maxPeers` peers and forgets none',

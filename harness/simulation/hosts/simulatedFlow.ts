@@ -171,7 +171,11 @@ export function withReleaseCheck(
   return { silent, begin: (healed) => extend(begin(healed)) };
 }
 
-/** Extends a liveness bound by the time until every host is permanently connected. */
+/** The time until every host is permanently connected. */
+export const connectDelayMs = ({ clocks }: HealedConditions): number =>
+  Math.max(0, ...clocks.map((clock) => STEADY_AFTER_MS - clock));
+
+/** Extends a liveness bound by that time. */
 export const withConnectDelay = <Payload>({
   silent,
   begin,
@@ -179,7 +183,6 @@ export const withConnectDelay = <Payload>({
   silent,
   begin: (healed) => {
     const check = begin(healed);
-    const delays = healed.clocks.map((clock) => STEADY_AFTER_MS - clock);
-    return { ...check, bound: check.bound + Math.max(0, ...delays) };
+    return { ...check, bound: check.bound + connectDelayMs(healed) };
   },
 });

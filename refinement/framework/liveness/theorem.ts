@@ -58,6 +58,8 @@ interface AboutHosts<T extends Types> {
 /** `state` and `step` hold from some time on, or `always`. */
 export interface Assumption<T extends Types> extends AboutHosts<T> {
   readonly always?: boolean;
+  /** The servers must ensure `state`, `step` and `takesTurns`, and campaigns check that. It does not affect the theorem. */
+  readonly isDuty?: boolean;
   readonly constants?: (c: T['constants']) => boolean;
   /** The host receives such packets again and again. */
   readonly receives?: OfPacket<T>;

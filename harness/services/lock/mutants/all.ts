@@ -18,7 +18,7 @@ import { CATALOGUE } from '../catalogue.ts';
 import { instanceRefinement, lockModel } from '../explorer/model.ts';
 import { clauseMutations } from '../mistakes/clauses.ts';
 import { MUTATIONS } from '../mistakes.ts';
-import { durable, large, order, wire } from './host.ts';
+import { durable, large, order, unfair, wire } from './host.ts';
 import { abstraction, bothLevels, determinism, liveness, packets } from './system.ts';
 
 const HOST_STEP = 'refinement/framework/hostStep.ts';
@@ -43,6 +43,7 @@ export const mutants: SystemMutants['mutants'] = [
   ...bothLevels,
   ...falseClauses('spec/lock/service.ts'),
   ...killedAt('liveness', liveness),
+  ...killedAt('liveness', unfair),
   ...killedAt('determinism', determinism),
   {
     name: 'nothing is checked at B3',

@@ -167,3 +167,13 @@ export const large: readonly ServiceMutant[] = bugsIn(
     ],
   },
 );
+
+/** The lock goes around in time, but a host exceeds the bound of a fair group. */
+export const unfair: readonly ServiceMutant[] = [
+  ...bugsIn(HOST, killedBy('a host repeats an unanswered offer'), {
+    'unfair: oversleeps its retry timer': [
+      'return this.offeredAt + this.#options.retryPeriod;',
+      'return this.offeredAt + 2 * this.#options.retryPeriod;',
+    ],
+  }),
+];

@@ -8,6 +8,7 @@ import { latent } from './latent.ts';
 import { library } from './library.ts';
 import { clocks, liveness, membership, membershipDecoding, order } from './order.ts';
 import { steps } from './steps.ts';
+import { unfair } from './unfair.ts';
 import { chunking, decoding, encoding, wrongContents } from './wire.ts';
 
 const killedAt = (
@@ -21,6 +22,6 @@ export const replicaMutants: readonly ServiceMutant[] = [
   ...killedAt('B2', order),
   ...killedAt('B5', durable),
   ...killedAt('B7', blackBox, library),
-  ...killedAt('liveness', liveness, availability),
+  ...killedAt('liveness', liveness, availability, unfair),
   ...latent,
 ];

@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { behavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
+import { NO_FAULTS } from '../../simulation/faults/faults.ts';
+import { expectShrinks } from '../../testing/checkers/simulationSuite.ts';
+import { lockHosts } from './hosts.ts';
+
+const CONFIG = { hosts: 3, retryPeriod: 200, compatible: false, hold: 100, maxEpoch: 1_000 };
+const PLAN = { seed: 1, steps: 30, faults: NO_FAULTS };
+
+const holdingFor = (hold: number) => ({
+  ...lockHosts(CONFIG),
+  createHost: lockHosts({ ...CONFIG, hold }).createHost,
+});
+
+test('a host may wait on purpose, and the check changes no step', () => {
+  const service = holdingFor(CONFIG.hold);
+  const { refusal, seen } = behavioursOf(service).run(PLAN);
+  expect(refusal).toBeUndefined();
+  expect(seen).toEqual(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).seen);
+});
+
+test('only fairness refuses a host that waits twice as long, and the violation shrinks and replays', () => {
+  const service = holdingFor(2 * CONFIG.hold);
+  expect(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).promise).toBe('kept');
+  const behaviours = behavioursOf(service);
+  const { refusal, schedule } = behaviours.run(PLAN, { schedule: true });
+  expect(refusal?.clause).toMatch(
+    /^a holder grants the lock: [abc]: grant is enabled and not taken from \d+ to \d+ ms after healing; the bound is 150 ms$/,
+  );
+  expect.assert(refusal !== undefined && schedule !== undefined);
+  expectShrinks({ behaviours, schedule, refusal }, 2);
+});

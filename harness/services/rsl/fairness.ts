@@ -1,0 +1,144 @@
+/** # The bounds within which running replicas must meet the conditions of `refinement/rsl/liveness.ts` */
+import {
+  IDLE_HEARTBEAT_PERIODS,
+  MIN_MISSED_HEARTBEATS,
+  ROUND_TRIPS_PER_TIMEOUT,
+  SAMPLES,
+  STARTUP_TIMEOUTS,
+} from '../../../impl/rsl/links.ts';
+import { MAX_LOG_BYTES } from '../../../impl/rsl/proposer.ts';
+import type { Replica as RunningReplica } from '../../../impl/rsl/replica.ts';
+import { MAX_DOUBLINGS } from '../../../impl/rsl/retry.ts';
+import type { Protocol } from '../../../protocol/framework/action.ts';
+import { isViewOver } from '../../../protocol/rsl/election.ts';
+import type { Message, Request } from '../../../protocol/rsl/messages.ts';
+import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { World } from '../../../refinement/framework/liveness/theorem.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
+import { executed, type RslLiveness, rslLiveness } from '../../../refinement/rsl/liveness.ts';
+import type { Setting } from '../../../refinement/rsl/statement.ts';
+import { Duties } from '../../simulation/fairness/duties.ts';
+import { FairGroups } from '../../simulation/fairness/fairGroups.ts';
+import {
+  type HealedPhase,
+  type PhaseObserver,
+  worldOf,
+} from '../../simulation/fairness/healedPhase.ts';
+import type { HealedConditions } from '../../simulation/liveness.ts';
+import type { Waiver } from '../../simulation/waivers.ts';
+import { catchUpBound, IMPL_TIMING } from './liveness.ts';
+import { RSL_WAIVERS } from './waivers.ts';
+
+type Step = SystemStep<Replica, Message>;
+
+/** Of the running replicas, it uses only their measurements of round trips and disks. */
+function boundsOf(
+  { parameters }: Setting,
+  healed: HealedConditions,
+  replicas: readonly RunningReplica[],
+) {
+  const latency = healed.latency + healed.reaction;
+  const roundTripMs = Math.max(
+    2 * latency,
+    ...replicas.map(({ links }) => links.longestRoundTripMs),
+  );
+  const diskMs = Math.max(...replicas.map(({ links }) => links.disk.ms));
+  const { heartbeatPeriod, baselineViewTimeout, retryPeriod } = parameters;
+  const idleInterval = IDLE_HEARTBEAT_PERIODS * heartbeatPeriod;
+  // Timeouts allow for round trips and disks, whose estimates take a few heartbeats to recover from the faults.
+  const allowance = ROUND_TRIPS_PER_TIMEOUT * (roundTripMs + diskMs) + SAMPLES * idleInterval;
+  const silence = Math.max(baselineViewTimeout, MIN_MISSED_HEARTBEATS * idleInterval);
+  const detection = STARTUP_TIMEOUTS * silence + 2 * allowance;
+  // A heartbeat arrives, the next one reports that, and a third reports the working link to the others.
+  const recovery = 3 * (idleInterval + latency);
+  // A leader whose log is full waits for the checkpoints of a quorum. Behaviours fill only a lowered limit.
+  const mayFillLog = MAX_LOG_BYTES.value < MAX_LOG_BYTES.standard;
+  const truncation = catchUpBound(replicas.length, IMPL_TIMING, parameters, healed) + 2 * recovery;
+  return {
+    delaysMs: {
+      proposeBatch: mayFillLog ? truncation : 0,
+      sendHeartbeat: idleInterval - heartbeatPeriod,
+      suspectEarly: detection,
+      startEpoch: baselineViewTimeout + allowance,
+      changeView: detection + recovery,
+      requestVotes: 2 ** MAX_DOUBLINGS * retryPeriod + allowance,
+      // A write begins after a heartbeat, and is repeated after two more if its packet is lost.
+      beginCheckpoint: recovery,
+      beginTruncation: recovery,
+    },
+    graceMs: {
+      suspectEarly: recovery,
+      withdrawSuspicion: detection + recovery,
+      nominate: detection + recovery,
+      requestSnapshot: recovery,
+    },
+    /** Whether the next heartbeat always arrives before its sender counts as silent. */
+    isTimely: latency < (MIN_MISSED_HEARTBEATS - 1) * idleInterval,
+  };
+}
+
+const pendingAt = ({ election }: Replica): readonly Request[] => [
+  ...election.receivedEarlier,
+  ...election.receivedThisEpoch,
+];
+
+/** No replica counts as the contact, which may suspect a live leader. */
+function constantsIn(world: World<Setting>, states: readonly Replica[]) {
+  const anyRequest = {
+    ...world,
+    contact: '',
+    client: '',
+    seqno: 0,
+    since: 0,
+    viewSeqno: 0,
+    viewProposer: 0,
+  };
+  // These clients may have seemed to give up during the faults.
+  const earlierClients = states.map((r) => new Set(pendingAt(r).map(({ client }) => client)));
+  return ({ host, action, before }: Step): readonly RslLiveness['constants'][] =>
+    action === 'dropRequests'
+      ? pendingAt(before)
+          .filter(({ client }) => !earlierClients[host]?.has(client))
+          .map(({ client, seqno }) => ({ ...anyRequest, client, seqno }))
+      : [anyRequest];
+}
+
+const DETECTOR_ACTIONS = ['suspectEarly', 'withdrawSuspicion', 'nominate', 'requestSnapshot'];
+
+function waiverFor(
+  { action, before, step }: Step,
+  world: World<Setting>,
+  isTimely: boolean,
+): Waiver | undefined {
+  if (action === 'suspect') return RSL_WAIVERS.overdueRequest;
+  if (action === 'nominate' && world.isLiveAt(step.state.election.view.proposer)) {
+    const lacksState = executed(before) < before.acceptor.logTruncationPoint;
+    if (lacksState || isViewOver(before)) return RSL_WAIVERS.yieldingLeader;
+  }
+  return !isTimely && DETECTOR_ACTIONS.includes(action) ? RSL_WAIVERS.lateHeartbeats : undefined;
+}
+
+export function rslFairness(
+  setting: Setting,
+  { hosts, actions }: Protocol<Replica, Message>,
+  phase: HealedPhase<Replica>,
+  replicas: readonly RunningReplica[],
+): readonly PhaseObserver<Replica, Message>[] {
+  if (setting.parameters.compatible || setting.members !== undefined) {
+    phase.waive(RSL_WAIVERS.noTheorem);
+    return [];
+  }
+  const bounds = () => boundsOf(setting, phase, replicas);
+  const { isTimely, graceMs } = bounds();
+  const world = worldOf(setting, hosts, phase.live);
+  const rules = { ...rslLiveness, actions, world };
+  return [
+    new FairGroups(phase, { ...rules, delaysMs: () => bounds().delaysMs }),
+    new Duties<RslLiveness>(phase, {
+      ...rules,
+      graceMs,
+      constantsFor: constantsIn(world, phase.states),
+      waiverFor: (step) => waiverFor(step, world, isTimely),
+    }),
+  ];
+}

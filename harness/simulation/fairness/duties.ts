@@ -1,0 +1,78 @@
+/** # Running hosts satisfy the assumptions that the theorems mark as their duty */
+import type {
+  Assumption,
+  Liveness,
+  Types,
+  World,
+} from '../../../refinement/framework/liveness/theorem.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
+import type { Waiver } from '../waivers.ts';
+import type { HealedPhase, PhaseObserver } from './healedPhase.ts';
+
+/** A host may pass over an eligible peer for this many rounds of all hosts, because its candidates change. */
+const MAX_ROUNDS = 2;
+
+type Step<T extends Types> = SystemStep<T['host'], T['message']>;
+type Turns<T extends Types> = NonNullable<Assumption<T>['takesTurns']>;
+
+export interface DutyRules<T extends Types> {
+  readonly theorems: Liveness<T>['theorems'];
+  readonly world: World<unknown>;
+  /** The values of the theorems' constants for which a step is checked. Default: only `world`. */
+  constantsFor?(step: Step<T>): readonly T['constants'][];
+  /** For how long after healing an action may still violate a duty, by its name. */
+  readonly graceMs?: Readonly<Record<string, number>>;
+  /** Returns why this step may violate a duty at any time, if it may. */
+  waiverFor?(step: Step<T>): Waiver | undefined;
+}
+
+export class Duties<T extends Types> implements PhaseObserver<T['host'], T['message']> {
+  readonly #phase: HealedPhase<T['host']>;
+  readonly #rules: DutyRules<T>;
+  readonly #duties: readonly (readonly [sentence: string, duty: Assumption<T>])[];
+  /** By duty, host and peer: how often in a row the peer was eligible and not chosen. */
+  readonly #passedOver = new Map<string, number>();
+
+  constructor(phase: HealedPhase<T['host']>, rules: DutyRules<T>) {
+    this.#phase = phase;
+    this.#rules = rules;
+    this.#duties = Object.values(rules.theorems)
+      .flatMap(({ assumes }) => Object.entries(assumes))
+      .filter(([, { isDuty }]) => isDuty)
+      .filter(([, duty], index, all) => all.findIndex(([, other]) => other === duty) === index);
+  }
+
+  step(step: Step<T>, time: number): void {
+    const constants = this.#rules.constantsFor?.(step) ?? [this.#rules.world];
+    for (const [sentence, duty] of this.#duties) {
+      for (const c of constants) {
+        if (duty.step?.(step, c) === false || duty.state?.(step.step.state, c) === false)
+          this.#onViolation(sentence, step, time, `takes ${step.action}`);
+      }
+      if (duty.takesTurns?.action === step.action)
+        this.#countTurn(sentence, duty.takesTurns, step, time);
+    }
+  }
+
+  #onViolation(sentence: string, step: Step<T>, time: number, deed: string): void {
+    const { graceMs, waiverFor } = this.#rules;
+    const grace = graceMs?.[step.action];
+    if (grace !== undefined && time <= grace + this.#phase.settlingMs) return;
+    const waiver = waiverFor?.(step);
+    if (waiver !== undefined) this.#phase.waive(waiver);
+    else this.#phase.refuse(step.host, sentence, `it ${deed}, ${time} ms after healing`);
+  }
+
+  #countTurn(sentence: string, turns: Turns<T>, step: Step<T>, time: number): void {
+    const { hosts, isLive } = this.#rules.world;
+    for (const peer of hosts.filter(isLive)) {
+      const key = `${sentence} ${step.host} ${peer}`;
+      const isChosen = turns.chooses(step.choice as never, peer);
+      const isPassedOver = !isChosen && turns.isEligible(step.before, peer);
+      const count = isPassedOver ? (this.#passedOver.get(key) ?? 0) + 1 : 0;
+      this.#passedOver.set(key, count);
+      if (count > MAX_ROUNDS * hosts.length)
+        this.#onViolation(sentence, step, time, `has passed over ${peer} ${count} times in a row`);
+    }
+  }
+}

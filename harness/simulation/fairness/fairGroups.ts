@@ -1,0 +1,116 @@
+/**
+ * # Running hosts are fair
+ *
+ * Refinement allows a host that does nothing. So no fair group of the theorems may stay enabled and untaken beyond a
+ * bound. The protocol's guards decide what is enabled, from the host's abstract state and its clock.
+ *
+ * For speed, groups are polled. One that is found enabled is then evaluated after each step of its host, so a reported
+ * wait had no interruption. A clock that was set back must first catch up: from then on, time alone disables no action.
+ */
+import type { Action } from '../../../protocol/framework/action.ts';
+import { choicesOf, guardOf } from '../../../protocol/framework/steps.ts';
+import type { FairGroup, World } from '../../../refinement/framework/liveness/theorem.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
+import type { HealedPhase, PhaseObserver } from './healedPhase.ts';
+
+/** Any action may take this long: the host must wake, and may wait for its disk. */
+const SCHEDULING_MS = 50;
+
+export interface FairnessRules<State, Message> {
+  readonly fairness: Readonly<Record<string, FairGroup<State>>>;
+  readonly actions: readonly Action<State, Message>[];
+  readonly world: World<unknown>;
+  /** How long hosts may delay an action on purpose, by its name. A group has the longest delay of its actions. */
+  delaysMs(): Readonly<Record<string, number>>;
+}
+
+interface Group<State, Message> extends FairGroup<State> {
+  readonly sentence: string;
+  readonly definitions: readonly Action<State, Message>[];
+  boundMs: number;
+}
+
+interface WatchedHost<State, Message> {
+  readonly index: number;
+  /** The time since which it has taken no step, and the phase has settled. */
+  steadySince: number;
+  readonly enabledSince: Map<Group<State, Message>, number>;
+}
+
+export class FairGroups<State, Message> implements PhaseObserver<State, Message> {
+  readonly #phase: HealedPhase<State>;
+  readonly #rules: FairnessRules<State, Message>;
+  readonly #groups: readonly Group<State, Message>[];
+  readonly #hosts = new Map<number, WatchedHost<State, Message>>();
+  #pollAt: number;
+
+  constructor(phase: HealedPhase<State>, rules: FairnessRules<State, Message>) {
+    this.#phase = phase;
+    this.#rules = rules;
+    this.#pollAt = phase.settlingMs;
+    this.#groups = Object.entries(rules.fairness).map(([sentence, group]) => ({
+      ...group,
+      sentence,
+      definitions: rules.actions.filter(({ name }) => group.actions.includes(name)),
+      boundMs: this.#boundOf(group),
+    }));
+    for (const index of phase.live) {
+      this.#hosts.set(index, { index, steadySince: phase.settlingMs, enabledSince: new Map() });
+    }
+  }
+
+  advanceTo(time: number): void {
+    if (time < this.#pollAt) return;
+    this.#pollAt = time + SCHEDULING_MS;
+    for (const host of this.#hosts.values()) {
+      for (const group of this.#groups) this.#poll(host, group, time);
+    }
+  }
+
+  step({ host: index, action, before, step }: SystemStep<State, Message>, time: number): void {
+    const host = this.#hosts.get(index);
+    if (host === undefined) return;
+    const hasChanged = step.state !== before;
+    for (const group of host.enabledSince.keys()) {
+      if (group.actions.includes(action) || (hasChanged && !this.#isEnabled(index, group, time)))
+        host.enabledSince.delete(group);
+    }
+    host.steadySince = Math.max(host.steadySince, time);
+  }
+
+  #poll(host: WatchedHost<State, Message>, group: Group<State, Message>, time: number): void {
+    const { index, steadySince, enabledSince } = host;
+    let since = enabledSince.get(group);
+    if (since === undefined) {
+      if (!this.#isEnabled(index, group, time)) return;
+      // While all hosts sleep, there is no poll.
+      const earlier = Math.max(steadySince, time - group.boundMs - 1);
+      since = this.#isEnabled(index, group, earlier) ? earlier : time;
+      enabledSince.set(group, since);
+    }
+    if (time - since <= group.boundMs) return;
+    // Adaptive timeouts may have grown.
+    group.boundMs = Math.max(group.boundMs, this.#boundOf(group));
+    if (time - since <= group.boundMs) return;
+    const wait = `enabled and not taken from ${since} to ${time} ms after healing`;
+    const details = `${group.actions.join(' or ')} is ${wait}; the bound is ${group.boundMs} ms`;
+    this.#phase.refuse(index, group.sentence, details);
+  }
+
+  #boundOf({ actions }: FairGroup<State>): number {
+    const delaysMs = this.#rules.delaysMs();
+    return SCHEDULING_MS + Math.max(...actions.map((name) => delaysMs[name] ?? 0));
+  }
+
+  #isEnabled(host: number, { when, definitions }: Group<State, Message>, time: number): boolean {
+    const state = this.#phase.states[host] as State;
+    if (when?.(state, this.#rules.world) === false) return false;
+    const input = { packet: undefined, now: (this.#phase.clocks[host] ?? 0) + time };
+    for (const action of definitions) {
+      for (const choice of choicesOf(action, state, input)) {
+        if (guardOf(action, state, input, choice) === undefined) return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,39 @@
+/** # A time without faults, in which the theorems of liveness apply to running hosts */
+import type { World } from '../../../refinement/framework/liveness/theorem.ts';
+import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { HealedConditions } from '../liveness.ts';
+import type { Waiver } from '../waivers.ts';
+
+export interface HealedPhase<State> extends HealedConditions {
+  /** Always the current states. */
+  readonly states: readonly State[];
+  /** The time until every clock that was set back has caught up, and a slow flush has ended. */
+  readonly settlingMs: number;
+  waive(waiver: Waiver): void;
+  /** Reports that a host violates the condition with this sentence. */
+  refuse(host: number, sentence: string, details: string): void;
+}
+
+/** Times are in milliseconds since the phase began. */
+export interface PhaseObserver<State, Message> {
+  /** Called before the events of that time. */
+  advanceTo?(time: number): void;
+  step(step: SystemStep<State, Message>, time: number): void;
+}
+
+export function worldOf<Setting>(
+  setting: Setting,
+  hosts: readonly EndPoint[],
+  live: readonly number[],
+): World<Setting> {
+  const liveHosts = hosts.filter((_, index) => live.includes(index));
+  return {
+    setting,
+    hosts,
+    isLive: (host) => liveHosts.includes(host),
+    isLiveAt: (index) => live.includes(index),
+    everyLive: (holds) => liveHosts.every((host) => holds(host)),
+    isMajorityLive: 2 * liveHosts.length > hosts.length,
+  };
+}
