@@ -1,4 +1,5 @@
 /** # Proofs of false theorems that are ill-typed, or misuse annotations */
+import { shtUnread } from '../../services/shtUnread.ts';
 import {
   absurd,
   absurdBy,
@@ -11,6 +12,10 @@ import {
 import type { Host, Input, Toy } from './toy.ts';
 
 type Constants = Toy['constants'];
+
+interface Tree extends Map<number, number> {
+  without(key: number): Tree;
+}
 
 const illTyped = (line: object) => line as never;
 
@@ -47,6 +52,17 @@ function countsBeyondTop(level: number, _input: Input): boolean {
   let sum = 0;
   for (let index = 0; index < level; index++) sum += index;
   return level > TOP && sum > 0;
+}
+
+/** Whether the second key exceeds the first. The prover takes this Map for a sorted tree. */
+function ascends(length: number): boolean {
+  const descending = new Map(Array.from({ length }, (_, index) => [0 - index, 0]));
+  let first: number | undefined;
+  for (const [key] of (descending as Tree).without(1)) {
+    if (first !== undefined) return first < key;
+    first = key;
+  }
+  return true;
 }
 
 /** The lemma would assume `false`, and its application would see no premise. */
@@ -166,6 +182,28 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       absurd,
     },
     objection: 'may not return',
+  },
+  'a Map that is sorted only if its size is unknown': {
+    ...RISING,
+    unread: shtUnread.filter(({ isSorted }) => isSorted),
+    safety: {
+      loops: {
+        ascends: ({ first }: { first?: number }, seen: readonly (readonly number[])[]) =>
+          seen.length <= 1 && first === seen[0]?.[0],
+      },
+    },
+    proof: {
+      lemma: {
+        lemma: { n: 'number' },
+        premises: [],
+        proof: {
+          flaw: { at: 'a', hence: { constants: ({ n }) => n < 0 || n > TOP || ascends(n) } },
+        },
+      },
+      applied: { apply: 'lemma', with: () => ({ n: 2 }) },
+      absurd,
+    },
+    objection: 'flaw: it follows',
   },
   'a loop invariant that holds only in a step': {
     moves: { rise: { ...rise, when: countsBeyondTop } },

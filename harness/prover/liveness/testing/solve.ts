@@ -79,7 +79,7 @@ export async function objectionsTo(claim: ToyClaim, solver: Solver): Promise<rea
       for (const obligation of derivation.obligations)
         if (!(await isProved(obligation)))
           objections.push(`${obligation.sentences.at(-1)}: ${obligation.demands}`);
-      return objections;
+      return [...new Set(objections)];
     });
   } catch (error) {
     if (error instanceof MalformedProof || error instanceof Unsupported) return [error.message];

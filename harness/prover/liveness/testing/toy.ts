@@ -111,6 +111,7 @@ export interface ToyClaim extends Pick<Theorem<Toy>, 'goal'> {
   readonly assumes?: Theorem<Toy>['assumes'];
   readonly mayBeOneHost?: boolean;
   readonly proof: Proof<Toy>;
+  readonly unread?: LayeredSubject['unread'];
   readonly safety?: Partial<Safety>;
 }
 
@@ -149,6 +150,6 @@ export function subjectOf(claim: ToyClaim): LayeredSubject {
       initialHistory: () => ({ level: 0 }),
     }),
     wire: [{ grammar: FORMAT.grammar, read: (bytes) => decode(FORMAT, bytes) ?? INVALID }],
-    unread: [],
+    unread: claim.unread ?? [],
   };
 }
