@@ -29,6 +29,7 @@ add_random_jobs() {
     "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"
     "$mutants --ordinary protocol/sht --prove harmful --every 50 --seed $seed"
     "$mutants --prove planted --every 12 --seed $seed"
+    "env TEST_SEED=$seed TEST_TIER=deep $vitest liveness/comparison -t generated --maxWorkers 1"
     "env TEST_SEED=$seed $vitest --project quick --project long --tagsFilter !deep --maxWorkers 1"
   )
 }

@@ -1,0 +1,60 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { Random } from '../../simulation/random.ts';
+import { byTier } from '../../testing/tiers.ts';
+import type { SubjectLiveness } from '../layered/subject.ts';
+import { caseOf, casesOf, compareLines } from './testing/comparison.ts';
+import { Evaluation } from './testing/evaluation.ts';
+import { findCounterexample } from './testing/fairCycle.ts';
+import { Generator } from './testing/generator.ts';
+import { INVALID_PROOFS } from './testing/invalidProofs.ts';
+import { LOCK_VARIANTS, LOCK_WORLD, lockWith, statesOfLock } from './testing/lockVariants.ts';
+import { derivationOf } from './testing/solve.ts';
+import { rangesOf } from './testing/stateGraph.ts';
+
+const { seed: first = 0 } = fc.readConfigureGlobal();
+const COUNT = byTier({ gate: 80, deep: 600 });
+const seeds = Array.from({ length: COUNT }, (_, index) => (first * COUNT + index) % 2 ** 32);
+
+describe('on generated toys', { tags: 'scaled' }, () => {
+  test('all that accepted lines establish is true of a fair cycle', () => {
+    const results = seeds.map((seed) => ({ seed, ...compareLines(seed) }));
+    expect(results.filter(({ unsound }) => unsound)).toEqual([]);
+    const kinds = Object.keys(new Generator(new Random(first)).kinds);
+    expect(new Set(results.flatMap(({ accepted }) => accepted))).toEqual(new Set(kinds));
+  });
+
+  test('no proof is accepted for a theorem with a fair cycle', () => {
+    const cases = seeds.flatMap((seed) =>
+      casesOf(seed).map(({ isAccepted, isFalse }) => ({ seed, isAccepted, isFalse })),
+    );
+    expect(cases.filter(({ isAccepted, isFalse }) => isAccepted && isFalse)).toEqual([]);
+    expect(cases.filter(({ isAccepted }) => isAccepted).length).toBeGreaterThan(COUNT / 10);
+    expect(cases.some(({ isFalse }) => isFalse)).toBe(true);
+  });
+});
+
+test.each(Object.entries(INVALID_PROOFS).filter(([, { isInfinite }]) => !isInfinite))(
+  'Node rejects %s, and the explorer refutes its theorem',
+  (_, claim) => {
+    const { isAccepted, isFalse } = caseOf(claim) ?? {};
+    expect({ isAccepted, isFalse }).toEqual({ isAccepted: false, isFalse: true });
+  },
+);
+
+test.each(Object.entries(LOCK_VARIANTS))(
+  'the proof and the explorer agree on a lock that %s',
+  { tags: 'deep' },
+  (_, variant) => {
+    const subject = lockWith(variant);
+    const liveness = subject.liveness as SubjectLiveness;
+    const states = statesOfLock(subject) ?? expect.unreachable('too many states');
+    expect(findCounterexample(states, liveness, LOCK_WORLD) === undefined).toBe(variant.isLive);
+    const derivation = derivationOf(liveness);
+    const evaluation = new Evaluation(derivation, LOCK_WORLD);
+    const ranges = rangesOf(states);
+    expect(derivation.obligations.every((each) => evaluation.holds(each, ranges))).toBe(
+      variant.isLive,
+    );
+  },
+);
