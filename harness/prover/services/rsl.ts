@@ -14,6 +14,7 @@ import type { EvictionChoice } from '../../../protocol/rsl/replyCache.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { observedFrom, stated } from '../../../refinement/framework/proof/statement.ts';
 import { rslLiveness } from '../../../refinement/rsl/liveness.ts';
+import { withLivenessAnnotations } from '../../../refinement/rsl/livenessProof/annotations.ts';
 import { rslLivenessProofs } from '../../../refinement/rsl/livenessProof/proof.ts';
 import { initialHistory, rslProof } from '../../../refinement/rsl/proof/proof.ts';
 import { rslStatement } from '../../../refinement/rsl/statement.ts';
@@ -187,7 +188,10 @@ function idealize(setting: Pick<Settings, 'parameters'>): unknown {
 
 const subjectOf = (hasMembers: boolean): LayeredSubject => ({
   name: hasMembers ? 'changing members' : 'fixed replicas',
-  proof: stated(rslStatement, rslProof(hasMembers)),
+  proof: stated(
+    rslStatement,
+    hasMembers ? rslProof(true) : withLivenessAnnotations(rslProof(false)),
+  ),
   liveness: hasMembers ? undefined : { ...rslLiveness, proofs: rslLivenessProofs },
   idealize,
   settings: record({

@@ -55,7 +55,7 @@ const contracts: Annotations<History>['contracts'] = {
 };
 
 /** Adds them to the annotations of the safety proof, which then proves them. */
-export function withLivenessAnnotations(safety: Annotations<History>): Annotations<History> {
+export function withLivenessAnnotations<Proof extends Annotations<History>>(safety: Proof): Proof {
   const joined = { ...safety.loops };
   for (const [name, holds] of Object.entries(loops)) {
     const other = joined[name];

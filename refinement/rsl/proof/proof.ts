@@ -22,7 +22,6 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { identical } from '../../framework/proof/facts.ts';
 import type { Observed, ServiceProof } from '../../framework/proof/statement.ts';
-import { withLivenessAnnotations } from '../livenessProof/annotations.ts';
 import type { RslTypes, Setting } from '../statement.ts';
 import { abstraction, type Ghost, reception } from './abstraction.ts';
 import { annotationsFor } from './annotations.ts';
@@ -109,6 +108,6 @@ export const rslProof = (hasMembers: boolean): RslProof => ({
   record,
   hostInvariants: { ...hostInvariants, ...truncation.hostInvariants },
   packetInvariants: { ...packetInvariants, ...truncation.packetInvariants },
-  ...(hasMembers ? annotationsFor(true) : withLivenessAnnotations(annotationsFor(false))),
+  ...annotationsFor(hasMembers),
   theorems,
 });
