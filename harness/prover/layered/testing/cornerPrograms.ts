@@ -46,9 +46,9 @@ export const CORNERS = {
     source: '({ xs }) => xs.reduce((a, x) => (x === 3 ? a + 1 : a), 0)',
   },
   'an object that may be replaced by a changed copy': {
-    source: `({ n, xs, keys }) => {
-      const a = { n, xs, keys };
-      const changed = { n: n + 1, xs: [...xs, 0], keys: new Set(keys).add(9) };
+    source: `(a) => {
+      const { n, xs, keys } = a;
+      const changed = { ...a, n: n + 1, xs: [...xs, 0], keys: new Set(keys).add(9) };
       return [(n > 5 ? changed : a) === a, (n > 1 ? changed : a) === a, { ...a } === a];
     }`,
   },
