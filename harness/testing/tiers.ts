@@ -36,9 +36,9 @@ const DEFAULT_BUDGET = byTier({ gate: 30, deep: 90 });
 /** The files that need more. They start first, so that no core waits for one at the end. */
 export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly deep?: number }>> =
   {
-    'harness/commands/cli/check/proveServices.process.test.ts': { gate: 200, deep: 300 },
+    'harness/commands/cli/check/proveServices.process.test.ts': { gate: 260, deep: 420 },
     'harness/commands/cli/check/campaign.process.test.ts': { gate: 45, deep: 160 },
-    'harness/commands/cli/package.process.test.ts': { gate: 60, deep: 240 },
+    'harness/commands/cli/package.process.test.ts': { gate: 60, deep: 460 },
     'harness/commands/cli/output/brief.process.test.ts': { gate: 40 },
     'harness/commands/crash/crash.process.test.ts': { gate: 60 },
     'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
@@ -49,6 +49,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/services/availability/campaign.process.test.ts': { deep: 200 },
     'harness/services/coordination/campaign.process.test.ts': { deep: 110 },
     'harness/services/servers/campaign.process.test.ts': { gate: 80 },
+    'harness/testing/mutants/livenessMutants.process.test.ts': { deep: 600 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },
   };
 

@@ -274,6 +274,22 @@ describe('the packed package', () => {
     });
   });
 
+  test.each([
+    ['lock', 'every epoch begins'],
+    ['rsl', 'is answered'],
+    ['sht', 'is answered'],
+  ])(
+    'proves safety and liveness of %s',
+    { tags: 'deep', timeout: 1_200_000 },
+    async (name, words) => {
+      const cli = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
+      const { stdout } = await node(cli, 'prove', name, '--solver', 'z3', '--jobs', '1', '--json');
+      const { verdict, liveness } = JSON.parse(stdout);
+      expect(verdict).toBe('proved');
+      expect(liveness.theorems.map(({ theorem }) => theorem).join()).toContain(words);
+    },
+  );
+
   test('has declaration maps that point to its sources', () => {
     const map = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'impl', 'index.d.ts.map');
     const { sources } = JSON.parse(readFileSync(map, 'utf8'));

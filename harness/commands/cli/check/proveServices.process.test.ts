@@ -38,6 +38,7 @@ test.each([
   const { code, stdout } = await prove(name, ...byTier({ gate: ['--solver', 'z3'], deep: [] }));
   expect(stdout).toMatch(new RegExp(`\\nPROVED: ${name}, .*any number of hosts\\.\\n$`));
   expect(stdout).toMatch(scope);
+  expect(stdout).toMatch(/Theorems of liveness:.*is answered.*Fair groups:.*\nScope:/s);
   expect(stdout).toMatch(
     /Assumptions:.*does not read.*Only tested.*the implementation.*the invariants [RS]\d/s,
   );
