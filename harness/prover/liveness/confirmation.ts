@@ -106,6 +106,11 @@ export function confirmAndShrink(
   const confirmed = tryToConfirm(candidate);
   if (confirmed === undefined) return undefined;
   const { live, values, ...changeable } = candidate;
+  for (const [index, value] of values.entries()) {
+    const next = { ...candidate, values: values.with(index, 0) };
+    if (typeof value === 'number' && value !== 0 && tryToConfirm(next))
+      return confirmAndShrink(subject, suspect, next);
+  }
   for (const simpler of simplerCandidates(subject, suspect.failed.part, changeable)) {
     const next = { ...simpler, live, values };
     if (tryToConfirm(next)) return confirmAndShrink(subject, suspect, next);

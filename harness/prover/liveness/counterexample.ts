@@ -11,7 +11,7 @@ import type { LayeredCounterexample } from '../layered/outcome.ts';
 import { occurs } from '../layered/smallModels.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import type { Solver } from '../smt/solver.ts';
-import { and, type Bool, cached, implies, not } from '../smt/terms.ts';
+import { and, type Bool, cached, implies, not, subtract } from '../smt/terms.ts';
 import { execute, inProof } from '../symbolic/context.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { getProperty } from '../symbolic/members.ts';
@@ -93,6 +93,10 @@ function violationOf(
   );
 }
 
+/** The unknowns of a small model are natural, but the last value of a falling count is negative. */
+const anyConstant = ({ name, sort }: Suspect['constants'][number]): Value =>
+  sort === 'number' ? subtract(fresh(name, sort), fresh(name, sort)) : anyOfSort(name, sort);
+
 async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
   const { hosts, protocol, me } = search;
   const { range } = suspect.obligation;
@@ -101,7 +105,7 @@ async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
     range === 'every sent packet' ? fresh('dst', 'string') : me,
   );
   const live = tuple(...hosts.map(() => fresh('isLive', 'boolean')));
-  const values = tuple(...suspect.constants.map(({ name, sort }) => anyOfSort(name, sort)));
+  const values = tuple(...suspect.constants.map(anyConstant));
   const resultOf = (compute: object, ...args: readonly unknown[]): Value =>
     execute(() => inProof(() => interpret(compute, ...args))).result;
   const world = resultOf(
