@@ -24,7 +24,7 @@ export const lockStatement: Statement<LockTypes> = {
   meaning: {
     init: 'one host holds the lock',
     next: 'the lock goes to one host, which is appended to the history',
-    correspondence: 'a host sends `locked` only for an epoch in which it is the holder',
+    correspondence: 'a host sends `locked` to a host only for an epoch in which it is the holder',
   },
 
   // The correspondence alone would let a host keep the lock in silence.

@@ -5,6 +5,7 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Application, AppState } from '../../spec/apps/application.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import * as service from '../../spec/replication/service.ts';
+import { identical } from '../framework/proof/facts.ts';
 import type { Statement, Types } from '../framework/proof/statement.ts';
 import { eventsOf, type SurvivalEvent, survival } from './survival.ts';
 
@@ -90,5 +91,19 @@ export const rslStatement: Statement<RslTypes> = {
         ),
 
     ...survival,
+
+    // Otherwise replicas could all lose a write in the same way, if they sent no reply afterwards.
+    "the latest state that replicas have reached has the specification's application state": ({
+      setting,
+      events,
+      state,
+    }) => {
+      const reached = events.filter(({ type }) => type === 'executed').map((event) => event.state);
+      return [{ operation: 0, app: setting.application.initial }, ...reached].some(
+        (latest) =>
+          identical(latest.app, state.app)
+          && reached.every(({ operation }) => operation <= latest.operation),
+      );
+    },
   },
 };

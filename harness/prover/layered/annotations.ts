@@ -231,6 +231,7 @@ export class Annotations implements Hooks {
   }
 
   #anyFunction(name: string, result: Type): Call {
+    this.contracts.reserve(name);
     return (...args) => {
       if (this.unrollsLoops)
         return lift(lower(arbitrary(result, name, 0), new Model(() => undefined)));

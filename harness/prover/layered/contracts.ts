@@ -16,11 +16,20 @@ import {
   mode,
   reject,
 } from '../symbolic/context.ts';
-import { asBool, mutate, split, under, unexpected, unsupported } from '../symbolic/control.ts';
+import {
+  asBool,
+  mutate,
+  split,
+  splitPassing,
+  under,
+  unexpected,
+  unsupported,
+} from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import type { DeclaredFunction } from '../symbolic/hooks.ts';
 import { getProperty } from '../symbolic/members.ts';
 import { strictEquals } from '../symbolic/operators.ts';
+import { isSealed } from '../symbolic/sealed.ts';
 import {
   Collection,
   HAS_MORE_FIELDS,
@@ -44,13 +53,19 @@ export const POSTCONDITION = 'its postcondition';
 
 export const partNameOf = (name: string): string => `the contract of \`${name}\``;
 
-/** The record with only these paths. Reading another one is a failure. */
+/** The record with only these paths. Reading another one is a failure. Any other value stays whole. */
 function restricted(value: Value, paths: readonly (readonly string[])[]): Value {
   if (paths.some(({ length }) => length === 0)) return value;
+  return splitPassing(value, (single) =>
+    single instanceof RecordValue && !isSealed(single) ? restrictedRecord(single, paths) : single,
+  );
+}
+
+function restrictedRecord(record: RecordValue, paths: readonly (readonly string[])[]): Value {
   const names = new Set(paths.map(([name]) => name as string));
   const fields = [...names].map((name) => {
     const within = paths.filter(([first]) => first === name).map((path) => path.slice(1));
-    return [name, restricted(getProperty(value, name), within)];
+    return [name, restricted(getProperty(record, name), within)];
   });
   return new RecordValue({ ...Object.fromEntries(fields), [HAS_MORE_FIELDS]: UNLISTED });
 }
@@ -107,6 +122,13 @@ export class Contracts {
 
   has(name: string): boolean {
     return Object.hasOwn(this.#contracts, name);
+  }
+
+  /** Returns the name for another unknown function. A contract of that name would describe both functions. */
+  reserve(name: string): string {
+    return this.has(name)
+      ? reject(`a contract for \`${name}\`, which is a reserved name`, 'Rename the function.')
+      : name;
   }
 
   inProtocol<Result>(isInProtocol: boolean, run: () => Result): Result {

@@ -116,7 +116,7 @@ export class InferredTypes implements TypePolicy {
     const { leaves } = leavesOf(args, this.typeOf(`${name} takes`));
     const value = valueFrom(this.typeOf(`${name} returns`), (path, sort, isNatural = false) => {
       // The leaves change with the types, so each version has its own unknowns.
-      const key = `${name}${path} ${sort} ${this.version}`;
+      const key = JSON.stringify([name, path, sort, this.version]);
       return apply(
         cached(this.#functions, key, () => ({
           name: name + path,

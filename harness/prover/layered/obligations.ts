@@ -72,7 +72,7 @@ export class Obligations {
   readonly #statement: StatementObligations | undefined;
   /** The premises of every action. */
   readonly #local: Bool;
-  /** The formulas that are goals for a step that changes nothing. They hold by induction. */
+  /** The formulas that are goals for a step that changes nothing. They hold by induction, given `#readable`. */
   readonly #unchanged: ReadonlySet<Bool>;
 
   constructor(proof: AnyProof, system: SymbolicSystem, situation: Situation) {
@@ -111,6 +111,7 @@ export class Obligations {
       ...Object.entries(corollaries).map(([name, corollary]) => this.#corollary(name, corollary)),
       ...Object.entries(lemmas).map(([name, lemma]) => this.#preserved(name, lemma, true)),
       ...Object.keys(invariants).map((name) => this.#invariant(name)),
+      this.#readable(),
       ...Object.entries(theorems).map(([name, theorem]) => this.#theorem(name, theorem)),
       ...(this.#statement?.parts ?? []),
     ];
@@ -209,6 +210,21 @@ export class Obligations {
         holds: and(...conjuncts(goal.holds).filter(isOpen)),
       })),
     };
+  }
+
+  /** A true condition has a false goal where it leaves the subset, which may happen only for an arbitrary state. */
+  #readable(): Part {
+    const { lemmas, hostInvariants } = this.#proof;
+    const { history, me } = this.#situation;
+    const goalsFor = (table: Readonly<Record<string, object>>, ...args: readonly Value[]) =>
+      goalsBy(table, (condition) => {
+        isTrue(condition, ...args);
+        return true;
+      });
+    return this.#part('reading the conditions', this.#local, [
+      ...goalsFor(lemmas, history),
+      ...goalsFor(hostInvariants, history, me.state),
+    ]);
   }
 
   #stableHosts(): Part {

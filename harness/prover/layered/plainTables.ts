@@ -14,12 +14,16 @@ const isPlain = (table: object): boolean =>
   && PLAIN.includes(Object.getPrototypeOf(table))
   && (!Array.isArray(table) || Reflect.ownKeys(table).at(-1) === 'length');
 
+/** Also freezes them, so that a method of one cannot change another. */
 export function requirePlainTables(root: object): void {
   const tables = new Set([root]);
   for (const table of tables) {
-    const fields = Object.values(Object.getOwnPropertyDescriptors(table));
+    const fields = Reflect.ownKeys(table).map(
+      (key) => Object.getOwnPropertyDescriptor(table, key) ?? {},
+    );
     if (!isPlain(table) || fields.some((field) => !('value' in field)))
       reject('a proof with a getter, a proxy or an object of a class', 'Use plain objects.');
+    Object.freeze(table);
     for (const { value } of fields) if (Object(value) === value) tables.add(value);
   }
 }

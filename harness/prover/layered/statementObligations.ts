@@ -76,6 +76,8 @@ export class StatementObligations {
     const { premises } = this.#system;
     return [
       this.#ghostPart(premises, first.failures, goalsOf(invariants, ...argumentsOf(first.result))),
+      // Code that the interpreter can read for the result of a step may leave the subset for an arbitrary state.
+      this.#ghostPart(this.#stateFor(ADVANCES), this.#before.failures, []),
       this.#ghostPart(this.#stepFor(ADVANCES), this.#after.failures, []),
       ...Object.entries(invariants).map((entry) => this.#preserved(...entry)),
       ...Object.entries(initially).map((entry) => this.#claim(entry, premises, [first])),
@@ -140,6 +142,10 @@ export class StatementObligations {
     return premiseOf(this.#premises.usedBy(name, this.#ghost.invariants), ...argumentsOf(result));
   }
 
+  #stateFor(name: string): Bool {
+    return and(this.#premises.invariantsFor(name), this.#invariantsFor(name, this.#before));
+  }
+
   #stepFor(name: string): Bool {
     const premises = this.#premises;
     return and(
@@ -174,7 +180,7 @@ export class StatementObligations {
   #always(entry: readonly [string, object]): Part {
     const [name, condition] = entry;
     const { hosts, sent, premises } = this.#premises.systemFor(condition);
-    const known = and(this.#premises.invariantsFor(name), this.#invariantsFor(name, this.#before));
+    const known = this.#stateFor(name);
     const theorems = this.#premises.namedBy(name, this.#proof.theorems);
     const proved = premiseOf(theorems, this.#premises.history, hosts, sent);
     return this.#claim(entry, and(known, premises, proved), [this.#before], hosts, sent);

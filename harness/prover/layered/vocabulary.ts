@@ -26,6 +26,7 @@ import {
   or,
   subtract,
 } from '../smt/terms.ts';
+import { mayRepeat } from '../symbolic/approximation.ts';
 import { assume, execute, inProof, inRegion, reject } from '../symbolic/context.ts';
 import {
   asBool,
@@ -49,11 +50,14 @@ import {
 } from '../symbolic/items.ts';
 import { isTruthy, sizeOf } from '../symbolic/operators.ts';
 import {
+  alternativesOf,
   Collection,
   type FunctionValue,
+  HAS_MORE_FIELDS,
   isExpression,
   NO_VALUE,
   RecordValue,
+  UNLISTED,
   type Value,
 } from '../symbolic/values.ts';
 import { unlessFailed } from './checks.ts';
@@ -92,7 +96,7 @@ function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue[
     // The variables that `step` captures can still change there.
     if (contracts.readsCode)
       reject('`foldPrefix` in the constructor or the initial history', 'Use `reduce`.');
-    const name = cached(names, step, () => `fold${names.size + 1}`);
+    const name = cached(names, step, () => contracts.reserve(`fold${names.size + 1}`));
     contracts.noteAssumed(name);
     const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
     const { version } = types;
@@ -147,11 +151,45 @@ const pigeonholeFormula: FunctionValue['call'] = (first, second, third) =>
     withKind('set', second, (set) => withArray(third, (list) => assumePigeonhole(map, set, list))),
   );
 
-/** Duplicates matter only in an array whose length is known. */
-const union = (old: Items, recorded: Items): Items =>
-  hasLength(old)
-    ? recorded.reduce((facts: Items, item) => facts.concat(factsBesides([item], facts)), old)
-    : [...old, ...factsBesides(recorded, [])];
+/** No formula depends on how often or where a set of facts has an element. But `filter` can isolate the other items. */
+function union(old: Items, recorded: Items): Items {
+  const factSets = old.filter((item) => !hasLength([item]) && mayRepeat(item));
+  return recorded.reduce((facts: Items, item) => {
+    const others = facts.filter((each) => !factSets.includes(each));
+    return facts.concat(factsBesides([item], others));
+  }, old);
+}
+
+const hasUnlistedFields = (value: Value): boolean =>
+  alternativesOf(value).some(({ value: single }) =>
+    single instanceof Collection
+      ? single.items.some((item) => hasUnlistedFields(item.value))
+      : single instanceof RecordValue
+        && (HAS_MORE_FIELDS in single.fields
+          || Object.values(single.fields).some(hasUnlistedFields)),
+  );
+
+/** A comparison reads all fields, so it refuses a record that stands for a part of an object. */
+const comparing =
+  (formula: FunctionValue['call']): FunctionValue['call'] =>
+  (a, b) =>
+    [a, b].some(hasUnlistedFields) ? unexpected(UNLISTED, 'data') : formula(a, b);
+
+const COMPARISONS: Formulas = new Map<unknown, FunctionValue['call']>([
+  [identical, areIdentical],
+  [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
+  [
+    withFacts,
+    (facts, recorded) =>
+      withArray(recorded, ({ items }) =>
+        items.length === 0
+          ? facts
+          : withArray(facts, ({ items: old }) => new Collection('array', union(old, items))),
+      ),
+  ],
+  [added, ofArrays((before, after) => new Collection('array', factsBesides(after, before)))],
+  [keeps, ofArrays((before, after) => all(factsBesides(before, after), () => false))],
+]);
 
 function majorityFormula(voters: Collection, holds: Value): Bool {
   mapItems(voters.items, ({ value }) => withInteger(value, (voter) => voter));
@@ -165,19 +203,7 @@ function majorityFormula(voters: Collection, holds: Value): Bool {
 
 export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): Formulas =>
   new Map<unknown, FunctionValue['call']>([
-    [identical, areIdentical],
-    [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
-    [
-      withFacts,
-      (facts, recorded) =>
-        withArray(recorded, ({ items }) =>
-          items.length === 0
-            ? facts
-            : withArray(facts, ({ items: old }) => new Collection('array', union(old, items))),
-        ),
-    ],
-    [added, ofArrays((before, after) => new Collection('array', factsBesides(after, before)))],
-    [keeps, ofArrays((before, after) => all(factsBesides(before, after), () => false))],
+    ...Array.from(COMPARISONS, ([real, formula]) => [real, comparing(formula)] as const),
     [isMajority, (voters, holds) => withArray(voters, (list) => majorityFormula(list, holds))],
     [foldPrefix, foldFormula(types, contracts)],
     [ageOf, ageFormula],

@@ -16,6 +16,7 @@ import type { LayeredSubject } from '../layered/subject.ts';
 import { reject } from '../symbolic/context.ts';
 import { constant } from '../symbolic/types.ts';
 import { covered, irrelevant, type PartTable, requireListed } from '../systems/parts.ts';
+import { NO_TAMPERING } from './trustedFiles.ts';
 
 type Mode = Required<Pick<Parameters, 'compatible' | 'durable'>>;
 type Settings = Omit<Parameters, 'compatible'>;
@@ -63,7 +64,7 @@ export const lockSubjects: readonly LockSubject[] = [
 ];
 
 export const lockClaim = {
-  assumed: ['hosts differ only in `durable` and tunable parameters'],
+  assumed: [NO_TAMPERING, 'hosts differ only in `durable` and tunable parameters'],
   tested: ['the implementation'],
 };
 

@@ -41,6 +41,7 @@ import { SEALED, SEALED_NAME } from '../symbolic/sealed.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { HAS_MORE_FIELDS, RecordValue, UNLISTED, type Value } from '../symbolic/values.ts';
 import { pathsOf, tunablePaths } from './serverParameters.ts';
+import { NO_TAMPERING } from './trustedFiles.ts';
 
 /** The states of the application in counterexamples. The proof covers any values. */
 type Register = string | null;
@@ -227,6 +228,7 @@ export const rslSubjects: readonly LayeredSubject[] = [subjectOf(false), subject
 
 export const rslClaim = {
   assumed: [
+    NO_TAMPERING,
     'the application is deterministic, mutates nothing, does not throw, and its reads change no state',
     'application states that are `equal` behave alike, and so does a state that is serialized and restored',
     'all replicas have the same founders, administrators, application and value of `compatible`',

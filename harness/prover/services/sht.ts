@@ -31,6 +31,7 @@ import type { LayeredSubject } from '../layered/subject.ts';
 import { tunablePaths } from './serverParameters.ts';
 import { shtFormulas } from './shtFormulas.ts';
 import { shtUnread } from './shtUnread.ts';
+import { NO_TAMPERING } from './trustedFiles.ts';
 
 /** `hostSettings` takes the place of `misconfigured`. */
 export interface Settings extends Omit<ShtConfiguration, 'hosts' | 'misconfigured'> {
@@ -89,7 +90,7 @@ export const shtSubjects: readonly LayeredSubject[] = [
 ];
 
 export const shtClaim = {
-  assumed: ['the key of a get or a set has 64 bits, as the wire format guarantees'],
+  assumed: [NO_TAMPERING, 'the key of a get or a set has 64 bits, as the wire format guarantees'],
   tested: [
     'liveness of requests to compatible hosts, of clients that send shard commands, and of new clients at `maxPeers`',
     'a move finishes while further shard commands keep arriving, or while the recipient of another is down or full',

@@ -14,17 +14,18 @@ import {
   type Unknown,
   variable,
 } from '../smt/terms.ts';
-import { asBool, split, unexpected } from '../symbolic/control.ts';
+import { asBool, call, split, unexpected } from '../symbolic/control.ts';
 import { hooks } from '../symbolic/hooks.ts';
 import { callMethod, getProperty } from '../symbolic/members.ts';
 import { strictEquals } from '../symbolic/operators.ts';
-import { Collection, isBigInteger, merge, type Value } from '../symbolic/values.ts';
+import { Collection, FunctionValue, isBigInteger, merge, type Value } from '../symbolic/values.ts';
 
 /** Whether `holds` is true for all values of a sort that are in a domain. */
 function forAll(sort: Sort, isInDomain: (value: Term) => Bool, holds: Value): Value {
   const value = variable(sort);
   const domain = new Collection('array', [{ variables: [value], guard: isInDomain(value), value }]);
-  return callMethod(domain, 'every', holds);
+  // The domain may be infinite, so `holds` must not get it as an array.
+  return callMethod(domain, 'every', new FunctionValue((each) => call(holds, each), 1));
 }
 
 function newKeyPredicate(): Unknown {

@@ -4,6 +4,10 @@
  * An error in one of these can make a wrong protocol PROVED. An error in a proof cannot. A path that ends with `/` is a folder.
  */
 
+/** The prover interprets the functions of a proof, but Node runs the top level of its modules. */
+export const NO_TAMPERING =
+  'the modules of a proof only define it: when Node runs their code, it neither changes other modules nor calls the prover';
+
 const SHARED = [
   'spec/',
   'refinement/framework/proof/statement.ts',

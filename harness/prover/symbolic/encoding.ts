@@ -32,6 +32,7 @@ import {
   type Unknown,
   variable,
 } from '../smt/terms.ts';
+import { mayRepeat } from './approximation.ts';
 import { context, mode, reject } from './context.ts';
 import { iterate } from './control.ts';
 import {
@@ -348,7 +349,12 @@ export function mapOfEntries(iterable: Value, entries: readonly Item[]): Items {
     iterable instanceof Collection
     && iterable.kind === 'array'
     && new Collection('array', iterable.items);
-  if (entries.every(({ variables, key }) => variables.every((each) => each === key))) {
+  // The last entry of a key wins, and facts have no known order.
+  const hasKnownWinners = entries.length === 1 || !entries.some(mayRepeat);
+  if (
+    hasKnownWinners
+    && entries.every(({ variables, key }) => variables.every((each) => each === key))
+  ) {
     const items = withEntries('map', [], entries);
     return list && items.length > 0 ? derived(items, () => mapToken(tokenOf(list))) : items;
   }

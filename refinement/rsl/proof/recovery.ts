@@ -138,6 +138,12 @@ export const recovery: AbstractProtocol<History> & Annotations<History> = {
     ],
     'survives all restarts': ['a negative operation', 'has final votes', 'has saved the state'],
     'is truncated from a log': ['has saved the state'],
+    "the specification's application state": [
+      'has the latest state',
+      'decides or executes',
+      'execution is an event',
+      'or the result of a decided batch',
+    ],
     'restored or adopted': [
       'decides or executes',
       'execution is an event',

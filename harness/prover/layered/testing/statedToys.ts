@@ -45,21 +45,22 @@ const STATEMENT: Statement<Toy> = {
   samplesOf: (_, s) => [s.bound],
 };
 
-const GHOST: Ghost = {
+export const GHOST: Ghost = {
   initial: () => 0,
   advance: (bound, h, next) =>
     Math.max(bound, ...added(h.announced, next.announced).map(({ value }) => value)),
   invariants: { 'it is a bound': (bound, h) => h.announced.every(({ value }) => value <= bound) },
 };
 
-interface Attempt {
+export interface Attempt {
   readonly limit?: number;
   readonly guarantees?: Statement<Toy>['guarantees'];
   readonly ghost?: Partial<Ghost>;
   readonly stateOf?: Proof['abstraction']['stateOf'];
   readonly proof?: Partial<Proof> & { readonly statement?: Statement<Toy> };
   /** The fields of the first history. */
-  readonly first?: Partial<Observed<Toy>>;
+  readonly first?: Partial<Observed<Toy>> & { readonly extra?: unknown };
+  readonly parameters?: LayeredSubject['parameters'];
 }
 
 export function statedToy({ limit, guarantees = {}, first, ...attempt }: Attempt): LayeredSubject {
@@ -72,6 +73,7 @@ export function statedToy({ limit, guarantees = {}, first, ...attempt }: Attempt
   const setting = { limit };
   return {
     ...toy,
+    parameters: attempt.parameters ?? [],
     proof: stated(
       { ...STATEMENT, guarantees },
       { ...PROOF, record, abstraction, ...attempt.proof },
@@ -83,7 +85,7 @@ export function statedToy({ limit, guarantees = {}, first, ...attempt }: Attempt
   };
 }
 
-const LIMIT = 5;
+export const LIMIT = 5;
 const FORGED = { src: 'client', dst: 'a', msg: { type: 'announce', value: 0 } } as const;
 
 const recording =
