@@ -128,6 +128,19 @@ test.each([
   expect(() => requirePlainTables({ corollaries })).toThrow('a proof with a getter');
 });
 
+function hasAny(elements) {
+  let isFound = false;
+  for (const _ of elements) isFound = true;
+  return isFound;
+}
+
+test('a loop invariant must be readable for elements without positions', async () => {
+  const guarantees = { idle: ({ events }) => !hasAny(events) };
+  const invariant = ({ isFound }, seen) => (seen.length === 0 ? !isFound : [...seen].push(0) >= 1);
+  const loops = { ...PROOF.loops, hasAny: invariant };
+  expect(await prove({ guarantees, proof: { loops } })).toMatch(/never this result of `push`/);
+});
+
 test('a table cannot change during the proof', async () => {
   const corollaries = { trap: () => true };
   const some = () => Reflect.set(corollaries, 'trap', staysWithinLimit);
