@@ -19,8 +19,22 @@ const acknowledgementsStop: Proof<Sht> = {
   },
 };
 
+type Seqno = (c: Sht['constants']) => number;
+
+const firstUnacked: Seqno = (c) => c.acked + 1;
+const nextToAccept: Seqno = (c) => c.accepted + 1;
+
+const retains = (seqnoOf: Seqno): Line<Sht> => ({
+  at: 'sender',
+  hence: {
+    state: (host, c) =>
+      peerOf(host, c.recipient).unacked[seqnoOf(c) - firstUnacked(c)]?.seqno === seqnoOf(c),
+  },
+  using: [SENT, 'have no gaps'],
+});
+
 /** The first check notes the oldest message, and the second one resends. */
-const resends = (seqnoOf: (c: Sht['constants']) => number): Line<Sht> => ({
+const resends = (seqnoOf: Seqno): Line<Sht> => ({
   at: 'sender',
   to: 'recipient',
   sends: (msg, c) => msg.type === 'single' && msg.seqno === seqnoOf(c),
@@ -28,7 +42,7 @@ const resends = (seqnoOf: (c: Sht['constants']) => number): Line<Sht> => ({
     fair: 'resends',
     due: ({ resentAt, constants }) => Math.max(0, resentAt) + constants.parameters.resendPeriod,
   },
-  rank: ({ noted }, c) => (noted.get(c.recipient) === c.acked + 1 ? 0 : 1),
+  rank: ({ noted }, c) => (noted.get(c.recipient) === firstUnacked(c) ? 0 : 1),
   using: [SENT, 'have no gaps'],
 });
 
@@ -40,13 +54,12 @@ export const acknowledgement: Proof<Sht> = {
     hence: { history: (h, c) => c.acked <= channelOf(h, c.sender, c.recipient).accepted },
     using: [SENT],
   },
-  'the sender resends its oldest unacknowledged message again and again': resends(
-    (c) => c.acked + 1,
-  ),
+  'the sender still has the first message that is not acknowledged': retains(firstUnacked),
+  'the sender resends that message again and again': resends(firstUnacked),
   'the recipient acknowledges each copy that arrives, as the next message or as a duplicate': {
     at: 'recipient',
     to: 'sender',
-    sends: (msg, c) => msg.type === 'ack' && msg.seqno === c.acked + 1,
+    sends: (msg, c) => msg.type === 'ack' && msg.seqno === firstUnacked(c),
     by: 'delivery',
     using: [ACCEPTED],
   },
@@ -83,17 +96,9 @@ export const adoption: Proof<Sht> = {
     using: [ACCEPTED],
   },
   ...acknowledgementsStop,
-  'the sender still has the message that the recipient expects next': {
-    at: 'sender',
-    hence: {
-      state: (host, c) =>
-        peerOf(host, c.recipient).unacked[c.accepted - c.acked]?.seqno === c.accepted + 1,
-    },
-    using: [SENT, 'have no gaps'],
-  },
-  'the sender keeps resending all unacknowledged messages, including that one': resends(
-    (c) => c.accepted + 1,
-  ),
+  'the sender still has the message that the recipient expects next': retains(nextToAccept),
+  'the sender keeps resending all unacknowledged messages, including that one':
+    resends(nextToAccept),
   'a copy of that message arrives, and the recipient accepts it': {
     at: 'recipient',
     repeats: 'impossible',
