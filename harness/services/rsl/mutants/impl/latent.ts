@@ -77,6 +77,6 @@ export const latent: readonly ServiceMutant[] = [
     name: 'takes a checkpoint only after many operations',
     patches: [patch(HEARTBEAT, '= checkpoint < executor.operationsComplete;', '= false;')],
     refusedBy: 'liveness',
-    clauses: [IDLE, CATCHES_UP],
+    clauses: [IDLE, CATCHES_UP, 'a durable replica takes checkpoints'],
   },
 ];

@@ -98,6 +98,8 @@ export const clocks: readonly ServiceMutant[] = [
 
 const DEFAULT = { compatible: false } as const;
 
+const PROPOSES = 'a leader proposes if it has executed all its proposals';
+
 /**
  * Every step of these mutants refines the protocol, which does not specify when an action is taken. Only the liveness
  * check kills them.
@@ -111,12 +113,12 @@ export const liveness: readonly ServiceMutant[] = [
   }),
   {
     name: 'counts bytes of votes that it has forgotten all at once',
-    clauses: [...PROGRESS, QUIESCENT],
+    clauses: [...PROGRESS, QUIESCENT, PROPOSES],
     patches: [patch(ACCEPTOR, '      this.voteBytes = 0;\n', '')],
   },
   {
     name: 'counts bytes of the proposals of a view that is over',
-    clauses: [...PROGRESS, QUIESCENT],
+    clauses: [...PROGRESS, QUIESCENT, PROPOSES],
     options: DEFAULT,
     patches: [
       patch(
