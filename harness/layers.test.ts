@@ -84,10 +84,10 @@ test('the checker imports no built-in service', () => {
   expect(IMPORTS.filter(([from, to]) => isChecker(from) && BUILT_IN_SERVICE.test(to))).toEqual([]);
 });
 
-test('only its command and the page of its theorems import the prover', () => {
+test('only its command and the pages of its theorems and proofs import the prover', () => {
   const isProver = (path: string) => path.startsWith('harness/prover/');
   const importers = IMPORTS.filter(([from, to]) => isProver(to) && !isProver(from));
-  const allowed = /\/(?:check\/proveCommand|docs\/generate\/theorems)\.ts$/;
+  const allowed = /\/(?:check\/proveCommand|docs\/generate\/(?:theorems|livenessProofs))\.ts$/;
   expect(importers.filter(([from]) => !allowed.test(from))).toEqual([]);
 });
 

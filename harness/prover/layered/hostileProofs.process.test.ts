@@ -1,9 +1,9 @@
 /** # Proofs of false statements that exploit a difference between a value and its formula */
 import { afterAll, expect, test } from 'vitest';
 import { added, has, identical, withFacts } from '../../../refinement/framework/proof/facts.ts';
+import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { requirePlainTables } from './plainTables.ts';
-import { proveLayered } from './proveLayered.ts';
 import { INTEGER } from './shorthands.ts';
 import { summaryOf } from './testing/flawedToys.ts';
 import { type Attempt, GHOST, LIMIT, statedToy } from './testing/statedToys.ts';

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
+import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
-import { proveLayered } from './proveLayered.ts';
 import { summaryOf } from './testing/flawedToys.ts';
 import { EVASIONS, statedToy } from './testing/statedToys.ts';
 

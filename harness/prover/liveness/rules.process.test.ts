@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { byTier } from '../../testing/tiers.ts';
-import { proveLayered } from '../layered/proveLayered.ts';
+import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { EVASIONS } from './testing/evasions.ts';
 import { absurdBy, INVALID_PROOFS, isHigh, isLow, rise } from './testing/invalidProofs.ts';

@@ -1,9 +1,9 @@
 /** # Proves the variants of a built-in service */
 
 import type { LayeredOutcome } from '../layered/outcome.ts';
-import { proveLayered } from '../layered/proveLayered.ts';
 import { requireKnownParts } from '../layered/selection.ts';
 import { withTerms } from '../proof/induction.ts';
+import { proveLayered } from '../proveLayered.ts';
 import type { ProofSolverOptions } from './proofSolver.ts';
 import {
   hasPassed,

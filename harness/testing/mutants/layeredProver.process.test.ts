@@ -259,7 +259,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   ],
   'contradictions are not sought': [
     'an action that is never enabled',
-    'layered/proveLayered',
+    'proveLayered',
     'if (isPossible) continue;',
     'continue;',
   ],
@@ -277,7 +277,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   ],
   'an unused annotation is ignored': [
     'a contract that matches nothing',
-    'layered/proveLayered',
+    'proveLayered',
     'if (unused !== undefined)',
     'if (false)',
   ],

@@ -5,7 +5,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { DEFAULT as RSL_DEFAULT } from '../../../protocol/rsl/configuration.ts';
 import { DEFAULT as SHT_DEFAULT } from '../../../protocol/sht/configuration.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import { proveLayered } from '../../prover/layered/proveLayered.ts';
+import { proveLayered } from '../../prover/proveLayered.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
 import { shtSubjects } from '../../prover/services/sht.ts';

@@ -1,9 +1,9 @@
 /** # The worker entry point for proofs of a changed protocol */
 import type { LayeredOutcome, LayeredUndecided, Property } from '../../prover/layered/outcome.ts';
-import { proveLayered } from '../../prover/layered/proveLayered.ts';
 import { requireKnownParts } from '../../prover/layered/selection.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { withTerms } from '../../prover/proof/induction.ts';
+import { proveLayered } from '../../prover/proveLayered.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';
 import { shtSubjects } from '../../prover/services/sht.ts';

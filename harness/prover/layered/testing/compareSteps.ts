@@ -6,6 +6,7 @@
  * That includes that the real values have the inferred types. The history stays arbitrary.
  */
 import { inspect } from 'node:util';
+import { buildParts } from '../../proveLayered.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, cached, eq, not, or } from '../../smt/terms.ts';
 import type { Execution } from '../../symbolic/context.ts';
@@ -14,7 +15,6 @@ import { NO_VALUE } from '../../symbolic/values.ts';
 import { Annotations } from '../annotations.ts';
 import { Discharger } from '../discharge.ts';
 import { InferredTypes } from '../inferredTypes.ts';
-import { buildParts } from '../proveLayered.ts';
 import { withHooks } from '../session.ts';
 import type { LayeredSubject } from '../subject.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from '../symbolicSystem.ts';

@@ -5,10 +5,10 @@ import { foldPrefix, isMajority, keeps } from '../../../../refinement/framework/
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import { Log } from '../../../../spec/framework/log.ts';
 import { clause } from '../../../../spec/framework/verdict.ts';
+import { proveLayered } from '../../proveLayered.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { LOG } from '../modelled.ts';
 import type { LayeredOutcome } from '../outcome.ts';
-import { proveLayered } from '../proveLayered.ts';
 import { INTEGER } from '../shorthands.ts';
 import {
   type History,

@@ -1,30 +1,30 @@
-/** # Runs a layered proof */
+/** # Runs a layered proof of safety, and then the proofs of liveness that cite it */
 
-import { liveMajorityAxiom } from '../liveness/liveHosts.ts';
-import { proveLiveness } from '../liveness/proveLiveness.ts';
-import { isSentence } from '../liveness/selection.ts';
-import { formatSearchError } from '../proof/searchError.ts';
-import type { Solver } from '../smt/solver.ts';
-import { and } from '../smt/terms.ts';
-import { counting } from '../symbolic/approximation.ts';
-import { reject } from '../symbolic/context.ts';
-import { NO_VALUE } from '../symbolic/values.ts';
-import { Annotations } from './annotations.ts';
-import { locationOf, type Part } from './checks.ts';
-import { findCounterexample } from './counterexample.ts';
-import { Discharger, type Unproved } from './discharge.ts';
-import { firstFailure, type Tentative, undecided, undecidedBy } from './failure.ts';
-import { Hosts } from './hosts.ts';
-import { InferredTypes } from './inferredTypes.ts';
-import { majorityAxiom } from './majorities.ts';
-import { Obligations } from './obligations.ts';
-import type { LayeredOutcome, LayeredPartial, LayeredProved, Property } from './outcome.ts';
-import { requirePlainTables } from './plainTables.ts';
-import { isSelected } from './selection.ts';
-import { withHooks } from './session.ts';
-import type { LayeredSubject } from './subject.ts';
-import { SymbolicSystem } from './symbolicSystem.ts';
-import { inferTypes } from './typeInference.ts';
+import { Annotations } from './layered/annotations.ts';
+import { locationOf, type Part } from './layered/checks.ts';
+import { findCounterexample } from './layered/counterexample.ts';
+import { Discharger, type Unproved } from './layered/discharge.ts';
+import { firstFailure, type Tentative, undecided, undecidedBy } from './layered/failure.ts';
+import { Hosts } from './layered/hosts.ts';
+import { InferredTypes } from './layered/inferredTypes.ts';
+import { majorityAxiom } from './layered/majorities.ts';
+import { Obligations } from './layered/obligations.ts';
+import type { LayeredOutcome, LayeredPartial, LayeredProved, Property } from './layered/outcome.ts';
+import { requirePlainTables } from './layered/plainTables.ts';
+import { isSelected } from './layered/selection.ts';
+import { withHooks } from './layered/session.ts';
+import type { LayeredSubject } from './layered/subject.ts';
+import { SymbolicSystem } from './layered/symbolicSystem.ts';
+import { inferTypes } from './layered/typeInference.ts';
+import { liveMajorityAxiom } from './liveness/liveHosts.ts';
+import { proveLiveness } from './liveness/proveLiveness.ts';
+import { isSentence } from './liveness/selection.ts';
+import { formatSearchError } from './proof/searchError.ts';
+import type { Solver } from './smt/solver.ts';
+import { and } from './smt/terms.ts';
+import { counting } from './symbolic/approximation.ts';
+import { reject } from './symbolic/context.ts';
+import { NO_VALUE } from './symbolic/values.ts';
 
 export interface LayeredOptions {
   readonly solver: Solver;
