@@ -12,7 +12,8 @@ import { LOCK_VARIANTS, LOCK_WORLD, lockWith, statesOfLock } from './testing/loc
 import { derivationOf } from './testing/solve.ts';
 import { rangesOf } from './testing/stateGraph.ts';
 
-const { seed: first = 0 } = fc.readConfigureGlobal();
+/** Few seeds may miss a kind of line, so only the large sample varies. */
+const first = byTier({ gate: 0, deep: fc.readConfigureGlobal().seed ?? 0 });
 const COUNT = byTier({ gate: 80, deep: 600 });
 const seeds = Array.from({ length: COUNT }, (_, index) => (first * COUNT + index) % 2 ** 32);
 

@@ -44,22 +44,25 @@ async function vacuousLines(liveness: SubjectLiveness, session: Session): Promis
   return lines;
 }
 
-/** The assumptions without which a theorem is still proved. */
+/** The assumptions that no proof needs. A theorem may repeat one of another theorem, so that its own can hold together. */
 async function needlessAssumptions(liveness: SubjectLiveness, session: Session): Promise<string[]> {
   const all = Object.entries(liveness.theorems).flatMap(([sentence, theorem]) =>
     Object.keys(theorem.assumes).map((dropped) => ({ sentence, theorem, dropped })),
   );
-  const needless: string[] = [];
-  for (const { sentence, theorem, dropped } of all.length > MAX_DROPPED ? [] : all) {
+  if (all.length > MAX_DROPPED) return [];
+  const needless = new Set(all.map(({ dropped }) => dropped));
+  for (const { sentence, theorem, dropped } of all) {
+    if (!needless.has(dropped)) continue;
     const { [dropped]: _, ...assumes } = theorem.assumes;
     const weaker = { ...liveness, theorems: { [sentence]: { ...theorem, assumes } } };
     try {
-      if (await session.provesAll(derivationOf(weaker))) needless.push(`${sentence} › ${dropped}`);
+      if (await session.provesAll(derivationOf(weaker))) continue;
     } catch (error) {
       if (!(error instanceof MalformedProof)) throw error;
     }
+    needless.delete(dropped);
   }
-  return needless;
+  return [...needless];
 }
 
 function findingsOf(subject: LayeredSubject) {

@@ -88,7 +88,8 @@ const satisfies = (
       constants?.(c) !== false
       && !(
         concerns(at, t, c)
-        && (state?.(t.after.host, c) === false || (t.own && step?.(t.own, c)) === false)
+        && (state?.(t.after.host, c) === false
+          || (t.own && step?.({ ...t.own, choice: t.choice }, c)) === false)
       ),
   );
 

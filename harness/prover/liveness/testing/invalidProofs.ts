@@ -26,7 +26,6 @@ const takes =
 
 const idle: Move = {};
 export const rise: Move = { to: () => 1 };
-export const fall: Move = { to: () => 0 };
 const flip: Move = { to: (level) => (level === 0 ? 1 : 0) };
 const count: Move = { to: (level) => level + 1 };
 const ping: Move = { sends: 1 };
@@ -171,6 +170,11 @@ const FACTS: InvalidProofs = {
   'a fact that does not follow': {
     ...RISING,
     proof: { flaw: absurd },
+    objection: 'flaw: it follows',
+  },
+  'a fact that does not follow at first': {
+    ...A_RETURNS,
+    proof: { flaw: { at: 'a', hence: { state: isHigh }, always: true }, ...absurdAtFirst },
     objection: 'flaw: it follows',
   },
   'a fact of another host': {
@@ -489,7 +493,11 @@ const NESTED: InvalidProofs = {
         forEachLive: 'host1',
         proof: {
           pick: { ...picksLevel, suchThat: () => true },
-          flaw: { at: 'a', never: (host, c) => c.n === undefined && isLow(host), otherwise: { absurd } },
+          flaw: {
+            at: 'a',
+            never: (host, c) => c.n === undefined && isLow(host),
+            otherwise: { absurd },
+          },
         },
       },
       ...absurdAtFirst,
