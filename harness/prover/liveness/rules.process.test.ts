@@ -4,7 +4,7 @@ import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { EVASIONS } from './testing/evasions.ts';
 import { absurdBy, INVALID_PROOFS, isHigh, isLow, rise } from './testing/invalidProofs.ts';
-import { objectionsTo } from './testing/solve.ts';
+import { rejectionsOf } from './testing/solve.ts';
 import { subjectOf, type ToyClaim } from './testing/toy.ts';
 
 const solver = await openSolver();
@@ -17,7 +17,7 @@ describe('a false theorem is not proved', { tags: 'scaled' }, () => {
     ([, { isInfinite }], index) => isInfinite || index % STRIDE === 0,
   );
   test.each([...invalid, ...Object.entries(EVASIONS)])('by %s', async (_, claim) => {
-    expect(await objectionsTo(claim, solver)).toEqual([expect.stringContaining(claim.objection)]);
+    expect(await rejectionsOf(claim, solver)).toEqual([expect.stringContaining(claim.rejection)]);
   });
 });
 

@@ -178,9 +178,9 @@ describe('a mistake in the rules proves', { tags: 'deep' }, () => {
   test.each(Object.entries(BEYOND_THE_EXPLORER))('%s', async (name, mistake) => {
     const solver = await openSolver();
     onTestFinished(() => solver.close());
-    const objections = await build.with([patchOf(mistake)], (main: URL) =>
-      load(main).objectionsTo(INVALID_PROOFS[name], solver),
+    const rejections = await build.with([patchOf(mistake)], (main: URL) =>
+      load(main).rejectionsOf(INVALID_PROOFS[name], solver),
     );
-    expect(objections).toEqual([]);
+    expect(rejections).toEqual([]);
   });
 });

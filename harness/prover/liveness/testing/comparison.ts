@@ -27,7 +27,7 @@ function statesOfToy(claim: ToyClaim): readonly State[] | undefined {
     protocol,
     history: initialHistory(),
     record: subject.proof.record,
-    keyOf: (moment) => moment,
+    keyOf: (local) => local,
     now: 0,
     tick: (host: Host) => ({ ...host, deadline: 0 }),
     requests: [0, 1].map((value) => ({ type: 'signal', value })),

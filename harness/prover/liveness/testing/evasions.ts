@@ -66,7 +66,7 @@ function ascends(length: number): boolean {
 }
 
 /** The lemma would assume `false`, and its application would see no premise. */
-function forgedPremises(list: object, objection: string): InvalidProof {
+function forgedPremises(list: object, rejection: string): InvalidProof {
   const reduce = (assume: (scope: object, fact: object) => object, scope: object): object =>
     assume(scope, { constants: () => false });
   const premises = Object.assign(list, { map: () => Object.assign([], { reduce }) });
@@ -74,7 +74,7 @@ function forgedPremises(list: object, objection: string): InvalidProof {
   return {
     ...RISING,
     proof: { lemma, flaw: { apply: 'lemma', with: () => ({}) }, absurd },
-    objection,
+    rejection,
   };
 }
 
@@ -89,7 +89,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       flaw: { apply: 'lemma', with: () => ({}) },
       absurd,
     },
-    objection: 'names `host1`, which is no host',
+    rejection: 'names `host1`, which is no host',
   },
   'a sort that the solver does not have': {
     ...RISING,
@@ -103,7 +103,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       }),
       absurd,
     },
-    objection: 'an unknown sort',
+    rejection: 'an unknown sort',
   },
   'a host named `undefined`, which stands for all hosts': {
     ...A_STAYS_LOW,
@@ -113,12 +113,12 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       flaw: illTyped({ eventually: isHigh, otherwise: { absurd: { ...absurd, at: 'b' } } }),
       absurd,
     },
-    objection: 'which is no host',
+    rejection: 'which is no host',
   },
   'a constant that is declared again': {
     ...RISING,
     proof: { flaw: aliasOfA('b'), absurd },
-    objection: 'declares `b` again',
+    rejection: 'declares `b` again',
   },
   'a late fact that claims to hold always': {
     moves: { rise },
@@ -128,14 +128,14 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       flaw: { invariant: { state: ({ me }, c) => me !== c.a } },
       absurd,
     },
-    objection: 'flaw: it holds at first',
+    rejection: 'flaw: it holds at first',
   },
   'a getter in a line': {
     ...RISING,
     proof: {
       flaw: Object.defineProperty({ ...absurdBy('rise') }, 'rank', { get: () => undefined }),
     },
-    objection: 'a proof with a getter',
+    rejection: 'a proof with a getter',
   },
   'a getter on a function': {
     ...RISING,
@@ -146,7 +146,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       }),
       absurd,
     },
-    objection: 'a proof with a getter',
+    rejection: 'a proof with a getter',
   },
   'premises that imitate an array': forgedPremises({}, 'has no list of premises'),
   'an array of premises with its own `map`': forgedPremises([], 'a proof with a getter'),
@@ -154,21 +154,21 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
     ...RISING,
     safety: { lemmas: new Proxy({}, {}) },
     proof: { absurd },
-    objection: 'a proxy',
+    rejection: 'a proxy',
   },
   'a contract that narrows the result of the goal': {
     moves: { rise },
     goal: { at: 'a', state: isBeyondTop },
     safety: NARROW_CONTRACT,
     proof: { flaw: absurd },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a contract that narrows the result of `when`': {
     ...A_STAYS_LOW,
     fairness: { rise: { actions: ['rise'], when: isBeyondTop } },
     safety: NARROW_CONTRACT,
     proof: { flaw: absurdBy('rise') },
-    objection: 'flaw: rise may not wait',
+    rejection: 'flaw: rise may not wait',
   },
   'a call that would not return': {
     ...RISING,
@@ -181,7 +181,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       flaw: { at: 'a', hence: { constants: () => hangsBeyondTop(TOP + 1) === 0 } },
       absurd,
     },
-    objection: 'may not return',
+    rejection: 'may not return',
   },
   'a Map that is sorted only if its size is unknown': {
     ...RISING,
@@ -203,7 +203,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       applied: { apply: 'lemma', with: () => ({ n: 2 }) },
       absurd,
     },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a loop invariant that holds only in a step': {
     moves: { rise: { ...rise, when: countsBeyondTop } },
@@ -212,6 +212,6 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
       loops: { countsBeyondTop: ({ _input }: { _input: Input }) => !('packet' in _input) },
     },
     proof: { flaw: absurdBy('rise') },
-    objection: 'flaw: rise is enabled',
+    rejection: 'flaw: rise is enabled',
   },
 };

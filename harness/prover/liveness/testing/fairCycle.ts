@@ -106,7 +106,7 @@ export function findCounterexample(
   const keys = new Map<Transition | Edge, Keys>();
   // A step also has the keys of its state. Ticks never stop, so no behaviour evades those.
   const keysOfStep = (from: State, edge: Edge): Keys => {
-    const all = [...from.moments, ...from.arrivals, ...edge.views]
+    const all = [...from.locals, ...from.arrivals, ...edge.views]
       .filter(({ me }) => c.isLive(me))
       .map((t) => cached(keys, t, () => keysOf(t, fairness, theorem, c)));
     return {
@@ -116,7 +116,7 @@ export function findCounterexample(
   };
   const model: Model<number, readonly [from: State, edge: Edge]> = {
     name: 'toy',
-    initial: () => (stateAt(0).moments.every((t) => satisfies(always, t, c)) ? [0] : []),
+    initial: () => (stateAt(0).locals.every((t) => satisfies(always, t, c)) ? [0] : []),
     successors(index, visit) {
       for (const edge of stateAt(index).edges)
         if (edge.views.every((t) => satisfies(always, t, c)))
@@ -126,7 +126,7 @@ export function findCounterexample(
   };
   const { lasso } = checkLiveness(model, {
     name: 'the theorem',
-    isGoal: (index) => !stateAt(index).moments.every((t) => satisfies(late, t, c)),
+    isGoal: (index) => !stateAt(index).locals.every((t) => satisfies(late, t, c)),
     isProgress: (_, [, edge]) => !edge.views.every((t) => satisfies(late, t, c)),
     weakFairness: ([, edge]) => (edge.views.length === 0 ? 'tick' : undefined),
     asksFor: ([from, edge]) => cached(keys, edge, () => keysOfStep(from, edge)).demands,

@@ -8,8 +8,8 @@ import type { Assumption, OfStep } from '../../../../refinement/framework/livene
 import type { Host, Move, Toy, ToyClaim } from './toy.ts';
 
 export interface InvalidProof extends ToyClaim {
-  /** Part of the only objection. */
-  readonly objection: string;
+  /** Part of the only rejection. */
+  readonly rejection: string;
   /** True if the level grows for ever, so that the explorer cannot refute the theorem. */
   readonly isInfinite?: boolean;
 }
@@ -64,23 +64,23 @@ const INVARIANTS: InvalidProofs = {
   'an invariant that is false at first': {
     ...RISING,
     proof: { flaw: { invariant: { state: () => false } }, absurd },
-    objection: 'flaw: it holds at first',
+    rejection: 'flaw: it holds at first',
   },
   'an invariant that holds at first by a late fact': {
     ...A_RETURNS,
     proof: absurdAtFirst,
-    objection: 'it holds at first',
+    rejection: 'it holds at first',
   },
   'an invariant of hosts that a step violates': {
     ...A_RETURNS,
     proof: { flaw: { invariant: { state: isLow } }, absurd },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'an invariant that stays true by a late fact': {
     moves: { rise },
     goal: { state: isLow },
     proof: { flaw: { invariant: { state: isLow } }, absurd },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'an invariant that a step of another host violates': {
     ...A_RETURNS,
@@ -91,7 +91,7 @@ const INVARIANTS: InvalidProofs = {
       'the history is low': { at: 'b', hence: { history: (h) => h.level === 0 } },
       absurd,
     },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'an invariant of the history that a step violates': {
     ...A_RETURNS,
@@ -100,25 +100,25 @@ const INVARIANTS: InvalidProofs = {
       'so no host rises': { invariant: { state: isLow } },
       absurd,
     },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'an invariant of packets that a step violates': {
     moves: { ping, take },
     goal: UNREACHABLE,
     proof: { flaw: { invariant: { packet: () => false } }, pings, absurdByDelivery },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'an invariant of packets that is applied to a stranger': {
     moves: { take },
     goal: { at: 'a', state: isLow },
     proof: { flaw: { invariant: { packet: () => false, state: isLow } }, absurd },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a bounded invariant that an early state violates': {
     moves: { rise },
     goal: { state: isLow },
     proof: { flaw: { invariant: { state: isHigh }, bound: { as: 'n' } }, ...absurdAtFirst },
-    objection: 'flaw: it holds below the bound',
+    rejection: 'flaw: it holds below the bound',
   },
   'a bounded invariant that an early packet violates': {
     moves: { ping, take },
@@ -131,7 +131,7 @@ const INVARIANTS: InvalidProofs = {
       flaw: { invariant: { packet: () => false }, bound: { as: 'n' } },
       absurd: { at: 'b', repeats: 'impossible', by: { assumption: 'duplicates' } },
     },
-    objection: 'flaw: it holds below the bound',
+    rejection: 'flaw: it holds below the bound',
   },
   'a bound that a late step exceeds': {
     ...COUNTING,
@@ -142,7 +142,7 @@ const INVARIANTS: InvalidProofs = {
       },
       absurd: { ...absurdBy('count'), rank: ({ level }, c) => c.n - level },
     },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a bound on infinity': {
     ...RISING,
@@ -153,7 +153,7 @@ const INVARIANTS: InvalidProofs = {
       },
       absurd,
     },
-    objection: 'flaw: it holds below the bound',
+    rejection: 'flaw: it holds below the bound',
   },
 };
 
@@ -166,28 +166,28 @@ const picksLevel = {
 } satisfies Line<Toy>;
 
 const FACTS: InvalidProofs = {
-  'no contradiction': { ...RISING, proof: {}, objection: 'ends without a contradiction' },
+  'no contradiction': { ...RISING, proof: {}, rejection: 'ends without a contradiction' },
   'a fact that does not follow': {
     ...RISING,
     proof: { flaw: absurd },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a fact that does not follow at first': {
     ...A_RETURNS,
     proof: { flaw: { at: 'a', hence: { state: isHigh }, always: true }, ...absurdAtFirst },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a fact of another host': {
     ...A_RETURNS,
     fairness: {},
     assumes: ONLY_B_IS_LOW,
     proof: { flaw: absurd },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a case that is not refuted': {
     ...RISING,
     proof: { flaw: { holds: () => false, otherwise: {} }, absurd },
-    objection: 'flaw" ends without a contradiction',
+    rejection: 'flaw" ends without a contradiction',
   },
   'a number that falls, and is said to settle': {
     ...FLIPPING,
@@ -195,7 +195,7 @@ const FACTS: InvalidProofs = {
       flaw: { at: 'a', settles: levelOf, upTo: () => 1, as: 'n' },
       absurd: absurdBy('flip'),
     },
-    objection: 'flaw: it is an integer, and does not fall',
+    rejection: 'flaw: it is an integer, and does not fall',
   },
   'a number that settles below infinity': {
     ...COUNTING,
@@ -203,7 +203,7 @@ const FACTS: InvalidProofs = {
       flaw: { at: 'a', settles: levelOf, upTo: () => Number.POSITIVE_INFINITY, as: 'n' },
       absurd: absurdBy('count'),
     },
-    objection: 'flaw: it is an integer, and does not fall',
+    rejection: 'flaw: it is an integer, and does not fall',
   },
   'a number that settles beyond its limit': {
     ...COUNTING,
@@ -211,22 +211,22 @@ const FACTS: InvalidProofs = {
       settles: { at: 'a', settles: levelOf, upTo: () => 1, as: 'n' },
       flaw: absurdBy('count'),
     },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a fraction that settles': {
     ...RISING,
     proof: { flaw: { at: 'a', settles: () => 0.5, upTo: () => 1, as: 'n' }, absurd },
-    objection: 'flaw: it is an integer, and does not fall',
+    rejection: 'flaw: it is an integer, and does not fall',
   },
   'a value that does not exist': {
     ...RISING,
     proof: { flaw: { ...picksLevel, suchThat: () => false }, absurd },
-    objection: 'flaw: there is such a value',
+    rejection: 'flaw: there is such a value',
   },
   'a value of another sort': {
     ...RISING,
     proof: { flaw: { ...picksLevel, among: () => [0.5], suchThat: (_, c) => c.n === 0.5 }, absurd },
-    objection: 'flaw: there is such a value',
+    rejection: 'flaw: there is such a value',
   },
   'a host that is not live': {
     ...RISING,
@@ -241,12 +241,12 @@ const FACTS: InvalidProofs = {
       absurd,
     },
     assumes: { 'it is a stranger': { constants: (c) => !c.isLive('stranger') } },
-    objection: 'flaw: there is such a value',
+    rejection: 'flaw: there is such a value',
   },
   'a value that changes': {
     ...FLIPPING,
     proof: { flaw: picksLevel, absurd: absurdBy('flip') },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a condition that is reached, and left again': {
     ...FLIPPING,
@@ -254,17 +254,17 @@ const FACTS: InvalidProofs = {
       flaw: { at: 'a', eventually: isHigh, by: { fair: 'flip' } },
       absurd: absurdBy('flip'),
     },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a condition that is never reached': {
     ...RISING,
     proof: { flaw: { at: 'a', eventually: () => false, by: { fair: 'rise' } }, absurd },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a condition that was true early': {
     ...A_RETURNS,
     proof: { flaw: { at: 'a', never: isLow, otherwise: { absurd } }, ...absurdAtFirst },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a condition that ceases, and returns': {
     ...FLIPPING,
@@ -272,17 +272,17 @@ const FACTS: InvalidProofs = {
       flaw: { at: 'a', ceases: isHigh, otherwise: { absurd: absurdBy('flip') } },
       absurd: absurdBy('flip'),
     },
-    objection: 'flaw: it stays true',
+    rejection: 'flaw: it stays true',
   },
   'a condition that does not cease': {
     ...A_RETURNS,
     proof: { flaw: { at: 'a', ceases: isHigh, otherwise: {} }, absurd },
-    objection: 'flaw" ends without a contradiction',
+    rejection: 'flaw" ends without a contradiction',
   },
   'a condition that is true for ever': {
     ...A_RETURNS,
     proof: { flaw: { at: 'a', never: isHigh, otherwise: {} }, absurd },
-    objection: 'flaw" ends without a contradiction',
+    rejection: 'flaw" ends without a contradiction',
   },
 };
 
@@ -290,12 +290,12 @@ const EVENTS: InvalidProofs = {
   'a step that does not lower the rank': {
     ...RISING,
     proof: { flaw: absurdBy('rise') },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a rank without a lower bound': {
     ...COUNTING,
     proof: { flaw: { ...absurdBy('count'), rank: ({ level }) => 0 - level } },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a pigeonhole with too few indices': {
     ...COUNTING,
@@ -309,7 +309,7 @@ const EVENTS: InvalidProofs = {
         rank: ({ level }, c) => (level <= c.n ? 1n : 0n),
       },
     },
-    objection: 'flaw: there is such an index',
+    rejection: 'flaw: there is such an index',
   },
   'a rank that another action raises': {
     moves: { rise, lower: { to: (level) => level - 1, when: (level) => level > 0 } },
@@ -325,12 +325,12 @@ const EVENTS: InvalidProofs = {
       },
       flaw: { at: 'a', repeats: 'impossible', by: 'event', rank: levelOf },
     },
-    objection: 'flaw: no step undoes the progress',
+    rejection: 'flaw: no step undoes the progress',
   },
   'an event whose absence is not refuted': {
     ...RISING,
     proof: { flaw: { at: 'a', repeats: 'impossible', otherwise: {} } },
-    objection: 'flaw" ends without a contradiction',
+    rejection: 'flaw" ends without a contradiction',
   },
   'an event of another host': {
     moves: { take },
@@ -342,37 +342,37 @@ const EVENTS: InvalidProofs = {
       takes: { at: 'b', repeats: takes('take'), by: { assumption: 'requests' } },
       flaw: { at: 'a', repeats: 'impossible', by: 'event' },
     },
-    objection: 'flaw: its cause is at this host',
+    rejection: 'flaw: its cause is at this host',
   },
   'a delivery without a sender': {
     moves: { take },
     goal: B_IS_HIGH,
     proof: { flaw: absurdByDelivery },
-    objection: 'follows no line that is its cause',
+    rejection: 'follows no line that is its cause',
   },
   'another message than is sent': {
     moves: { ping: { sends: 0 }, take },
     goal: B_IS_HIGH,
     proof: { flaw: pings, absurdByDelivery },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'another recipient than the packets have': {
     moves: { ping, take },
     goal: { at: 'a', step: ({ packet }, c) => packet?.src === c.a },
     proof: { flaw: { ...pings, to: 'a' }, absurd: { ...absurdByDelivery, at: 'a' } },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a packet that no action takes': {
     moves: { ping },
     goal: UNREACHABLE,
     proof: { pings, flaw: absurdByDelivery },
-    objection: 'flaw: some action takes the packet',
+    rejection: 'flaw: some action takes the packet',
   },
   'a packet that another action may take': {
     moves: { ping, take, ignore: { receives: 1 } },
     goal: B_IS_HIGH,
     proof: { pings, flaw: absurdByDelivery },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
 };
 
@@ -382,34 +382,34 @@ const FAIRNESS: InvalidProofs = {
     fairness: {},
     goal: A_IS_HIGH,
     proof: { flaw: absurdBy('rise') },
-    objection: 'not part of exactly one fair group',
+    rejection: 'not part of exactly one fair group',
   },
   'an action that is enabled only now and then': {
     moves: { flip, probe: { when: (level) => level === 0 } },
     goal: { step: takes('probe') },
     proof: { flaw: absurdBy('probe') },
-    objection: 'flaw: probe is enabled',
+    rejection: 'flaw: probe is enabled',
   },
   'a group that may wait': {
     moves: { rise },
     fairness: { rise: { actions: ['rise'], when: isHigh } },
     goal: A_IS_HIGH,
     proof: { flaw: absurdBy('rise') },
-    objection: 'flaw: rise may not wait',
+    rejection: 'flaw: rise may not wait',
   },
   'a group that is fair at another host': {
     moves: { rise },
     fairness: { rise: { actions: ['rise'], at: 'b' } },
     goal: A_IS_HIGH,
     proof: { flaw: absurdBy('rise') },
-    objection: 'flaw: its cause is at this host',
+    rejection: 'flaw: its cause is at this host',
   },
   'one action of a group': {
     moves: { rise, idle },
     fairness: { both: { actions: ['rise', 'idle'] } },
     goal: A_IS_HIGH,
     proof: { flaw: absurdBy('both') },
-    objection: 'flaw: the step makes progress',
+    rejection: 'flaw: the step makes progress',
   },
   'a timer that is never due': {
     moves: { rise: { ...rise, when: (level) => level > 0 } },
@@ -417,13 +417,13 @@ const FAIRNESS: InvalidProofs = {
     proof: {
       flaw: { ...absurdBy('rise'), by: { fair: 'rise', due: () => Number.POSITIVE_INFINITY } },
     },
-    objection: 'flaw: rise is enabled',
+    rejection: 'flaw: rise is enabled',
   },
   'a timer that another action postpones': {
     moves: { rise: { ...rise, awaitsTimer: true }, postpone: { setsTimer: true } },
     goal: A_IS_HIGH,
     proof: { flaw: { ...absurdBy('rise'), by: { fair: 'rise', due: (host) => host.deadline } } },
-    objection: 'flaw: no other step postpones the timer',
+    rejection: 'flaw: no other step postpones the timer',
   },
 };
 
@@ -432,7 +432,7 @@ function polling(
   poll: Move,
   event: string,
   turns: Assumption<Toy>,
-  objection: string,
+  rejection: string,
 ): InvalidProof {
   return {
     moves: { poll: { ...poll, sends: 1 }, idle },
@@ -443,7 +443,7 @@ function polling(
       event: { at: 'a', repeats: takes(event), by: { fair: event } },
       flaw: { at: 'a', repeats: 'impossible', by: { assumption: 'turns', peer: 'b' } },
     },
-    objection,
+    rejection,
   };
 }
 
@@ -484,7 +484,7 @@ const NESTED: InvalidProofs = {
       },
       absurd,
     },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a claim that holds only late without its constant': {
     ...A_RETURNS,
@@ -502,7 +502,7 @@ const NESTED: InvalidProofs = {
       },
       ...absurdAtFirst,
     },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a premise of a lemma that does not hold': {
     ...RISING,
@@ -511,7 +511,7 @@ const NESTED: InvalidProofs = {
       flaw: { apply: 'lemma', with: () => ({}) },
       absurd,
     },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a lemma for a value of another sort': {
     ...RISING,
@@ -524,7 +524,7 @@ const NESTED: InvalidProofs = {
       flaw: { apply: 'lemma', with: () => ({ n: 0.5 }) },
       absurd,
     },
-    objection: 'flaw: it follows',
+    rejection: 'flaw: it follows',
   },
   'a lemma that applies itself': {
     ...RISING,
@@ -537,7 +537,7 @@ const NESTED: InvalidProofs = {
       applied: { apply: 'lemma', with: () => ({}) },
       absurd,
     },
-    objection: 'not part of exactly one lemma',
+    rejection: 'not part of exactly one lemma',
   },
   'a lemma from a refuted case': {
     ...RISING,
@@ -549,7 +549,7 @@ const NESTED: InvalidProofs = {
       flaw: { apply: 'lemma', with: () => ({}) },
       absurd,
     },
-    objection: 'not part of exactly one lemma',
+    rejection: 'not part of exactly one lemma',
   },
 };
 

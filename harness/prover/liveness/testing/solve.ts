@@ -70,16 +70,16 @@ export const derivationOf = (
 ): Derivation => derive(liveness, sentence, proofOf(liveness, sentence));
 
 /** All reasons for which a toy's theorem is not proved. */
-export async function objectionsTo(claim: ToyClaim, solver: Solver): Promise<readonly string[]> {
+export async function rejectionsOf(claim: ToyClaim, solver: Solver): Promise<readonly string[]> {
   try {
     const derivation = derivationOf(livenessOf(claim));
     return await withSession(subjectOf(claim), solver, async ({ isSafe, proverOf }) => {
-      const objections = (await isSafe()) ? [] : ['the safety proof fails'];
+      const rejections = (await isSafe()) ? [] : ['the safety proof fails'];
       const isProved = proverOf(derivation);
       for (const obligation of derivation.obligations)
         if (!(await isProved(obligation)))
-          objections.push(`${obligation.sentences.at(-1)}: ${obligation.demands}`);
-      return [...new Set(objections)];
+          rejections.push(`${obligation.sentences.at(-1)}: ${obligation.demands}`);
+      return [...new Set(rejections)];
     });
   } catch (error) {
     if (error instanceof MalformedProof || error instanceof Unsupported) return [error.message];

@@ -16,7 +16,7 @@ export interface FiniteSystem {
   readonly history: unknown;
   record(history: unknown, step: HostStep<unknown, unknown>): unknown;
   /** The parts that change, as JSON data. */
-  keyOf(moment: Moment): unknown;
+  keyOf(local: Moment): unknown;
   readonly now: number;
   tick(host: never): unknown;
   /** The messages of a stranger. */
@@ -25,7 +25,7 @@ export interface FiniteSystem {
 
 export interface State {
   /** The stuttering step of each host. */
-  readonly moments: readonly Transition[];
+  readonly locals: readonly Transition[];
   /** The packets that hosts have sent. */
   readonly sent: readonly Packet<unknown>[];
   /** Each host with each packet that may arrive. */
@@ -47,7 +47,7 @@ function restartOf({ restart }: FiniteSystem['protocol']): readonly Action<unkno
   return [{ name: RESTART, takes: 'nothing', readsClock: false, guard: () => undefined, step }];
 }
 
-/** Equal moments, packets and transitions are one object. */
+/** Equal local states, packets and transitions are one object. */
 class Search {
   readonly states = new Map<string, State>();
   readonly #system: FiniteSystem;
@@ -64,19 +64,19 @@ class Search {
       requests.map((msg) => ({ src: 'stranger', dst, msg })),
     );
     this.#state(
-      protocol.hosts.map((me) => this.#moment(me, protocol.init(me), history)),
+      protocol.hosts.map((me) => this.#local(me, protocol.init(me), history)),
       [],
     );
   }
 
-  expand({ moments, sent, arrivals, edges }: State): void {
-    const later = moments.map(({ me, host, history }) =>
-      this.#moment(me, this.#system.tick(host as never), history),
+  expand({ locals, sent, arrivals, edges }: State): void {
+    const later = locals.map(({ me, host, history }) =>
+      this.#local(me, this.#system.tick(host as never), history),
     );
     edges.push({ to: this.#state(later, sent), views: [] });
-    for (const step of [...moments, ...arrivals].flatMap((input) => this.#stepsFrom(input))) {
-      const views = moments.map((moment) =>
-        moment.me === step.me ? step : this.#seenBy(moment, step),
+    for (const step of [...locals, ...arrivals].flatMap((input) => this.#stepsFrom(input))) {
+      const views = locals.map((local) =>
+        local.me === step.me ? step : this.#seenBy(local, step),
       );
       const added = (step.own?.step.sends ?? []).map((packet) =>
         cached(this.#packets, JSON.stringify(packet), () => packet),
@@ -93,32 +93,32 @@ class Search {
       .join();
   }
 
-  #state(moments: readonly Transition[], sent: State['sent']): State {
-    const arrivalsAt = (moment: Moment): readonly Transition[] =>
+  #state(locals: readonly Transition[], sent: State['sent']): State {
+    const arrivalsAt = (local: Moment): readonly Transition[] =>
       [...sent, ...this.#requests]
-        .filter(({ dst }) => dst === moment.me)
+        .filter(({ dst }) => dst === local.me)
         .map((packet) =>
-          cached(this.#transitions, this.#idsOf(moment, packet), () => this.#input(moment, packet)),
+          cached(this.#transitions, this.#idsOf(local, packet), () => this.#input(local, packet)),
         );
-    return cached(this.states, this.#idsOf(...moments, ...sent), () => ({
-      moments,
+    return cached(this.states, this.#idsOf(...locals, ...sent), () => ({
+      locals,
       sent,
-      arrivals: moments.flatMap(arrivalsAt),
+      arrivals: locals.flatMap(arrivalsAt),
       edges: [],
     }));
   }
 
-  #moment(me: EndPoint, host: unknown, history: unknown): Transition {
-    const moment = { me, host, history };
-    const key = JSON.stringify([me, this.#system.keyOf(moment)]);
-    return cached(this.#transitions, key, () => this.#input(moment, undefined));
+  #local(me: EndPoint, host: unknown, history: unknown): Transition {
+    const local = { me, host, history };
+    const key = JSON.stringify([me, this.#system.keyOf(local)]);
+    return cached(this.#transitions, key, () => this.#input(local, undefined));
   }
 
-  #seenBy(moment: Transition, { after }: Transition): Transition {
-    const key = `${this.#idsOf(moment)} sees ${this.#idsOf(after)}`;
+  #seenBy(local: Transition, { after }: Transition): Transition {
+    const key = `${this.#idsOf(local)} sees ${this.#idsOf(after)}`;
     return cached(this.#transitions, key, () => ({
-      ...moment,
-      after: this.#moment(moment.me, moment.host, after.history),
+      ...local,
+      after: this.#local(local.me, local.host, after.history),
     }));
   }
 
@@ -128,13 +128,13 @@ class Search {
     );
   }
 
-  #input(moment: Moment, packet: Transition['packet']): Transition {
-    const input = { ...moment, now: this.#system.now, packet };
+  #input(local: Moment, packet: Transition['packet']): Transition {
+    const input = { ...local, now: this.#system.now, packet };
     const mayTake: Transition['mayTake'] = (names, fits) =>
       this.#actionsFor(packet).some(
         (action) => (names?.includes(action.name) ?? true) && isEnabled(action, input, fits),
       );
-    return { ...input, mayTake, own: undefined, choice: undefined, after: moment };
+    return { ...input, mayTake, own: undefined, choice: undefined, after: local };
   }
 
   #stepsFrom(input: Transition): readonly Transition[] {
@@ -151,7 +151,7 @@ class Search {
             ...input,
             choice,
             own,
-            after: this.#moment(me, step.state, record(history, own)),
+            after: this.#local(me, step.state, record(history, own)),
           };
         });
     return cached(this.#steps, input, () =>
@@ -178,16 +178,16 @@ export function rangesOf(
   edges: readonly Edge[] = states.flatMap((state) => state.edges),
 ): Ranges {
   const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
-  const first = states[0]?.moments ?? [];
-  const moments = distinct(states.flatMap((state) => state.moments));
+  const first = states[0]?.locals ?? [];
+  const locals = distinct(states.flatMap((state) => state.locals));
   const views = distinct(edges.flatMap((edge) => edge.views));
   const sent = distinct(states.flatMap((state) => state.sent));
   return {
     'the initial state': first,
-    'every state': moments,
+    'every state': locals,
     'every packet': distinct(states.flatMap((state) => state.arrivals)),
-    'every sent packet': sent.flatMap((packet) => first.map((moment) => ({ ...moment, packet }))),
+    'every sent packet': sent.flatMap((packet) => first.map((local) => ({ ...local, packet }))),
     'its own steps': views.filter(({ own }) => own !== undefined),
-    'all steps': [...moments, ...views],
+    'all steps': [...locals, ...views],
   };
 }
