@@ -6,7 +6,7 @@
  */
 import type { Cause } from '../../../refinement/framework/liveness/proof.ts';
 import type { Assumption } from '../../../refinement/framework/liveness/theorem.ts';
-import type { Condition, Constants, Moment, Transition, Untyped } from './obligation.ts';
+import type { Condition, Constants, Position, Transition, Untyped } from './obligation.ts';
 import {
   bind,
   entryOf,
@@ -19,7 +19,7 @@ import {
   type Scope,
 } from './scope.ts';
 
-type Host = Condition<Moment>;
+type Host = Condition<Position>;
 type Helpful = Condition<Transition>;
 type CauseWith<Key extends string> = Extract<Cause<Untyped>, Record<Key, unknown>>;
 
@@ -34,7 +34,8 @@ type CauseWith<Key extends string> = Extract<Cause<Untyped>, Record<Key, unknown
 function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith<'fair'>): Helpful {
   const [sentence, { actions, when, at }] = entryOf(scope, scope.fairness, fair, 'fair group');
   scope.derivation.fair.add(sentence);
-  const dueAt = (moment: Moment, c: Constants): number => due(moment.host, c, moment.history);
+  const dueAt = (position: Position, c: Constants): number =>
+    due(position.host, c, position.history);
   const isHelpful = ({ own }: Transition): boolean =>
     own !== undefined && actions.includes(own.action);
   oblige(scope, {

@@ -23,7 +23,7 @@ export interface Binding {
   readonly isOfStatement?: boolean;
 }
 
-export interface Moment {
+export interface Position {
   readonly me: EndPoint;
   readonly host: unknown;
   readonly history: unknown;
@@ -31,8 +31,8 @@ export interface Moment {
 
 type Fits = (choice: never) => boolean;
 
-/** A moment with an input, and what follows it. */
-export interface Transition extends Moment {
+/** A state with an input, and what follows it. */
+export interface Transition extends Position {
   readonly now: number;
   readonly packet: Packet<unknown> | undefined;
   /** Whether `isEnabled` holds for this input and one of the actions. Default: all that take such an input. */
@@ -40,7 +40,7 @@ export interface Transition extends Moment {
   /** Absent unless this host takes a step. */
   readonly own: HostStep<unknown, unknown> | undefined;
   readonly choice: unknown;
-  readonly after: Moment;
+  readonly after: Position;
 }
 
 /**
@@ -67,8 +67,8 @@ export interface Condition<Subject> {
 
 /** The facts that an obligation may assume. */
 export interface Known {
-  /** Of the moments before and after the step. */
-  readonly states: readonly Condition<Moment>[];
+  /** Of the states before and after the step. */
+  readonly states: readonly Condition<Position>[];
   /** Of a step of this host. */
   readonly steps: readonly Condition<Transition>[];
   /** Of a packet that a host has sent. */

@@ -19,8 +19,8 @@ import type {
   Constants,
   Derivation,
   Known,
-  Moment,
   Obligation,
+  Position,
   Range,
   Transition,
   Untyped,
@@ -34,7 +34,7 @@ export interface Claim extends Fact<Untyped> {
 
 /** Something occurs again and again at one live host. */
 export interface Recurring {
-  readonly isHost: Condition<Moment>;
+  readonly isHost: Condition<Position>;
   readonly occurs: Condition<Transition>;
 }
 
@@ -98,7 +98,7 @@ export const isAt = (at: string | undefined, me: string, c: Constants): boolean 
   at === undefined || (at === 'live' ? c.isLive(me) : me === c[at]);
 
 /** Rules rely on it that a named host exists, and is live. */
-export function hostNamed(scope: Scope, name: string): Condition<Moment> {
+export function hostNamed(scope: Scope, name: string): Condition<Position> {
   if (typeof name !== 'string' || scope.sorts[name] !== 'host')
     throw new MalformedProof(scope, `names \`${name}\`, which is no host`);
   return bind(scope, ({ me }, c) => me === c[name]);
@@ -133,7 +133,7 @@ const knowing = (scope: Scope, more: Partial<Known>, always: boolean | undefined
 
 export const withState = (
   scope: Scope,
-  holds: Condition<Moment>['holds'],
+  holds: Condition<Position>['holds'],
   always?: boolean,
 ): Scope => knowing(scope, { states: [bind(scope, holds)] }, always);
 
@@ -146,15 +146,15 @@ export function withSteps(scope: Scope, { at, always }: Claim, step: OfStep<Unty
   return knowing(scope, { steps: [bind(scope, holds)] }, always);
 }
 
-/** Whether all parts of a claim hold at a moment. */
+/** Whether all parts of a claim hold in a state. */
 export const truthOf =
-  ({ at, state, history, constants }: Claim): Condition<Moment>['holds'] =>
-  (moment, c) =>
+  ({ at, state, history, constants }: Claim): Condition<Position>['holds'] =>
+  (position, c) =>
     (constants === undefined || constants(c) === true)
-    && (history === undefined || history(moment.history, c) === true)
+    && (history === undefined || history(position.history, c) === true)
     && (state === undefined
-      || !isAt(at, moment.me, c)
-      || state(moment.host, c, moment.history) === true);
+      || !isAt(at, position.me, c)
+      || state(position.host, c, position.history) === true);
 
 /** What is true of the constants at some time is always true. */
 export function withClaim(scope: Scope, claim: Claim): Scope {

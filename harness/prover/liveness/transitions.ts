@@ -65,11 +65,11 @@ export class Transitions {
     const { history, me } = situation;
     this.#system = system;
     this.#me = me.name;
-    this.#before = this.#moment(me.state, history);
+    this.#before = this.#position(me.state, history);
     this.stuttering = this.#transition('a state', {});
     const init = system.init(me.name);
     const isInitial = and(...assumptionsOf(init).map(({ condition }) => not(condition)));
-    const first = this.#moment(init.result, system.protocol.initialHistory);
+    const first = this.#position(init.result, system.protocol.initialHistory);
     const own = situation.steps.flatMap((step) => this.#ownStep(step));
     this.ranges = {
       'the initial state': [
@@ -92,7 +92,7 @@ export class Transitions {
     };
   }
 
-  #moment(host: Value, history: Value): RecordValue {
+  #position(host: Value, history: Value): RecordValue {
     return new RecordValue({ me: this.#me, host, history });
   }
 
@@ -123,7 +123,7 @@ export class Transitions {
         locate,
         occurs: and(taken.isEnabled, ...assumed),
         own: new RecordValue({ action: action.name, before, packet, step }),
-        after: this.#moment(state, next === NO_VALUE ? history : next),
+        after: this.#position(state, next === NO_VALUE ? history : next),
       }),
     ];
   }
@@ -134,7 +134,7 @@ export class Transitions {
     const isOther = and(this.#system.hosts.has(other), not(eq(other, me.name)));
     return this.#transition('a step of another host', {
       occurs: and(isOther, premiseOf(rules, history, next, other)),
-      after: this.#moment(me.state, next),
+      after: this.#position(me.state, next),
     });
   }
 }

@@ -81,7 +81,7 @@ const IN_RULES: Readonly<Record<string, Mistake>> = {
   'no index needs to fit an event': ['rules', 'occurs(t, { ...c, [as]: index })', 'true'],
   'a packet may go to any host': ['rules', 'dst === c[to] &&', ''],
   'a packet may have any message': ['rules', '&& isSuch(msg, c) === true', ''],
-  'a fact of live hosts holds for all': ['rules', '!c.isLive(moment.me) ||', '', 'forEachLive'],
+  'a fact of live hosts holds for all': ['rules', '!c.isLive(position.me) ||', '', 'forEachLive'],
   'a fact of each live host always holds': [
     'rules',
     'holdsForAll, always)',

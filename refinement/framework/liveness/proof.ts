@@ -82,7 +82,7 @@ export interface Lines<T extends ProofTypes> {
     readonly upTo: OfConstants<T, number>;
     readonly as: Name<T>;
   };
-  /** Names a value for which something is true at some moment, and stays true. */
+  /** Names a value for which something is true in some state, and stays true. */
   pick: At<T> & {
     readonly pick: Name<T>;
     readonly sort: 'host' | 'number';

@@ -9,14 +9,14 @@ import type { HostStep } from '../../../../refinement/framework/proof/layeredPro
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { cached } from '../../smt/terms.ts';
-import { isEnabled, type Moment, type Range, type Transition } from '../obligation.ts';
+import { isEnabled, type Position, type Range, type Transition } from '../obligation.ts';
 
 export interface FiniteSystem {
   readonly protocol: Protocol<unknown, unknown>;
   readonly history: unknown;
   record(history: unknown, step: HostStep<unknown, unknown>): unknown;
   /** The parts that change, as JSON data. */
-  keyOf(local: Moment): unknown;
+  keyOf(local: Position): unknown;
   readonly now: number;
   tick(host: never): unknown;
   /** The messages of a stranger. */
@@ -94,7 +94,7 @@ class Search {
   }
 
   #state(locals: readonly Transition[], sent: State['sent']): State {
-    const arrivalsAt = (local: Moment): readonly Transition[] =>
+    const arrivalsAt = (local: Position): readonly Transition[] =>
       [...sent, ...this.#requests]
         .filter(({ dst }) => dst === local.me)
         .map((packet) =>
@@ -128,7 +128,7 @@ class Search {
     );
   }
 
-  #input(local: Moment, packet: Transition['packet']): Transition {
+  #input(local: Position, packet: Transition['packet']): Transition {
     const input = { ...local, now: this.#system.now, packet };
     const mayTake: Transition['mayTake'] = (names, fits) =>
       this.#actionsFor(packet).some(
