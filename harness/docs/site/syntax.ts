@@ -102,7 +102,12 @@ export function parseModule(path: string, text: string): ParsedModule {
   return {
     path,
     text,
-    imports,
+    // A comment before the first import belongs to it.
+    imports: imports.map(({ start, end }, index) => ({
+      start:
+        index === 0 && header ? start - text.slice(header.end, start).trimStart().length : start,
+      end,
+    })),
     declarations,
     ...(header && { header }),
     imported: new Map(imports.flatMap((node) => importedBy(path, node))),

@@ -45,6 +45,11 @@ export const rslEvasions: readonly PlantedChange[] = [
       'Math.max(Math.min(maxCachedReplies, 5000), maxCachedReplies - 1, minCachedReplies)',
     ),
     inProof('annotations', 'evictsOldest(maxCachedReplies,', 'evictsOldest(maxCachedReplies - 1,'),
+    patch(
+      'refinement/rsl/livenessProof/annotations.ts',
+      'maxCachedReplies',
+      'maxCachedReplies - 1',
+    ),
     inProof('sessions', 'parameters.maxCachedReplies', 'parameters.maxCachedReplies - 1'),
   ]),
   evasion('reads are answered without a quorum of confirmations', [
