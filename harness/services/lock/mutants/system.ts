@@ -114,7 +114,7 @@ export const determinism: readonly ServiceMutant[] = [
   ...bugsIn(HOST, killedBy('the same seed leads to the same behaviour'), {
     'waits a random time before it offers again': [
       'return this.offeredAt + this.#options.retryPeriod;',
-      'return this.offeredAt + this.#options.retryPeriod * (1 + Math.random());',
+      'return this.offeredAt + this.#options.retryPeriod + 20 * Math.random();',
     ],
   }),
 ];
