@@ -69,7 +69,7 @@ test('the hash table stays available while keys move', () => {
 });
 
 test('a client that reaches only a new member is answered', { tags: 'deep' }, () => {
-  const replace = { kind: 'members', sizes: [1], how: 'replace', removesLeader: false };
+  const replace = { kind: 'members', sizes: RESTART.sizes, how: 'replace', removesLeader: false };
   const episodes = [replace, { kind: 'lag', follower: 1 }];
   expect(goalsMetIn(scenarioOf(episodes, { isScaled: true }))).toContain('joined');
 });
