@@ -1,0 +1,97 @@
+/** # A backend of the corpus that tests the comparison of outcomes, and its campaign */
+import type { RequestsDescription } from '../../programs/serial/requests.ts';
+import { backendWith, serverWith, verdictIn } from '../backends.ts';
+
+export type Form = 'correct' | 'racy';
+
+/** Its sources may use {@link PRELUDE}, and the clients `sql`, `transaction` and `redis`. */
+export interface CorpusBackend {
+  /** Without one, no SQL server runs. Redis runs if the sources name it. */
+  readonly schema?: string;
+  readonly database?: keyof typeof SQL_DRIVERS;
+  /** The server's declarations outside its handlers. */
+  readonly module?: string;
+  /** See {@link serverWith}. */
+  readonly routes: string;
+  /** The sources of other programs, by name. */
+  readonly programs?: Readonly<Record<string, string>>;
+  /** Must be JSON, so no request is a function. */
+  readonly requests: Omit<RequestsDescription, 'to'>;
+  /** The number of orders that run after the pairs in turns and the bursts. */
+  readonly orders?: number;
+}
+
+export type Corpus = Readonly<Record<string, CorpusBackend>>;
+
+/** For one request, these are the default order of its pair and the first two preemptions. */
+const DEFAULT_ORDERS = 3;
+
+const PRELUDE = `import { createHmac, randomBytes, randomInt, randomUUID } from 'node:crypto';
+  const queryOf = (request) => Object.fromEntries(new URL(request.url, 'http://api').searchParams);
+  const randomHex = (bytes) => randomBytes(bytes).toString('hex');
+  const epochSeconds = () => Math.floor(Date.now() / 1000);
+  const DAY_SECONDS = 86_400;`;
+
+const SQL_DRIVERS = {
+  postgres: `import pg from 'pg';
+    const pool = new pg.Pool({ connectionString: 'postgres://postgres@db/postgres', max: 4 });
+    const connect = () => pool.connect();
+    const sqlOn = (db) => async (text, ...values) => (await db.query(text, values)).rows;`,
+  mariadb: `import mysql from 'mysql2/promise';
+    const pool = mysql.createPool('mysql://root@db/app?connectionLimit=4');
+    const connect = () => pool.getConnection();
+    const sqlOn = (db) => async (text, ...values) => (await db.query(text, values))[0];`,
+};
+
+const SQL_CLIENT = `const sql = sqlOn(pool);
+  async function transaction(work, mode = '') {
+    const db = await connect();
+    try {
+      await db.query('begin ' + mode);
+      const result = await work(sqlOn(db));
+      await db.query('commit');
+      return result;
+    } catch (error) {
+      await db.query('rollback');
+      throw error;
+    } finally {
+      db.release();
+    }
+  }`;
+
+const REDIS_CLIENT = `import { Redis } from 'ioredis';
+  const redis = new Redis('redis://cache', { maxRetriesPerRequest: null });`;
+
+function projectOf(backend: CorpusBackend, form: Form): string {
+  const { schema, database = 'postgres', module = '', routes, requests } = backend;
+  const files: Record<string, string> = {};
+  const programs: Record<string, unknown> = {};
+  const server = [PRELUDE, `const RACY = ${form === 'racy'};`];
+  if (schema !== undefined) {
+    files['schema.sql'] = schema;
+    programs['db'] = { database: { kind: database, prepare: './schema.sql' } };
+    server.push(SQL_DRIVERS[database], SQL_CLIENT);
+  }
+  if (/\bredis\b/.test(module + routes)) {
+    programs['cache'] = { database: { kind: 'redis' } };
+    server.push(REDIS_CLIENT);
+  }
+  server.push(module, serverWith(routes));
+  for (const [name, source] of Object.entries({ ...backend.programs, api: server.join('\n') })) {
+    files[`${name}.js`] = source;
+    programs[name] = `./${name}.js`;
+  }
+  const parts = { programs, requests: { to: 'http://api', ...requests } };
+  return backendWith(files, `...${JSON.stringify(parts)}`);
+}
+
+/** Each request runs alone and in a burst, and each pair in turns. */
+function runsOf({ requests, orders = DEFAULT_ORDERS }: CorpusBackend): number {
+  const { length } = requests.concurrent;
+  const pairs = (length * (length + 1)) / 2;
+  return 2 * length + pairs + orders;
+}
+
+/** See {@link verdictIn}. */
+export const verdictOf = (backend: CorpusBackend, form: Form): Promise<string> =>
+  verdictIn(projectOf(backend, form), runsOf(backend));
