@@ -31,6 +31,15 @@ test('a lost update reads as in a textbook', () => {
   `);
 });
 
+test.for(['INSERT 0 1', 'UPDATE 1', '2 rows'])(
+  'a shortened result keeps its count: %s',
+  (count) => {
+    const result = `${count}: {id: 7, note: '${'x'.repeat(60)}', owner: 'ann'}`;
+    const sessions = new SqlSessions().run(1, "CALL open(owner = 'ann')", result);
+    expect(format(sessions)).toContain(`→ ${count}: {…, owner: 'ann'}`);
+  },
+);
+
 test('setup and polling are left out and counted, and so is old work', () => {
   const sessions = new SqlSessions().run(3, 'SET NAMES utf8', 'ERROR 42601: syntax error');
   for (let n = 0; n < 30; n++) {

@@ -77,7 +77,8 @@ const comparedColumns = (rows: readonly SessionRow[]): ReadonlySet<string> =>
     ),
   );
 
-const FIELD = /(?<=[{ ])(\w+): (?:'(?:[^']|'')*'|[^,}'])*/g;
+/** The count before the rows, as in `INSERT 0 1: {` or `2 rows: {`, is not a field. */
+const FIELD = /(?<=[{ ])(?!(?:\d+|rows): \{)(\w+): (?:'(?:[^']|'')*'|[^,}'])*/g;
 
 /** In lower case. */
 interface RelevantColumns {
