@@ -29,6 +29,30 @@ function output(
   return violation ? [...lines, violation.message] : lines;
 }
 
+test.for([
+  [false, 'a: function function function function 1'],
+  [undefined, 'a: function function function function 1'],
+  [true, 'a: object undefined object function 1'],
+])('`import * as` follows esModuleInterop: %s', ([esModuleInterop, expected]) => {
+  const folder = projectWith({
+    'package.json': '{}',
+    'tsconfig.json': JSON.stringify({ compilerOptions: { module: 'commonjs', esModuleInterop } }),
+    'class.js': 'module.exports = class { static one = 1; };',
+    'instance.js': 'module.exports = new Map();',
+    'node_modules/dual/package.json': '{"exports":{"import":"./a.mjs","require":"./a.js"}}',
+    'node_modules/dual/a.js': 'module.exports = class {};',
+    'node_modules/dual/a.mjs': "export { default } from './a.js';",
+    'main.ts': `import * as Class from './class';
+      import * as instance from './instance';
+      import * as Dual from 'dual';
+      import * as wrapped from './class';
+      import byDefault from './class';
+      export const create = () => new Dual();
+      console.log(typeof Class, typeof instance.get, typeof Dual, typeof wrapped.default, byDefault.one);`,
+  });
+  expect(output(folder, { a: { run: 'main.ts' } })).toEqual([expected]);
+});
+
 test('translations of packages are cached, and never stale or damaged', () => {
   const folder = projectWith({
     'main.js': "import { word } from 'words'; console.log(word);",

@@ -6,6 +6,7 @@
  */
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
+import { hasInterop } from './namespaceImports.ts';
 import { tsconfigOf } from './pathAliases.ts';
 
 /** The part of the API of TypeScript 4 to 6 that is used. */
@@ -37,7 +38,7 @@ export function withMetadata(file: string, source: string, isModule: boolean): s
     // The fields of classes depend on whether the target is before ES2022.
     target: /^es(?:next|202[2-9])$/i.test(configured.target ?? '') ? 'esnext' : 'es2020',
     module: isModule ? 'esnext' : 'commonjs',
-    esModuleInterop: configured.esModuleInterop ?? /^node/i.test(configured.module ?? ''),
+    esModuleInterop: hasInterop(configured),
     moduleResolution: undefined,
     inlineSourceMap: true,
   };
