@@ -26,10 +26,10 @@ export interface DescribedPrograms<Description> extends System {
   readonly description: Description;
   /**
    * Runs random behaviours from a test suite. Throws an Error that describes the first violation. It also throws if the
-   * verdict is not green, and otherwise warns of what was left unchecked. It takes `seed`, `runs` and `settings`, such
-   * as `{ faults: 'pause,cut' }`; see {@link SystemCheckOptions}.
+   * verdict is not green, and otherwise warns of what was left unchecked. It takes `seed`, `runs`, `strict` and
+   * `settings`, such as `{ faults: 'pause,cut' }`; see {@link SystemCheckOptions}.
    */
-  check(options?: Pick<SystemCheckOptions, 'seed' | 'runs' | 'settings'>): void;
+  check(options?: Pick<SystemCheckOptions, 'seed' | 'runs' | 'strict' | 'settings'>): void;
   /** Returns a fast-check arbitrary of random behaviours. Each has a method `check()` that runs it. */
   behaviours(options?: Pick<SystemCheckOptions, 'settings'>): PortableArbitrary<GeneratedBehaviour>;
 }

@@ -1,6 +1,6 @@
 // @module-tag deep
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
@@ -162,6 +162,23 @@ test('the last line of a campaign has the gaps of all threads', async () => {
   expect(stdout.trimEnd().split('\n').at(-1)).toMatch(
     /^GREEN, but crash cannot happen .*; it never happened that tock is observed\.$/,
   );
+});
+
+test('with `strict`, a warning fails a campaign, its JUnit file and a check', {
+  tags: 'deep',
+}, async () => {
+  const folder = projectOf(
+    "programs: { a: 'a.js' }, faults: ['pause', 'crash'], spec: { initial: 0, next: { tick: () => 1 } }",
+    { 'a.js': TICKER },
+  );
+  const args = ['campaign', 'system.js', '--seed', '1', '--jobs', '1', '--runs', '4'];
+  const { code, stdout } = await ironfleet(folder, ...args, '--strict', '--junit', 'out.xml');
+  expect(code).toBe(1);
+  expect(stdout).toMatch(/--strict allows no warning\.\nNOT GREEN: crash cannot happen/);
+  expect(readFileSync(join(folder, 'out.xml'), 'utf8')).toMatch(/name="crash cannot.*<failure/);
+  const system = await load(folder);
+  system.check({ seed: 1, runs: 4 });
+  expect(() => system.check({ seed: 1, runs: 4, strict: true })).toThrow('crash cannot happen');
 });
 
 test('a failure from another world version is retried with other seeds, and never reported as fixed', async () => {
