@@ -40,7 +40,12 @@ function truncateLiteral(literal: string): string {
 }
 
 /** Splits SQL into tokens and fills in the parameters. Each run of white space and comments becomes one space. */
-function tokensOf(text: string, parameters: readonly string[], kind: 'postgres' | 'mariadb') {
+export function tokensOf(
+  text: string,
+  parameters: readonly string[],
+  kind: 'postgres' | 'mariadb',
+  formatLiteral = truncateLiteral,
+): string[] {
   const tokens: string[] = [];
   let unnumbered = 0;
   for (const [token] of text.slice(0, MAX_INPUT).matchAll(TOKENS[kind])) {
@@ -52,7 +57,7 @@ function tokensOf(text: string, parameters: readonly string[], kind: 'postgres' 
     } else {
       const index = kind === 'mariadb' && token === '?' ? unnumbered++ : parameterIndex(token);
       const value = parameters[index] ?? token;
-      tokens.push(isName(value) ? value : truncateLiteral(value));
+      tokens.push(isName(value) ? value : formatLiteral(value));
     }
   }
   while ([' ', ';'].includes(tokens.at(-1) ?? '')) tokens.pop();

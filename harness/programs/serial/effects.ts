@@ -1,8 +1,8 @@
 /** # The effects of requests: the contents of the databases, and the calls to other programs, all as tables */
-import { patternOf } from '../databases/wire/contents.ts';
+import { NOTIFY_REASON, patternOf, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
 import type { HttpRequest } from '../programDescription.ts';
 import { groupBy } from '../statements.ts';
-import type { ServerContents } from '../worldMessages.ts';
+import { EMBEDDED_REASON, type Omission, type ServerContents } from '../worldMessages.ts';
 
 export interface EffectTable {
   /** Such as `db.orders`, `cache.session:*` or `mailer.POST /send`. */
@@ -15,15 +15,22 @@ export interface EffectTable {
 
 export interface Effects {
   readonly tables: readonly EffectTable[];
-  /** The tables that were not read. A name that ends with `*` may stand for several. */
+  /** The tables that were not read, and all else that is not compared. A name that ends with `*` may stand for several. */
   readonly omitted: ServerContents['omitted'];
+  /** True if `omitted` has data that a program can update. A stream is only appended to. */
+  readonly hasUnreadState?: boolean;
   readonly hasSequences: boolean;
 }
+
+export type PartialEffects = Pick<Effects, 'tables' | 'omitted'>;
 
 /** An HTTP request that a program other than the server has received. */
 export interface ReceivedCall extends HttpRequest {
   readonly program: string;
 }
+
+/** The omissions of a server that concern messages. */
+const MESSAGE_REASONS = ['Redis stream', NOTIFY_REASON];
 
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 const IDEMPOTENT_METHODS = ['PUT', 'DELETE'];
@@ -51,10 +58,22 @@ function identityOf({ method, path, headers, body }: ReceivedCall): string | und
   return isIdempotent ? `${path} ${body}` : undefined;
 }
 
+const nameOf = ({ program, method, path }: ReceivedCall): string =>
+  `${program}.${method} ${patternOf(path.split('?')[0] ?? '')}`;
+
+function omissionsOf(call: ReceivedCall): readonly Omission[] {
+  const name = nameOf(call);
+  // A correct program may read more often under concurrency, as when two requests miss a cache.
+  if (SAFE_METHODS.includes(call.method)) return [{ name, reason: 'reads' }];
+  if (call.body.length > MAX_BODY_LENGTH)
+    return [{ name: `end of the body of ${name}`, reason: TOO_LARGE_REASON }];
+  return call.body.includes('\ufffd') ? [{ name: `bytes of ${name}`, reason: 'not UTF-8' }] : [];
+}
+
 function tablesOfCalls(calls: readonly ReceivedCall[]): readonly EffectTable[] {
   const groups = groupBy(
     calls.filter(({ method }) => !SAFE_METHODS.includes(method)),
-    ({ program, method, path }) => `${program}.${method} ${patternOf(path.split('?')[0] ?? '')}`,
+    nameOf,
   );
   return Array.from(groups, ([name, group]) => {
     const distinct = new Map(group.map((call, index) => [identityOf(call) ?? index, call]));
@@ -65,6 +84,7 @@ function tablesOfCalls(calls: readonly ReceivedCall[]): readonly EffectTable[] {
 export function effectsOf(
   servers: readonly ServerContents[],
   calls: readonly ReceivedCall[],
+  others: PartialEffects = { tables: [], omitted: [] },
 ): Effects {
   const stored = servers.flatMap(({ server, tables }) =>
     tables.map(
@@ -76,11 +96,16 @@ export function effectsOf(
       }),
     ),
   );
+  const unread = servers.flatMap(({ server, omitted }) =>
+    omitted.map(({ name, reason }) => ({ name: `${server}.${name}`, reason })),
+  );
+  const omitted = [...unread, ...calls.flatMap(omissionsOf), ...others.omitted];
   return {
-    tables: [...stored, ...tablesOfCalls(calls)],
-    omitted: servers.flatMap(({ server, omitted }) =>
-      omitted.map(({ name, reason }) => ({ name: `${server}.${name}`, reason })),
-    ),
+    tables: [...stored, ...tablesOfCalls(calls), ...others.tables],
+    omitted: [...new Map(omitted.map((each) => [`${each.reason} ${each.name}`, each])).values()],
+    hasUnreadState:
+      unread.some(({ reason }) => !MESSAGE_REASONS.includes(reason))
+      || others.omitted.some(({ reason }) => reason === EMBEDDED_REASON),
     hasSequences: servers.some(({ hasSequences }) => hasSequences),
   };
 }

@@ -11,6 +11,7 @@ import type { ProgramStep, StepOutput } from '../worldMessages.ts';
 import { minStallMs, stallViolation } from './burst.ts';
 import { serverOf } from './checkRequests.ts';
 import { type Effects, effectsOf, type ReceivedCall } from './effects.ts';
+import { messageEffectsOf } from './messageEffects.ts';
 import { countRequests, problemOf } from './requestGaps.ts';
 import {
   type HttpExchange,
@@ -85,9 +86,10 @@ export class RequestChecker extends SpecChecker {
     return this.calls.size > this.#exchanges.size ? [...this.calls.values()].at(-1) : undefined;
   }
 
+  readonly #kindOf = (name: string) => this.#deployment.programs[name]?.database?.kind;
+
   transcript(maxLines = MAX_TRANSCRIPT_LINES): Transcript {
-    const kindOf = (name: string) => this.#deployment.programs[name]?.database?.kind;
-    return new Transcript(this.steps, kindOf, maxLines);
+    return new Transcript(this.steps, this.#kindOf, maxLines);
   }
 
   /** Only for the behaviour in which a request of `concurrent` is sent alone, in its default order. */
@@ -134,7 +136,8 @@ export class RequestChecker extends SpecChecker {
     super.onOutput(step, output);
     if (output.type === 'request') this.#onRequest(step.program, output.request);
     if (output.type === 'contents') {
-      this.effects = effectsOf(output.servers, this.#receivedCalls);
+      const messages = messageEffectsOf(output.recorded, this.steps, this.#kindOf);
+      this.effects = effectsOf(output.servers, this.#receivedCalls, messages);
       this.contentsStep = this.steps.length - 1;
       for (const { name, reason } of this.effects.omitted) this.addUncompared(name, reason);
     }

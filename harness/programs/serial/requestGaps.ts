@@ -22,8 +22,8 @@ import {
 } from './requests.ts';
 
 const NO_SUCCESS_GAP = 'no concurrent request succeeded';
-const STATE_UNREAD_GAP =
-  'each request always got the same status and no state was read, so a lost update would not show; read the state in `requests.after`';
+const unreadGap = (extent: string): string =>
+  `each request always got the same status and ${extent}, so a lost update would not show; read the state in \`requests.after\``;
 
 /**
  * True if the comparison covered more than a constant status. A redirect in `after` does not count: it leads to a
@@ -98,13 +98,17 @@ export function countRequests(
       if (transcript !== undefined) count('transcripts', errorKey(gap, transcript), 1);
     }
   }
+  if (spec === undefined && invariants === undefined) countStateReads(checker, count);
+}
+
+function countStateReads(checker: CheckedRequests, count: AddCount): void {
+  const { tables = [], hasUnreadState } = checker.effects ?? {};
   // Failed requests are reported as a separate gap.
-  const { tables = [], omitted = [] } = checker.effects ?? {};
-  const hasContents = omitted.length === 0 && tables.some(({ kind }) => kind === 'rows');
-  const isStateUnread =
-    !hasContents
-    && !showsState(checker.exchanges('concurrent', 'after'))
-    && !concurrent.every(problemOf);
-  if (spec === undefined && invariants === undefined)
-    count('expected', STATE_UNREAD_GAP, !isStateUnread);
+  const needsNoContents =
+    showsState(checker.exchanges('concurrent', 'after'))
+    || checker.exchanges('concurrent').every(problemOf);
+  const isRead = needsNoContents || tables.some(({ kind }) => kind !== 'calls');
+  count('expected', unreadGap('no state was read'), isRead);
+  const isComplete = needsNoContents || !hasUnreadState;
+  if (isRead) count('expected', unreadGap('only a part of the state was read'), isComplete);
 }

@@ -12,6 +12,7 @@ export const MAX_CONTENTS_BYTES = 8 * MAX_TABLE_BYTES;
 export const SEQUENCE_OFFSET = 20_000;
 
 export const TOO_LARGE_REASON = 'too large';
+export const NOTIFY_REASON = 'NOTIFY in a function';
 
 /** Replaces each part of a key or a path that looks like an id with `*`. */
 export const patternOf = (name: string): string =>

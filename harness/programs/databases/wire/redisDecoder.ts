@@ -19,6 +19,8 @@ const COMMANDS = {
 const REPLIES = { values: 200, itemsPerAggregate: 2 * MAX_ITEMS_SHOWN, bytes: 0 };
 
 const VOLATILE = /^(INFO|MEMORY|CLIENT LIST|CLIENT INFO)$/;
+const WITH_SOURCE = /^(EVAL|SCRIPT LOAD|FUNCTION)$/;
+const PUBLISH_CALL = /\(\s*["']s?publish["']/i;
 const NO_REPLY: ResultEvent = { type: 'result', text: 'no reply requested', outcome: 'ok' };
 
 interface Command {
@@ -81,7 +83,10 @@ export class RedisDecoder extends BaseDecoder {
       return;
     }
     const text = commandText(command, this.#scriptIn(name, command.items));
-    this.emit({ type: 'statement', text, parameters: [] });
+    const mayPublish =
+      WITH_SOURCE.test(name)
+      && command.items.some(({ bytes }) => PUBLISH_CALL.test(bytes.toString('latin1')));
+    this.emit({ type: 'statement', text, parameters: [], ...(mayPublish && { mayPublish }) });
     this.#pending.push({
       name,
       isSilent: this.#isSilent(name, command.length === 3 ? keywordOf(third) : ''),

@@ -282,6 +282,21 @@ export class MemoryDisk {
     });
   }
 
+  /** Returns a text for the path of each written or deleted file, which changes when the file does. */
+  fileVersions(): ReadonlyMap<string, string> {
+    const versions = new Map<string, string>();
+    const visit = (inode: Inode | undefined, path: string): void => {
+      if (inode === undefined) {
+        if (this.isVisible(path) && realStat(path)) versions.set(path, 'deleted');
+      } else if (inode.entries) {
+        for (const [name, child] of inode.entries) visit(child, path + sep + name);
+      } else if (inode.real !== path)
+        versions.set(path, `${inode.number} ${inode.size} ${inode.modified}`);
+    };
+    visit(this.#root, '');
+    return versions;
+  }
+
   /** Returns all written files, as the initial contents of other disks. */
   save(): SavedFiles {
     const written = this.#writtenFiles();

@@ -4,7 +4,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { compileFunction } from 'node:vm';
 import { builtIn, internalBinding, perProgram, replace } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
-import { polling } from './tcp.ts';
+import { effectRecorderOf } from '../effects/effectRecorder.ts';
+import { polling, type Tcp } from './tcp.ts';
 
 /** The limit on how much of a request body is recorded. */
 const MAX_BODY_BYTES = 1_000_000;
@@ -50,7 +51,40 @@ export function simulateHttp(): void {
     return parser;
   });
   simulateFetch();
+  tapTlsWrites();
 }
+
+interface SocketWrite {
+  readonly chunk: string | Buffer;
+  readonly encoding: BufferEncoding;
+}
+
+interface TlsSocket {
+  readonly connecting: boolean;
+  readonly _handle?: { readonly _parent?: Tcp } | null;
+}
+
+/** Passes the plaintext of TLS to the tap of the connection, which otherwise cannot tell HTTP from other protocols. */
+function tapTlsWrites(): void {
+  const { TLSSocket } = builtIn<typeof import('node:tls')>('node:tls');
+  replace<[boolean, SocketWrite['chunk'] | SocketWrite[], BufferEncoding], TlsSocket>(
+    TLSSocket.prototype,
+    '_writeGeneric',
+    ({ self, real }, ...args) => {
+      const [, data, encoding] = args;
+      const socket = self._handle?._parent;
+      // Node repeats the call once the socket has connected.
+      if (socket?.tap && !self.connecting) {
+        const writes = Array.isArray(data) ? data : [{ chunk: data, encoding }];
+        for (const each of writes) socket.tap.onTlsWrite(socket.side, bytesOf(each));
+      }
+      return real(...args);
+    },
+  );
+}
+
+const bytesOf = ({ chunk, encoding }: SocketWrite): Buffer =>
+  typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk;
 
 interface Parser {
   readonly socket: unknown;
@@ -168,6 +202,7 @@ function observeRequest(
     });
   }
   if (!program.machine.config.reportsRequests) return;
+  effectRecorderOf(program.world)?.onHttpRequest(program.machine, socket.localPort);
   const chunks: Buffer[] = [];
   let length = 0;
   // The parser passes the body to `push`, whether or not the program reads it. HTTP/2 uses an underlying stream.

@@ -122,9 +122,6 @@ export function whenReachable(
     );
 }
 
-/** True if a connection that starts with these bytes uses TLS. */
-export const isTls = (bytes: Buffer): boolean => bytes[0] === 0x16 && bytes[1] === 0x03;
-
 /** How much of a packet is scanned for text. */
 const MAX_SCANNED_BYTES = 400;
 /** How much of that text is shown. */

@@ -13,6 +13,9 @@ import type { FaultKind } from '../../scenario.ts';
 import { Errno, type Inode, SOCKET } from '../core/inode.ts';
 import { builtIn, errno, internalBinding, running } from '../core/seams.ts';
 import type { Handle, SimProgram, WorldMachine } from '../core/simProgram.ts';
+import { isTls } from '../core/tlsRecord.ts';
+import type { ConnectionEnd, ConnectionTap } from '../effects/connectionTap.ts';
+import { effectRecorderOf } from '../effects/effectRecorder.ts';
 import { drawError, drawRareResult, shorterLength } from './callResults.ts';
 import { simulateDescriptors } from './descriptors.ts';
 import { Endpoint, MAX_READ } from './endpoint.ts';
@@ -20,7 +23,6 @@ import { reportMongodbPort } from './mongodb.ts';
 import {
   CONNECT_RETRY,
   isLoopback,
-  isTls,
   isWildcard,
   latencyOf,
   machineAt,
@@ -99,6 +101,9 @@ function listenersOn(machine: WorldMachine): Listeners {
 
 export class Tcp extends JSStream {
   onconnection?: (status: number, accepted?: Tcp) => void;
+  /** Set if the traffic is recorded. Both ends share it. */
+  tap: ConnectionTap | undefined;
+  side: ConnectionEnd = 'client';
   readonly #program = running.program as SimProgram;
   readonly #handle: Handle & Pick<Tcp, 'breakOff' | 'blackhole'> & { readonly socket: Tcp };
   readonly #endpoint = new Endpoint(this.#program, () => this.#poll());
@@ -360,6 +365,10 @@ export class Tcp extends JSStream {
     running.program = previousProgram;
     socket.#endpoint.pairWith(client.#endpoint, this.#file === undefined);
     socket.#state = 'open';
+    const port = this.#file ? undefined : this.#local.port;
+    client.tap = effectRecorderOf(this.#program.world)?.tap(client.#machine, this.#machine, port);
+    socket.tap = client.tap;
+    socket.side = 'server';
     socket.#local = isProxied ? this.#local : (client.#remote as Address);
     socket.#remote = isProxied ? addressOf(this.#local.address, this.#freePort()) : client.#local;
     this.#program.world.schedule(this.#program, 0, 'accept', () => {
@@ -448,6 +457,7 @@ export class Tcp extends JSStream {
     const count = this.#pendingWrites.length > 0 ? 0 : this.#writeNow(bytes);
     if (typeof count === 'string') return errno(count);
     this.bytesWritten += bytes.length;
+    this.tap?.onWrite(this.side, bytes);
     if (count === bytes.length) return 0;
     this.#pendingWrites.push({
       rest: bytes.subarray(count),

@@ -1,0 +1,57 @@
+/**
+ * # Turns the messages that are not HTTP calls into tables
+ *
+ * A destination is named instead if a correct program may send it other messages than in a serial run.
+ */
+import type { DatabaseKind } from '../databases/definitions.ts';
+import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
+import { groupBy } from '../statements.ts';
+import type { ProgramStep, RecordedEffects, SentMessage } from '../worldMessages.ts';
+import type { EffectTable, PartialEffects } from './effects.ts';
+import { publicationsIn } from './publications.ts';
+
+/**
+ * Returns the steps of the requests and all that they have led to. A timer counts only if it leads to a response. Others
+ * may send heartbeats, or one message for several requests.
+ */
+function workOf(requestSteps: readonly number[], steps: readonly ProgramStep[]): Set<number> {
+  const awaited = new Set<number | undefined>();
+  for (const [index, { cause, output }] of [...steps.entries()].reverse())
+    if (awaited.has(index) || output.some(({ type }) => type === 'reply')) awaited.add(cause);
+  const work = new Set(requestSteps);
+  for (const [index, { cause, action }] of steps.entries()) {
+    const isBackground = action === 'timer' && !awaited.has(index);
+    if (cause !== undefined && work.has(cause) && !isBackground) work.add(index);
+  }
+  return work;
+}
+
+export function messageEffectsOf(
+  recorded: RecordedEffects | undefined,
+  steps: readonly ProgramStep[],
+  kindOf: (server: string) => DatabaseKind | undefined,
+): PartialEffects {
+  const { requestSteps = [], messages = [] } = recorded ?? {};
+  const [start = steps.length] = requestSteps;
+  const requested = workOf(requestSteps, steps);
+  const hasCrash = steps.some(({ fault }) => fault);
+  const reasonOf = ({ omissionReason, step, isLossy }: SentMessage): string | undefined => {
+    if (omissionReason !== undefined) return omissionReason;
+    if (hasCrash && isLossy) return 'after a crash';
+    return step === undefined || requested.has(step) ? undefined : 'sent in the background';
+  };
+  const all = [...messages, ...publicationsIn(steps, kindOf)].filter(
+    ({ step = start }) => step >= start,
+  );
+  const tables: EffectTable[] = [];
+  const omitted = [...(recorded?.omitted ?? [])];
+  for (const [name, group] of groupBy(all, (each) => each.name)) {
+    const reason =
+      group.length > MAX_TABLE_ROWS ? TOO_LARGE_REASON : group.map(reasonOf).find(Boolean);
+    if (reason === undefined) {
+      tables.push({ name, kind: 'calls', rows: JSON.stringify(group.map(({ row = {} }) => row)) });
+      omitted.push({ name: `bodies of ${name}`, reason: 'only counted' });
+    } else omitted.push({ name, reason });
+  }
+  return { tables, omitted };
+}

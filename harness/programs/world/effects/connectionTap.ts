@@ -1,0 +1,118 @@
+/**
+ * # Decodes a connection between two Node programs
+ *
+ * In an unknown protocol, a read looks like a write, and a pool's handshake like a call. A correct program sends more of
+ * both under concurrency. So lines and WebSocket messages are counted only if the connection is older than the requests,
+ * and if only one end sends.
+ */
+import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../../databases/wire/contents.ts';
+import { isBinary, utf8Of } from '../../databases/wire/text.ts';
+import { isTls } from '../core/tlsRecord.ts';
+import { LineReader, WebSocketReader } from './messageReaders.ts';
+import { type Mail, SMTP_GREETING, SmtpDecoder } from './smtp.ts';
+
+export type ConnectionEnd = 'client' | 'server';
+
+/** Returns the number of the current step, or `undefined` before the concurrent requests. */
+type StepClock = () => number | undefined;
+
+const HTTP_REQUEST = /^[A-Z-]+ (?:[/*]|https?:)/;
+const UPGRADE = /^HTTP\/1\.1 101/;
+const END_OF_HEADERS = '\r\n\r\n';
+
+export class ConnectionTap {
+  protocol: 'HTTP' | 'SMTP' | 'WebSocket' | 'lines' | 'binary' | undefined;
+  readonly mails: Mail[] = [];
+  /** The step of each line or WebSocket message. */
+  readonly messageSteps: number[] = [];
+  /** The ends that have sent something during the requests. */
+  readonly #senders = new Set<ConnectionEnd>();
+  readonly #clock: StepClock;
+  readonly #isNew: boolean;
+  readonly #lines = new LineReader();
+  readonly #frames = { client: new WebSocketReader(), server: new WebSocketReader() };
+  readonly #smtp = new SmtpDecoder((mail) => {
+    if (this.mails.length <= MAX_TABLE_ROWS) this.mails.push(mail);
+  });
+  #isEncrypted = false;
+
+  constructor(clock: StepClock) {
+    this.#clock = clock;
+    this.#isNew = clock() !== undefined;
+  }
+
+  get isUsed(): boolean {
+    return this.#senders.size > 0;
+  }
+
+  /** Why `mails` and `messageSteps` do not stand for what was sent, if they do not. */
+  get omissionReason(): string | undefined {
+    const { protocol, mails, messageSteps } = this;
+    if (mails.length + messageSteps.length > MAX_TABLE_ROWS) return TOO_LARGE_REASON;
+    if (protocol === 'SMTP' && !this.#smtp.hasStopped) return undefined;
+    const isOneWay = !this.#isNew && this.#senders.size === 1;
+    const hasMessages = protocol !== 'binary' && messageSteps.length > 0;
+    return isOneWay && hasMessages ? undefined : 'unknown protocol';
+  }
+
+  /** Called with the bytes on the wire. */
+  onWrite(from: ConnectionEnd, bytes: Buffer): void {
+    this.#isEncrypted ||= isTls(bytes) && (this.protocol ?? 'SMTP') === 'SMTP';
+    if (!this.#isEncrypted) this.#onPlaintext(from, bytes);
+    else if (this.protocol === undefined) this.#addSender(from);
+  }
+
+  /** Called with what a program writes to a TLS socket, which may precede the handshake. */
+  onTlsWrite(from: ConnectionEnd, bytes: Buffer): void {
+    this.#isEncrypted = true;
+    this.#onPlaintext(from, bytes);
+  }
+
+  #onPlaintext(from: ConnectionEnd, bytes: Buffer): void {
+    if (bytes.length === 0) return;
+    if (this.protocol === 'WebSocket') {
+      this.#addMessages(from, this.#frames[from].count(bytes));
+      return;
+    }
+    this.#addSender(from);
+    const start = utf8Of(bytes);
+    if (from === 'client') this.protocol ??= protocolOf(start);
+    if (this.protocol === 'SMTP') {
+      if (from === 'client') this.#smtp.fromClient(bytes);
+      else this.#smtp.fromServer(bytes);
+    } else if (this.protocol !== 'HTTP') this.#onText(from, bytes, start);
+    else if (from === 'server' && UPGRADE.test(start)) this.#onUpgrade(bytes, start);
+  }
+
+  #onText(from: ConnectionEnd, bytes: Buffer, start: string): void {
+    if (isBinary(start)) this.protocol = 'binary';
+    if (this.protocol === 'binary' || this.#isNew || this.#clock() === undefined) return;
+    for (const _ of this.#lines.read(bytes)) {
+      if (this.messageSteps.length > MAX_TABLE_ROWS) return;
+      this.#addMessages(from, 1);
+    }
+  }
+
+  #onUpgrade(bytes: Buffer, start: string): void {
+    const end = bytes.indexOf(END_OF_HEADERS);
+    this.protocol = end >= 0 && /websocket/i.test(start) ? 'WebSocket' : 'binary';
+    this.#onPlaintext('server', bytes.subarray(end + END_OF_HEADERS.length));
+  }
+
+  #addSender(from: ConnectionEnd): void {
+    if (this.#clock() !== undefined) this.#senders.add(from);
+  }
+
+  #addMessages(from: ConnectionEnd, count: number): void {
+    const step = this.#clock();
+    if (step === undefined || count === 0) return;
+    this.#senders.add(from);
+    for (let index = 0; index < count && this.messageSteps.length <= MAX_TABLE_ROWS; index++)
+      this.messageSteps.push(step);
+  }
+}
+
+function protocolOf(start: string): ConnectionTap['protocol'] {
+  if (SMTP_GREETING.test(start)) return 'SMTP';
+  return HTTP_REQUEST.test(start) ? 'HTTP' : 'lines';
+}
