@@ -1,14 +1,19 @@
 import { expect, test } from 'vitest';
-import { backendWith, serverWith, verdictIn } from '../../testing/backends.ts';
+import { Random } from '../../simulation/random.ts';
+import { backendWith, deploymentIn, serverWith, verdictIn } from '../../testing/backends.ts';
+import { run } from '../behaviour.ts';
+import { differenceOf } from '../difference.ts';
 
 /** A pre-shared key needs no certificate. */
 const TLS = "ciphers: 'PSK', maxVersion: 'TLSv1.2', checkServerIdentity() {}";
+const TLS_CLIENT = `${TLS}, pskCallback: () => ({ psk: Buffer.alloc(16), identity: 'a' })`;
 
 const PEER = String.raw`import net from 'node:net';
   import tls from 'node:tls';
   const smtp = (socket) => socket.on('data', (line) => socket.write(/^DATA/.test(line) ? '354 go\r\n' : '250 ok\r\n')).write('220 hi\r\n');
   net.createServer(smtp).listen(25);
-  tls.createServer({ ${TLS}, pskCallback: () => Buffer.alloc(16) }, smtp).listen(465);
+  const secure = tls.createServer({ ${TLS}, pskCallback: () => Buffer.alloc(16) }, smtp).listen(465);
+  net.createServer((socket) => socket.once('data', () => socket.write('220 go\r\n', () => secure.emit('connection', socket)))).listen(587);
   net.createServer((socket) => socket.pipe(socket)).listen(7);
   net.createServer((socket) => socket.resume()).listen(9);
   ${serverWith('{}')}`;
@@ -42,7 +47,7 @@ const PEERS = {
 };
 
 /** `/once` runs `send` twice if requests overlap. `/each` runs it for every request, which is correct. */
-function verdictOf(kind: string, path: '/once' | '/each', send: string): Promise<string> {
+function backendOf(kind: string, path: '/once' | '/each', send: string): string {
   const [peer, start] = PEERS[kind];
   const api = `import { once } from 'node:events';
     import fs from 'node:fs';
@@ -55,8 +60,10 @@ function verdictOf(kind: string, path: '/once' | '/each', send: string): Promise
   const ws = "import { WebSocketServer } from 'ws'; new WebSocketServer({ port: 80 });";
   const parts = `programs: { peer: ${peer}, api: { run: './api.js', after: 'peer' } },
     requests: { to: 'http://api', concurrent: ['POST ${path}'] }`;
-  return verdictIn(backendWith({ 'api.js': api, 'peer.js': PEER, 'ws.js': ws }, parts), 4);
+  return backendWith({ 'api.js': api, 'peer.js': PEER, 'ws.js': ws }, parts);
 }
+
+const verdictOf = (...args: Parameters<typeof backendOf>) => verdictIn(backendOf(...args), 4);
 
 async function expectCounted([kind, name, send]: string[]): Promise<void> {
   expect(await verdictOf(kind, '/once', send)).toContain(`peer.${name} has 1 extra call`);
@@ -71,11 +78,7 @@ test.for([
 ])('%s: a repeated %s is refused', expectCounted);
 
 test.for([
-  [
-    'node',
-    'SMTP',
-    `await mail(() => tls.connect(465, 'peer', { ${TLS}, pskCallback: () => ({ psk: Buffer.alloc(16), identity: 'a' }) }))`,
-  ],
+  ['node', 'SMTP', `await mail(() => tls.connect(465, 'peer', { ${TLS_CLIENT} }))`],
   ['node', 'port 9', "sink.write('paid\\n')"],
   ['ws', 'port 80', "socket.send('paid'); socket.ping()"],
   ['redis', 'SPUBLISH user:*', "await redis.multi().spublish('user:' + Date.now(), 'a b').exec()"],
@@ -87,6 +90,19 @@ test.for([
     "await sql({ text: 'select pg_notify($1, $2)', values: ['paid', 'a from b'] })",
   ],
 ])('%s: a repeated message to %s is refused (%#)', { tags: 'deep' }, expectCounted);
+
+test('STARTTLS keeps a behaviour deterministic', async () => {
+  const send = `const socket = net.connect(587, 'peer');
+    socket.write('STARTTLS\\r\\n');
+    await once(socket, 'data');
+    await mail(() => tls.connect({ socket, ${TLS_CLIENT} }))`;
+  const deployment = await deploymentIn(backendOf('node', '/each', send));
+  const scenario = deployment.generateScenario(new Random(1), undefined);
+  const stepsOf = () => run(deployment, scenario, 1, undefined).checker.steps;
+  const steps = stepsOf();
+  expect(JSON.stringify(steps)).toContain('gets 200');
+  expect(differenceOf(steps, stepsOf())).toBeUndefined();
+});
 
 test('what is not compared is named', async () => {
   const send = `fs.appendFileSync('audit.log', 'paid');

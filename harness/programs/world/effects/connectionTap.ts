@@ -9,7 +9,7 @@ import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../../databases/wire/contents.
 import { isBinary, utf8Of } from '../../databases/wire/text.ts';
 import { isTls } from '../core/tlsRecord.ts';
 import { LineReader, WebSocketReader } from './messageReaders.ts';
-import { type Mail, SMTP_GREETING, SmtpDecoder } from './smtp.ts';
+import { type Mail, SMTP_HELLO, SmtpDecoder } from './smtp.ts';
 
 export type ConnectionEnd = 'client' | 'server';
 
@@ -113,6 +113,6 @@ export class ConnectionTap {
 }
 
 function protocolOf(start: string): ConnectionTap['protocol'] {
-  if (SMTP_GREETING.test(start)) return 'SMTP';
+  if (SMTP_HELLO.test(start)) return 'SMTP';
   return HTTP_REQUEST.test(start) ? 'HTTP' : 'lines';
 }

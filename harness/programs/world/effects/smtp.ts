@@ -10,7 +10,7 @@ export interface Mail {
 const MAX_RECIPIENTS = 1_000;
 const MAX_SUBJECT_LENGTH = 1_000;
 
-export const SMTP_GREETING = /^(?:(?:EHLO|HELO|LHLO)\s|MAIL FROM:)/i;
+export const SMTP_HELLO = /^(?:(?:EHLO|HELO|LHLO)\s|MAIL FROM:)/i;
 
 export class SmtpDecoder {
   /** True once the client has sent a mail with BDAT, which is not decoded. */
