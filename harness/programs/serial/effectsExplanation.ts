@@ -1,13 +1,20 @@
 /** # Explains how the effects of requests differ from those of a serial order */
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { show, showBoth } from '../../../spec/framework/difference.ts';
+import type { DifferingTable } from '../../evidence/record/record.ts';
 import type { TableDifference } from './outcomes.ts';
+import type { ValueDifference } from './renaming.ts';
 
 const MAX_TABLES = 4;
 /** Limits on the rows of a table that are shown, and on the columns of a changed row. */
 const MAX_ROWS = 2;
 const MAX_COLUMNS = 3;
 const MAX_ROW_LENGTH = 120;
+
+interface EffectDifferences {
+  readonly tables: readonly TableDifference[];
+  readonly values: readonly ValueDifference[];
+}
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -25,7 +32,7 @@ function changedRows({ extra, missing, mask }: TableDifference) {
 }
 
 /** Empty if the number of rows differs. */
-export const differingColumns = (table: TableDifference): readonly string[] =>
+const differingColumns = (table: TableDifference): readonly string[] =>
   table.extra.length === table.missing.length
     ? [...new Set(changedRows(table).flatMap(({ columns }) => columns))]
     : [];
@@ -76,7 +83,7 @@ function formatTable(table: TableDifference): readonly string[] {
   ];
 }
 
-export function formatTables(tables: readonly TableDifference[]): readonly string[] {
+function formatTables(tables: readonly TableDifference[]): readonly string[] {
   const others = tables.slice(MAX_TABLES).map(({ name }) => name);
   return [
     ...tables.slice(0, MAX_TABLES).flatMap(formatTable),
@@ -84,12 +91,69 @@ export function formatTables(tables: readonly TableDifference[]): readonly strin
   ];
 }
 
-export function formatIgnoreHint(tables: readonly TableDifference[]): string {
-  const names = tables.slice(0, MAX_TABLES).flatMap((table) => {
+/** The most specific differences, one for each field. They may only follow from a difference in other tables. */
+function mainValues({ tables, values }: EffectDifferences): readonly ValueDifference[] {
+  const specific = values.filter(({ kind }) => tables.length === 0 && kind === values[0]?.kind);
+  return [...new Map(specific.map((each) => [each.mask.path, each])).values()].slice(0, MAX_TABLES);
+}
+
+function formatValue({ kind, mask: { path }, actual, expected }: ValueDifference): string {
+  const value = show(actual?.text, MAX_ROW_LENGTH);
+  const seconds = (ms = 0): string => `${showCount(Math.round(ms / 1_000))} s`;
+  switch (kind) {
+    case 'value':
+    case 'time':
+      return `${path} is ${value} instead of ${show(expected?.text, MAX_ROW_LENGTH)}.`;
+    case 'lifetime':
+      return `${path} expires in ${seconds(actual?.amount)} instead of ${seconds(expected?.amount)}.`;
+    case 'age':
+      return actual?.amount === 1
+        ? `${path} is ${value} as before the requests, instead of a new value.`
+        : `${path} has the new value ${value} instead of one from before the requests.`;
+    case 'equality':
+      return `${path} has the value ${value} ${plural(actual?.amount ?? 0, 'time')} instead of ${expected?.amount ?? 0}.`;
+    default:
+      return `${path} links other rows by its value ${value}.`;
+  }
+}
+
+export const formatEffects = (differences: EffectDifferences): readonly string[] => [
+  ...formatTables(differences.tables),
+  ...mainValues(differences).map(formatValue),
+];
+
+export const differingTables = (differences: EffectDifferences): readonly DifferingTable[] => [
+  ...differences.tables.map((table) => ({ table: table.name, columns: differingColumns(table) })),
+  ...mainValues(differences).map(({ part, mask }) => ({
+    table: part.mask.path,
+    columns: mask.path.slice(part.mask.path.length).split('.').slice(1, 2),
+  })),
+];
+
+export const hasExtraCall = ({ tables }: EffectDifferences): boolean =>
+  tables.some(({ kind, extra, missing }) => kind === 'calls' && extra.length > missing.length);
+
+/** Names the likeliest cause. */
+export function formatAdvice(differences: EffectDifferences): readonly string[] {
+  if (hasExtraCall(differences))
+    return ['Claim the work in one atomic step before the call, or send an idempotency key.'];
+  const stored = differences.tables.filter(({ kind }) => kind !== 'calls');
+  const kinds = mainValues(differences).map(({ kind }) => kind);
+  if (stored.some(({ missing }) => missing.length > 0) || kinds.some((kind) => kind !== 'equality'))
+    return ['An update may have been lost. Lock what you read, or change it in one statement.'];
+  return stored.length + kinds.length > 0
+    ? ['Several requests may have passed the same check. Add a unique index, or a lock.']
+    : [];
+}
+
+export function formatIgnoreHint(differences: EffectDifferences): string {
+  const tables = differences.tables.slice(0, MAX_TABLES).map((table) => {
     const columns = differingColumns(table);
     return columns.length === 1 && table.kind === 'rows'
       ? `${table.name}.${columns[0]}`
       : table.name;
   });
-  return `If that is harmless, as in a log, add to \`requests\`: ignore: [${names.map((name) => `'${name}'`).join(', ')}]`;
+  const fields = mainValues(differences).map(({ mask }) => mask.path);
+  const names = [...tables, ...fields].map((name) => `'${name}'`);
+  return `If the difference is harmless, as in a log, add to \`requests\`: ignore: [${names.join(', ')}]`;
 }

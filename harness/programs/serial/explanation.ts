@@ -2,26 +2,25 @@
 
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
-import { showBoth } from '../../../spec/framework/difference.ts';
+import { show, showBoth } from '../../../spec/framework/difference.ts';
+import { groupBy } from '../statements.ts';
 import type { ProgramStep } from '../worldMessages.ts';
-import { formatIgnoreHint, formatTables } from './effectsExplanation.ts';
-import type { Outcome, OutcomeMasks, TableDifference } from './outcomes.ts';
+import type { ForeignValue } from './bodies.ts';
+import {
+  formatAdvice,
+  formatEffects,
+  formatIgnoreHint,
+  hasExtraCall,
+} from './effectsExplanation.ts';
+import type { Outcome, OutcomeMasks } from './outcomes.ts';
 import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
 import { formatIndex, type HttpReply } from './requests.ts';
-
-export interface SerialComparison {
-  readonly order: readonly HttpExchange[];
-  /** The exchanges of the concurrent run: `order`, followed by `after`. */
-  readonly observed: readonly HttpExchange[];
-  readonly serial: Outcome;
-  /** The indexes at which the concurrent and the serial replies differ. */
-  readonly mismatches: readonly number[];
-  readonly tables: readonly TableDifference[];
-  readonly masks: OutcomeMasks;
-}
+import type { SerialComparison } from './serialComparer.ts';
 
 const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
 const MAX_ORDERS = 3;
+const MAX_TALLIED = 4;
+const MAX_VALUE_LENGTH = 60;
 
 const list = (items: readonly string[]): string => new Intl.ListFormat('en').format(items);
 
@@ -35,13 +34,23 @@ const serialText = ({ replies, violatedClause }: Outcome, index: number): string
 const haveSameName = (exchanges: readonly HttpExchange[]): boolean =>
   exchanges.length > 1 && exchanges.every(({ name }) => name === exchanges[0]?.name);
 
+/** Such as `201 (5 times) and 403 (27 times)`. */
+function formatTally(texts: readonly string[]): string {
+  const counts = Array.from(groupBy(texts, String), ([text, { length }]) =>
+    length === 1 ? text : `${text} (${length} times)`,
+  );
+  const rest = counts.splice(MAX_TALLIED).length;
+  return list([...counts, ...(rest > 0 ? [plural(rest, 'other')] : [])]);
+}
+
 function formatConcurrent(exchanges: readonly HttpExchange[]): string {
   const { length } = exchanges;
   const name = exchanges[0]?.name;
   const texts = exchanges.toSorted((a, b) => a.lastStep - b.lastStep).map(observedText);
   if (!haveSameName(exchanges))
     return `${list(exchanges.map((each) => `${each.name} got ${observedText(each)}`))}.`;
-  if (new Set(texts).size > 1) return `${length} × ${name} got ${list(texts)}.`;
+  if (new Set(texts).size > 1)
+    return `${length} × ${name} got ${length > ORDINALS.length ? formatTally(texts) : list(texts)}.`;
   return `${length === 2 ? 'Both' : `All ${length}`} ${name} got ${texts[0]}.`;
 }
 
@@ -71,11 +80,12 @@ function formatOrder(order: readonly HttpExchange[], isOnly: boolean): string {
   return `In the order ${names.join(' → ')}`;
 }
 
-function formatSerial(
-  start: string,
-  { order, observed, serial, mismatches, tables, masks }: SerialComparison,
-): readonly string[] {
-  const outcomes = mismatches.map((index) => {
+function formatSerial(start: string, comparison: SerialComparison): readonly string[] {
+  const { order, observed, serial, mismatches, masks } = comparison;
+  const listed = mismatches.filter(
+    (index) => order.length <= ORDINALS.length || index >= order.length,
+  );
+  const outcomes = listed.map((index) => {
     const name = observed[index]?.name ?? '';
     const isRepeated = order.filter((each) => each.name === name).length > 1;
     const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
@@ -87,19 +97,24 @@ function formatSerial(
     );
     return `${subject} gets ${serialText(serial, index)}${detail}`;
   });
-  const replies = outcomes.length > 0 ? list(outcomes) : 'the responses are the same';
-  if (tables.length === 0) return [`${start}, ${replies}.`];
-  return [
-    `${start}, ${replies}. Compared with that:`,
-    ...formatTables(tables).map((line) => `  ${line}`),
-  ];
+  if (listed.length < mismatches.length)
+    outcomes.unshift(`they get ${formatTally(order.map((_, index) => serialText(serial, index)))}`);
+  const effects = formatEffects(comparison);
+  const replies =
+    outcomes.length > 0
+      ? list(outcomes)
+      : `the ${comparison.bodyFields.length + comparison.values.length > 0 ? 'statuses' : 'responses'} are the same`;
+  if (effects.length === 0) return [`${start}, ${replies}.`];
+  return [`${start}, ${replies}. Compared with that:`, ...effects.map((line) => `  ${line}`)];
 }
 
 /** Servers with optimistic or advisory locks send these to the loser of a race, on purpose. */
 const CONFLICTS = [409, 412, 423, 429, 503];
 
-function formatHint({ order, mismatches, tables }: SerialComparison): readonly string[] {
-  if (mismatches.length === 0) return [formatIgnoreHint(tables)];
+function formatHint(comparison: SerialComparison): readonly string[] {
+  const { order, mismatches } = comparison;
+  if (mismatches.length === 0) return [...formatAdvice(comparison), formatIgnoreHint(comparison)];
+  if (hasExtraCall(comparison)) return formatAdvice(comparison);
   const [conflict] = mismatches.flatMap((index) => {
     const { status = 0, rejection } = order[index]?.reply ?? {};
     if (rejection !== undefined) return JSON.stringify(rejection);
@@ -123,7 +138,7 @@ export function formatRace(
   closest: readonly SerialComparison[],
 ): readonly string[] {
   const shown = closest.slice(0, MAX_ORDERS);
-  const retryableCount = concurrent.length - (closest[0]?.order.length ?? 0);
+  const retryableCount = concurrent.length - (closest[0]?.order ?? concurrent).length;
   const omittedCount = closest.length - shown.length;
   return [
     formatConcurrent(concurrent),
@@ -136,6 +151,24 @@ export function formatRace(
       ? [`The outcome differs in ${plural(omittedCount, 'more order')} too.`]
       : []),
     ...shown.slice(0, 1).flatMap(formatHint),
+  ].map(terminalLine);
+}
+
+export function formatForeign({
+  request,
+  actual,
+  expected,
+  owner,
+}: ForeignValue): readonly string[] {
+  const shown = (value: unknown): string => show(value, MAX_VALUE_LENGTH);
+  const name = actual.field.replaceAll('[]', '').replace(/^\.|\.length$/g, '');
+  return [
+    `In the response to ${request.name}, ${actual.field.slice(1)} is ${shown(actual.value)}.`,
+    `No serial order gives it that value${expected ? `; one gives ${shown(expected.value)}` : ''}.`,
+    owner
+      ? `The value belongs to ${owner.name} (${owner.planned && formatIndex(owner.planned.request)}). Look for a variable that requests share across an await.`
+      : 'Look for a variable that requests share across an await, or for reads and writes outside a transaction.',
+    `If that is harmless, add to \`requests\`: ignore: ['${name}']`,
   ].map(terminalLine);
 }
 
@@ -157,7 +190,7 @@ export function formatCrash(
     ),
     ...closest
       .slice(0, 1)
-      .flatMap(({ mismatches, tables }) => (mismatches.length > 0 ? [] : formatIgnoreHint(tables))),
+      .flatMap((each) => (each.mismatches.length > 0 ? [] : formatIgnoreHint(each))),
   ].map(terminalLine);
 }
 

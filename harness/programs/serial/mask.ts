@@ -2,53 +2,24 @@
  * # Learns which parts of a value are generated
  *
  * Two runs of one serial order, the *twins*, differ only in random numbers, clocks and sequences. What differs between
- * them is an id, a time or a token, and is left out of comparisons. A mask has one node for each path of a JSON value.
- * All items of a list have one path.
+ * them is an id, a time or a token. A mask separates these from the rest, which must be equal; `renaming.ts` compares
+ * them. A mask has one node for each path of a JSON value. All items of a list have one path.
  */
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
-import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
+import { type Lesson, offsetBetween, ValueSource } from './valueSource.ts';
+import { isFields, MAX_DEPTH, parsed, textOf } from './values.ts';
 
-/** Deeper values are compared as JSON text. */
-const MAX_DEPTH = 20;
 const MAX_CANDIDATES = 100;
 /** Stands for a masked value, and for all generated keys of an object. */
 const ANY = '*';
 const WORD = /[\p{L}\p{N}_:.+-]+/gu;
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-/** Caches and queues store JSON as text. */
-function parsed(value: unknown): unknown {
-  if (typeof value !== 'string' || !/^[[{]/.test(value)) return value;
-  try {
-    return JSON.parse(value);
-  } catch {
-    return value;
-  }
-}
 
 /** The items that are not equally frequent in both lists. */
 const differing = (a: readonly string[], b: readonly string[]): readonly string[] => [
   ...without(a, b, String),
   ...without(b, a, String),
 ];
-
-const numbersIn = (texts: readonly string[]): ReadonlySet<number> =>
-  new Set(texts.flatMap((text) => text.match(/\d+/g) ?? []).map(Number));
-
-function hasAdvancedNumber(texts: readonly string[], twinTexts: readonly string[]): boolean {
-  const numbers = numbersIn(texts);
-  return [...numbersIn(twinTexts)].some(
-    (each) => !numbers.has(each) && numbers.has(each - SEQUENCE_OFFSET),
-  );
-}
-
-/** A twin with advanced sequences may differ in other ways, as when a request names an id. Only `ids` are learnt then. */
-export type Lesson = 'all' | 'ids';
 
 /** Words or keys of which some are generated. Only those that were the same in all twins are compared. */
 class Vocabulary {
@@ -60,8 +31,9 @@ class Vocabulary {
   }
 
   learn(words: readonly string[], twinWords: readonly string[], lesson: Lesson): void {
+    if (lesson === 'clock') return;
     for (const word of words) this.#seen.add(word);
-    if (lesson === 'ids' && !hasAdvancedNumber(words, twinWords)) return;
+    if (lesson === 'ids' && offsetBetween(words, twinWords) === undefined) return;
     for (const word of differing(words, twinWords))
       if (lesson === 'all' || /\d/.test(word)) this.#varying.add(word);
   }
@@ -79,11 +51,41 @@ export interface MaskOptions {
   isIgnored(path: string): boolean;
 }
 
-/** `varying`: the number of items differs between twins, so nothing of it is compared. */
-export type MaskReason = 'generated' | 'varying' | 'ignored';
+/**
+ * Why something is not compared. `varying`: the number of items differs between twins. `exact value`: it is an id or a
+ * time, which is compared up to renaming.
+ */
+export type MaskReason = 'generated' | 'exact value' | 'varying' | 'ignored';
+
+export interface GeneratedCell {
+  readonly mask: Mask;
+  /** Undefined for a key of an object, and for a text with generated words. */
+  readonly source: ValueSource | undefined;
+  readonly text: string;
+}
+
+/** A value, or an item of a collection within it. */
+export interface MaskedRow {
+  readonly parent: MaskedRow | undefined;
+  /** See {@link Mask.keyOf}. */
+  readonly key: string;
+  readonly cells: GeneratedCell[];
+}
+
+/** A scalar within a value, or the length of a list. */
+export interface Leaf {
+  /** Such as `.body.items[].price`. */
+  readonly field: string;
+  readonly value: unknown;
+  /** Equal for corresponding values of two runs. Undefined if the value is generated and identifies nothing. */
+  readonly label: string | undefined;
+  /** False for an id and for a length. */
+  readonly isNumber: boolean;
+}
 
 export class Mask {
   readonly path: string;
+  readonly source = new ValueSource();
   readonly #options: MaskOptions;
   readonly #depth: number;
   readonly #children = new Map<string, Mask>();
@@ -105,9 +107,19 @@ export class Mask {
     return this.#reason === 'ignored' || this.#reason === 'varying';
   }
 
+  get hasGenerated(): boolean {
+    if (this.isLeftOut) return false;
+    return (
+      this.#reason === 'generated'
+      || this.#keys.hasGenerated
+      || [this.#words, this.#items, ...this.#children.values()].some((each) => each?.hasGenerated)
+    );
+  }
+
   /** The masked paths at and below this one. */
   *entries(): Generator<readonly [path: string, reason: MaskReason]> {
-    if (this.#reason !== undefined) yield [this.path, this.#reason];
+    const isRenamed = this.#reason === 'generated' && this.source.domain !== undefined;
+    if (this.#reason !== undefined) yield [this.path, isRenamed ? 'exact value' : this.#reason];
     if (this.isLeftOut) return;
     if (this.#keys.hasGenerated) yield [`keys of ${this.path}`, 'generated'];
     if (this.#words?.hasGenerated) yield [`words of ${this.path}`, 'generated'];
@@ -176,15 +188,73 @@ export class Mask {
       all.filter(isText).flatMap((text) => text.match(WORD) ?? []);
     this.#words?.learn(wordsIn(values), wordsIn(twinValues), lesson);
     const textsOf = (all: readonly unknown[]): string[] =>
-      all.filter((value) => !isText(value)).map((value) => String(JSON.stringify(value)));
-    const texts = textsOf(values);
-    const twinTexts = textsOf(twinValues);
-    if (
-      lesson === 'all'
-        ? differing(texts, twinTexts).length > 0
-        : hasAdvancedNumber(texts, twinTexts)
-    )
-      this.#reason = 'generated';
+      all.filter((value) => !isText(value)).map(textOf);
+    if (this.source.learn(textsOf(values), textsOf(twinValues), lesson)) this.#reason = 'generated';
+  }
+
+  /** Returns the value and the items of its collections as rows, each with its generated values. */
+  split(value: unknown): readonly MaskedRow[] {
+    const rows: MaskedRow[] = [];
+    this.#addRow(value, undefined, rows);
+    return rows;
+  }
+
+  #addRow(value: unknown, parent: MaskedRow | undefined, rows: MaskedRow[]): MaskedRow {
+    const row = { parent, key: this.keyOf(value), cells: [] };
+    rows.push(row);
+    this.#addCells(value, row, rows);
+    return row;
+  }
+
+  #addCells(original: unknown, row: MaskedRow, rows: MaskedRow[]): void {
+    if (!this.hasGenerated) return;
+    const value = parsed(original);
+    if (this.#depth < MAX_DEPTH && Array.isArray(value)) {
+      for (const item of this.#itemMask.hasGenerated ? value : [])
+        this.#itemMask.#addRow(item, row, rows);
+    } else if (this.#depth < MAX_DEPTH && isFields(value)) {
+      for (const [key, field] of Object.entries(value)) {
+        const child = this.child(key);
+        if (!this.#keys.isGenerated(key)) child.#addCells(field, row, rows);
+        else if (!child.isLeftOut)
+          child.#addRow(field, row, rows).cells.push({ mask: this, source: undefined, text: key });
+      }
+    } else {
+      const cell = this.#cellOf(value);
+      if (cell) row.cells.push(cell);
+    }
+  }
+
+  #cellOf(scalar: unknown): GeneratedCell | undefined {
+    if (typeof scalar === 'string' && this.#words?.hasGenerated)
+      return { mask: this, source: undefined, text: scalar };
+    if (this.#reason !== 'generated' || scalar === null) return undefined;
+    return { mask: this, source: this.source, text: textOf(scalar) };
+  }
+
+  *leavesOf(
+    original: unknown,
+    labelOf: (cell: GeneratedCell) => string | undefined,
+    field = '',
+  ): Generator<Leaf> {
+    if (this.isLeftOut) return;
+    const value = parsed(original);
+    if (this.#depth < MAX_DEPTH && Array.isArray(value)) {
+      if (this.#itemMask.isLeftOut) return;
+      for (const item of value) yield* this.#itemMask.leavesOf(item, labelOf, `${field}[]`);
+      const { length } = value;
+      yield { field: `${field}.length`, value: length, label: `${length}`, isNumber: false };
+    } else if (this.#depth < MAX_DEPTH && isFields(value)) {
+      for (const [key, each] of Object.entries(value)) {
+        const child = this.child(key);
+        yield* child.leavesOf(each, labelOf, field + child.path.slice(this.path.length));
+      }
+    } else {
+      const cell = this.#cellOf(value);
+      const label = cell?.source ? labelOf(cell) : this.keyOf(value);
+      // Drivers return sums and decimals as text.
+      yield { field, value, label, isNumber: !cell && /^-?\d+(?:\.\d+)?$/.test(textOf(value)) };
+    }
   }
 
   /** Returns the innermost difference between two values that is not masked, if there is one. */
@@ -250,8 +320,7 @@ export class Mask {
     const mask = this.#itemMask;
     if (mask.isLeftOut) return ANY;
     const keys = items.map((item) => mask.keyOf(item));
-    const hasGenerated = [...mask.entries()].some(([, reason]) => reason === 'generated');
-    return `[${(this.#options.isUnordered || hasGenerated ? keys.sort() : keys).join()}]`;
+    return `[${(this.#options.isUnordered || mask.hasGenerated ? keys.sort() : keys).join()}]`;
   }
 
   /** A token in Base64 has a varying number of words, so adjacent generated words count as one. */

@@ -13,7 +13,7 @@ import type { SystematicSearch, TestCase } from '../../search/campaign/services.
 import { NO_FAULTS } from '../../simulation/faults/faults.ts';
 import type { DeploymentScenario, GateOrder } from '../scenario.ts';
 import { ORDER_FEEDBACK, type OrderFeedback } from './orderFeedback.ts';
-import { BURST_SIZE, RETRY_MS, scenarioOf } from './requestPlan.ts';
+import { BURST_SIZE, RETRY_MS, scenarioOf, settleOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
 import { type Call, type Job, JobQueue, PRIORITY, type Task } from './searchQueue.ts';
 
@@ -117,11 +117,20 @@ export class OrderSearch implements SystematicSearch {
     return jobs.map((job) => ({ config: this.#scenarioOf(job), plan }));
   }
 
-  #scenarioOf({ task: { kind, calls }, order, crash, aloneMs = 0 }: Job): DeploymentScenario {
+  #scenarioOf({
+    task: { kind, calls },
+    order,
+    crash,
+    aloneMs = 0,
+    hasLateWork,
+  }: Job): DeploymentScenario {
     const { requests, counts } = this.#deployment;
     const programs = { counts, leftOut: [] };
     const sent = calls.map((request) => ({ request }));
-    if (kind === 'burst') return { ...scenarioOf(requests, programs, sent), burst: { aloneMs } };
+    if (kind === 'burst') {
+      const drain = hasLateWork && { drainMs: BURST_SIZE * settleOf(requests) };
+      return { ...scenarioOf(requests, programs, sent), burst: { aloneMs }, ...drain };
+    }
     if (crash !== undefined) {
       const repeated = sent.map((call) => ({ ...call, round: 1, wait: RETRY_MS }));
       const faults = [{ kind: 'crash', at: 0, for: DOWN_MS, by: 0, ...crash } as const];
@@ -150,12 +159,15 @@ export class OrderSearch implements SystematicSearch {
     this.#addAlternatives(job, feedback);
   }
 
-  #afterAlone({ calls: [call] }: Task, { choices, sleeps, responseMs }: OrderFeedback): void {
+  #afterAlone(
+    { calls: [call] }: Task,
+    { choices, sleeps, responseMs, hasLateWork }: OrderFeedback,
+  ): void {
     if (call === undefined) return;
     this.#sleeps.set(call.index, sleeps);
     if (responseMs === undefined) return;
     const burst = this.#task('burst', Array(BURST_SIZE).fill(call));
-    this.#add(burst, PRIORITY.early, undefined, { aloneMs: responseMs });
+    this.#add(burst, PRIORITY.early, undefined, { aloneMs: responseMs, hasLateWork });
     const crashes = this.#task('crash', [call]);
     for (const [atChoice, { program = '' }] of choices.entries()) {
       if (this.#deployment.victims?.includes(program))

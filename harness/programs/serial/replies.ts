@@ -77,6 +77,37 @@ function errorIn(body: unknown): BodyError | undefined {
     .find((error) => error !== undefined);
 }
 
+/**
+ * Names the type of a GraphQL result with one field, by `__typename` or else by its fields. A payload may wrap it.
+ * Other APIs have `data` too, so fields count only if the request `isGraphql`.
+ */
+function memberIn(body: unknown, isGraphql: boolean): string | undefined {
+  const onlyFieldOf = (value: unknown): Fields | undefined => {
+    const { __typename: _, ...fields } = isFields(value) && !Array.isArray(value) ? value : {};
+    const [only, ...others] = Object.values(fields);
+    return others.length === 0 && isFields(only) && !Array.isArray(only) ? only : undefined;
+  };
+  const nameOf = (result: Fields | undefined): string | undefined =>
+    firstText(result?.['__typename'], result && isGraphql && `{${Object.keys(result).sort()}}`);
+  const result = onlyFieldOf(Object(body).data);
+  const names = [result, onlyFieldOf(result)].flatMap((each) => nameOf(each) ?? []);
+  return firstText(names.join('.'));
+}
+
+/** A larger body of a concurrent response is not compared. A burst has 32, and so has each of its serial runs. */
+const MAX_CONTENT_LENGTH = 250_000;
+
+function contentOf(
+  { body, headers }: ReceivedResponse,
+  text: string,
+): Pick<HttpReply, 'content' | 'size' | 'isTooLarge'> {
+  if (text.length > MAX_CONTENT_LENGTH) return { isTooLarge: true };
+  const cookies = [headers['set-cookie'] ?? []]
+    .flat()
+    .map((cookie) => /^([^=;]*)=?([^;]*)/.exec(cookie)?.slice(1) ?? []);
+  return { content: { body, cookies: Object.fromEntries(cookies) }, size: text.length };
+}
+
 export const firstLineOf = (error: unknown): string =>
   (isInstance(error, Error) ? error.message : String(error)).split('\n')[0] ?? '';
 
@@ -99,13 +130,16 @@ export function replyOf(
   text: string,
   part: RequestsPart,
   compare: Compare | undefined,
+  isGraphql = false,
 ): HttpReply {
   const { status, headers, body } = response;
   const error = status < 400 ? errorIn(body) : undefined;
   const rejection = error && (error.code ?? error.message ?? 'error');
   const common = { status, ...(rejection !== undefined && { rejection }) };
-  if (part === 'setup' || compare === 'status')
-    return { ...common, compared: status, text: `${status}` };
+  const byStatus = { ...common, compared: status, text: `${status}` };
+  const content = contentOf(response, text);
+  if (part === 'setup') return { ...byStatus, ...content };
+  if (compare === 'status') return byStatus;
   if (typeof compare === 'function')
     return { ...common, ...comparedBy(compare, response), isExact: true };
   const location =
@@ -113,15 +147,27 @@ export function replyOf(
   if (location !== undefined)
     return {
       ...common,
+      ...(part === 'concurrent' && content),
       compared: { status, location },
       text: `${status} to ${excerpt(String(location))}`,
     };
   if (compare === 'body' || part === 'after')
-    return { ...common, compared: { status, body }, text: `${status} ${excerpt(text)}`.trim() };
-  if (rejection === undefined) return { ...common, compared: status, text: `${status}` };
+    return {
+      ...common,
+      compared: { status, body },
+      size: text.length,
+      text: `${status} ${excerpt(text)}`.trim(),
+    };
+  if (rejection === undefined) {
+    const member = memberIn(body, isGraphql);
+    if (member === undefined) return { ...byStatus, ...content };
+    const shown = `${status} with ${excerpt(member)}`;
+    return { ...common, ...content, member, compared: { status, member }, text: shown };
+  }
   const compared = { status, error: error?.code ?? true };
   return {
     ...common,
+    ...content,
     compared,
     text: `${status} with the error ${JSON.stringify(excerpt(rejection))}`,
   };

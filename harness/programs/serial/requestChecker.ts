@@ -1,17 +1,20 @@
 /** # Records the outcome of `requests`, and ends a behaviour when it is complete */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { accessOf } from '../../evidence/record/accesses.ts';
 import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';
+import { TOO_LARGE_REASON } from '../databases/wire/contents.ts';
 import type { ResolvedDescription } from '../description.ts';
 import type { ClientCall } from '../history.ts';
 import type { CheckSummary } from '../programChecker.ts';
 import type { HttpRequest } from '../programDescription.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
-import type { ProgramStep, StepOutput } from '../worldMessages.ts';
+import type { GateReport, ProgramStep, StepOutput } from '../worldMessages.ts';
 import { minStallMs, stallViolation } from './burst.ts';
 import { serverOf } from './checkRequests.ts';
 import { type Effects, effectsOf, type ReceivedCall } from './effects.ts';
 import { messageEffectsOf } from './messageEffects.ts';
+import { type Outcome, routeOf } from './outcomes.ts';
 import { countRequests, problemOf } from './requestGaps.ts';
 import {
   type HttpExchange,
@@ -20,6 +23,7 @@ import {
   type PlannedRequest,
 } from './requestPlan.ts';
 import { formatIndex, type HttpReply, type RequestsPart } from './requests.ts';
+import { type SetupState, setupStateOf, withStableKeys } from './setupState.ts';
 import { NEVER_LISTENED, Transcript } from './transcript.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
@@ -42,7 +46,8 @@ export class RequestChecker extends SpecChecker {
   readonly #receivedCalls: ReceivedCall[] = [];
   readonly #exchanges = new Map<PlannedRequest, HttpExchange>();
   readonly #deadline: number;
-  /** In a burst: the latest time at which one of its requests was sent or ended. */
+  #setup: SetupState = [];
+  /** During a burst: the latest time at which one of its requests was sent or ended. */
   #progressAt: number | undefined;
 
   constructor(
@@ -61,8 +66,9 @@ export class RequestChecker extends SpecChecker {
   }
 
   get isComplete(): boolean {
-    const hasEffects = this.effects !== undefined || this.#scenario.burst !== undefined;
-    return hasEffects && this.#exchanges.size === this.#plan.filter(isRequest).length;
+    return (
+      this.effects !== undefined && this.#exchanges.size === this.#plan.filter(isRequest).length
+    );
   }
 
   addUncompared(name: string, reason: string): void {
@@ -75,6 +81,34 @@ export class RequestChecker extends SpecChecker {
       .filter(isRequest)
       .filter(({ request }) => parts.includes(request.part))
       .flatMap((planned) => this.#exchanges.get(planned) ?? []);
+  }
+
+  outcomeWith(replies: Outcome['replies']): Outcome {
+    const timeOf = (step: number): number => this.steps.at(step)?.time ?? 0;
+    const starts = this.exchanges('concurrent').map(({ startStep }) => startStep);
+    return {
+      replies,
+      effects: this.effects,
+      setup: this.#setup,
+      spanMs: timeOf(this.contentsStep) - timeOf(Math.min(this.contentsStep, ...starts)),
+      endTime: timeOf(-1) + (this.#scenario.clockOffset ?? 0),
+    };
+  }
+
+  /** For a serial run: true if a timer of a request, a write or a call follows a response and precedes the next request. */
+  hasLateWork(gate: GateReport | undefined): boolean {
+    const exchanges = this.exchanges('concurrent');
+    const pauses = exchanges.flatMap(({ lastStep }, index) =>
+      this.steps.slice(lastStep, exchanges[index + 1]?.startStep ?? this.contentsStep),
+    );
+    const isWork = (program: string, output: StepOutput): boolean =>
+      output.type === 'wire' && output.event.type === 'statement'
+        ? accessOf(output.event.text, this.#kindOf(program) === 'redis').writes
+        : output.type === 'request';
+    return (
+      gate?.hasLateTimer
+      || pauses.some(({ program, output }) => output.some((each) => isWork(program, each)))
+    );
   }
 
   get hasSent(): boolean {
@@ -104,7 +138,8 @@ export class RequestChecker extends SpecChecker {
   }
 
   override advanceTo(time: number): number | undefined {
-    if (!this.isComplete) this.#checkProgress(time, this.#deployment.within);
+    const isPending = this.exchanges('concurrent').length < this.#scenario.calls.length;
+    if (isPending) this.#checkProgress(time, this.#deployment.within);
     const next = super.advanceTo(time);
     const isWaiting = !this.isComplete && time < this.#deadline;
     return next ?? (isWaiting ? time + SLICE_MS : undefined);
@@ -129,6 +164,8 @@ export class RequestChecker extends SpecChecker {
     super.countExercised(count);
     countRequests(this.#deployment.description, this, count);
     for (const warning of this.warnings) count('expected', warning, 0);
+    for (const { name, reply } of this.exchanges('concurrent'))
+      if (reply?.isTooLarge) this.addUncompared(`${routeOf(name)}.body`, TOO_LARGE_REASON);
     for (const key of this.#uncompared) count('uncompared', key, 1);
   }
 
@@ -137,7 +174,13 @@ export class RequestChecker extends SpecChecker {
     if (output.type === 'request') this.#onRequest(step.program, output.request);
     if (output.type === 'contents') {
       const messages = messageEffectsOf(output.recorded, this.steps, this.#kindOf);
-      this.effects = effectsOf(output.servers, this.#receivedCalls, messages);
+      this.effects = effectsOf(
+        withStableKeys(output.servers, output.afterSetup),
+        this.#receivedCalls,
+        messages,
+      );
+      const bodies = this.exchanges('setup').map(({ reply }) => reply?.content);
+      this.#setup = setupStateOf(output.afterSetup, bodies);
       this.contentsStep = this.steps.length - 1;
       for (const { name, reason } of this.effects.omitted) this.addUncompared(name, reason);
     }

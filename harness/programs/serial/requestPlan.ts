@@ -33,13 +33,17 @@ export const RETRY_MS = 31_000;
 
 export const settleOf = ({ settle = 1_000 }: RequestsDescription): number => settle;
 
+/** What `setup` has left is read after this share of `settle`, just before the concurrent requests. */
+const SETUP_READ_SHARE = 0.9;
+
 /** About the time of the concurrent requests, from which `eventually` counts. */
 const firstSentAt = (requests: RequestsDescription): number =>
   ((requests.setup?.length ?? 0) + 1) * settleOf(requests);
 
 export interface PlannedCall<Task extends ClientTask = ClientTask> {
   readonly client: string;
-  readonly round: number;
+  /** A call without a round delays no other client. */
+  readonly round?: number;
   readonly wait: number;
   readonly request: Task;
   /** Set only for requests of `concurrent`. */
@@ -115,7 +119,7 @@ export function scenarioOf(
 /** All calls of a behaviour, by round. `hosts` are the copies of the server. */
 export function planOf(
   requests: RequestsDescription,
-  { calls, faults, order, burst, advancesSequences }: DeploymentScenario,
+  { calls, faults, order, burst, advancesSequences, drainMs = 0 }: DeploymentScenario,
   hosts: readonly string[],
   within: number,
 ): readonly PlannedCall[] {
@@ -155,13 +159,16 @@ export function planOf(
     request: outgoing('concurrent', call.request?.index ?? 0, call.request?.copy),
   }));
   const lastRound = Math.max(before.length, ...concurrent.map(({ round }) => round));
-  const after = (burst ? [] : ['read contents' as const, ...tasksOf('after')]).map(
-    (request, index) => ({
-      client: SEQUENTIAL_CLIENT,
-      round: lastRound + 1 + index,
-      wait: index === 0 ? settle : 0,
-      request,
-    }),
-  );
-  return [...before, ...concurrent, ...after];
+  const after = ['read contents' as const, ...tasksOf('after')].map((request, index) => ({
+    client: SEQUENTIAL_CLIENT,
+    round: lastRound + 1 + index,
+    wait: index === 0 ? settle + drainMs : 0,
+    request,
+  }));
+  const reading: PlannedCall = {
+    client: SEQUENTIAL_CLIENT,
+    wait: Math.floor(SETUP_READ_SHARE * settle),
+    request: 'read setup',
+  };
+  return [...before, reading, ...concurrent, ...after];
 }

@@ -74,14 +74,15 @@ export interface RequestsDescription {
   readonly after?: readonly DescribedRequest[];
   /**
    * What is compared of a response: `'status'`, `'body'` (status and body), or the result of a function of
-   * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target, and the body for
-   * `after` or an error in it for `concurrent`. Generated ids and times are left out, except from a function's result.
+   * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target and the body; for
+   * `concurrent`, a body that mixes several states is only a warning. Generated ids and times are renamed, except in a
+   * function's result.
    * @example compare: ({ status, body }) => [status, body.balance]
    */
   readonly compare?: Compare;
   /**
    * Statuses, or errors in a body, that mean "nothing was done, try again", as with optimistic locking. Such a request
-   * is left out of the serial orders, so no response may show an effect of it.
+   * is left out of the serial orders, so it may call no other program, and no response may show an effect of it.
    * @example retryable: [409, 'VERSION_CONFLICT']
    */
   readonly retryable?: readonly (number | string)[];
@@ -137,13 +138,21 @@ export interface OutgoingHttpRequest extends RequestIndex {
 }
 
 /** What a client does in one call. */
-export type ClientTask = OutgoingHttpRequest | 'advance sequences' | 'read contents';
+export type ClientTask = OutgoingHttpRequest | 'advance sequences' | 'read setup' | 'read contents';
 
 /** The value of the output `reply`. */
 export interface HttpReply {
   readonly status: number;
   /** The value by which replies are compared. */
   readonly compared: unknown;
+  /** The body and the cookies, if `compared` lacks them by default. See `bodies.ts`. */
+  readonly content?: object;
+  /** The length of the body, if it is kept. */
+  readonly size?: number;
+  /** True if the body is too large for `content`. */
+  readonly isTooLarge?: true;
+  /** The member of a GraphQL union that the body has. */
+  readonly member?: string;
   /** A short form of `compared` for messages. */
   readonly text: string;
   /** True if `compared` is the result of a `compare` function, so that nothing is left out of it. */

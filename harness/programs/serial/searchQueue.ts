@@ -26,6 +26,7 @@ export interface Job {
   readonly crash?: { readonly atChoice: number; readonly program: string };
   /** For a burst. */
   readonly aloneMs?: number;
+  readonly hasLateWork?: boolean;
 }
 
 /** Tasks of one priority take turns, so that a long request does not use up the campaign. */

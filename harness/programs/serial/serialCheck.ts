@@ -5,29 +5,37 @@
  * time. From Line-Up (Burckhardt, Dern, Musuvathi and Tan, PLDI 2010), with these departures:
  *
  * - The outcome includes the contents of the databases and the calls to other programs.
- * - Serial orders are run when they are needed, and their twins only if the outcomes differ: see `mask.ts`.
+ * - Generated values are compared up to renaming: see `mask.ts`.
+ * - The body of a concurrent response may mix several states: see `bodies.ts`.
  * - Work may continue after a response, so a serial run pauses between requests. A rate limit does not survive such
- *   pauses, so a run without them is accepted too, and the campaign reports that.
+ *   pauses, so a run without them is accepted too, unless it may have damaged data by a race of its own.
  * - A request that a crash has interrupted was executed once or not at all.
+ * - A burst may be shed: see `burstOrder.ts`.
  */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
-import type { DeploymentScenario } from '../scenario.ts';
-import type { CancelSignal, Coroutine } from '../worldThread.ts';
-import { differingColumns } from './effectsExplanation.ts';
-import {
-  formatCrash,
-  formatInstability,
-  formatRace,
-  type SerialComparison,
-} from './explanation.ts';
-import { serialOrders } from './orders.ts';
-import { type Outcome, OutcomeMasks, type TableDifference } from './outcomes.ts';
+import type { Coroutine } from '../worldThread.ts';
+import { type ForeignValue, findForeignValue } from './bodies.ts';
+import { orderBurst } from './burstOrder.ts';
+import { differingTables } from './effectsExplanation.ts';
+import { formatCrash, formatForeign, formatInstability, formatRace } from './explanation.ts';
+import { permutations, serialOrders } from './orders.ts';
+import { type Outcome, routeOf, type TableDifference } from './outcomes.ts';
+import type { ValueDifference } from './renaming.ts';
 import type { RequestChecker } from './requestChecker.ts';
-import { type HttpExchange, RETRY_MS, settleOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
-import type { SerialRuns, SerialTiming } from './serialRuns.ts';
+import {
+  bodyFieldsOf,
+  type CheckedBehaviour,
+  type Comparisons,
+  hasSameShape,
+  MAX_TWINNED_ORDERS,
+  type Order,
+  SerialComparer,
+  type SerialComparison,
+} from './serialComparer.ts';
+import type { SerialRuns } from './serialRuns.ts';
 
 const CLAUSES = {
   responses: 'the responses are those of some serial order of the requests',
@@ -37,273 +45,250 @@ const CLAUSES = {
 
 const PAUSES_WARNING =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
+const IGNORE_ADVICE = '(if that is harmless, add it to `requests.ignore`)';
 
-const SEEDS = { serial: 1, twin: 2, slow: 3 };
-/** How many of the closest orders get a twin. */
-const MAX_TWINNED_ORDERS = 2;
-/** Over a second, so that times in seconds differ too. */
-const CLOCK_OFFSET_MS = 1_137;
+/** The number of requests that were turned away, as by a rate limit. */
+const rejectionsIn = (replies: Outcome['replies']): number =>
+  replies.filter(
+    ({ reply }) => reply && (reply.rejection || (reply.status >= 400 && reply.status !== 500)),
+  ).length;
 
-/** The serial orders of the same requests that a check compares with. */
-type Order = readonly HttpExchange[];
+/** True if the stored data and the responses to `after` are those of the serial run. Calls may have been batched. */
+const hasSameData = ({ order, mismatches, tables, values }: SerialComparison): boolean =>
+  mismatches.every((index) => index < order.length)
+  && values.every(({ part }) => part.kind === 'expiring keys')
+  && tables.every(
+    ({ kind, extra, missing, isShortLived }) =>
+      isShortLived || (kind === 'calls' && extra.length < missing.length),
+  );
 
-interface CheckedBehaviour {
-  readonly checker: RequestChecker;
-  readonly scenario: DeploymentScenario;
-  readonly seed: number;
-  readonly signal: CancelSignal;
-}
+const showsData = ({ order, observed, serial }: SerialComparison): boolean =>
+  observed.length > order.length
+  || serial.effects?.tables.some(({ kind }) => kind === 'rows') === true;
 
-/** Checks one behaviour. What it learns from twins is not kept, so that no verdict depends on earlier behaviours. */
+/** Checks one behaviour. */
 export class SerialCheck {
-  readonly #requests: RequestsDescription;
   readonly #checker: RequestChecker;
-  readonly #scenario: DeploymentScenario;
-  /** Only a twin with the behaviour's seed is sure to show a random value that has few possibilities. */
-  readonly #ownTwinSeed: number;
-  readonly #run: (order: Order, timing: SerialTiming) => Coroutine<Outcome>;
-  readonly #masks: OutcomeMasks;
-  readonly #timing: SerialTiming;
-  readonly #concurrent: readonly HttpExchange[];
-  /** The requests that must have no effect, and the one whose response a crash has prevented. */
-  readonly #rejected: readonly HttpExchange[];
-  readonly #interrupted: HttpExchange | undefined;
+  readonly #comparer: SerialComparer;
+  readonly #hasCrash: boolean;
+  readonly #isBurst: boolean;
+  readonly #concurrent: Order;
+  /** Without the requests that were rejected as `retryable`, which must have no effect. */
+  readonly #counted: Order;
 
-  constructor(
-    requests: RequestsDescription,
-    runs: SerialRuns,
-    { checker, scenario, seed, signal }: CheckedBehaviour,
-  ) {
-    const { retryable = [], ignore } = requests;
-    this.#requests = requests;
+  constructor(requests: RequestsDescription, runs: SerialRuns, behaviour: CheckedBehaviour) {
+    const { checker, scenario } = behaviour;
     this.#checker = checker;
-    this.#scenario = scenario;
-    this.#ownTwinSeed = seed === SEEDS.serial ? SEEDS.twin : seed;
-    this.#run = (order, timing) =>
-      runs.run(
-        scenario,
-        order.map(({ planned }) => planned.call?.request),
-        timing,
-        signal,
-      );
-    this.#masks = new OutcomeMasks(ignore);
-    this.#timing = {
-      seed: SEEDS.serial,
-      latency: 1,
-      pauseMs: this.#hasCrash ? RETRY_MS : settleOf(requests),
-    };
+    this.#comparer = new SerialComparer(requests, runs, behaviour);
+    this.#hasCrash = scenario.faults.length > 0;
+    this.#isBurst = scenario.burst !== undefined;
     this.#concurrent = checker.exchanges('concurrent');
-    const [first] = this.#concurrent;
-    const isInterrupted = this.#hasCrash && (first?.reply?.status ?? 500) >= 500;
-    this.#interrupted = isInterrupted ? first : undefined;
     // A request that stays rejected after a crash can never succeed.
-    this.#rejected = this.#concurrent.filter(
+    const retryable = this.#hasCrash ? [] : (requests.retryable ?? []);
+    this.#counted = this.#concurrent.filter(
       ({ reply }) =>
-        !this.#hasCrash
-        && retryable.some((each) => each === reply?.status || each === reply?.rejection),
+        !retryable.some((each) => [reply?.status, reply?.rejection, reply?.member].includes(each)),
     );
-  }
-
-  get #hasCrash(): boolean {
-    return this.#scenario.faults.length > 0;
   }
 
   /** Returns a violation if no serial order explains the outcome. */
   *check(): Coroutine<HistoryViolation | undefined> {
-    const closest = yield* this.#findDifferences();
-    for (const [name, reason] of this.#masks.entries) this.#checker.addUncompared(name, reason);
-    return closest && this.#violation(closest);
+    const counted = this.#counted;
+    const { interrupted, masks } = this.#comparer;
+    const closest = yield* this.#isBurst
+      ? this.#checkBurst()
+      : this.#checkOrders(interrupted ? [counted.slice(1), counted] : serialOrders(counted));
+    for (const [name, reason] of masks.entries) this.#checker.addUncompared(name, reason);
+    return closest && (yield* this.#violation(closest));
   }
 
-  /** Returns `undefined` if an order matches; otherwise all comparisons, closest first. */
-  *#findDifferences(): Coroutine<readonly SerialComparison[] | undefined> {
-    const counted = this.#concurrent.filter((each) => !this.#rejected.includes(each));
-    const orders = this.#interrupted ? [counted.slice(1), counted] : serialOrders(counted);
-    const closest = yield* this.#compareWithMasks(orders);
-    if (closest === undefined || this.#tolerates(closest)) return undefined;
-    if (counted.length > 1 && !this.#hasCrash) {
-      const unpaused = { seed: SEEDS.serial, latency: this.#scenario.latency, pauseMs: 0 };
-      const others = yield* this.#compareAll(orders, unpaused);
-      if (others === undefined || this.#tolerates(others)) {
-        this.#checker.warnings.add(PAUSES_WARNING);
-        return undefined;
-      }
+  *#checkBurst(): Coroutine<Comparisons> {
+    const { spanMs } = this.#checker.outcomeWith([]);
+    const { order, matched, excess } = yield* orderBurst(this.#comparer, this.#counted, spanMs);
+    if (matched.length === order.length) return yield* this.#checkOrders([order]);
+    if (excess === 'possible') return this.#warnOfBurst('depends on timing');
+    const all = yield* this.#compare([excess ? order : matched]);
+    const [closest] = all ?? [];
+    if (closest === undefined) return undefined;
+    if (excess === undefined) {
+      // A request that was shed may have been counted or logged, or have done a part of its work.
+      const [table] = differingTables(closest);
+      const subject = table?.table ?? 'a response';
+      return this.#warnOfBurst(`was shed in part, and ${subject} differs from a run of the rest`);
     }
-    for (const comparison of closest.slice(0, MAX_TWINNED_ORDERS))
-      yield* this.#requireStable(comparison);
-    return closest.map((each) => ({
+    // A server that answers first cannot know yet that a request is a duplicate.
+    if (closest.serial.hasLateWork && hasSameData(closest)) {
+      const [unpaused] = (yield* this.#compareUnpaused([order])) ?? [];
+      const isCloser = (unpaused?.mismatches.length ?? 0) < closest.mismatches.length;
+      if (isCloser) return this.#warnOfBurst('depends on timing');
+    }
+    return all;
+  }
+
+  #warnOfBurst(predicate: string): undefined {
+    const route = routeOf(this.#concurrent[0]?.name ?? '');
+    this.#checker.warnings.add(`a burst of ${route} ${predicate}, so it was not fully compared`);
+  }
+
+  *#checkOrders(orders: readonly Order[]): Coroutine<Comparisons> {
+    let all = yield* this.#compare(orders);
+    if (all === undefined || (yield* this.#matchesWithoutPauses(orders, all))) return undefined;
+    if (this.#isBurst) all = yield* this.#comparer.compareWithFurtherTwins(orders[0] ?? [], orders);
+    if (all === undefined || (yield* this.#tolerates(all))) return undefined;
+    for (const comparison of all.slice(0, MAX_TWINNED_ORDERS)) {
+      const instability = yield* this.#findInstability(comparison);
+      if (instability === undefined) continue;
+      if (this.#isBurst) return this.#warnOfBurst('depends on timing');
+      throw new UsageError(instability);
+    }
+    return all.map((each) => ({
       ...each,
-      tables: each.tables.filter((table) => !this.#warningFor(table)),
+      tables: each.tables.filter((table) => !this.#warningForTable(table)),
+      values: each.values.filter((value) => !this.#warningForValue(value)),
     }));
   }
 
-  /** Runs twins until an order matches, or until they have nothing more to teach. */
-  *#compareWithMasks(orders: readonly Order[]): Coroutine<SerialComparison[] | undefined> {
-    const [likeliest = []] = orders;
-    if (!(yield* this.#compareAll([likeliest]))) return undefined;
-    // Three or four requests have many orders, and single requests have the same generated fields.
-    for (const order of likeliest.length > 2 ? likeliest.map((each) => [each]) : [likeliest]) {
-      yield* this.#learnFromTwin(order);
-      if (likeliest.length > 2) yield* this.#learnFromSlowTwin(order);
-    }
-    let closest = yield* this.#compareAll(orders);
-    for (const { order } of closest?.slice(0, MAX_TWINNED_ORDERS) ?? []) {
-      const lessons = [
-        this.#learnFromTwin(order),
-        this.#learnFromSlowTwin(order),
-        this.#learnFromTwin(order, this.#ownTwinSeed),
-        this.#learnUnstableTables(order),
-      ];
-      for (const lesson of lessons) {
-        yield* lesson;
-        closest = yield* this.#compareAll(orders);
-        if (closest === undefined) return undefined;
-      }
-    }
-    return closest;
+  /** Compares with the usual serial runs. Returns `undefined` also if the differences are only warnings. */
+  *#compare(orders: readonly Order[]): Coroutine<Comparisons> {
+    // Mixed bodies are common in correct programs, and further twins would not remove them.
+    const isMixed = (closest: SerialComparison): boolean =>
+      hasSameShape(closest) && closest.values.length === 0 && closest.bodyFields.length > 0;
+    let all = yield* this.#comparer.compare(orders, (closest) =>
+      this.#tolerates([closest].filter(isMixed)),
+    );
+    const [closest] = all ?? [];
+    const differsInValues =
+      closest?.mismatches.length === 0
+      && closest.tables.every((table) => this.#warningForTable(table))
+      && closest.values.length + bodyFieldsOf(closest).length > 0;
+    if (differsInValues) all = yield* this.#comparer.compareWithFurtherTwins(closest.order, orders);
+    return all && (yield* this.#tolerates(all)) ? undefined : all;
   }
 
-  *#compareAll(
+  #compareUnpaused(orders: readonly Order[]): Coroutine<Comparisons> {
+    return this.#comparer.compareAll(orders, this.#comparer.unpausedTiming);
+  }
+
+  /** With late work, the requests of a run without pauses overlap. It then excuses other data only by rejections. */
+  *#matchesWithoutPauses(
     orders: readonly Order[],
-    timing = this.#timing,
-  ): Coroutine<SerialComparison[] | undefined> {
-    const masks = this.#masks;
-    const { effects } = this.#checker;
-    const all: SerialComparison[] = [];
-    for (const order of orders) {
-      const serial = yield* this.#run(order, timing);
-      const observed = [...order, ...this.#checker.exchanges('after')];
-      const mismatches = masks
-        .mismatches(observed, serial.replies)
-        .filter((index) => observed[index] !== this.#interrupted);
-      const tables = masks.differences({ replies: observed, effects }, serial);
-      if (mismatches.length + tables.length === 0) return undefined;
-      all.push({ order, observed, serial, mismatches, tables, masks });
-    }
-    // Orders that only swap equal requests share one cached run.
-    return all
-      .sort(
-        (a, b) => a.mismatches.length - b.mismatches.length || a.tables.length - b.tables.length,
-      )
-      .filter(({ serial }, index) => all.findIndex((each) => each.serial === serial) === index);
+    paused: readonly SerialComparison[],
+  ): Coroutine<boolean> {
+    if (this.#counted.length < 2 || this.#hasCrash) return false;
+    const hasLateWork = paused.some(({ serial }) => serial.hasLateWork);
+    const isLimited = paused.every(
+      ({ observed, serial }) => rejectionsIn(observed) > rejectionsIn(serial.replies),
+    );
+    if (hasLateWork && !isLimited && !paused.some(hasSameData)) return false;
+    const unpaused = yield* this.#compareUnpaused(orders);
+    if (unpaused && !(yield* this.#tolerates(unpaused))) return false;
+    if (hasLateWork || !isLimited) this.#checker.warnings.add(PAUSES_WARNING);
+    return true;
   }
 
   /** True if one order differs only in ways that are warnings. Adds those. */
-  #tolerates(comparisons: readonly SerialComparison[]): boolean {
+  *#tolerates(comparisons: readonly SerialComparison[]): Coroutine<boolean> {
+    const warningsOf = ({ tables, values }: SerialComparison) => [
+      ...tables.map((table) => this.#warningForTable(table)),
+      ...values.map((value) => this.#warningForValue(value)),
+    ];
     const tolerated = comparisons.find(
-      ({ mismatches, tables }) =>
-        mismatches.length === 0 && tables.every((each) => this.#warningFor(each)),
+      (each) => each.mismatches.length === 0 && !warningsOf(each).includes(undefined),
     );
-    for (const table of tolerated?.tables ?? [])
-      this.#checker.warnings.add(this.#warningFor(table) ?? '');
-    return tolerated !== undefined;
+    if (tolerated === undefined) return false;
+    const [field] = bodyFieldsOf(tolerated);
+    if (field !== undefined && (yield* this.#findForeignValue(tolerated))) return false;
+    const mixture =
+      field && `a concurrent body matches no single serial order in ${field} ${IGNORE_ADVICE}`;
+    for (const warning of [...warningsOf(tolerated), mixture])
+      if (warning !== undefined) this.#checker.warnings.add(warning);
+    return true;
   }
 
   /** Returns a warning for a difference that a correct program may have. */
-  #warningFor({ name, kind, onlyRepeats }: TableDifference): string | undefined {
-    if (this.#rejected.length > 0)
-      return `a request that was rejected as \`retryable\` changed ${name} (if that is harmless, add it to \`requests.ignore\`)`;
-    return this.#hasCrash && kind === 'calls' && onlyRepeats
-      ? `${name} was called again after a crash, without an idempotency key`
-      : undefined;
+  #warningForTable(table: TableDifference): string | undefined {
+    const { name, kind, onlyRepeats, isShortLived, isAbsentFromSecond } = table;
+    if (kind === 'calls')
+      return this.#hasCrash && onlyRepeats
+        ? `${name} was called again after a crash, without an idempotency key`
+        : undefined;
+    if (isShortLived && (isAbsentFromSecond || this.#hasCrash))
+      return `${name} has a short-lived key that no serial order leaves, such as a stale entry or a lock ${IGNORE_ADVICE}`;
+    return this.#warningForRejected(name);
   }
 
-  /**
-   * The twin has other random numbers, latencies and clocks. Returns it. All orders of a campaign have one seed, so their
-   * twins are shared.
-   */
-  *#learnFromTwin(
-    order: Order,
-    seed = this.#scenario.order ? this.#ownTwinSeed : SEEDS.twin,
-  ): Coroutine<Outcome> {
-    const twin = yield* this.#run(order, {
-      ...this.#timing,
-      seed,
-      latency: 3,
-      clockOffset: CLOCK_OFFSET_MS,
-    });
-    this.#masks.learn(yield* this.#run(order, this.#timing), twin, 'all');
-    return twin;
+  #warningForValue({ part: { kind, mask } }: ValueDifference): string | undefined {
+    return kind === 'calls' || kind === 'replies' ? undefined : this.#warningForRejected(mask.path);
   }
 
-  get #slowTiming(): SerialTiming {
-    return {
-      seed: SEEDS.slow,
-      latency: 2,
-      pauseMs: this.#timing.pauseMs + settleOf(this.#requests) + 137,
-    };
+  #warningForRejected(table: string): string | undefined {
+    if (this.#counted.length === this.#concurrent.length) return undefined;
+    return `a request that was rejected as \`retryable\` changed ${table} ${IGNORE_ADVICE}`;
   }
 
-  /** This twin has longer pauses, and advanced sequences. Returns it. */
-  *#learnFromSlowTwin(order: Order): Coroutine<Outcome> {
-    const serial = yield* this.#run(order, this.#timing);
-    const advances = serial.effects?.hasSequences && { advancesSequences: true };
-    const twin = yield* this.#run(order, { ...this.#slowTiming, ...advances });
-    this.#masks.learn(serial, twin, 'ids');
-    return twin;
-  }
-
-  /** Returns the slow twin, and runs it again without advanced sequences if they may be why it differs. */
-  *#slowRun(order: Order): Coroutine<Outcome> {
-    const serial = yield* this.#run(order, this.#timing);
-    const twin = yield* this.#learnFromSlowTwin(order);
-    const isSame =
-      this.#masks.mismatches(serial.replies, twin.replies).length === 0
-      && this.#masks.differences(twin, serial).length === 0;
-    return isSame ? twin : yield* this.#run(order, this.#slowTiming);
-  }
-
-  /** Masks what changes as time passes, such as the history of a scheduler. */
-  *#learnUnstableTables(order: Order): Coroutine<Outcome> {
-    const masks = this.#masks;
-    const serial = yield* this.#run(order, this.#timing);
-    const slow = yield* this.#slowRun(order);
-    const unstable = [...masks.differences(serial, slow), ...masks.differences(slow, serial)];
-    for (const { name } of unstable)
-      this.#checker.warnings.add(
-        `${name} changes as time passes, so it was not fully compared (raise \`requests.settle\`, or add it to \`requests.ignore\`)`,
-      );
-    if (unstable.length > 0) masks.learnEffects(serial, slow, 'all');
-    return slow;
-  }
-
-  /** Throws a UsageError if the responses to an order depend on its timing. */
-  *#requireStable({ order, observed, serial }: SerialComparison): Coroutine<void> {
-    const masks = this.#masks;
-    for (const other of [yield* this.#learnFromTwin(order), yield* this.#slowRun(order)]) {
-      const [index] = masks.mismatches(serial.replies, other.replies);
-      if (index !== undefined)
-        throw new UsageError(formatInstability(observed, index, [serial, other], masks));
+  /** A body may lag behind work that continues after a response, so these orders need not respect real time. */
+  *#findForeignValue(comparison: SerialComparison): Coroutine<ForeignValue | undefined> {
+    const { order, observed, serial, masks } = comparison;
+    const comparer = this.#comparer;
+    const outcomes = new Set(masks.twins);
+    const bodies = masks.bodiesOf(this.#checker.outcomeWith(observed));
+    const own = bodies.filter(({ request }) => request !== comparer.interrupted);
+    const onlyReads = this.#concurrent.every(({ name }) => name.startsWith('GET '));
+    let commutes = showsData(comparison) && !this.#hasCrash;
+    let foreign: ForeignValue | undefined;
+    for (const timing of [comparer.timing, comparer.unpausedTiming]) {
+      for (const each of this.#isBurst ? [order] : permutations(order)) {
+        const outcome = yield* comparer.run(each, timing);
+        commutes &&= outcomes.has(outcome) || masks.haveSameData(serial, outcome);
+        outcomes.add(outcome);
+      }
+      const all = [...outcomes];
+      const hasLateWork = all.some((outcome) => outcome.hasLateWork);
+      const serialBodies = all.flatMap((outcome) => masks.bodiesOf(outcome));
+      foreign = findForeignValue(own, { bodies: serialBodies, commutes, hasLateWork }, onlyReads);
+      if (foreign === undefined) break;
     }
+    return foreign;
+  }
+
+  /** Returns a message if the responses to an order depend on its timing. */
+  *#findInstability(comparison: SerialComparison): Coroutine<string | undefined> {
+    const { order, observed, serial, masks } = comparison;
+    const comparer = this.#comparer;
+    for (const other of [yield* comparer.learnFromTwin(order), yield* comparer.slowRun(order)]) {
+      const [index] = masks.mismatches(serial.replies, other.replies);
+      if (index !== undefined) return formatInstability(observed, index, [serial, other], masks);
+    }
+    return undefined;
   }
 
   /** The violating step is the last one that the message mentions: a response, or the reading of the contents. */
-  #violation(closest: readonly SerialComparison[]): HistoryViolation {
+  *#violation(all: readonly SerialComparison[]): Coroutine<HistoryViolation> {
     const checker = this.#checker;
-    const { mismatches = [], tables = [] } = closest[0] ?? {};
+    const concurrent = this.#concurrent;
+    const onlyBodies = all.find((each) => hasSameShape(each) && each.values.length === 0);
+    const foreign = onlyBodies && (yield* this.#findForeignValue(onlyBodies));
+    const closest = foreign ? [] : all;
+    const isInResponses = closest[0]?.mismatches.length !== 0;
     const mismatched = closest.flatMap(({ observed, mismatches }) =>
       mismatches.flatMap((index) => observed[index] ?? []),
     );
-    const shown = [...this.#concurrent, ...mismatched];
+    const shown = [...concurrent, ...mismatched];
     const step = Math.max(
       ...shown.map(({ lastStep }) => lastStep),
-      mismatches.length > 0 ? 0 : checker.contentsStep,
+      isInResponses ? 0 : checker.contentsStep,
     );
     checker.causes = shown.flatMap(({ startStep, lastStep }) => [startStep, lastStep]);
-    checker.differing = tables.map((table) => ({
-      table: table.name,
-      columns: differingColumns(table),
-    }));
+    checker.differing = closest.slice(0, 1).flatMap(differingTables);
     const lines = this.#hasCrash
-      ? formatCrash(this.#concurrent, closest, checker.steps)
-      : formatRace(this.#concurrent, closest);
-    const failed =
-      CLAUSES[this.#hasCrash ? 'crash' : mismatches.length > 0 ? 'responses' : 'effects'];
+      ? formatCrash(concurrent, closest, checker.steps)
+      : formatRace(concurrent, closest);
+    const failed = CLAUSES[this.#hasCrash ? 'crash' : isInResponses ? 'responses' : 'effects'];
     const { program: host = '', action = '' } = checker.steps[step] ?? {};
     return new HistoryViolation(
       { host, step, action },
       { failed },
-      lines.map((line) => `    ${line}`),
+      [...lines, ...(foreign ? formatForeign(foreign) : [])].map((line) => `    ${line}`),
     );
   }
 }

@@ -23,7 +23,7 @@ import type { RequestsDescription } from './requests.ts';
 
 /** How one serial order is run. */
 export interface SerialTiming
-  extends Pick<DeploymentScenario, 'latency' | 'clockOffset' | 'advancesSequences'> {
+  extends Pick<DeploymentScenario, 'latency' | 'clockOffset' | 'advancesSequences' | 'drainMs'> {
   readonly seed: number;
   readonly pauseMs: number;
 }
@@ -32,11 +32,15 @@ export type SerialOrder = readonly ScenarioCall['request'][];
 
 /** The limit on the cache, in characters of JSON. */
 const MAX_CACHED_SIZE = 100_000_000;
-/** The size that a run is assumed to have apart from its tables. */
+/** The size that a run is assumed to have apart from its data. */
 const BASE_SIZE = 50_000;
 
-const sizeOf = ({ effects }: Outcome): number =>
-  (effects?.tables ?? []).reduce((sum, { rows }) => sum + rows.length, BASE_SIZE);
+const sizeOf = ({ effects, setup, replies }: Outcome): number =>
+  [
+    ...(effects?.tables ?? []).map(({ rows }) => rows.length),
+    ...setup.map(({ text }) => text.length),
+    ...replies.map(({ reply }) => reply?.size ?? 0),
+  ].reduce((sum, size) => sum + size, BASE_SIZE);
 
 /** The channel of the threads that descend from the thread `owner`. */
 interface Sharing {
@@ -135,15 +139,19 @@ export class SerialRuns {
   }
 
   *#simulate(scenario: DeploymentScenario, seed: number, signal: CancelSignal): Coroutine<Outcome> {
-    const { checker, violation } = yield* runIsolated(this.#programs, scenario, seed, signal);
-    const recorder = checker instanceof RequestChecker ? checker : undefined;
-    const completed = recorder?.exchanges('concurrent', 'after') ?? [];
+    const { checker, violation, gate } = yield* runIsolated(this.#programs, scenario, seed, signal);
+    if (!(checker instanceof RequestChecker)) throw new TypeError('expected a checker of requests');
+    const completed = checker.exchanges('concurrent', 'after');
     const length = scenario.calls.length + (this.#requests.after?.length ?? 0);
     const replies = Array.from({ length }, (_, index) => ({
       name: completed[index]?.name ?? '',
       planned: completed[index]?.planned,
       reply: completed[index]?.reply,
     }));
-    return { replies, effects: recorder?.effects, violatedClause: violation?.clause };
+    return {
+      ...checker.outcomeWith(replies),
+      hasLateWork: checker.hasLateWork(gate),
+      violatedClause: violation?.clause,
+    };
   }
 }

@@ -63,6 +63,7 @@ export class GatedRequest {
   /** The machine that has received the request. */
   server: WorldMachine | undefined;
   respondedAt: number | undefined;
+  hasLateTimer = false;
   /** Once this is set, its packets pass. */
   isFinished = false;
   readonly #world: ProgramWorld;
@@ -113,8 +114,9 @@ export class GatedRequest {
       this.#startedAt + MAX_SLEEP_SPAN_MS,
     );
     const isOwn = program?.machine !== this.client && time <= until;
-    if (duration !== undefined && isOwn && this.firedTimers.length < MAX_SLEEPS)
-      this.firedTimers.push(duration);
+    if (duration === undefined || !isOwn) return;
+    if (this.firedTimers.length < MAX_SLEEPS) this.firedTimers.push(duration);
+    this.hasLateTimer ||= this.respondedAt !== undefined;
   }
 
   /** Returns the earliest timer that is one of its sleeps. Each sleep is returned once. */

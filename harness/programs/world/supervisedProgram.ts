@@ -7,6 +7,7 @@ import {
   formatUnknownHost,
   type ProgramCommand,
   type StepOutput,
+  WORLD_EPOCH,
 } from '../worldMessages.ts';
 import { hashOf } from './core/hash.ts';
 import type { OpenFile } from './core/inode.ts';
@@ -42,9 +43,6 @@ const HARMLESS_SIGNALS = [
 /** True if the signal terminates the running program. */
 const isFatal = (signal: NodeJS.Signals): boolean =>
   process.listenerCount(signal) === 0 && !HARMLESS_SIGNALS.includes(signal);
-
-/** Time zero of every behaviour. */
-const EPOCH = Date.UTC(2030, 0, 1);
 
 /** A supervisor restarts a program with exponential back-off, which resets after `STABLE_UPTIME_MS`. */
 const RESTART_MS = 100;
@@ -106,7 +104,7 @@ export class SupervisedProgram implements SimProgram {
 
   wallAtStart(): number {
     const { rate, offset } = this.machine;
-    return EPOCH + offset + this.startedAt * rate;
+    return WORLD_EPOCH + offset + this.startedAt * rate;
   }
 
   addOutput(output: StepOutput): void {

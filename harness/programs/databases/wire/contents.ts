@@ -8,8 +8,9 @@ export const MAX_TABLE_BYTES = 1024 * 1024;
 /** The limit for all tables of a server. */
 export const MAX_CONTENTS_BYTES = 8 * MAX_TABLE_BYTES;
 
-/** It fits into a 16-bit column. */
+/** A twin advances each sequence by this offset plus its number. The sum fits into a 16-bit column. */
 export const SEQUENCE_OFFSET = 20_000;
+export const MAX_SEQUENCES = 1_000;
 
 export const TOO_LARGE_REASON = 'too large';
 export const NOTIFY_REASON = 'NOTIFY in a function';

@@ -4,7 +4,7 @@
  * The queries of one evaluation share a read-only transaction. The session does not allow multi-statement queries.
  */
 import { NO_BYTES } from './bytes.ts';
-import { readTables, rowsOf, SEQUENCE_OFFSET } from './contents.ts';
+import { MAX_SEQUENCES, readTables, rowsOf, SEQUENCE_OFFSET } from './contents.ts';
 import {
   CAPABILITY,
   type Capabilities,
@@ -174,14 +174,16 @@ export class MariadbMonitor implements DatabaseMonitor {
   }
 
   /** Skips a table that another session has locked. */
-  *advanceSequences(): MonitorExchange<void> {
+  *advanceSequences(first: number): MonitorExchange<number> {
     const counters = yield* rowsOf<{ source: string; next: number }>(this, COUNTERS);
     yield* this.#run('set tx_read_only = 0', 'to write');
-    for (const { source, next } of counters) {
-      this.#channel.send(query(`alter table ${source} auto_increment = ${next}`));
+    for (const [index, { source, next }] of counters.entries()) {
+      const value = BigInt(next) + BigInt((first + index) % MAX_SEQUENCES);
+      this.#channel.send(query(`alter table ${source} auto_increment = ${value}`));
       yield* this.#response();
     }
     yield* this.#run('set tx_read_only = 1', 'to stop writing');
+    return counters.length;
   }
 
   /** InnoDB refreshes these tables only if they were not read for 0.1 s. Waits for metadata locks are not in them. */

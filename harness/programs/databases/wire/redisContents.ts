@@ -80,12 +80,15 @@ export function* readKeys(
       value: Array.isArray(value) && type.convert ? type.convert(value) : value,
     });
     bytes += row.length;
-    entries.push({ name, row, lifetime: Number(lifetimes[index]) });
+    entries.push({ name, key, row, lifetime: Number(lifetimes[index]) });
   }
   const groups = groupBy(entries, ({ name, lifetime }) => `${lifetime >= 0} ${name}`);
   const tables = [...groups.values()].map((group) => ({
     name: group[0]?.name ?? '',
     rows: `[${group.map(({ row }) => row).join()}]`,
+    ...(group.every(({ key, lifetime }) => lifetime < 0 && key !== patternOf(key)) && {
+      keys: group.map(({ key }) => key),
+    }),
     ...(group.some(({ lifetime }) => lifetime >= 0) && {
       lifetimes: group.map(({ lifetime }) => lifetime),
     }),

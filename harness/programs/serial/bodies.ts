@@ -1,0 +1,92 @@
+/**
+ * # Judges the body of a concurrent response that no serial order has
+ *
+ * A correct handler may read twice, or read after its write, and so return a mixture of states. A value is *foreign*,
+ * and a violation, only if that cannot explain it:
+ *
+ * - The request gets other values in this field, and the same ones in every serial order.
+ * - The request only reads, or all orders leave the same data. Otherwise it may have read what overwrote its write.
+ * - The value cannot be a transient state such as `pending`. That is so if no request writes, if it belongs to the
+ *   response to another request, or if it is a number.
+ */
+import { groupBy } from '../statements.ts';
+import type { Leaf } from './mask.ts';
+import type { NamedReply } from './outcomes.ts';
+
+export interface LabelledBody {
+  readonly request: NamedReply;
+  /** Such as `GET /users/*`. */
+  readonly route: string;
+  readonly leaves: readonly Leaf[];
+}
+
+export interface SerialBodies {
+  /** The bodies of all serial orders and their twins. */
+  readonly bodies: readonly LabelledBody[];
+  /** True if all orders are known to leave the same data. */
+  readonly commutes: boolean;
+  readonly hasLateWork: boolean;
+}
+
+export interface ForeignValue {
+  readonly request: NamedReply;
+  readonly actual: Leaf;
+  readonly expected: Leaf | undefined;
+  /** Another request that gets this value. */
+  readonly owner: NamedReply | undefined;
+}
+
+/** The names of fields that report contention or timing. */
+const DIAGNOSTIC =
+  /(?:attempt|retr[iy]|\btries|wait|took|elapsed|duration|latency|time|queue|pending|active|flight|batch|cache|coalesc)[^.]*$/i;
+const MILLISECONDS = /(?:[._]ms|Ms)$/;
+
+const isRead = ({ route }: LabelledBody): boolean => route.startsWith('GET ');
+
+const indexOf = ({ request }: LabelledBody): number | undefined => request.planned?.request.index;
+
+const keyOf = ({ field, label }: Leaf): string => `${field} ${label}`;
+
+/** The fields that do not have the same values in all these bodies. */
+function varyingFields(bodies: readonly LabelledBody[]): ReadonlySet<string> {
+  const distinct = bodies.flatMap(({ leaves }) => [
+    ...new Map(leaves.map((leaf) => [keyOf(leaf), leaf])).values(),
+  ]);
+  const partial = [...groupBy(distinct, keyOf).values()].filter(
+    ({ length }) => length < bodies.length,
+  );
+  return new Set(partial.flat().map(({ field }) => field));
+}
+
+export function findForeignValue(
+  observed: readonly LabelledBody[],
+  { bodies, commutes, hasLateWork }: SerialBodies,
+  onlyReads: boolean,
+): ForeignValue | undefined {
+  const owners = new Map(bodies.flatMap((body) => body.leaves.map((leaf) => [keyOf(leaf), body])));
+  const judged = observed.filter((body) => commutes || isRead(body));
+  for (const [index, copies] of groupBy(judged, indexOf)) {
+    const own = bodies.filter((body) => indexOf(body) === index);
+    const expectedLeaves = own[0]?.leaves ?? [];
+    const known = new Set(expectedLeaves.map(keyOf));
+    const fields = new Map(expectedLeaves.map((leaf) => [leaf.field, leaf]));
+    const varying = varyingFields(own);
+    const isForeign = (leaf: Leaf, route: string): boolean => {
+      const { field } = leaf;
+      if (known.has(keyOf(leaf)) || varying.has(field) || leaf.label === undefined) return false;
+      if (DIAGNOSTIC.test(field) || MILLISECONDS.test(field)) return false;
+      const owner = owners.get(keyOf(leaf));
+      if (owner?.route === route || (onlyReads && fields.has(field))) return true;
+      return !hasLateWork && (owner !== undefined || (leaf.isNumber && fields.has(field)));
+    };
+    for (const { request, route, leaves } of own.length > 0 ? copies : []) {
+      const actual = leaves.find((leaf) => isForeign(leaf, route));
+      if (actual === undefined) continue;
+      const ownerBody = owners.get(keyOf(actual));
+      // Its name in a serial run may have other ids.
+      const owner = ownerBody && observed.find((body) => indexOf(body) === indexOf(ownerBody));
+      return { request, actual, expected: fields.get(actual.field), owner: owner?.request };
+    }
+  }
+  return undefined;
+}

@@ -1,0 +1,225 @@
+/**
+ * # What is true of generated values under any renaming
+ *
+ * Rows and ids form a graph, and two outcomes are equal up to renaming if their graphs are isomorphic. A few rounds of
+ * colour refinement (Weisfeiler and Leman, 1968) approximate that in linear time. Isomorphic graphs always get equal
+ * colours, so the approximation causes no false alarm.
+ */
+import type { EffectTable } from './effects.ts';
+import type { GeneratedCell, Mask, MaskedRow } from './mask.ts';
+import { RESPONSE_PREFIX, type SetupIndex } from './setupState.ts';
+import { MIN_RANDOM_LENGTH, RANDOM_DOMAIN } from './valueSource.ts';
+import { UUIDS } from './values.ts';
+
+/** A table, what is compared of the replies to one request, or their bodies. */
+export interface OutcomePart {
+  readonly kind: EffectTable['kind'] | 'replies' | 'bodies';
+  readonly mask: Mask;
+  readonly rows: readonly unknown[];
+  readonly lifetimes?: readonly number[] | undefined;
+}
+
+/** From the most specific to the least. */
+export const FEATURE_KINDS = [
+  /** The value in one row, which matters if only other rows have generated ones. */
+  'value',
+  'time',
+  'lifetime',
+  /** Which values are those that `setup` has left. */
+  'age',
+  'equality',
+  /** Which rows have the same id, and then to which rows those refer. */
+  'references',
+  'indirect references',
+] as const;
+
+export interface FeatureItem {
+  /** Equal for items that correspond under a renaming. */
+  readonly label: string;
+  readonly text: string;
+  /** Milliseconds, the number of equal values, or 1 for a value from `setup`. */
+  readonly amount: number;
+}
+
+/** One kind of information about one field. */
+export interface Feature {
+  readonly kind: (typeof FEATURE_KINDS)[number];
+  readonly part: OutcomePart;
+  readonly mask: Mask;
+  readonly items: FeatureItem[];
+}
+
+/** Ids are told apart by the rows that are up to this many references away. */
+const ROUNDS = 3;
+/** A part is left out if its generated values would exceed this number in one outcome. */
+const MAX_CELLS = 200_000;
+
+/** Gives equal numbers to equal keys. */
+export class Interner {
+  readonly #numbers = new Map<unknown, number>();
+
+  numberOf(key: unknown): number {
+    const number = this.#numbers.get(key) ?? this.#numbers.size;
+    this.#numbers.set(key, number);
+    return number;
+  }
+}
+
+interface RowNode {
+  readonly part: OutcomePart;
+  readonly parent: RowNode | undefined;
+  /** The colour of its fields that are not generated. */
+  readonly shape: number;
+  readonly references: Reference[];
+  colour: number;
+}
+
+interface IdNode {
+  readonly text: string;
+  readonly references: Reference[];
+  /** The colour after the first round, and after the latest. */
+  directColour: number;
+  colour: number;
+}
+
+interface Reference {
+  readonly row: RowNode;
+  readonly mask: Mask;
+  readonly id: IdNode;
+}
+
+/** A cache may lack an entry, and a body may show a later state. So they do not determine the colours of ids. */
+const isAuthoritative = ({ row: { part } }: Reference): boolean =>
+  part.kind !== 'bodies' && part.kind !== 'expiring keys';
+
+export class Features {
+  /** Corresponding features of two outcomes have the same key, if they share their interner. */
+  readonly byKey = new Map<string, Feature>();
+  readonly tooLarge: OutcomePart[] = [];
+  readonly #interner: Interner;
+  readonly #setup: SetupIndex;
+  /** A row precedes the items of its lists. */
+  readonly #rows = new Map<MaskedRow | undefined, RowNode>();
+  readonly #ids = new Map<string, IdNode>();
+
+  constructor(parts: readonly OutcomePart[], setup: SetupIndex, interner: Interner) {
+    this.#interner = interner;
+    this.#setup = setup;
+    let capacity = MAX_CELLS;
+    for (const part of parts) {
+      this.#addLifetimes(part);
+      const rows = part.mask.hasGenerated ? part.rows.flatMap((row) => part.mask.split(row)) : [];
+      const size = rows.reduce((sum, { cells }) => sum + cells.length, 0);
+      if (size > capacity) {
+        this.tooLarge.push(part);
+        continue;
+      }
+      capacity -= size;
+      for (const row of rows) this.#addRow(part, row);
+    }
+    for (let round = 1; round <= ROUNDS; round++) this.#refine(round);
+    for (const id of this.#ids.values()) this.#addId(id);
+  }
+
+  /** Returns a label that corresponding ids share. It is undefined for other values, and for an id that is stored nowhere. */
+  labelOf(cell: GeneratedCell): string | undefined {
+    const id = this.#ids.get(`${cell.source?.domain} ${cell.text}`);
+    const isKnown = id?.references.some(isAuthoritative) || this.#isFromSetup(cell);
+    return id && isKnown ? `id ${id.directColour}` : undefined;
+  }
+
+  #add(
+    kind: Feature['kind'],
+    { part, shape }: Pick<RowNode, 'part' | 'shape'>,
+    mask: Mask,
+    item: FeatureItem,
+  ): void {
+    const key = `${kind} ${this.#interner.numberOf(mask)} ${kind === 'value' ? shape : ''}`;
+    const feature = this.byKey.get(key) ?? { kind, part, mask, items: [] };
+    this.byKey.set(key, feature);
+    feature.items.push(item);
+  }
+
+  #addLifetimes(part: OutcomePart): void {
+    const { mask, rows, lifetimes = [] } = part;
+    for (const [index, amount] of lifetimes.entries()) {
+      const shape = this.#interner.numberOf(mask.keyOf(rows[index]));
+      this.#add('lifetime', { part, shape }, mask, { label: `${shape}`, text: '', amount });
+    }
+  }
+
+  #addRow(part: OutcomePart, masked: MaskedRow): void {
+    const parent = this.#rows.get(masked.parent);
+    const shape = this.#interner.numberOf(masked.key);
+    const row = { part, parent, shape, colour: shape, references: [] };
+    this.#rows.set(masked, row);
+    for (const cell of masked.cells) this.#addCell(row, cell);
+  }
+
+  #addCell(row: RowNode, cell: GeneratedCell): void {
+    const { mask, source, text } = cell;
+    const time = source?.timeOf(text);
+    if (time !== undefined)
+      this.#add('time', row, mask, { label: `${row.shape}`, text, amount: time });
+    if (time !== undefined || source?.isAlwaysNew) {
+      const amount = Number(this.#isFromSetup(cell));
+      this.#add('age', row, mask, { label: `${row.shape} ${amount}`, text, amount });
+    }
+    if (time !== undefined) return;
+    const rest = text.replace(UUIDS, '*');
+    if (source) this.#add('value', row, mask, { label: rest, text, amount: 0 });
+    for (const uuid of text.match(UUIDS) ?? []) this.#addReference(row, cell, RANDOM_DOMAIN, uuid);
+    if (rest === text && source?.domain !== undefined)
+      this.#addReference(row, cell, source.domain, text);
+  }
+
+  /** Only a random id is recognised in another field than the one in which `setup` has left it. */
+  #isFromSetup({ mask, source, text }: GeneratedCell): boolean {
+    const paths = this.#setup.get(text);
+    const isRandom =
+      source?.domain === RANDOM_DOMAIN
+      && source.timeOf(text) === undefined
+      && text.length >= MIN_RANDOM_LENGTH;
+    return paths !== undefined && (isRandom || paths.has(mask.path));
+  }
+
+  #addReference(row: RowNode, cell: GeneratedCell, domain: number, text: string): void {
+    const key = `${domain} ${text}`;
+    const id = this.#ids.get(key) ?? { text, references: [], directColour: -1, colour: -1 };
+    this.#ids.set(key, id);
+    if (this.#isFromSetup({ ...cell, text })) {
+      // An old number of a sequence is the same in all runs. An old random id is known by the responses that have it.
+      const paths = [...(this.#setup.get(text) ?? [])];
+      const responses = paths.filter((path) => path.startsWith(RESPONSE_PREFIX));
+      id.colour = this.#interner.numberOf(domain === RANDOM_DOMAIN ? `${responses}` : key);
+    }
+    const reference = { row, mask: cell.mask, id };
+    row.references.push(reference);
+    id.references.push(reference);
+  }
+
+  #refine(round: number): void {
+    const interner = this.#interner;
+    const colourOf = (own: string, references: readonly Reference[], end: 'row' | 'id'): number => {
+      const edges = references.map((each) => `${interner.numberOf(each.mask)}:${each[end].colour}`);
+      return interner.numberOf(`${own} ${edges.sort()}`);
+    };
+    for (const id of this.#ids.values()) {
+      id.colour = colourOf(`${id.colour}`, id.references.filter(isAuthoritative), 'row');
+      if (round === 1) id.directColour = id.colour;
+    }
+    for (const row of this.#rows.values())
+      row.colour = colourOf(`${row.colour} ${row.parent?.colour}`, row.references, 'id');
+  }
+
+  #addId({ text, references, directColour }: IdNode): void {
+    const counts = new Map<Mask, number>();
+    for (const { mask } of references) counts.set(mask, (counts.get(mask) ?? 0) + 1);
+    for (const { row, mask } of references) {
+      const amount = counts.get(mask) ?? 0;
+      this.#add('equality', row, mask, { label: `${amount}`, text, amount });
+      this.#add('references', row, mask, { label: `${row.shape} ${directColour}`, text, amount });
+      this.#add('indirect references', row, mask, { label: `${row.colour}`, text, amount });
+    }
+  }
+}
