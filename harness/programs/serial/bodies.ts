@@ -41,11 +41,13 @@ const DIAGNOSTIC =
   /(?:attempt|retr[iy]|\btries|wait|took|elapsed|duration|latency|time|queue|pending|active|flight|batch|cache|coalesc)[^.]*$/i;
 const MILLISECONDS = /(?:[._]ms|Ms)$/;
 
+const DURATIONS = /\b\d{1,9}(?:\.\d{1,20})? ?ms\b/g;
+
 const isRead = ({ route }: LabelledBody): boolean => route.startsWith('GET ');
 
 const indexOf = ({ request }: LabelledBody): number | undefined => request.planned?.request.index;
 
-const keyOf = ({ field, label }: Leaf): string => `${field} ${label}`;
+const keyOf = ({ field, label }: Leaf): string => `${field} ${label?.replace(DURATIONS, 'ms')}`;
 
 /** The fields that do not have the same values in all these bodies. */
 function varyingFields(bodies: readonly LabelledBody[]): ReadonlySet<string> {
@@ -76,8 +78,10 @@ export function findForeignValue(
       if (known.has(keyOf(leaf)) || varying.has(field) || leaf.label === undefined) return false;
       if (DIAGNOSTIC.test(field) || MILLISECONDS.test(field)) return false;
       const owner = owners.get(keyOf(leaf));
-      if (owner?.route === route || (onlyReads && fields.has(field))) return true;
-      return !hasLateWork && (owner !== undefined || (leaf.isNumber && fields.has(field)));
+      // A flag may say how the response was made, as by sharing a read with another request.
+      const isData = fields.has(field) && typeof leaf.value !== 'boolean';
+      if (owner?.route === route || (onlyReads && isData)) return true;
+      return !hasLateWork && (owner !== undefined || (leaf.isNumber && isData));
     };
     for (const { request, route, leaves } of own.length > 0 ? copies : []) {
       const actual = leaves.find((leaf) => isForeign(leaf, route));

@@ -12,8 +12,10 @@ describe.for(Object.entries({ ...RACES, ...FALSE_ALARMS }))('%s', ([name, backen
   });
 
   if (name in RACES)
-    test('the racy form is refused', async () => {
+    test(`the racy form ${backend.warning ? 'gets a warning' : 'is refused'}`, async () => {
       // A program that crashes or hangs is refused too, but not by comparison with a serial order.
-      expect(await verdictOf(backend, 'racy')).toMatch(/^refused: .*✗.*\bserial\b/s);
+      expect(await verdictOf(backend, 'racy')).toMatch(
+        backend.warning ?? /^refused: .*✗.*\bserial\b/s,
+      );
     });
 });

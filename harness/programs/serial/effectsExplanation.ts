@@ -140,9 +140,11 @@ export function formatAdvice(differences: EffectDifferences): readonly string[] 
   const stored = differences.tables.filter(({ kind }) => kind !== 'calls');
   const kinds = mainValues(differences).map(({ kind }) => kind);
   if (stored.some(({ missing }) => missing.length > 0) || kinds.some((kind) => kind !== 'equality'))
-    return ['An update may have been lost. Lock what you read, or change it in one statement.'];
+    return [
+      'An update may be lost or repeated. Lock what you read, or change it in one statement.',
+    ];
   return stored.length + kinds.length > 0
-    ? ['Several requests may have passed the same check. Add a unique index, or a lock.']
+    ? ['Several requests may have acted on the same read. Add a unique index, or a lock.']
     : [];
 }
 

@@ -2,7 +2,7 @@
 
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
-import { show, showBoth } from '../../../spec/framework/difference.ts';
+import { showBoth } from '../../../spec/framework/difference.ts';
 import { groupBy } from '../statements.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 import type { ForeignValue } from './bodies.ts';
@@ -20,7 +20,6 @@ import type { SerialComparison } from './serialComparer.ts';
 const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
 const MAX_ORDERS = 3;
 const MAX_TALLIED = 4;
-const MAX_VALUE_LENGTH = 60;
 
 const list = (items: readonly string[]): string => new Intl.ListFormat('en').format(items);
 
@@ -69,9 +68,16 @@ function formatDetail(
 }
 
 /** `isOnly` is true if the requests have no other order. */
-function formatOrder(order: readonly HttpExchange[], isOnly: boolean): string {
+function formatOrder(
+  order: readonly HttpExchange[],
+  isOnly: boolean,
+  hasRejected: boolean,
+): string {
   if (order.length === 0) return 'Without them';
-  if (order.length === 1) return 'If it ends before the work that it starts';
+  if (order.length === 1)
+    return hasRejected
+      ? 'With only the other request'
+      : 'If it ends before the work that it starts';
   if (isOnly && haveSameName(order)) return 'One after the other';
   const hasCopies = new Set(order.map(({ planned }) => planned.request.host)).size > 1;
   const names = order.map(({ name, planned }) =>
@@ -146,7 +152,9 @@ export function formatRace(
     ...(retryableCount > 0
       ? [`${plural(retryableCount, 'request')} with a \`retryable\` status must have no effect.`]
       : []),
-    ...shown.flatMap((each) => formatSerial(formatOrder(each.order, closest.length === 1), each)),
+    ...shown.flatMap((each) =>
+      formatSerial(formatOrder(each.order, closest.length === 1, retryableCount > 0), each),
+    ),
     ...(omittedCount > 0
       ? [`The outcome differs in ${plural(omittedCount, 'more order')} too.`]
       : []),
@@ -160,11 +168,11 @@ export function formatForeign({
   expected,
   owner,
 }: ForeignValue): readonly string[] {
-  const shown = (value: unknown): string => show(value, MAX_VALUE_LENGTH);
+  const [serial, concurrent] = showBoth(expected?.value, actual.value);
   const name = actual.field.replaceAll('[]', '').replace(/^\.|\.length$/g, '');
   return [
-    `In the response to ${request.name}, ${actual.field.slice(1)} is ${shown(actual.value)}.`,
-    `No serial order gives it that value${expected ? `; one gives ${shown(expected.value)}` : ''}.`,
+    `In the response to ${request.name}, ${actual.field.slice(1)} is ${concurrent}.`,
+    `No serial order gives it that value${expected ? `; one gives ${serial}` : ''}.`,
     owner
       ? `The value belongs to ${owner.name} (${owner.planned && formatIndex(owner.planned.request)}). Look for a variable that requests share across an await.`
       : 'Look for a variable that requests share across an await, or for reads and writes outside a transaction.',

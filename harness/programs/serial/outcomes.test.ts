@@ -3,18 +3,22 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { effectsOf } from './effects.ts';
-import { formatIgnoreHint, formatTables } from './effectsExplanation.ts';
+import { formatEffects, formatIgnoreHint } from './effectsExplanation.ts';
 import { type Outcome, OutcomeMasks } from './outcomes.ts';
+
+const RUN = { setup: [], spanMs: 2_000, endTime: 3_000 };
 
 const stored = (rows: readonly unknown[], rest = {}, omitted = []): Outcome => {
   const tables = [{ name: 't', rows: JSON.stringify(rows), ...rest }];
   return {
+    ...RUN,
     replies: [],
     effects: effectsOf([{ server: 'db', tables, omitted, hasSequences: true }], []),
   };
 };
 
 const replied = (body: unknown, status = 200): Outcome => ({
+  ...RUN,
   replies: [{ name: 'GET /a', reply: { status, compared: { status, body }, text: '' } }],
   effects: undefined,
 });
@@ -209,6 +213,8 @@ test('the explanation names the columns that differ', () => {
       { id: 2, n, name: 'b' },
     ]);
   const tables = new OutcomeMasks().differences(rows(110), rows(120));
-  expect(formatTables(tables)).toEqual(['In db.t where id is 2, n is 110 instead of 120.']);
-  expect(formatIgnoreHint(tables)).toContain("ignore: ['db.t.n']");
+  expect(formatEffects({ tables, values: [] })).toEqual([
+    'In db.t where id is 2, n is 110 instead of 120.',
+  ]);
+  expect(formatIgnoreHint({ tables, values: [] })).toContain("ignore: ['db.t.n']");
 });

@@ -29,7 +29,8 @@ test.for([
   ['error'],
   [null],
 ])('%j is no error', ([body]) => {
-  expect(reply(body)).toEqual({ status: 200, compared: 200, text: '200' });
+  expect(reply(body).rejection).toBeUndefined();
+  expect(reply(body)).toMatchObject({ status: 200, compared: 200, text: '200' });
 });
 
 test('errors are compared by their codes, and not by their messages', () => {
@@ -41,4 +42,26 @@ test('errors are compared by their codes, and not by their messages', () => {
 test('the target of a redirect is compared', () => {
   expect(reply('', 302, { location: '/a' }).compared).toEqual({ status: 302, location: '/a' });
   expect(reply('', 201, { location: '/a' }).compared).toBe(201);
+});
+
+test.for([
+  [{ data: { claim: { __typename: 'Taken', by: 'ann' } } }, false, 'Taken'],
+  [{ data: { claim: { result: { __typename: 'Taken' } } } }, false, 'Taken'],
+  [{ data: { claim: { reason: 'taken', by: 'ann' } } }, true, '{by,reason}'],
+  [{ data: { cart: { lamp: 1 } } }, false, undefined],
+  [{ data: { search: [{ __typename: 'Post' }] } }, true, undefined],
+])('the member of a union in %j', ([body, isGraphql, member]) => {
+  const response = { status: 200, headers: {}, body };
+  expect(replyOf(response, '', 'concurrent', undefined, isGraphql).member).toBe(member);
+});
+
+test('a large body is not kept, and a written `compare` keeps none', () => {
+  expect(reply('x'.repeat(300_000))).toEqual({
+    status: 200,
+    compared: 200,
+    text: '200',
+    isTooLarge: true,
+  });
+  const response = { status: 200, headers: {}, body: 1 };
+  expect(replyOf(response, '1', 'concurrent', 'status').content).toBeUndefined();
 });

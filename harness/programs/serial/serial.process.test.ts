@@ -87,11 +87,7 @@ test.for([
     /must have no effect/,
   ],
   ['work after the response', `concurrent: ['POST /later'], ${BALANCE}`, /^green: $/],
-  [
-    'a rate limit',
-    "concurrent: ['GET /limited']",
-    /^green: some responses match only a serial order without pauses/,
-  ],
+  ['a rate limit', "concurrent: ['GET /limited']", /^green: $/],
   [
     'ids',
     "concurrent: ['POST /signup'], compare: 'body'",

@@ -53,14 +53,15 @@ const rejectionsIn = (replies: Outcome['replies']): number =>
     ({ reply }) => reply && (reply.rejection || (reply.status >= 400 && reply.status !== 500)),
   ).length;
 
-/** True if the stored data and the responses to `after` are those of the serial run. Calls may have been batched. */
+/** True for the state of a rate limit or a cache, and for calls that may have been batched. */
+const mayDependOnPauses = ({ kind, extra, missing, isShortLived }: TableDifference): boolean =>
+  isShortLived || (kind === 'calls' && extra.length < missing.length);
+
+/** True if the lasting data and the responses to `after` are those of the serial run. */
 const hasSameData = ({ order, mismatches, tables, values }: SerialComparison): boolean =>
   mismatches.every((index) => index < order.length)
   && values.every(({ part }) => part.kind === 'expiring keys')
-  && tables.every(
-    ({ kind, extra, missing, isShortLived }) =>
-      isShortLived || (kind === 'calls' && extra.length < missing.length),
-  );
+  && tables.every(mayDependOnPauses);
 
 const showsData = ({ order, observed, serial }: SerialComparison): boolean =>
   observed.length > order.length
@@ -75,6 +76,8 @@ export class SerialCheck {
   readonly #concurrent: Order;
   /** Without the requests that were rejected as `retryable`, which must have no effect. */
   readonly #counted: Order;
+  /** The tables that differ between serial runs with and without pauses. */
+  readonly #dependsOnPauses = new Set<string>();
 
   constructor(requests: RequestsDescription, runs: SerialRuns, behaviour: CheckedBehaviour) {
     const { checker, scenario } = behaviour;
@@ -181,6 +184,10 @@ export class SerialCheck {
     );
     if (hasLateWork && !isLimited && !paused.some(hasSameData)) return false;
     const unpaused = yield* this.#compareUnpaused(orders);
+    for (const { order, serial, masks } of unpaused ?? []) {
+      for (const table of masks.differences(serial, yield* this.#comparer.run(order)))
+        if (mayDependOnPauses(table)) this.#dependsOnPauses.add(table.name);
+    }
     if (unpaused && !(yield* this.#tolerates(unpaused))) return false;
     if (hasLateWork || !isLimited) this.#checker.warnings.add(PAUSES_WARNING);
     return true;
@@ -208,6 +215,8 @@ export class SerialCheck {
   /** Returns a warning for a difference that a correct program may have. */
   #warningForTable(table: TableDifference): string | undefined {
     const { name, kind, onlyRepeats, isShortLived, isAbsentFromSecond } = table;
+    if (this.#dependsOnPauses.has(name) && mayDependOnPauses(table))
+      return `${name} depends on the time between requests, so it was not fully compared ${IGNORE_ADVICE}`;
     if (kind === 'calls')
       return this.#hasCrash && onlyRepeats
         ? `${name} was called again after a crash, without an idempotency key`
@@ -273,7 +282,8 @@ export class SerialCheck {
     const mismatched = closest.flatMap(({ observed, mismatches }) =>
       mismatches.flatMap((index) => observed[index] ?? []),
     );
-    const shown = [...concurrent, ...mismatched];
+    const hasValueInReply = closest[0]?.values.some(({ part }) => part.kind === 'replies');
+    const shown = [...concurrent, ...(hasValueInReply ? checker.exchanges('after') : mismatched)];
     const step = Math.max(
       ...shown.map(({ lastStep }) => lastStep),
       isInResponses ? 0 : checker.contentsStep,

@@ -19,6 +19,8 @@ export interface CorpusBackend {
   readonly requests: Omit<RequestsDescription, 'to'>;
   /** The number of orders that run after the pairs in turns and the bursts. */
   readonly orders?: number;
+  /** Matches the green verdict of a racy form whose outcome a correct program may have too. */
+  readonly warning?: RegExp;
 }
 
 export type Corpus = Readonly<Record<string, CorpusBackend>>;

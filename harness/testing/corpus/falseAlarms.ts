@@ -385,7 +385,6 @@ const LOAD: Corpus = {
     orders: 0,
   },
 
-  // This and the next match a serial order without pauses. A triple that is only partly merged does not, and is refused.
   'reindexing is debounced': {
     programs: { search: serverWith("{ '/reindex': () => [200] }") },
     module: 'let timer;',
@@ -411,7 +410,9 @@ const LOAD: Corpus = {
         return [202];
       },
     }`,
-    requests: { concurrent: ['POST /click'] },
+    // A stored count of batches cannot be told from a lost update.
+    requests: { concurrent: ['POST /click'], ignore: ['flushes'] },
+    orders: 20,
   },
 
   'overlapping requests share a single flight over TCP': {
