@@ -19,10 +19,12 @@ export interface Effects {
   readonly omitted: ServerContents['omitted'];
   /** True if `omitted` has data that a program can update. A stream is only appended to. */
   readonly hasUnreadState?: boolean;
+  /** By destination: the number of messages that are not HTTP calls, even if they are `omitted`. */
+  readonly messageCounts?: ReadonlyMap<string, number> | undefined;
   readonly hasSequences: boolean;
 }
 
-export type PartialEffects = Pick<Effects, 'tables' | 'omitted'>;
+export type PartialEffects = Pick<Effects, 'tables' | 'omitted' | 'messageCounts'>;
 
 /** An HTTP request that a program other than the server has received. */
 export interface ReceivedCall extends HttpRequest {
@@ -106,6 +108,7 @@ export function effectsOf(
     hasUnreadState:
       unread.some(({ reason }) => !MESSAGE_REASONS.includes(reason))
       || others.omitted.some(({ reason }) => reason === EMBEDDED_REASON),
+    messageCounts: others.messageCounts,
     hasSequences: servers.some(({ hasSequences }) => hasSequences),
   };
 }

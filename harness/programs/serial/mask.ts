@@ -92,6 +92,8 @@ export class Mask {
   readonly #keys = new Vocabulary();
   readonly #words: Vocabulary | undefined;
   #items: Mask | undefined;
+  /** True if twins have a list in different orders, as when it is sorted by ids that it does not show. */
+  #isShuffled = false;
   #reason: MaskReason | undefined;
 
   constructor(path: string, options: MaskOptions, depth = 0) {
@@ -121,6 +123,7 @@ export class Mask {
     const isRenamed = this.#reason === 'generated' && this.source.domain !== undefined;
     if (this.#reason !== undefined) yield [this.path, isRenamed ? 'exact value' : this.#reason];
     if (this.isLeftOut) return;
+    if (this.#isShuffled) yield [`order of ${this.path}`, 'varying'];
     if (this.#keys.hasGenerated) yield [`keys of ${this.path}`, 'generated'];
     if (this.#words?.hasGenerated) yield [`words of ${this.path}`, 'generated'];
     for (const child of this.#children.values()) yield* child.entries();
@@ -147,7 +150,7 @@ export class Mask {
     const nested = all.filter(isNested);
     return {
       scalars: all.filter((value) => !isNested(value)),
-      items: nested.filter(Array.isArray).flat(),
+      lists: nested.filter(Array.isArray),
       fields: nested.filter(isFields).flatMap(Object.entries),
     };
   }
@@ -162,8 +165,7 @@ export class Mask {
     const one = this.#partsOf(values);
     const twin = this.#partsOf(twinValues);
     this.#learnScalars(one.scalars, twin.scalars, lesson);
-    if (one.items.length + twin.items.length > 0)
-      this.#itemMask.learn(one.items, twin.items, lesson);
+    this.#learnLists(one.lists, twin.lists, lesson);
     this.#keys.learn(
       one.fields.map(([key]) => key),
       twin.fields.map(([key]) => key),
@@ -179,6 +181,17 @@ export class Mask {
       }
     }
     for (const [child, both] of byChild) child.learn(...both, lesson);
+  }
+
+  #learnLists(lists: readonly unknown[][], twinLists: readonly unknown[][], lesson: Lesson): void {
+    if (lists.length + twinLists.length === 0) return;
+    this.#itemMask.learn(lists.flat(), twinLists.flat(), lesson);
+    if (lesson !== 'all' || this.#isUnordered) return;
+    this.#isShuffled = without(lists, twinLists, (list) => this.#keyOfList(list)).length > 0;
+  }
+
+  get #isUnordered(): boolean {
+    return this.#options.isUnordered || this.#isShuffled || this.#itemMask.hasGenerated;
   }
 
   #learnScalars(values: readonly unknown[], twinValues: readonly unknown[], lesson: Lesson): void {
@@ -320,7 +333,7 @@ export class Mask {
     const mask = this.#itemMask;
     if (mask.isLeftOut) return ANY;
     const keys = items.map((item) => mask.keyOf(item));
-    return `[${(this.#options.isUnordered || mask.hasGenerated ? keys.sort() : keys).join()}]`;
+    return `[${(this.#isUnordered ? keys.sort() : keys).join()}]`;
   }
 
   /** A token in Base64 has a varying number of words, so adjacent generated words count as one. */

@@ -1,7 +1,8 @@
 /**
  * # Turns the messages that are not HTTP calls into tables
  *
- * A destination is named instead if a correct program may send it other messages than in a serial run.
+ * A destination is named instead if a correct program may send it other messages than in a serial run. A larger
+ * number of them is then only a warning.
  */
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
@@ -26,6 +27,9 @@ function workOf(requestSteps: readonly number[], steps: readonly ProgramStep[]):
   return work;
 }
 
+const countOf = ({ writes, omissionReason }: SentMessage): number =>
+  writes ?? Number(omissionReason === undefined);
+
 export function messageEffectsOf(
   recorded: RecordedEffects | undefined,
   steps: readonly ProgramStep[],
@@ -45,7 +49,13 @@ export function messageEffectsOf(
   );
   const tables: EffectTable[] = [];
   const omitted = [...(recorded?.omitted ?? [])];
+  const messageCounts = new Map<string, number>();
   for (const [name, group] of groupBy(all, (each) => each.name)) {
+    if (!hasCrash)
+      messageCounts.set(
+        name,
+        group.reduce((sum, each) => sum + countOf(each), 0),
+      );
     const reason =
       group.length > MAX_TABLE_ROWS ? TOO_LARGE_REASON : group.map(reasonOf).find(Boolean);
     if (reason === undefined) {
@@ -53,5 +63,5 @@ export function messageEffectsOf(
       omitted.push({ name: `bodies of ${name}`, reason: 'only counted' });
     } else omitted.push({ name, reason });
   }
-  return { tables, omitted };
+  return { tables, omitted, messageCounts };
 }

@@ -111,6 +111,15 @@ test.for([
     ],
   ],
   [
+    'a list in a random order',
+    [
+      [1, 2, 3],
+      [2, 1, 3],
+    ],
+    [3, 2, 1],
+    [1, 2, 2],
+  ],
+  [
     'a list without ids',
     [
       [1, 2],

@@ -114,7 +114,7 @@ function exactDifference(expected: unknown, actual: unknown): Difference | undef
 
 export class OutcomeMasks {
   readonly #ignore: readonly string[];
-  readonly #isIgnored: (name: string) => boolean;
+  readonly isIgnored: (name: string) => boolean;
   readonly #replies = new Map<string, Mask>();
   readonly #tables = new Map<string, Mask>();
   /** By name: the reason for leaving out something that no mask covers. */
@@ -128,7 +128,7 @@ export class OutcomeMasks {
 
   constructor(ignore: readonly string[] = []) {
     this.#ignore = ignore;
-    this.#isIgnored = matcherOf(ignore);
+    this.isIgnored = matcherOf(ignore);
   }
 
   /** All that has been left out of a comparison. */
@@ -146,7 +146,7 @@ export class OutcomeMasks {
     const path = routeOf(name);
     const isIgnored = (each: string): boolean =>
       each !== `${path}.status`
-      && (this.#isIgnored(each.slice(path.length))
+      && (this.isIgnored(each.slice(path.length))
         || (each !== path && this.#ignore.includes(each)));
     const options = { isUnordered: false, texts: /^\S+ \S+?\.(?:body|location)$/, isIgnored };
     const mask = this.#replies.get(key) ?? new Mask(path, options);
@@ -156,7 +156,7 @@ export class OutcomeMasks {
 
   #tableMask(name: string): Mask {
     const mask =
-      this.#tables.get(name) ?? new Mask(name, { isUnordered: true, isIgnored: this.#isIgnored });
+      this.#tables.get(name) ?? new Mask(name, { isUnordered: true, isIgnored: this.isIgnored });
     this.#tables.set(name, mask);
     return mask;
   }
@@ -322,7 +322,7 @@ export class OutcomeMasks {
   /** The parts that have generated values or lifetimes. */
   #partPairs(a: Outcome, b: Outcome): readonly PartPair[] {
     const tables = [...tablePairs(a, b)].flatMap(({ name, kind, first, second }): PartPair[] => {
-      const hasLifetimes = kind === 'expiring keys' && !this.#isIgnored(name);
+      const hasLifetimes = kind === 'expiring keys' && !this.isIgnored(name);
       const mask = hasLifetimes ? this.#tableMask(name) : this.#tables.get(name);
       if (mask === undefined || mask.isLeftOut || !(hasLifetimes || mask.hasGenerated)) return [];
       const partOf = (table: EffectTable | undefined): OutcomePart => ({

@@ -63,9 +63,19 @@ const hasSameData = ({ order, mismatches, tables, values }: SerialComparison): b
   && values.every(({ part }) => part.kind === 'expiring keys')
   && tables.every(mayDependOnPauses);
 
+const hasRows = ({ effects }: Outcome): boolean =>
+  effects?.tables.some(({ kind }) => kind === 'rows') === true;
+
 const showsData = ({ order, observed, serial }: SerialComparison): boolean =>
-  observed.length > order.length
-  || serial.effects?.tables.some(({ kind }) => kind === 'rows') === true;
+  observed.length > order.length || hasRows(serial);
+
+/** True if the databases were read in full and are equal, although a response differs. */
+const differsOnlyInViews = ({ serial, mismatches, tables, values }: SerialComparison): boolean =>
+  hasRows(serial)
+  && !serial.effects?.hasUnreadState
+  && tables.length === 0
+  && mismatches.length + values.length > 0
+  && values.every(({ part }) => part.kind === 'replies');
 
 /** Checks one behaviour. */
 export class SerialCheck {
@@ -97,12 +107,28 @@ export class SerialCheck {
   /** Returns a violation if no serial order explains the outcome. */
   *check(): Coroutine<HistoryViolation | undefined> {
     const counted = this.#counted;
-    const { interrupted, masks } = this.#comparer;
+    const { interrupted } = this.#comparer;
     const closest = yield* this.#isBurst
       ? this.#checkBurst()
       : this.#checkOrders(interrupted ? [counted.slice(1), counted] : serialOrders(counted));
-    for (const [name, reason] of masks.entries) this.#checker.addUncompared(name, reason);
+    this.#reportUncompared();
     return closest && (yield* this.#violation(closest));
+  }
+
+  #reportUncompared(): void {
+    const checker = this.#checker;
+    const { masks, compared } = this.#comparer;
+    const serial = [...compared].flatMap(({ effects }) => effects ?? []);
+    for (const [name, reason] of masks.entries) checker.addUncompared(name, reason);
+    for (const { name, reason } of serial.flatMap(({ omitted }) => omitted))
+      checker.addUncompared(name, reason);
+    // A burst fills every pool, and each connection has a handshake.
+    if (this.#isBurst) return;
+    for (const [name, count] of checker.effects?.messageCounts ?? []) {
+      const hasMore = serial.every(({ messageCounts }) => count > (messageCounts?.get(name) ?? 0));
+      if (hasMore && !masks.isIgnored(name))
+        checker.warnings.add(`${name} got more messages than in a serial order ${IGNORE_ADVICE}`);
+    }
   }
 
   *#checkBurst(): Coroutine<Comparisons> {
@@ -136,6 +162,9 @@ export class SerialCheck {
   *#checkOrders(orders: readonly Order[]): Coroutine<Comparisons> {
     let all = yield* this.#compare(orders);
     if (all === undefined || (yield* this.#matchesWithoutPauses(orders, all))) return undefined;
+    // Which rows are on the first page of a list depends on their times and ids.
+    if (this.#isBurst && all.some(differsOnlyInViews))
+      return this.#warnOfBurst('stores the same rows as a serial run, but `after` differs');
     if (this.#isBurst) all = yield* this.#comparer.compareWithFurtherTwins(orders[0] ?? [], orders);
     if (all === undefined || (yield* this.#tolerates(all))) return undefined;
     for (const comparison of all.slice(0, MAX_TWINNED_ORDERS)) {

@@ -25,6 +25,8 @@ export class ConnectionTap {
   readonly mails: Mail[] = [];
   /** The step of each line or WebSocket message. */
   readonly messageSteps: number[] = [];
+  /** How often the client has written during the requests. */
+  clientWrites = 0;
   /** The ends that have sent something during the requests. */
   readonly #senders = new Set<ConnectionEnd>();
   readonly #clock: StepClock;
@@ -70,6 +72,7 @@ export class ConnectionTap {
 
   #onPlaintext(from: ConnectionEnd, bytes: Buffer): void {
     if (bytes.length === 0) return;
+    if (from === 'client' && this.#clock() !== undefined) this.clientWrites++;
     if (this.protocol === 'WebSocket') {
       this.#addMessages(from, this.#frames[from].count(bytes));
       return;

@@ -88,7 +88,7 @@ class EffectRecorder {
     if (!isUsed || (protocol === 'HTTP' && this.#httpAddresses.has(address))) return mails;
     if (tap.protocol === 'HTTP' && !server.config.reportsRequests)
       return [{ name, omissionReason: 'calls to the server itself' }];
-    if (omissionReason !== undefined) return [{ name, omissionReason }];
+    if (omissionReason !== undefined) return [{ name, omissionReason, writes: tap.clientWrites }];
     if (protocol === 'SMTP') return mails;
     return tap.messageSteps.map((step) => ({ name, step, isLossy: true }));
   }
