@@ -220,9 +220,11 @@ function formatProved(
 function formatAssumptions(result: ServiceResult, isBrief: boolean): readonly string[] {
   const assumed = assumedIn(result);
   const unread = formatUnread(result.claim);
+  const names = unreadIn(result.claim).map(({ name }) => name);
   if (isBrief)
     return [
-      `Assumptions: ${assumed.length}, and ${unread.length} about code that the prover does not read; --verbose lists them.`,
+      `Code that the prover does not read: ${names.join(', ')}.`,
+      `Assumptions: ${assumed.length}, and ${unread.length} about that code; --verbose lists them.`,
     ];
   return [
     ...section('Assumptions:', assumed),

@@ -26,7 +26,7 @@ test.each([
   ['explore sht --max-states 20 --jobs 1', /cut by .*the search was incomplete/s],
   [
     'prove lock --compatible --solver z3',
-    /at most one host holds.*Assumptions: \d+.*Only tested.*\nPROVED: [^\n]*\n$/s,
+    /at most one host holds.*does not read: Log, .*Assumptions: \d+.*Only tested.*\nPROVED: [^\n]*\n$/s,
   ],
 ])('%s fits into 30 rows', (command, expected) => {
   const { stdout, rows } = onTerminal(command);
