@@ -11,6 +11,7 @@ import { majorityAxiom } from './layered/majorities.ts';
 import { Obligations } from './layered/obligations.ts';
 import type { LayeredOutcome, LayeredPartial, LayeredProved, Property } from './layered/outcome.ts';
 import { requirePlainTables } from './layered/plainTables.ts';
+import { requireDeclarativeProofs } from './layered/proofModules.ts';
 import { isSelected } from './layered/selection.ts';
 import { withHooks } from './layered/session.ts';
 import type { LayeredSubject } from './layered/subject.ts';
@@ -83,6 +84,7 @@ export async function buildParts(
   discharger: Discharger,
   only?: readonly string[],
 ) {
+  requireDeclarativeProofs();
   requirePlainTables([subject.proof, subject.liveness]);
   const hosts = new Hosts();
   types.optionalFields = subject.optionalFields ?? [];

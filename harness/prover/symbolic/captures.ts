@@ -142,7 +142,12 @@ export class CapturedData {
   }
 }
 
-function rejectAt({ source }: Closure, node: AnyNode, what: string, hint: string): void {
+export function rejectAt(
+  { source }: Pick<Closure, 'source'>,
+  node: AnyNode,
+  what: string,
+  hint: string,
+): void {
   execute(() => {
     context.locate = () => source.locate(node);
     reject(what, hint);

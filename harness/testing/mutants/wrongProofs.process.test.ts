@@ -154,6 +154,22 @@ test('every edit applies to the source', () => {
   }
 });
 
+test('a proof that repairs the protocol while it loads is refused', async () => {
+  const patches = [
+    inLock("clause('the host holds the lock', h.held)", 'undefined'),
+    inLockProof(
+      'const REFINES =',
+      `import { grant } from '../../protocol/lock/host.ts';
+      const { guard } = grant;
+      export const repaired = (grant.guard = (h) => (h.held ? guard(h) : { failed: 'held' }));
+      const REFINES =`,
+    ),
+  ];
+  const job = { service: 'lock', subject: undefined, solver: 'z3' };
+  const { detail } = await build.with(patches, (main: URL) => proveInThread(main, job));
+  expect(detail).toContain('may change other modules');
+});
+
 const titleOf = ({ service, name }: WrongProof): string => `✗ ${service}: ${name}`;
 
 for (const mutant of CHEAP) test(titleOf(mutant), () => expectRefusal(mutant));
