@@ -1,19 +1,23 @@
 /** # Proofs of false statements that exploit a difference between a value and its formula */
 import { afterAll, expect, test } from 'vitest';
 import { added, has, identical, withFacts } from '../../../refinement/framework/proof/facts.ts';
+import { Log } from '../../../spec/framework/log.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
+import { LOG } from './modelled.ts';
 import { requirePlainTables } from './plainTables.ts';
 import { INTEGER } from './shorthands.ts';
+import type { LayeredSubject } from './subject.ts';
 import { summaryOf } from './testing/flawedToys.ts';
 import { type Attempt, GHOST, LIMIT, statedToy } from './testing/statedToys.ts';
-import { PROOF } from './testing/toy.ts';
+import { PROOF, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
 
-const prove = async (attempt: Attempt) =>
-  summaryOf(await proveLayered(statedToy(attempt), { solver, effort: 0.02 }));
+const summarize = async (subject: LayeredSubject) =>
+  summaryOf(await proveLayered(subject, { solver, effort: 0.02 }));
+const prove = (attempt: Attempt) => summarize(statedToy(attempt));
 
 const isSeven = (value) => value === 7;
 const isArray = (value) => Array.isArray(value);
@@ -146,4 +150,111 @@ test('a table cannot change during the proof', async () => {
   const some = () => Reflect.set(corollaries, 'trap', staysWithinLimit);
   const proof = { corollaries, uses: { 'only hosts': { some, toString: () => 'only hosts' } } };
   expect(await prove({ limit: LIMIT, proof })).toMatch(/the statement: .*`next`/);
+});
+
+/** The interpreter cannot add it to an unknown number. */
+const LARGE = 2 ** 33;
+
+function addsOnce(number) {
+  let sum = LARGE;
+  while (number > 0) {
+    const old = sum;
+    sum = 0;
+    return old + number > 0;
+  }
+  return false;
+}
+
+function visits(numbers, offset) {
+  for (const _ of [...numbers, LARGE]);
+  return offset > 0;
+}
+
+function refills(numbers, count) {
+  let kept = numbers.filter((number) => number > 0);
+  if (count > 1) for (let index = 0; index < count; index++) kept = numbers;
+  return count > 1 && kept.length >= 0;
+}
+
+const indicesOf = (hosts) => hosts.map((_, index) => index);
+
+test.each([
+  ['the first values of its variables', (hosts) => addsOnce(hosts.length), {}],
+  [
+    'its whole list',
+    (hosts) => visits(indicesOf(hosts), hosts.length),
+    { visits: ({ offset }, seen) => seen.every((each) => each + offset >= offset + each) },
+  ],
+  [
+    'variables that another branch has left unchanged',
+    (hosts) => refills(indicesOf(hosts), hosts.length),
+    { refills: ({ index, kept }) => index === 0 || [...kept].push(0) >= 1 },
+  ],
+])('a loop must be readable for %s', async (_, holds, loops) => {
+  expect(holds(['a', 'b'])).toBe(true);
+  const guarantees = { claim: (_, hosts) => !holds(hosts) };
+  expect(await prove({ guarantees, proof: { loops: { ...PROOF.loops, ...loops } } })).toMatch(
+    /the statement: never/,
+  );
+});
+
+function countHosts(hosts) {
+  let count = 0;
+  for (const _ of hosts) count++;
+  return count;
+}
+
+test.each([
+  [
+    'throws for many hosts',
+    ({ hosts }) => hosts.length <= LIMIT || hosts[-1].length > 0,
+    (_, hosts) => hosts.length <= LIMIT,
+    /the initial state: no exception/,
+  ],
+  [
+    'is false once there is a history',
+    (_, h) => h === undefined,
+    (_, hosts) => hosts.every(({ first }) => first === 0),
+    /the theorems: claim/,
+  ],
+])(
+  'a loop invariant of the constructor that %s hides no host',
+  async (_, trap, claim, expected) => {
+    const invariant = (variables, _, h) => trap(variables, h);
+    const toy = toySubject({ add: { loops: { countHosts: invariant }, theorems: { claim } } });
+    const build = (hosts, settings) => {
+      const { protocol, initialHistory } = toy.build(hosts, settings);
+      const first = countHosts(hosts);
+      const init = (me) => ({ ...protocol.init(me), first });
+      return { protocol: { ...protocol, init }, initialHistory };
+    };
+    expect(await summarize({ ...toy, build })).toMatch(expected);
+  },
+);
+
+test('the size of a Map says nothing of one with other keys in its place', async () => {
+  const byName = new Map([['a', 1]]);
+  const isByName = (extra) =>
+    'isNamed' in extra ? extra.map.size > 0 && identical(extra.map, byName) : extra.map.size < 0;
+  const trap = (h, next) => staysWithinLimit(h, next) || isByName(next.extra);
+  const proof = {
+    rules: { ...PROOF.rules, trap },
+    record: recording({ isNamed: true, map: byName }),
+  };
+  const first = { extra: { map: new Map([[1, 1]]) } };
+  expect(await prove({ limit: LIMIT, first, proof })).toMatch(/the statement: .*`next`/);
+});
+
+test('a Log of facts may repeat one', async () => {
+  const repeats = (facts) => Log.from(facts.filter(isSeven)).length > 1;
+  const trap = (h, next) => staysWithinLimit(h, next) || repeats(next.extra);
+  const proof = { rules: { ...PROOF.rules, trap }, record: recording([7, 7]) };
+  const toy = statedToy({ limit: LIMIT, first: { extra: [] }, proof });
+  expect(await summarize({ ...toy, unread: [LOG] })).toMatch(/the statement: .*`next`/);
+});
+
+test('a bigint has no JSON text', async () => {
+  const claim = () => JSON.stringify([1n]) !== JSON.stringify([2n]);
+  expect(claim).toThrow(TypeError);
+  expect(await prove({ guarantees: { claim } })).toMatch(/never `JSON.stringify` of a bigint/);
 });

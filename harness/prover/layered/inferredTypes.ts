@@ -33,7 +33,14 @@ import {
 function requireImpossible(what: string, hint: string, when: Bool, position?: string): void {
   const condition = context.path.and(when).since();
   if (condition === false) return;
-  const failure: Failure = { kind: 'unsupported', condition, what, hint, locate: context.locate };
+  const failure: Failure = {
+    kind: 'unsupported',
+    isViolation: true,
+    condition,
+    what,
+    hint,
+    locate: context.locate,
+  };
   context.failures.push(position === undefined ? failure : { ...failure, position });
 }
 

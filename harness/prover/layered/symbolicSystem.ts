@@ -1,7 +1,7 @@
 /** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
 
 import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
-import { type Execution, execute, inProof, reject, unchecked } from '../symbolic/context.ts';
+import { type Execution, execute, inProof, reject } from '../symbolic/context.ts';
 import { iterate, mapItems, split, unsupported } from '../symbolic/control.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
@@ -157,9 +157,16 @@ export class SymbolicSystem {
     });
   }
 
-  /** The failures of `init` are ruled out once, with the initial state. */
+  /**
+   * Runs the constructor or `init` again. Their failures are ruled out once, with the initial state. Their loop
+   * invariants are not checked here, and a false one would skip the body of its loop.
+   */
+  #again<Result>(run: () => Result): Result {
+    return this.#annotations.withoutLoopInvariants(run).result;
+  }
+
   anyState(name: Value, label: string): RecordValue {
-    const initial = unchecked(() => this.protocol.initOfAny(name, label));
+    const initial = this.#again(() => this.protocol.initOfAny(name, label));
     return this.#withAnyVariables(initial, label);
   }
 
@@ -178,8 +185,8 @@ export class SymbolicSystem {
   /** Any host with the settings for which `protocol` has the actions. */
   actingHost(): SymbolicHost {
     const name = fresh('me', 'string');
-    const { result: state } = execute(() => this.#withAnyVariables(this.protocol.init(name), 'me'));
-    return { name, state };
+    const { result: initial } = execute(() => this.#again(() => this.protocol.init(name)));
+    return { name, state: this.#withAnyVariables(initial, 'me') };
   }
 
   anyPacket({ type }: MessageType, dst: Value = fresh('dst', 'string')): RecordValue {
@@ -254,7 +261,7 @@ export class SymbolicSystem {
     const { recent } = this.#annotations.contracts;
     recent.clear();
     this.#annotations.history = history;
-    const retuned = this.protocol.initAfter(action, me.name);
+    const retuned = this.#again(() => this.protocol.initAfter(action, me.name));
     const state = withConstantsOf(retuned, me.state);
     const { result, failures } = this.protocol.take(action, state, packet, (step) => {
       if (step === NO_VALUE || message?.isOversized) return;

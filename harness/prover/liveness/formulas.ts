@@ -36,7 +36,7 @@ export class Formulas {
   /** The arguments of bindings. */
   readonly #values: readonly Value[];
   readonly #constants = new Map<Binding, Value>();
-  readonly #premises = new Map<object, Map<unknown, Bool>>();
+  readonly #premises = new Map<object | string, Map<unknown, Bool>>();
 
   constructor(
     proof: AnyProof,
@@ -150,8 +150,8 @@ export class Formulas {
       using.some((words) => name.includes(words)),
     );
     return and(
-      ...cited.map(([, holds]) =>
-        this.#once(holds, args[1] ?? args[0], () =>
+      ...cited.map(([name, holds]) =>
+        this.#once(`${table}: ${name}`, args[1] ?? args[0], () =>
           asPremise(execute(() => isTrue(holds, ...args))),
         ),
       ),
@@ -168,7 +168,7 @@ export class Formulas {
     );
   }
 
-  #once(condition: object, subject: Value, build: () => Bool): Bool {
+  #once(condition: object | string, subject: Value, build: () => Bool): Bool {
     return cached(
       cached(this.#premises, condition, () => new Map()),
       subject,

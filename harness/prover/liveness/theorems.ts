@@ -6,6 +6,7 @@ import type { LayeredSubject, SubjectLiveness } from '../layered/subject.ts';
 import type { Situation, SymbolicSystem } from '../layered/symbolicSystem.ts';
 import { reject } from '../symbolic/context.ts';
 import { Formulas, type LivenessPart } from './formulas.ts';
+import { requireGivenConstants } from './hostConstants.ts';
 import type { Derivation, Obligation, Untyped } from './obligation.ts';
 import { derive } from './rules.ts';
 import { MalformedProof } from './scope.ts';
@@ -60,6 +61,7 @@ export function* theoremsOf(
 ): Generator<TheoremParts> {
   if (liveness === undefined) return;
   requireActions(liveness, system);
+  requireGivenConstants(system, situation);
   const { version } = types;
   const transitions = new Transitions(proof, system, situation);
   for (const sentence of Object.keys(liveness.theorems)) {

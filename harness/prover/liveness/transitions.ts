@@ -8,8 +8,9 @@ import { execute, type Locate, outsideProof, unchecked } from '../symbolic/conte
 import { asBool, iterate, under } from '../symbolic/control.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { getProperty } from '../symbolic/members.ts';
+import { isTruthy } from '../symbolic/operators.ts';
 import { fresh } from '../symbolic/unknowns.ts';
-import { FunctionValue, NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
+import { FunctionValue, merge, NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
 import { isEnabled, type Range } from './obligation.ts';
 
 export interface SymbolicTransition {
@@ -31,7 +32,16 @@ type Details = Partial<Omit<SymbolicTransition, 'name' | 'value'>> & {
   readonly choice?: Value;
 };
 
-/** The safety proof rules out the failures of guards. */
+/** For an action that does not read the clock, `now` may be any number. */
+function inputOf(action: Value, { fields }: RecordValue): RecordValue {
+  const readsClock = isTruthy(getProperty(action, 'readsClock'));
+  return new RecordValue({
+    ...fields,
+    now: merge(readsClock, fields['now'], fresh('now', 'number')),
+  });
+}
+
+/** The safety proof rules out the exceptions of guards. */
 export function mayTakeSome(
   protocol: SymbolicSystem['protocol'],
   input: RecordValue,
@@ -45,7 +55,9 @@ export function mayTakeSome(
       && (names === undefined || iterate(names).some(({ value }) => value === name)),
   );
   const mayTake = (definition: Value): Value =>
-    outsideProof(() => unchecked(() => interpret(isEnabled, definition, input, fits)));
+    outsideProof(() =>
+      unchecked(() => interpret(isEnabled, definition, inputOf(definition, input), fits)),
+    );
   return or(
     ...actions.map(({ exists, definition }) =>
       and(exists, asBool(under(exists, () => mayTake(definition)))),

@@ -90,8 +90,8 @@ const PROTOCOL_PARTS: PartTable<LockSystem['protocol']> = {
   ...irrelevant('name', 'describe', 'mayRestart'),
 };
 const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
-  ...covered('name', 'takes', 'guard', 'step', 'choices', 'persists'),
-  ...irrelevant('readsClock', 'mayWait', 'optional'),
+  ...covered('name', 'takes', 'guard', 'step', 'choices', 'persists', 'readsClock'),
+  ...irrelevant('mayWait', 'optional'),
 };
 
 /** A refinement of the lock in this mode. The proof shows that all others have the same invariants. */

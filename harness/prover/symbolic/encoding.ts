@@ -151,11 +151,16 @@ const everyToken = (holds: (token: Term) => Bool): Bool => {
   return forall([token], holds(token));
 };
 
-const lengthAt = (token: Int): Term =>
+const naturalAt = (name: string, token: Int): Term =>
   apply(
-    shared('length', 'number', (length) => everyToken((each) => le(0, apply(length, [each])))),
+    shared(name, 'number', (natural) => everyToken((each) => le(0, apply(natural, [each])))),
     [token],
   );
+
+const lengthAt = (token: Int): Term => naturalAt('length', token);
+
+/** The number of keys of one sort. On a path that is not taken, the token may be that of a collection with other keys. */
+const keysAt = (token: Int, sort: Sort): Term => naturalAt(`keys.${sort}`, token);
 
 const hasAt = (token: Int, key: Expression): Term =>
   apply(shared(`has.${sortOf(key)}`, 'boolean'), [token, key]);
@@ -180,7 +185,7 @@ function ageAxiom(age: Unknown, sort: Sort): Bool {
   const b = variable(sort);
   const ageOf = (key: Term): Term => apply(age, [token, key]);
   return and(
-    forall([token, a], implies(hasAt(token, a), isBelow(ageOf(a), lengthAt(token)))),
+    forall([token, a], implies(hasAt(token, a), isBelow(ageOf(a), keysAt(token, sort)))),
     forall(
       [token, a, b],
       implies(and(hasAt(token, a), hasAt(token, b), eq(ageOf(a), ageOf(b))), eq(a, b)),
@@ -188,17 +193,27 @@ function ageAxiom(age: Unknown, sort: Sort): Bool {
   );
 }
 
-const orderAt = (token: Int): MapOrder => ({
-  size: lengthAt(token),
-  ageOf: (key) =>
-    apply(
-      shared(`age.${sortOf(key)}`, 'number', (age) => ageAxiom(age, sortOf(key))),
-      [token, key],
-    ),
-});
+/** The order of a Map, if all its keys have one sort. */
+function orderAt(token: Int, items: Items): MapOrder | undefined {
+  const keys = items.flatMap(({ key }) => alternativesOf(key));
+  const sort = KEY_SORTS.find((each) =>
+    keys.every(({ value }) => isExpression(value) && sortOf(value) === each),
+  );
+  if (sort === undefined) return undefined;
+  return {
+    size: keys.length === 0 ? 0 : keysAt(token, sort),
+    ageOf: (key) =>
+      apply(
+        shared(`age.${sortOf(key)}`, 'number', (age) => ageAxiom(age, sortOf(key))),
+        [token, key],
+      ),
+  };
+}
 
 export const orderOf = (map: Collection): MapOrder =>
-  orders.get(map.items) ?? orderAt(tokenOf(map));
+  orders.get(map.items)
+  ?? orderAt(tokenOf(map), map.items)
+  ?? reject('the order of a Map with keys of several types', 'Use one type of key.');
 
 const KEY_SORTS = ['number', 'bigint', 'string'] as const;
 
@@ -232,7 +247,8 @@ function elementsOf(type: Type, token: Int): Items {
 function collectionOf(type: Type, token: Int): Collection {
   const { kind, key } = (type.kind === 'tuple' ? { kind: 'array' } : type) as CollectionType;
   const items = key ? entriesOf(type as CollectionType, token) : elementsOf(type, token);
-  if (kind === 'map') orders.set(items, orderAt(token));
+  const order = kind === 'map' && orderAt(token, items);
+  if (order) orders.set(items, order);
   return new Collection(
     kind,
     derived(items, () => token),

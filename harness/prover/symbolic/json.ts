@@ -18,6 +18,7 @@ const HINT = 'Compare the fields instead of the texts.';
 /** Requires a value whose text determines it. */
 const requireFaithful = (value: Value): Value =>
   split(value, (single) => {
+    if (kindOf(single) === 'bigint') return unsupported('`JSON.stringify` of a bigint', HINT);
     if (single === null || isExpression(single)) return undefined;
     if (single instanceof Collection && single.kind === 'array') {
       mapItems(single.items, (item) => requireFaithful(item.value));

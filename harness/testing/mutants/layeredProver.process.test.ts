@@ -66,14 +66,14 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   'a loop invariant is not checked at first': [
     'an invariant that is false at first',
     'symbolic/loopInvariants',
-    'HINT, not(holds)',
-    'HINT, false',
+    'demand(holds,',
+    'demand(true,',
   ],
   'an iteration need not preserve the loop invariant': [
     'an invariant that an iteration breaks',
     'symbolic/loopInvariants',
-    'not(after())',
-    'false',
+    'demand(after(),',
+    'demand(true,',
   ],
   'a loop with an invariant never ends early': [
     'an invariant of a loop that breaks',
@@ -266,8 +266,8 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   'a precondition is not checked': [
     'a false precondition',
     'layered/contracts',
-    'not(isAllowed),',
-    'false,',
+    'demand(',
+    'void (',
   ],
   'a postcondition is not checked': [
     'a false postcondition',

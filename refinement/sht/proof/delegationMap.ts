@@ -93,7 +93,6 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
         (key) => ownerAt(result, key) === (contains(range, key) ? owner : ownerAt(map, key)),
       ),
     unfolds,
-    needsOrder: true,
   },
 
   mergeAdjacent: {
@@ -105,7 +104,6 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
         (key) => keepsOwner(merged, ranges, key),
       ),
     unfolds,
-    needsOrder: true,
   },
 };
 

@@ -56,6 +56,7 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
   packetInvariants,
   steps,
   loops: { ...loops, ...delegationMapLoops, ...abstractionLoops, ...bytesLoops },
+  needOrder: ['assign', 'mergeAdjacent'],
   contracts: {
     ...bytesContracts,
     ...carrierContracts,

@@ -8,6 +8,7 @@ import {
   isLow,
   RISING,
   rise,
+  UNREACHABLE,
 } from './invalidProofs.ts';
 import type { Host, Input, Toy } from './toy.ts';
 
@@ -77,6 +78,35 @@ function forgedPremises(list: object, rejection: string): InvalidProof {
     rejection,
   };
 }
+
+/** The interpreter cannot add it to an unknown number. */
+const LARGE = 2 ** 33;
+
+/** Adds 2^53, in steps that the interpreter accepts. */
+function overflowed(number: number): number {
+  let sum = number + 2 ** 32;
+  for (let bits = 32; bits < 53; bits++) sum += sum;
+  return sum;
+}
+
+const overflowedIndex = (index: number): number => index * 2 ** 20 * 2 ** 20 * 2 ** 20;
+const absorbsOne = (number: number): boolean => number + 1 === number;
+
+/** As a rule it is true of all steps. As a lemma it is always true. */
+const changesHistory = (h: Toy['history'], next?: Toy['history']): boolean =>
+  next === undefined || next.level !== h.level;
+
+/** Proves a condition for any `n`, and then uses it for one for which the interpreter finds it false. */
+const instantiating = (holds: (c: Constants) => boolean, instance: (c: Constants) => number) =>
+  ({
+    lemma: {
+      lemma: { n: 'number' },
+      premises: [],
+      proof: { flaw: { at: 'a', hence: { constants: holds } } },
+    },
+    applied: { apply: 'lemma', with: (c: Constants) => ({ n: instance(c) }) },
+    absurd,
+  }) as const;
 
 const A_STAYS_LOW = { moves: { rise }, fairness: {}, goal: { at: 'a', state: isHigh } } as const;
 
@@ -192,16 +222,58 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
           seen.length <= 1 && first === seen[0]?.[0],
       },
     },
-    proof: {
-      lemma: {
-        lemma: { n: 'number' },
-        premises: [],
-        proof: {
-          flaw: { at: 'a', hence: { constants: ({ n }) => n < 0 || n > TOP || ascends(n) } },
-        },
+    proof: instantiating(
+      ({ n }) => n < 0 || n > TOP || ascends(n),
+      () => 2,
+    ),
+    rejection: 'flaw: it follows',
+  },
+  'a timer of an action that does not read the clock': {
+    moves: { rise: { ...rise, when: (_, { now }) => now >= 1, overrides: { readsClock: false } } },
+    goal: { at: 'a', state: isHigh },
+    proof: { flaw: { ...absurdBy('rise'), by: { fair: 'rise', due: () => 1 } } },
+    rejection: 'flaw: rise is enabled',
+  },
+  'a guard that is readable only for an unknown choice': {
+    moves: {
+      rise: {
+        ...rise,
+        when: (level, { choice }) => !(Number(choice) + level >= 0),
+        overrides: { choices: ({ level }) => [LARGE, level] },
       },
-      applied: { apply: 'lemma', with: () => ({ n: 2 }) },
-      absurd,
+    },
+    goal: { at: 'a', state: isHigh },
+    proof: { flaw: absurdBy('rise') },
+    rejection: 'flaw: rise is enabled',
+  },
+  'a sum that the prover rounds': {
+    ...RISING,
+    proof: instantiating(
+      ({ n }) => !absorbsOne(n),
+      ({ hosts }) => overflowed(hosts.length),
+    ),
+    rejection: '2^53',
+  },
+  'a product that the prover rounds': {
+    ...RISING,
+    proof: instantiating(
+      ({ n, hosts }) => hosts.map((_, index) => absorbsOne(overflowedIndex(index)))[n] !== true,
+      () => 1,
+    ),
+    rejection: '2^53',
+  },
+  'a rule that is also a lemma': {
+    moves: { rise, idle: { when: (level) => level > TOP, to: (level) => level + 1 } },
+    goal: UNREACHABLE,
+    safety: {
+      record: (h, { action }) => (action === 'idle' ? h : { level: h.level + 1 }),
+      hostInvariants: { bounded: (_, { level }) => level <= TOP },
+      rules: { rule: changesHistory },
+      lemmas: { lemma: changesHistory },
+    },
+    proof: {
+      cites: { invariant: { state: ({ level }) => level <= TOP }, using: ['rule'] },
+      flaw: { ...absurd, using: ['lemma'] },
     },
     rejection: 'flaw: it follows',
   },

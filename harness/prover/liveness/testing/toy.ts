@@ -54,6 +54,8 @@ export interface Move {
   readonly chooses?: 'any' | 'itself' | undefined;
   readonly awaitsTimer?: boolean;
   readonly setsTimer?: boolean;
+  /** Replaces parts of the action. */
+  readonly overrides?: { readonly readsClock?: boolean; choices?(host: Host): readonly number[] };
 }
 
 export type Moves = Readonly<Record<string, Move>>;
@@ -83,6 +85,7 @@ function actionOf([name, move]: readonly [string, Move]): Action<Host, Message> 
       },
       sends: sends === undefined ? [] : packetsOf(host, choice, sends),
     }),
+    ...move.overrides,
   };
 }
 

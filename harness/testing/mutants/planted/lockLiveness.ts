@@ -17,6 +17,10 @@ export const lockLiveness: readonly PlantedChange[] = plant(
         'h.epoch < h.constants.parameters.maxEpoch',
         'h.epoch < Math.min(h.constants.parameters.maxEpoch, 2_147_483_647)',
       ],
+      'limits `maxEpoch` to 2³¹ − 1 at the start': [
+        'init({ me, ring, parameters })',
+        'init({ me, ring, parameters: { ...parameters, maxEpoch: Math.min(parameters.maxEpoch, 2_147_483_647) } })',
+      ],
       'stops offering when its clock exceeds 32 bits': [
         '>= h.constants.parameters.retryPeriod,',
         '>= h.constants.parameters.retryPeriod && now < 4_294_967_296,',
