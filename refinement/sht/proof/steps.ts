@@ -1,7 +1,8 @@
 /**
  * # What single steps do with redirects and shard commands
  *
- * The theorems of `../liveness.ts` speak of delegation maps and of `orders`. These conditions tie them to the messages.
+ * The theorems of `../liveness.ts` speak of delegation maps, `orders` and `numDelegations`. These conditions tie them
+ * to the messages.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message, ShardCommand } from '../../../protocol/sht/messages.ts';
@@ -55,6 +56,15 @@ export const steps: Conditions<[h: History, step: HostStep<Host, Message>]> = {
         || identical(step.state.orders.at(-1), order)
       );
     },
+
+  'only a step that sends or adopts a delegation counts towards `maxDelegations`': (
+    _,
+    { action, before, step },
+  ) => {
+    const isImmediate = action === 'shard' && before.constants.parameters.compatible;
+    const movesKeys = isImmediate || action === 'delegate' || action === 'adopt';
+    return step.state.numDelegations <= before.numDelegations + (movesKeys ? 1 : 0);
+  },
 
   'keys leave an order only in a delegation to its recipient': (_, { before, step }) => {
     const { orders } = step.state;

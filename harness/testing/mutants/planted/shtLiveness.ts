@@ -29,6 +29,10 @@ const delivery = plant(BUG, {
     ],
   },
   restart: {
+    'a restart after 9,000 delegations uses up the rest': [
+      'resentAt: 0,',
+      'resentAt: 0, numDelegations: h.numDelegations > 9_000 ? h.constants.parameters.maxDelegations : h.numDelegations,',
+    ],
     'a restart postpones resending after 9,000 delegations': [
       'noted: firstUnackedByHost(h)',
       'noted: h.numDelegations > 9_000 ? new Map() : firstUnackedByHost(h)',
