@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
+import { batchOf } from './batch.ts';
 import { type Message, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
 import { MAX_LOG_BYTES } from './proposer.ts';
@@ -112,4 +113,25 @@ test('nothing is proposed while the log exceeds its size limit', () => {
   cluster.advance(DEFAULT.heartbeatPeriod + 1);
   expect(leader.acceptor.voteBytes).toBeLessThan(MAX_LOG_BYTES.value);
   expect(cluster.replies().length).toBe(1);
+});
+
+test('a new leader proposes although its log is full of votes that no promise reports', () => {
+  const { cluster } = clusterWithLeader();
+  const batch = batchOf([
+    { client: '01', seqno: 1, request: new Uint8Array(MAX_LOG_BYTES.value / 2) },
+  ]);
+  const ballot = { seqno: 1, proposer: 0 };
+  for (const operation of [0, 1])
+    cluster.send('a0', 'b0', { type: '2a', ballot, operation, batch, chosen: 0 });
+  cluster.settle();
+  cluster.isLost = ({ src, bytes }) => src === 'b0' && parse(bytes, false)?.type === '1b';
+  const view = { seqno: 1, proposer: 1 };
+  cluster.send('a0', 'b0', { type: 'heartbeat', view, suspicious: false, checkpoint: 0 });
+  cluster.settle();
+  const { proposer, acceptor } = cluster.hosts[1];
+  expect([proposer.phase, proposer.nextOperation]).toEqual([2, 0]);
+  expect(acceptor.voteBytes).toBeGreaterThan(MAX_LOG_BYTES.value);
+  cluster.send('02', 'b0', request(1));
+  cluster.advance(3 * DEFAULT.heartbeatPeriod);
+  expect(cluster.replies().map(({ client }) => client)).toEqual(['02']);
 });
