@@ -38,7 +38,7 @@ export class Retry {
   /** By replica, until when its latest heartbeat counts as recent. */
   readonly #aliveUntil: number[];
   readonly #minStateInterval: number;
-  /** Snapshot requests sent since the last snapshot arrived. */
+  /** The number of snapshot requests. It is never reset, so that every source gets its turn. */
   #stateRequests = 0;
   #stateRequestedAt = Number.NEGATIVE_INFINITY;
   #stateBytes = 0;
@@ -82,7 +82,6 @@ export class Retry {
   onStateReceived(bytes: number): void {
     this.#stateBytes = bytes;
     this.isSnapshotPending = false;
-    this.#stateRequests = 0;
   }
 
   /** The last request did not cost a snapshot, so the next one need not wait. */
