@@ -41,6 +41,8 @@ export function hasLeaderFailed(r: FailoverContext): boolean {
   const { proposer: leader } = r.election.view;
   const endPoint = r.membership.replicas[leader];
   if (endPoint !== undefined && r.flow.isGone?.(endPoint) === true) return true;
+  // A replica that restarts without its members may enter the view of one that never joined. No link reports that.
+  if (leader >= (r.membership.last?.next ?? Number.POSITIVE_INFINITY)) return true;
   return r.membership.hasJoined && !isQuorumConnected(r, leader);
 }
 

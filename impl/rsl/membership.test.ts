@@ -192,3 +192,12 @@ test('compatible mode does not allow membership changes', () => {
   const create = () => new Replica('a0', ['a0'], COMPATIBLE, CounterService, { members });
   expect(create).toThrow('cannot change');
 });
+
+test('the members leave the view of a replica that never joined, without a request', () => {
+  const cluster = new Cluster();
+  const view = { seqno: 1, proposer: members.founders };
+  cluster.send('a0', 'b0', { type: 'heartbeat', view, suspicious: false, checkpoint: 0 });
+  cluster.advance(2 * DEFAULT.baselineViewTimeout);
+  const leaders = cluster.hosts.filter((replica) => replica.status().leads);
+  expect(leaders.map(({ election }) => election.view.seqno)).toEqual([2]);
+});
