@@ -88,6 +88,7 @@ export async function buildParts(
   requirePlainTables([subject.proof, subject.liveness]);
   const hosts = new Hosts();
   types.optionalFields = subject.optionalFields ?? [];
+  types.unlimitedFields = subject.unlimitedFields ?? [];
   counting.axiomOf = (collection, size) =>
     and(
       majorityAxiom(hosts, collection, size),

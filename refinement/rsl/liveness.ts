@@ -1,19 +1,27 @@
 /**
  * # A client that keeps sending its request is answered
  *
- * For fixed replicas: see refinement/framework/liveness/theorem.ts. Other clients may keep sending, too. A client marks a
+ * See refinement/framework/liveness/theorem.ts. Other clients may keep sending, too. A client marks a
  * request as a read only in its first packet, so the theorem covers reads and writes alike.
  *
  * No protocol reaches consensus without some assumption about time. Here it is a failure detector that is finally right
  * (Chandra and Toueg, 1996). That views stop changing, and that the last leader is live, is proved.
  *
  * A replica that is cut off for ever counts as stopped: the live ones cannot tell the difference.
+ *
+ * If members may change, the theorem is about the time after the last change. That a change completes is not proved.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { StateSource } from '../../protocol/rsl/catchUp.ts';
 import type { ReplicaChoice } from '../../protocol/rsl/failover.ts';
 import type { Abandoned } from '../../protocol/rsl/forwarding.ts';
-import type { Batch, Message, ReplyCache, Request } from '../../protocol/rsl/messages.ts';
+import type {
+  Batch,
+  MemberConfiguration,
+  Message,
+  ReplyCache,
+  Request,
+} from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -22,9 +30,10 @@ import type {
   Liveness,
   OfPacket,
   OfStep,
+  Theorem,
   World,
 } from '../framework/liveness/theorem.ts';
-import { countKeys } from '../framework/proof/facts.ts';
+import { countKeys, identical, isMajority } from '../framework/proof/facts.ts';
 import { RESTART } from '../framework/systemRefinement.ts';
 import type { Setting } from './statement.ts';
 import { atMost, below } from './values.ts';
@@ -39,6 +48,12 @@ interface Constants extends World<Setting>, RequestId {
   /** The two numbers of a view. */
   readonly viewSeqno: number;
   readonly viewProposer: number;
+  /** Whether the client reaches `all` live replicas. With any other value, it may reach only the contact. */
+  readonly reach: string;
+  /** The first operation of the last members. It is 0 if they are the founders. */
+  readonly start: number;
+  /** Earlier members elect no leader with a higher ballot. */
+  readonly inherited: Ballot;
 }
 
 export interface RslLiveness {
@@ -56,6 +71,19 @@ export const knownCheckpoint = (r: Replica, peer: EndPoint): number =>
 
 export const windowEnd = (r: Replica): number =>
   r.acceptor.logTruncationPoint + r.constants.parameters.maxLogLength;
+
+export const lastConfiguration = (r: Replica): MemberConfiguration | undefined =>
+  r.executor.configurations?.at(-1);
+
+/** Whether the replica has executed the operations before `start`, and has none of them left to propose. */
+export const hasCompletedChange = (r: Replica, start: number): boolean =>
+  executed(r) >= start && (r.proposer.phase !== 2 || r.proposer.nextOperation >= start);
+
+/** False while the replica is joining. */
+function lastMembersSatisfy(r: Replica, holds: (last: MemberConfiguration) => boolean): boolean {
+  const last = lastConfiguration(r);
+  return last !== undefined && holds(last);
+}
 
 /** Whether it is the request, or a later one of its client. */
 export const covers = ({ client, seqno }: RequestId, id: RequestId): boolean =>
@@ -129,14 +157,72 @@ const fairness: Liveness<RslLiveness>['fairness'] = {
   },
 };
 
-const common: Readonly<Record<string, Assumption<RslLiveness>>> = {
+type Assumptions = Readonly<Record<string, Assumption<RslLiveness>>>;
+
+const fixedMembers: Assumptions = {
+  'a majority is live': { constants: (c) => c.isMajorityLive },
+};
+
+const areDistinctReplicas = (indices: readonly number[], c: Constants): boolean =>
+  indices.every((a, i) => a < c.hosts.length && indices.every((b, j) => i === j || a !== b));
+
+const lastMembers: Assumptions = {
+  // A replica knows the members of one window of operations.
+  'from some operation on, the members do not change, and a majority of their voters is live': {
+    always: true,
+    state: (r, c) =>
+      lastConfiguration(r) === undefined
+      || executed(r) + c.setting.parameters.maxLogLength <= c.start
+      || lastMembersSatisfy(
+        r,
+        ({ from, voters }) => from === c.start && isMajority(voters, c.isLiveAt),
+      ),
+  },
+  'the live replicas are among these members, and finally have completed the change': {
+    at: 'live',
+    state: (r, c) =>
+      hasCompletedChange(r, c.start)
+      && lastMembersSatisfy(r, ({ voters, learners }) =>
+        c.everyLive(
+          (host) =>
+            voters.includes(c.hosts.indexOf(host)) || learners.includes(c.hosts.indexOf(host)),
+        ),
+      ),
+    step: ({ before, step }) =>
+      identical(lastConfiguration(before)?.voters, lastConfiguration(step.state)?.voters),
+  },
+  'the voters are distinct replicas, and finally include the contact and any live leader': {
+    at: 'live',
+    state: (r, c) =>
+      lastMembersSatisfy(
+        r,
+        ({ voters }) =>
+          areDistinctReplicas(voters, c)
+          && voters.includes(c.hosts.indexOf(c.contact))
+          && (hasDeadLeader(r, c) || voters.includes(r.election.view.proposer)),
+      ),
+  },
+  'earlier members elect no leader beyond some view': {
+    always: true,
+    step: ({ action, before }, c) =>
+      action !== 'startPhase2'
+      || executed(before) >= c.start
+      || atMost(before.election.view, c.inherited),
+  },
+  // Their quorums may have no live replica. A leader that has seen their votes counts none in a lower ballot, and times out.
+  'the contact reaches that view': {
+    at: 'contact',
+    state: (r, c) => atMost(c.inherited, r.election.view),
+  },
+};
+
+const common: Assumptions = {
   'the replicas are not compatible': { constants: (c) => !c.setting.parameters.compatible },
   // To assume that counters stay below a limit would assume that the other clients stop.
   'counters have no limit': {
     constants: (c) => c.setting.parameters.maxInteger === Number.POSITIVE_INFINITY,
   },
-  'a majority is live, and stops restarting': {
-    constants: (c) => c.isMajorityLive,
+  'the live replicas stop restarting': {
     at: 'live',
     step: ({ action }) => action !== RESTART,
   },
@@ -150,94 +236,123 @@ const common: Readonly<Record<string, Assumption<RslLiveness>>> = {
   },
 };
 
-export const rslLiveness: Liveness<RslLiveness> = {
-  fairness,
-  theorems: {
-    'a client that keeps sending a request to one live replica, its contact, is answered': {
-      given: { contact: 'host', client: 'string', seqno: 'number', since: 'number' },
-      assumes: {
-        ...common,
-        'the replicas that are not live finally stop': {
-          step: ({ before }, c) => c.isLive(before.constants.me),
-        },
-        'finally no replica begins to suspect a live leader, except the contact if it follows': {
-          isDuty: true,
-          at: 'live',
-          step: ({ action, before }, c) =>
-            (action !== 'suspect' && action !== 'suspectEarly')
-            || hasDeadLeader(before, c)
-            || (before.constants.me === c.contact && isFollower(before)),
-        },
-        'finally no leader hands over, and no dead replica is nominated': {
-          isDuty: true,
-          at: 'live',
-          step: ({ action, before, choice }, c) =>
-            action === 'nominate'
-              ? isFollower(before) && c.isLiveAt((choice as ReplicaChoice).replica)
-              : action !== 'handOver',
-        },
-        'the client keeps sending the request, and does not seem to have given up': {
-          isDuty: true,
-          at: 'contact',
-          receives: isTheRequest,
-          step: keepsRequest,
-        },
-        // Otherwise it may not forward the request: see `mayForwardTo`.
-        'when the contact times out, it is finally not behind the checkpoint of a live leader': {
-          at: 'contact',
-          step: ({ action, before: r }, c) =>
-            action !== 'suspect'
-            || hasDeadLeader(r, c)
-            || (r.acceptor.lastCheckpointed[r.election.view.proposer] ?? 0) <= executed(r),
-        },
-        // Otherwise each execution of the request could reach the contact in a snapshot that has evicted the reply.
-        'from some operation on, other clients do not displace the reply from a full cache': {
-          always: true,
-          step: ({ action, before, step: { state } }, c) =>
-            action !== 'execute'
-            || executed(before) < c.since
-            || !isDecided(before, c)
-            || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
-            || isCached(state.executor.replyCache, c),
-        },
-        'a replica that keeps requesting snapshots takes turns among those that are ahead': {
-          isDuty: true,
-          at: 'live',
-          takesTurns: {
-            action: 'requestSnapshot',
-            isEligible: (r, peer) => knownCheckpoint(r, peer) > executed(r),
-            chooses: ({ ask }: StateSource, peer) => ask === peer,
-          },
-        },
-      },
-      goal: {
-        at: 'contact',
-        step: ({ step }, c) =>
-          step.sends.some(
-            ({ dst, msg }) => dst === c.client && msg.type === 'reply' && msg.seqno >= c.seqno,
-          ),
-      },
+const answered: Theorem<RslLiveness> = {
+  given: {
+    contact: 'host',
+    client: 'string',
+    seqno: 'number',
+    start: 'number',
+    since: 'number',
+    reach: 'string',
+    inherited: { seqno: 'number', proposer: 'number' },
+  },
+  assumes: {
+    ...common,
+    'the replicas that are not live finally stop': {
+      step: ({ before }, c) => c.isLive(before.constants.me),
     },
-
-    'timeouts alone end the view of a dead leader, unless the pending request is decided': {
-      given: {
-        contact: 'host',
-        client: 'string',
-        seqno: 'number',
-        viewSeqno: 'number',
-        viewProposer: 'number',
+    'finally no replica begins to suspect a live leader, except the contact if it follows': {
+      isDuty: true,
+      at: 'live',
+      step: ({ action, before }, c) =>
+        (action !== 'suspect' && action !== 'suspectEarly')
+        || hasDeadLeader(before, c)
+        || (before.constants.me === c.contact && isFollower(before)),
+    },
+    'finally no leader hands over, and no dead replica is nominated': {
+      isDuty: true,
+      at: 'live',
+      step: ({ action, before, choice }, c) =>
+        action === 'nominate'
+          ? isFollower(before) && c.isLiveAt((choice as ReplicaChoice).replica)
+          : action !== 'handOver',
+    },
+    'the client keeps sending the request, and does not seem to have given up': {
+      isDuty: true,
+      at: 'contact',
+      receives: isTheRequest,
+      step: keepsRequest,
+    },
+    // A contact that lags for ever must not forward the request, which could be executed twice: see `mayForwardTo`.
+    'the client reaches all live replicas, or else the contact finally keeps up with a live leader’s checkpoints':
+      {
+        at: 'live',
+        receives: (packet, c) => c.reach !== 'all' || isTheRequest(packet, c),
+        step: ({ action, before: r }, c) =>
+          action !== 'suspect'
+          || c.reach === 'all'
+          || r.constants.me !== c.contact
+          || hasDeadLeader(r, c)
+          || (r.acceptor.lastCheckpointed[r.election.view.proposer] ?? 0) <= executed(r),
       },
-      assumes: {
-        ...common,
-        'a live replica has reached the view, and its leader is dead': {
-          constants: (c) => !c.isLiveAt(c.viewProposer),
-          at: 'contact',
-          state: (r, c) => atMost(viewOf(c), r.election.view),
-        },
-        'the client keeps sending the request to all live replicas, and does not seem to have given up':
-          { at: 'live', receives: isTheRequest, step: keepsRequest },
+    // Otherwise each execution of the request could reach the contact in a snapshot that has evicted the reply.
+    'from some operation on, other clients do not displace the reply from a full cache': {
+      always: true,
+      step: ({ action, before, step: { state } }, c) =>
+        action !== 'execute'
+        || executed(before) < c.since
+        || !isDecided(before, c)
+        || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
+        || isCached(state.executor.replyCache, c),
+    },
+    'a replica that keeps requesting snapshots takes turns among those that are ahead': {
+      isDuty: true,
+      at: 'live',
+      takesTurns: {
+        action: 'requestSnapshot',
+        isEligible: (r, peer) => knownCheckpoint(r, peer) > executed(r),
+        chooses: ({ ask }: StateSource, peer) => ask === peer,
       },
-      goal: { at: 'live', state: (r, c) => below(viewOf(c), r.election.view) || isDecided(r, c) },
     },
   },
+  goal: {
+    at: 'contact',
+    step: ({ step }, c) =>
+      step.sends.some(
+        ({ dst, msg }) => dst === c.client && msg.type === 'reply' && msg.seqno >= c.seqno,
+      ),
+  },
 };
+
+const viewEnds: Theorem<RslLiveness> = {
+  given: {
+    contact: 'host',
+    client: 'string',
+    seqno: 'number',
+    viewSeqno: 'number',
+    viewProposer: 'number',
+  },
+  assumes: {
+    ...fixedMembers,
+    ...common,
+    'a live replica has reached the view, and its leader is dead': {
+      constants: (c) => !c.isLiveAt(c.viewProposer),
+      at: 'contact',
+      state: (r, c) => atMost(viewOf(c), r.election.view),
+    },
+    'the client keeps sending the request to all live replicas, and does not seem to have given up':
+      { at: 'live', receives: isTheRequest, step: keepsRequest },
+  },
+  goal: { at: 'live', state: (r, c) => below(viewOf(c), r.election.view) || isDecided(r, c) },
+};
+
+export const rslLiveness = (hasMembers: boolean): Liveness<RslLiveness> => ({
+  fairness: {
+    ...fairness,
+    ...(hasMembers && {
+      'a leader begins a new ballot if it lacks the promises of new members': {
+        actions: ['leadAnew'],
+      },
+    }),
+  },
+  theorems: {
+    'a client that keeps sending a request to one live replica, its contact, is answered': {
+      ...answered,
+      assumes: { ...(hasMembers ? lastMembers : fixedMembers), ...answered.assumes },
+    },
+    ...(!hasMembers && {
+      'timeouts alone end the view of a dead leader, unless the pending request is decided':
+        viewEnds,
+    }),
+  },
+});

@@ -43,8 +43,14 @@ function premiseTable(heading: string, premises: readonly (readonly string[])[])
   return table([heading, 'Theorems'], rows);
 }
 
-const formatTitle = ({ theorem }: StatedTheorem, index: number): string =>
-  `${index + 1}. ${theorem}`;
+function formatTitle(
+  { theorem, modes }: StatedTheorem,
+  index: number,
+  all: readonly StatedTheorem[],
+): string {
+  const haveSameModes = all.every((other) => `${other.modes}` === `${modes}`);
+  return `${index + 1}. ${theorem}${haveSameModes ? '' : ` (${modes.join(', ')})`}`;
+}
 
 function livenessSectionOf(claim: ServiceClaim): string {
   const theorems = livenessTheoremsOf(claim);

@@ -50,6 +50,7 @@ export class InferredTypes implements TypePolicy {
   /** Counts the changes of types. */
   version = 0;
   optionalFields: readonly string[] = [];
+  unlimitedFields: readonly string[] = [];
   readonly #maxLengths: Readonly<Record<string, number>>;
   readonly #slots = new Map<string, Type>();
   /** The positions that may be `undefined` or `null`. */
@@ -87,6 +88,7 @@ export class InferredTypes implements TypePolicy {
   }
 
   covers(value: Single, { path, occurs }: Position): boolean {
+    if (value === Infinity && this.unlimitedFields.includes(fieldAt(path))) return true;
     if (isExpression(value) || !(isPrimitive(value) || value instanceof Opaque)) return true;
     if (value === undefined && this.optionalFields.includes(fieldAt(path))) return true;
     const isAbsent = value === undefined || value === null;

@@ -95,6 +95,8 @@ export interface LayeredSubject {
   readonly formulas?: ReadonlyMap<unknown, FunctionValue['call']>;
   /** Fields of these names may be `undefined`. Inference would find that out, but needs a round for each place. */
   readonly optionalFields?: readonly string[];
+  /** Fields of these names may be `Infinity`. */
+  readonly unlimitedFields?: readonly string[];
   /** Bounds on the arrays in fields of these names, in the states and packets of hosts. They are proved. */
   readonly maxLengths?: Readonly<Record<string, number>>;
 }

@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import type { World } from '../../../refinement/framework/liveness/theorem.ts';
+import { isMajority } from '../../../refinement/framework/proof/facts.ts';
 import { Random } from '../../simulation/random.ts';
 import { byTier } from '../../testing/tiers.ts';
 import { withAnyNumbers } from '../layered/testing/compareSorting.ts';
@@ -26,7 +27,12 @@ function isMostlyOdd(numbers: readonly number[]): boolean {
   return 2 * count > numbers.length;
 }
 
-const isPossible = (input: readonly number[], claimed: boolean): Promise<boolean> =>
+const isPossible = (
+  input: readonly number[],
+  claimed: boolean,
+  counts: (numbers: readonly number[]) => boolean = isMostlyOdd,
+  premise = isDescribed,
+): Promise<boolean> =>
   withAnyNumbers(async (numbers, hosts) => {
     counting.axiomOf = (collection, size) => liveMajorityAxiom(hosts, collection, size);
     const world = anyWorld(hosts, undefined);
@@ -35,8 +41,8 @@ const isPossible = (input: readonly number[], claimed: boolean): Promise<boolean
       denotes(numbers, input),
       eq(hosts.count, input.length),
       onlyHostsAreLive(hosts),
-      denotes(resultOf(isDescribed), true),
-      denotes(resultOf(isMostlyOdd), claimed),
+      denotes(resultOf(premise), true),
+      denotes(resultOf(counts), claimed),
     );
     return !(await isRefuted(solver, formula));
   });
@@ -55,4 +61,25 @@ test('a live majority never contradicts what Node counts', async () => {
 test('all live hosts are a majority, and dead ones are none', async () => {
   expect(await isPossible([1, 1, -2], false)).toBe(false);
   expect(await isPossible([2, 2, 2, -1, -1], true)).toBe(false);
+});
+
+const isMostlyPositive = (numbers: readonly number[]): boolean =>
+  isMajority(numbers, (number) => number > 0);
+
+const keepsMost = (numbers: readonly number[]): boolean =>
+  2 * numbers.filter((number) => number > 1).length > numbers.length;
+
+test('a majority of a list never contradicts what `filter` keeps in Node', async () => {
+  const random = new Random(1);
+  const generated = Array.from({ length: byTier({ gate: 20, soak: 300 }) }, (_, run) =>
+    Array.from({ length: 1 + (run % MAX_HOSTS) }, () => random.below(MAX_HOSTS)),
+  );
+  for (const input of generated.filter(isMostlyPositive))
+    expect(await isPossible(input, keepsMost(input), keepsMost, isMostlyPositive), `${input}`).toBe(
+      true,
+    );
+});
+
+test('a filter that keeps a majority keeps more than half', async () => {
+  expect(await isPossible([3, 3, 3, 0, 0], false, keepsMost, isMostlyPositive)).toBe(false);
 });

@@ -10,12 +10,20 @@ import { MAX_LOG_BYTES } from '../../../impl/rsl/proposer.ts';
 import type { Replica as RunningReplica } from '../../../impl/rsl/replica.ts';
 import { MAX_DOUBLINGS } from '../../../impl/rsl/retry.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
+import { NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { isViewOver } from '../../../protocol/rsl/election.ts';
 import type { Message, Request } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { World } from '../../../refinement/framework/liveness/theorem.ts';
+import { isMajority } from '../../../refinement/framework/proof/facts.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
-import { executed, type RslLiveness, rslLiveness } from '../../../refinement/rsl/liveness.ts';
+import {
+  executed,
+  hasCompletedChange,
+  lastConfiguration,
+  type RslLiveness,
+  rslLiveness,
+} from '../../../refinement/rsl/liveness.ts';
 import type { Setting } from '../../../refinement/rsl/statement.ts';
 import { Duties } from '../../simulation/fairness/duties.ts';
 import { FairGroups } from '../../simulation/fairness/fairGroups.ts';
@@ -29,6 +37,7 @@ import type { Waiver } from '../../simulation/waivers.ts';
 import { catchUpBound, IMPL_TIMING } from './liveness.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 
+type Observer = PhaseObserver<Replica, Message>;
 type Step = SystemStep<Replica, Message>;
 
 /** Of the running replicas, it uses only their measurements of round trips and disks. */
@@ -90,6 +99,9 @@ function constantsIn(world: World<Setting>, states: readonly Replica[]) {
     client: '',
     seqno: 0,
     since: 0,
+    reach: 'all',
+    start: 0,
+    inherited: NO_BALLOT,
     viewSeqno: 0,
     viewProposer: 0,
   };
@@ -118,21 +130,54 @@ function waiverFor(
   return !isTimely && DETECTOR_ACTIONS.includes(action) ? RSL_WAIVERS.lateHeartbeats : undefined;
 }
 
+/** The live members, if they have a majority and have completed the last change. Other replicas count as cut off. */
+function settledMembers({ states, live }: HealedPhase<Replica>): readonly number[] | undefined {
+  const [last] = states.flatMap((r) => lastConfiguration(r) ?? []).sort((a, b) => b.from - a.from);
+  if (last === undefined) return live;
+  const members = live.filter((index) => [...last.voters, ...last.learners].includes(index));
+  const isComplete = states.every(
+    (r, index) => !members.includes(index) || hasCompletedChange(r, last.from),
+  );
+  return isComplete && isMajority(last.voters, (index) => live.includes(index))
+    ? members
+    : undefined;
+}
+
+/** Passes the steps of the live members on, until the members change again. */
+function untilChange(phase: HealedPhase<Replica>, observers: readonly Observer[]): Observer {
+  let active = observers;
+  return {
+    advanceTo(time) {
+      for (const observer of active) observer.advanceTo?.(time);
+    },
+    step(step, time) {
+      if (!phase.live.includes(step.host)) return;
+      if (lastConfiguration(step.before)?.from !== lastConfiguration(step.step.state)?.from) {
+        phase.waive(RSL_WAIVERS.noTheorem);
+        active = [];
+      }
+      for (const observer of active) observer.step(step, time);
+    },
+  };
+}
+
 export function rslFairness(
   setting: Setting,
   { hosts, actions }: Protocol<Replica, Message>,
-  phase: HealedPhase<Replica>,
+  healed: HealedPhase<Replica>,
   replicas: readonly RunningReplica[],
-): readonly PhaseObserver<Replica, Message>[] {
-  if (setting.parameters.compatible || setting.members !== undefined) {
-    phase.waive(RSL_WAIVERS.noTheorem);
+): readonly Observer[] {
+  const live = settledMembers(healed);
+  if (setting.parameters.compatible || live === undefined) {
+    healed.waive(RSL_WAIVERS.noTheorem);
     return [];
   }
+  const phase = { ...healed, live };
   const bounds = () => boundsOf(setting, phase, replicas);
   const { isTimely, graceMs } = bounds();
   const world = worldOf(setting, hosts, phase.live);
-  const rules = { ...rslLiveness, actions, world };
-  return [
+  const rules = { ...rslLiveness(setting.members !== undefined), actions, world };
+  const observers = [
     new FairGroups(phase, { ...rules, delaysMs: () => bounds().delaysMs }),
     new Duties<RslLiveness>(phase, {
       ...rules,
@@ -141,4 +186,5 @@ export function rslFairness(
       waiverFor: (step) => waiverFor(step, world, isTimely),
     }),
   ];
+  return [untilChange(phase, observers)];
 }

@@ -47,7 +47,7 @@ export const RSL_WAIVERS = {
   },
   noTheorem: {
     check: 'fairness and the duties of replicas',
-    when: 'they are compatible, or members may change',
+    when: 'they are compatible, a change of members is incomplete, or the last voters have no live majority',
     reason: 'No theorem of liveness covers them. Progress is still checked.',
   },
   overdueRequest: {

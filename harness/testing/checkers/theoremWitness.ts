@@ -96,7 +96,9 @@ export function isWitness<T extends ServiceTypes>(
   const { world, states = [] } = steps[start] ?? {};
   if (world === undefined) return false;
   const isGiven = ([name, sort]: [string, unknown]): boolean =>
-    sort === 'host' ? world.isLive(`${values[name]}`) : typeof values[name] === sort;
+    sort === 'host'
+      ? world.isLive(`${values[name]}`)
+      : typeof values[name] === (typeof sort === 'object' ? 'object' : sort);
   if (!Object.entries(given).every(isGiven)) return false;
   const c: T['constants'] = { ...values, ...world };
   const hosts = hostsOf(goal, c);

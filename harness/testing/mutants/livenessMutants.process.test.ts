@@ -16,6 +16,8 @@ import { changedSubject } from './changedSubject.ts';
 import { allMutants } from './list.ts';
 
 const FLOODS = 'it sends without a pause, but fair hosts and networks have unlimited capacity';
+const DETECTOR =
+  'the theorem assumes that a failure detector reports a dead leader to all replicas';
 
 /** The mutants for which the theorems may hold, each with the reason. */
 const OUTSIDE: Readonly<Record<string, string>> = {
@@ -25,13 +27,11 @@ const OUTSIDE: Readonly<Record<string, string>> = {
   'always has news': FLOODS,
   'proposes only what it is asked while it leads, not what has waited':
     'the client of the theorem keeps sending its request, so the leader queues it again',
-  'tells only the leader of a request that waits too long':
-    'the theorem assumes that a failure detector reports a dead leader to all replicas',
+  'tells only the leader of a request that waits too long': DETECTOR,
   'never takes a checkpoint':
     'it can still write one in the background, which the fair group includes and campaigns treat as optional',
   'never doubles an epoch': 'the theorem assumes that timeouts finally spare a live leader',
-  'members: tells only the leader of a request that waits too long':
-    'changing members have no theorem',
+  'members: tells only the leader of a request that waits too long': DETECTOR,
 };
 
 const SERVICES = [

@@ -1,8 +1,8 @@
 /** # The loop invariants and contracts that only liveness needs: see `../proof/annotations.ts` */
-import type { Batch, ReplyCache } from '../../../protocol/rsl/messages.ts';
+import type { Batch, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { countKeys } from '../../framework/proof/facts.ts';
+import { countKeys, isMajority } from '../../framework/proof/facts.ts';
 import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
 import { hasRequest, isCached } from '../liveness.ts';
 import type { History } from '../proof/history.ts';
@@ -54,8 +54,43 @@ const contracts: Annotations<History>['contracts'] = {
   },
 };
 
+function isReachedByQuorum(
+  { constants, executor, acceptor }: Replica,
+  operation: Operation,
+): boolean {
+  const configuration = executor.configurations?.findLast(({ from }) => from <= operation);
+  const { lastCheckpointed } = acceptor;
+  return (
+    configuration !== undefined
+    && operation < executor.operationsComplete + constants.parameters.maxLogLength
+    && isMajority(
+      configuration.voters,
+      (voter) => (lastCheckpointed[voter] ?? operation - 1) >= operation,
+    )
+  );
+}
+
+const membershipContracts: Annotations<History>['contracts'] = {
+  /** The solver goes astray in a query that has this search twice. */
+  latestCheckpoint: {
+    reads: [
+      'acceptor.lastCheckpointed',
+      'executor.operationsComplete',
+      'executor.configurations',
+      'constants.parameters.maxLogLength',
+    ],
+    ensures: (latest: Operation, r: Replica) =>
+      (latest === 0
+        || (r.acceptor.lastCheckpointed.includes(latest) && isReachedByQuorum(r, latest)))
+      && r.acceptor.lastCheckpointed.every((each) => each <= latest || !isReachedByQuorum(r, each)),
+  },
+};
+
 /** Adds them to the annotations of the safety proof, which then proves them. */
-export function withLivenessAnnotations<Proof extends Annotations<History>>(safety: Proof): Proof {
+export function withLivenessAnnotations<Proof extends Annotations<History>>(
+  safety: Proof,
+  hasMembers: boolean,
+): Proof {
   const joined = { ...safety.loops };
   for (const [name, holds] of Object.entries(loops)) {
     const other = joined[name];
@@ -64,7 +99,7 @@ export function withLivenessAnnotations<Proof extends Annotations<History>>(safe
   return {
     ...safety,
     loops: joined,
-    contracts: { ...safety.contracts, ...contracts },
+    contracts: { ...safety.contracts, ...contracts, ...(hasMembers && membershipContracts) },
     needOrder: ['afterExecuting', 'supplyDecisions.step'],
   };
 }

@@ -2,11 +2,12 @@
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
 import { executed, knownCheckpoint } from '../liveness.ts';
 import {
-  ALL_CHECKPOINTS,
   decidesAndExecutes,
   HEARTBEAT,
+  isFixed,
   isView,
   noticesNoProgress,
+  REPORTED_CHECKPOINTS,
   RETRY,
   type Rsl,
   saved,
@@ -67,7 +68,7 @@ const fetching: Proof<Rsl> = {
     at: 'replica',
     eventually: (r, c) => knownCheckpoint(r, c.source) >= c.target,
     by: 'delivery',
-    using: ALL_CHECKPOINTS,
+    using: REPORTED_CHECKPOINTS,
   },
   'the replica notices that it makes no progress': noticesNoProgress('replica'),
   'every second retry requests a snapshot': {
@@ -97,7 +98,10 @@ const fetching: Proof<Rsl> = {
     at: 'source',
     to: 'replica',
     sends: (msg, c) =>
-      (msg.type === 'appStateSupply' && msg.operation > c.stuck && msg.replyCache !== undefined)
+      (msg.type === 'appStateSupply'
+        && msg.operation > c.stuck
+        && msg.replyCache !== undefined
+        && (isFixed(c) || msg.configurations !== undefined))
       || (msg.type === 'decisions' && msg.decisions[0]?.operation === c.stuck),
     by: 'delivery',
   },

@@ -8,8 +8,18 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { identical } from '../../framework/proof/facts.ts';
 import { executed, hasRequest } from '../liveness.ts';
-import type { History } from '../proof/history.ts';
-import { AGREEMENT, type Constants, isView, OWN_STATE, type Rsl } from './terms.ts';
+import { type History, votersOf } from '../proof/history.ts';
+import { replicatedStateOf } from '../survival.ts';
+import {
+  AGREEMENT,
+  type Constants,
+  EXECUTION,
+  havePromised,
+  isFixed,
+  isView,
+  OWN_STATE,
+  type Rsl,
+} from './terms.ts';
 
 const leadsLastView = ({ proposer }: Replica, c: Constants): boolean =>
   proposer.phase !== 0 && isView(proposer.maxBallotSent1a, c);
@@ -18,25 +28,34 @@ const isSkipped = ({ executions }: History, operation: Operation): boolean =>
   executions.some(({ state }) => state.operation > operation)
   && executions.every(({ state }) => state.operation !== operation);
 
-const NO_GAPS = ['executed without gaps', OWN_STATE];
+const isElectedForNext = (r: Replica, c: Constants): boolean =>
+  isFixed(c)
+  || havePromised(
+    votersOf(c.setting, replicatedStateOf(c.setting, r.executor), r.proposer.nextOperation),
+    r,
+    c,
+  );
+
+const NO_GAPS = ['executed without gaps', ...EXECUTION];
 
 export const freshOperations: Proof<Rsl> = {
-  'the replicas never skip a proposed operation': {
+  'the replicas skip no operation for which one of them has counted a quorum': {
     at: 'leader',
-    never: (_, __, h) => h.proposals.some(({ operation }) => isSkipped(h, operation)),
+    never: (_, __, h) =>
+      h.electorates.some(({ operation }) => operation >= 0 && isSkipped(h, operation)),
     using: NO_GAPS,
     otherwise: {
       'some operation stays skipped': {
         at: 'leader',
         pick: 'gap',
         sort: 'number',
-        among: (_, __, h) => h.proposals.map(({ operation }) => operation),
+        among: (_, __, h) => h.electorates.map(({ operation }) => operation),
         suchThat: (_, c, h) => c.gap >= 0 && isSkipped(h, c.gap),
         using: NO_GAPS,
       },
       'a replica executes one operation at a time': {
         invariant: { history: (h, c) => c.gap < 0 || !isSkipped(h, c.gap) },
-        using: [OWN_STATE],
+        using: EXECUTION,
       },
       'so that operation is not skipped': { at: 'leader', hence: 'impossible' },
     },
@@ -49,6 +68,7 @@ export const freshOperations: Proof<Rsl> = {
         state: (r, c, h) =>
           r.proposer.phase !== 2
           || !leadsLastView(r, c)
+          || !isElectedForNext(r, c)
           || executed(r) <= r.proposer.nextOperation
           || isSkipped(h, r.proposer.nextOperation)
           || [...r.proposer.received1bs.values()].some(({ votes }) =>
@@ -60,6 +80,7 @@ export const freshOperations: Proof<Rsl> = {
         'reflects decisions',
         'a decided batch is chosen',
         'named by a state',
+        'name the same voters',
         '(R4, R18)',
         '(R21)',
         '(R16, R34)',

@@ -10,7 +10,10 @@ import {
   type Constants,
   endOfEpoch,
   HEARTBEAT,
+  isElectedByLastMembers,
+  isFixed,
   isView,
+  NO_STRANGERS,
   type Rsl,
 } from './terms.ts';
 
@@ -109,13 +112,17 @@ export const election: Proof<Rsl> = {
     invariant: {
       state: (r, c) =>
         ballotsOf(r).every((ballot) => isBounded(ballot, c))
-        && [...r.election.suspectors].every((index) => maySuspect(index, r.election.view, c)),
+        && [...r.election.suspectors].every((index) => maySuspect(index, r.election.view, c))
+        && (r.proposer.phase !== 2
+          || r.election.view.seqno < c.limit
+          || isElectedByLastMembers(r, c)),
       packet: ({ src, msg }, c) =>
         ballotsIn(msg).every((ballot) => isBounded(ballot, c))
         && (msg.type !== 'heartbeat'
           || !msg.suspicious
           || maySuspect(c.hosts.indexOf(src), msg.view, c)),
     },
+    using: NO_STRANGERS,
   },
   'the sequence number of the contact’s view stops rising': {
     at: 'contact',
@@ -166,9 +173,14 @@ export const election: Proof<Rsl> = {
     among: (_, c) => [c.hosts[c.viewProposer]],
     suchThat: (_, c) => c.hosts.indexOf(c.leader) === c.viewProposer,
   },
-  'the last view is a ballot of that leader': {
+  'the last view is a ballot of that leader, and no earlier members have elected a later one': {
     at: 'contact',
-    hence: { constants: (c) => c.viewSeqno >= 1 && c.hosts.indexOf(c.leader) === c.viewProposer },
+    hence: {
+      constants: (c) =>
+        c.viewSeqno >= 1
+        && c.hosts.indexOf(c.leader) === c.viewProposer
+        && (isFixed(c) || atMost(c.inherited, viewOf(c))),
+    },
   },
 };
 

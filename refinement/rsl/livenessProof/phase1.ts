@@ -2,8 +2,10 @@
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { executed } from '../liveness.ts';
 import {
+  INTERSECTION,
   isAtMostView,
   isView,
+  NO_STRANGERS,
   noticesNoProgress,
   ONLY_PROPOSALS,
   OWN_STATE,
@@ -37,6 +39,7 @@ const noRivals: Proof<Rsl> = {
       packet: ({ src, msg }, c) =>
         msg.type !== '1b' || !c.isLive(src) || isAtMostView(msg.ballot, c),
     },
+    using: [...NO_STRANGERS, INTERSECTION],
   },
   'so no replica proposes or counts votes in a higher ballot': {
     invariant: {
@@ -44,7 +47,7 @@ const noRivals: Proof<Rsl> = {
         h.proposals.every(({ ballot, operation }) => isAtMostView(ballot, c) && operation >= 0),
       state: (r, c) => isAtMostView(r.learner.maxBallotSeen, c),
     },
-    using: ONLY_PROPOSALS,
+    using: [...ONLY_PROPOSALS, ...NO_STRANGERS],
   },
   'so no state reflects a higher ballot': {
     invariant: {
@@ -54,7 +57,7 @@ const noRivals: Proof<Rsl> = {
         ),
       packet: ({ msg }, c) => msg.type !== 'appStateSupply' || isAtMostView(msg.ballot, c),
     },
-    using: ['holds a decision', 'a decided batch is chosen'],
+    using: [...NO_STRANGERS, 'holds a decision', 'a decided batch is chosen'],
   },
   'earlier leaders propose only finitely many operations': {
     bound: { as: 'firstNew', history: (h) => h.proposals.map(({ operation }) => operation) },

@@ -3,11 +3,13 @@ import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { executed } from '../liveness.ts';
 import {
-  ALL_CHECKPOINTS,
   type Constants,
   decidesAndExecutes,
+  INTERSECTION,
+  isFixed,
   isView,
   noticesNoProgress,
+  REPORTED_CHECKPOINTS,
   RETRY,
   type Rsl,
   saved,
@@ -24,9 +26,9 @@ const voting: Proof<Rsl> = {
     upTo: (c) => c.target,
     as: 'stuck',
   },
-  'the number of that operation is not negative': {
+  'that operation is one of the last members': {
     at: 'leader',
-    hence: { constants: (c) => c.stuck >= 0 },
+    hence: { constants: (c) => c.stuck >= 0 && (isFixed(c) || c.stuck >= c.start) },
   },
   'no live replica ever has a checkpoint beyond the operation': {
     forEachLive: 'peer',
@@ -53,7 +55,7 @@ const voting: Proof<Rsl> = {
       packet: ({ src, msg }, c) =>
         msg.type !== 'heartbeat' || !c.isLive(src) || msg.checkpoint <= c.stuck,
     },
-    using: ALL_CHECKPOINTS,
+    using: REPORTED_CHECKPOINTS,
   },
   'every quorum has a live replica, so no log is truncated beyond the operation': {
     invariant: {
@@ -65,7 +67,7 @@ const voting: Proof<Rsl> = {
         && (msg.type !== 'truncate' || msg.operation <= c.stuck)
         && (msg.type !== '2a' || isInWindow(msg.operation, c)),
     },
-    using: ALL_CHECKPOINTS,
+    using: [...REPORTED_CHECKPOINTS, INTERSECTION],
   },
   'so a leader does not skip the operation, and keeps its proposal until it is executed': {
     invariant: {

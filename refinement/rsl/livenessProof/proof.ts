@@ -22,18 +22,18 @@ import { phase1 } from './phase1.ts';
 import { phase2 } from './phase2.ts';
 import { proposal } from './proposal.ts';
 import { execution, noCachedReply } from './reply.ts';
-import { type Rsl, saved } from './terms.ts';
+import { isFixed, type Rsl, saved } from './terms.ts';
 
 const invariants: Proof<Rsl> = {
   'a replica leads exactly if it has begun the ballot of its view': {
     invariant: {
-      state: ({ constants, proposer: p, election: { view } }) =>
+      state: ({ constants, proposer: p, election: { view } }, c) =>
         p.maxBallotSent1a.proposer === constants.index
         && view.seqno >= 1
         && (p.phase === 0
           ? below(p.maxBallotSent1a, view)
           : same(p.maxBallotSent1a, view) && (p.phase === 1 || p.phase === 2))
-        && (p.phase !== 2 || p.received1bs.size >= constants.quorum),
+        && (p.phase !== 2 || !isFixed(c) || p.received1bs.size >= constants.quorum),
     },
   },
   'a pending checkpoint lies between the saved one and the current state': {
@@ -56,7 +56,7 @@ const invariants: Proof<Rsl> = {
   },
 };
 
-export const rslLivenessProofs: Proofs<Rsl> = {
+export const rslLivenessProofs = (hasMembers: boolean): Proofs<Rsl> => ({
   'is answered': {
     ...invariants,
     ...election,
@@ -64,8 +64,8 @@ export const rslLivenessProofs: Proofs<Rsl> = {
     ...catchUp,
     ...phase2,
     ...noCachedReply,
-    ...proposal,
+    ...proposal(hasMembers),
     ...execution,
   },
   'timeouts alone': timeouts,
-};
+});

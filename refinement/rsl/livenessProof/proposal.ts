@@ -2,7 +2,15 @@
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
-import { covers, hasRequest, knownCheckpoint, windowEnd } from '../liveness.ts';
+import { isMajority } from '../../framework/proof/facts.ts';
+import {
+  covers,
+  executed,
+  hasRequest,
+  knownCheckpoint,
+  lastConfiguration,
+  windowEnd,
+} from '../liveness.ts';
 import type { History, Proposal } from '../proof/history.ts';
 import { duplicates, freshOperations } from './duplicates.ts';
 import {
@@ -11,7 +19,10 @@ import {
   type Constants,
   endOfEpoch,
   HEARTBEAT,
+  isElectedByLastMembers,
+  isFixed,
   isView,
+  REPORTED_CHECKPOINTS,
   REQUEST,
   type Rsl,
 } from './terms.ts';
@@ -29,6 +40,14 @@ const isProposed = (_: Replica, c: Constants, h: History): boolean =>
 const firstFree = (r: Replica, c: Constants): Operation =>
   Math.max(r.proposer.nextOperation, c.firstNew);
 
+const queuesDirectly = (by: Cause<Rsl>): Proof<Rsl> => ({
+  'the leader receives the request from the client, and queues it': {
+    at: 'leader',
+    repeats: 'impossible',
+    by,
+  },
+});
+
 const forwarding: Proof<Rsl> = {
   ...duplicates,
   'the request is neither queued nor in flight, so the leader does not take it for a duplicate': {
@@ -38,15 +57,13 @@ const forwarding: Proof<Rsl> = {
     },
     using: ['remembers only its proposals'],
   },
+  'the client does not reach all live replicas': {
+    holds: (c) => c.reach !== 'all',
+    otherwise: queuesDirectly({ assumption: 'reaches all' }),
+  },
   'the contact is not the leader': {
     holds: (c) => c.contact !== c.leader,
-    otherwise: {
-      'the leader receives the request from the client, and queues it': {
-        at: 'leader',
-        repeats: 'impossible',
-        by: REQUEST,
-      },
-    },
+    otherwise: queuesDirectly(REQUEST),
   },
   ...becomesOverdue('contact', TIMEOUT),
   'the contact forwards the request to the leader at the end of every epoch': {
@@ -61,6 +78,18 @@ const forwarding: Proof<Rsl> = {
     by: 'delivery',
   },
 };
+
+function isLeastCheckpointTruncatable(r: Replica, c: Constants): boolean {
+  const { lastCheckpointed } = r.acceptor;
+  const least = Math.min(...lastCheckpointed.filter((checkpoint) => checkpoint >= c.next));
+  const last = lastConfiguration(r);
+  return (
+    c.next <= least
+    && least <= executed(r)
+    && last !== undefined
+    && isMajority(last.voters, (voter) => (lastCheckpointed[voter] ?? -1) >= least)
+  );
+}
 
 const truncation: Proof<Rsl> = {
   'the leader learns that every live replica has saved all proposed operations': {
@@ -84,9 +113,14 @@ const truncation: Proof<Rsl> = {
         at: 'leader',
         eventually: (r, c) => knownCheckpoint(r, c.peer) >= c.next,
         by: 'delivery',
-        using: ALL_CHECKPOINTS,
+        using: REPORTED_CHECKPOINTS,
       },
     },
+  },
+  'the leader has reached the least such checkpoint, so it knows the voters of that operation': {
+    at: 'leader',
+    hence: { state: (r, c) => isFixed(c) || isLeastCheckpointTruncatable(r, c) },
+    using: ['(R17)', ...ALL_CHECKPOINTS],
   },
   'the live replicas are a quorum, so the leader keeps writing a new truncation point': {
     at: 'leader',
@@ -108,7 +142,15 @@ const truncation: Proof<Rsl> = {
   },
 };
 
-const queueing: Proof<Rsl> = {
+const reelection: Proof<Rsl> = {
+  'a majority of the last members has promised, or else the leader would leave the last view': {
+    at: 'leader',
+    eventually: isElectedByLastMembers,
+    by: { fair: 'new ballot' },
+  },
+};
+
+const queueing = (hasMembers: boolean): Proof<Rsl> => ({
   ...freshOperations,
   'the leader queues the request': {
     at: 'leader',
@@ -136,6 +178,7 @@ const queueing: Proof<Rsl> = {
     apply: 'leader executes all',
     with: (c) => ({ target: c.next }),
   },
+  ...(hasMembers && reelection),
   'the window includes the next operation': {
     at: 'leader',
     eventually: (r, c) => c.next < windowEnd(r),
@@ -148,10 +191,14 @@ const queueing: Proof<Rsl> = {
     rank: (r) => (r.proposer.batchDeadline === undefined ? 1 : 0),
     using: ['(R16, R34)'],
   },
-};
+});
 
-export const proposal: Proof<Rsl> = {
-  'the leader proposes the request': { at: 'leader', eventually: isProposed, otherwise: queueing },
+export const proposal = (hasMembers: boolean): Proof<Rsl> => ({
+  'the leader proposes the request': {
+    at: 'leader',
+    eventually: isProposed,
+    otherwise: queueing(hasMembers),
+  },
   'that proposal is for some operation': {
     at: 'leader',
     pick: 'slot',
@@ -160,4 +207,4 @@ export const proposal: Proof<Rsl> = {
     suchThat: (_, c, h) =>
       h.proposals.some((each) => each.operation === c.slot && proposesRequest(each, c)),
   },
-};
+});

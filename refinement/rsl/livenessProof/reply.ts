@@ -2,7 +2,7 @@
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { executed, hasRequest, isCached } from '../liveness.ts';
 import type { Execution } from '../proof/history.ts';
-import { AGREEMENT, type Constants, OWN_STATE, REQUEST, type Rsl } from './terms.ts';
+import { AGREEMENT, type Constants, EXECUTION, OWN_STATE, REQUEST, type Rsl } from './terms.ts';
 
 const hasReply = ({ state }: Execution, c: Constants): boolean =>
   state.operation >= c.base && isCached(state.replyCache, c);
@@ -33,7 +33,7 @@ const answering: Proof<Rsl> = {
         || h.executions.some((each) => each.state.operation === c.cachedAt && !hasReply(each, c))
         || h.executions.every((each) => each.state.operation <= c.cachedAt || hasReply(each, c)),
     },
-    using: [OWN_STATE],
+    using: EXECUTION,
   },
   'the contact catches up with the peer': {
     apply: 'catches up',
@@ -131,7 +131,7 @@ export const execution: Proof<Rsl> = {
         h.decisions.some(({ operation, batch }) => operation === c.slot && !hasRequest(batch, c))
         || h.executions.every((each) => each.state.operation <= c.slot || hasReply(each, c)),
     },
-    using: [OWN_STATE, 'holds a decision'],
+    using: EXECUTION,
   },
   'so the leader has the reply in its cache after all': {
     at: 'leader',

@@ -4,7 +4,8 @@ import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Cause, Line, Proof } from '../../framework/liveness/proof.ts';
-import { executed, hasRequest, type RslLiveness, viewOf } from '../liveness.ts';
+import { isMajority } from '../../framework/proof/facts.ts';
+import { executed, hasRequest, lastConfiguration, type RslLiveness, viewOf } from '../liveness.ts';
 import type { History } from '../proof/history.ts';
 import { atMost, same } from '../values.ts';
 
@@ -52,6 +53,21 @@ type Host = 'contact' | 'leader' | 'peer' | 'replica';
 export const saved = (r: Replica): Operation =>
   r.executor.checkpoint?.operationsComplete ?? executed(r);
 
+export const isFixed = (c: Constants): boolean => c.setting.members === undefined;
+
+export const havePromised = (
+  voters: readonly number[] | undefined,
+  r: Replica,
+  c: Constants,
+): boolean =>
+  voters !== undefined
+  && isMajority(voters, (voter) =>
+    [...r.proposer.received1bs.keys()].some((src) => c.hosts.indexOf(src) === voter),
+  );
+
+export const isElectedByLastMembers = (r: Replica, c: Constants): boolean =>
+  isFixed(c) || havePromised(lastConfiguration(r)?.voters, r, c);
+
 export const isView = (ballot: Ballot, c: Constants): boolean => same(ballot, viewOf(c));
 export const isAtMostView = (ballot: Ballot, c: Constants): boolean => atMost(ballot, viewOf(c));
 
@@ -61,9 +77,15 @@ export const REQUEST: Cause<Rsl> = { assumption: 'keeps sending' };
 export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.election.epochEnd });
 
 /** Invariants of the safety proof. */
-export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
 export const OWN_STATE = 'the state of the executor';
-export const AGREEMENT = ['a decided batch is chosen', '(R6)', '(R3)', 'one set of voters'];
+/** The sender of an accepted packet is a replica, because no configuration has the index of a stranger. */
+export const NO_STRANGERS = [OWN_STATE];
+export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
+export const REPORTED_CHECKPOINTS = [...ALL_CHECKPOINTS, ...NO_STRANGERS];
+export const EXECUTION = [OWN_STATE, 'holds a decision'];
+/** With any invariant of the history, the solver learns that majorities intersect. */
+export const INTERSECTION = 'one set of voters';
+export const AGREEMENT = ['a decided batch is chosen', '(R6)', '(R3)', INTERSECTION];
 export const ONLY_PROPOSALS = ['(R12)', 'has a proposal (R7)', 'remembers only its proposals'];
 
 export const noticesNoProgress = (at: Host): Line<Rsl> => ({

@@ -124,4 +124,33 @@ const requests = plant(BUG, {
   },
 });
 
-export const rslLiveness: readonly PlantedChange[] = [...elections, ...paxos, ...requests];
+const members = plant(
+  { ...BUG, subject: 'changing members' },
+  {
+    membership: {
+      'sends nothing to member 45': [
+        '(_, index) => isMemberAt(r, index))',
+        '(_, index) => isMemberAt(r, index) && index !== 45)',
+      ],
+    },
+    ballot: {
+      'skips voter 35 as the next leader': [
+        'index > proposer)',
+        'index > proposer && index !== 35)',
+      ],
+    },
+    election: {
+      'collects no promises of new members in view 6,000': [
+        '!hasPromiseQuorum(r))',
+        '!hasPromiseQuorum(r) && r.election.view.seqno !== 6000)',
+      ],
+    },
+  },
+);
+
+export const rslLiveness: readonly PlantedChange[] = [
+  ...elections,
+  ...paxos,
+  ...requests,
+  ...members,
+];
