@@ -2,12 +2,10 @@
  * # The entries of a store
  *
  * A map from keys to values that tracks how much of its byte budget is used. It is serialised as its entries in key
- * order, each encoded like the key and value of a set request. Entries in any other order are accepted too. A snapshot
- * has them in no particular order, several per chunk.
+ * order, each encoded like the key and value of a set request. Entries in any other order are accepted too, but
+ * load more slowly. A snapshot has several per chunk.
  *
- * Keys and values are stored as strings. A string of 100 characters uses 116 bytes of memory, an array of 100 bytes
- * uses three times as much, and a view into the request would retain the request's entire buffer. A value's string has
- * one character per byte, because a single character beyond U+00FF would double the size of the string.
+ * Entries are packed into pages: see `pagedMap.ts`. Callers see a value as a string with one character per byte.
  *
  * Copying a long value would block the service, so it remains a view into its request, which contains little else.
  */
@@ -15,6 +13,7 @@
 import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
 import { Limit } from '../framework/probes.ts';
 import {
+  type ByteString,
   bufferOf,
   endOfField,
   LENGTH_BYTES,
@@ -22,14 +21,11 @@ import {
   toStoredValue,
   writeField,
 } from './fields.ts';
+import { PagedMap } from './pagedMap.ts';
 import type { Service, ServiceClass } from './service.ts';
-import { SnapshotMap } from './snapshotMap.ts';
 import { runToCompletion, StateTooLargeError } from './snapshots.ts';
 
-/**
- * The overhead charged to the budget per entry, on top of its key and value. The runtime needs 50 to 95 bytes for two
- * strings and their slot in a map.
- */
+/** The overhead charged to the budget per entry, on top of its key and value. */
 export const ENTRY_BYTES = 100;
 
 /** The size of a snapshot chunk in bytes, unless a single entry is larger. */
@@ -40,11 +36,20 @@ export const CHUNK_BYTES = new Limit(64 * 1024, {
   goal: 'a snapshot has several chunks of entries',
 });
 
+/** The size of a page, unless chunks are smaller. An insertion moves half of it. */
+const PAGE_BYTES = 16 * 1024;
+
+/** Returns the problem with a restored entry, if any. */
+type EntryCheck = (key: Buffer, value: Buffer) => string | undefined;
+
 export interface EntryMapOptions {
   /** The encoding of keys. */
   readonly keysAs: 'utf8' | 'latin1';
   /** The maximum number of keys. */
   readonly keys: number;
+  /** Limits on restored entries, which cost less to check than a callback. */
+  readonly keyBytes?: number;
+  readonly valueBytes?: number;
   /** The budget, in bytes. */
   readonly stateBytes?: number | undefined;
   /** The size of a snapshot chunk, in bytes. */
@@ -54,7 +59,7 @@ export interface EntryMapOptions {
 export class EntryMap {
   readonly #options: EntryMapOptions;
   readonly #stateBytes: number;
-  readonly #values = new SnapshotMap<string, StoredValue>();
+  readonly #values: PagedMap;
   #bytes = 0;
   /** The part of `#bytes` that is reserved for data other than entries. */
   #reserved = 0;
@@ -62,6 +67,7 @@ export class EntryMap {
 
   constructor(options: EntryMapOptions) {
     this.#options = options;
+    this.#values = new PagedMap(Math.min(PAGE_BYTES, options.pieceBytes));
     this.#stateBytes = options.stateBytes ?? Number.POSITIVE_INFINITY;
   }
 
@@ -85,22 +91,27 @@ export class EntryMap {
   }
 
   get(key: string): StoredValue | undefined {
-    return this.#values.get(key);
+    return this.#values.get(this.#encode(key));
   }
 
-  keys(): Iterable<string> {
-    return this.#values.keys();
+  /** Yields the keys from `first` on, in the order of their bytes. The map must not change during iteration. */
+  *keys(first = ''): Iterable<string> {
+    for (const key of this.#values.keysFrom(this.#encode(first)))
+      yield this.#isOwnEncoding(key) ? key : Buffer.from(key, 'latin1').toString();
   }
 
   /** Sets a key. Returns false if the store would become too large. */
   put(key: string, value: StoredValue): boolean {
     const values = this.#values;
-    const previous = values.get(key);
+    const encoded = this.#encode(key);
+    const previous = values.lengthOf(encoded);
     const growth =
-      previous === undefined ? this.#sizeOf(key, value) : value.length - previous.length;
+      previous === undefined
+        ? ENTRY_BYTES + encoded.length + value.length
+        : value.length - previous;
     if (this.#bytes + growth > this.#stateBytes) return this.#reject();
     if (previous === undefined && values.size >= this.#options.keys) return this.#reject();
-    values.set(key, value);
+    values.set(encoded, value);
     this.#bytes += growth;
     return true;
   }
@@ -120,41 +131,49 @@ export class EntryMap {
 
   /** Returns true if the key existed. */
   delete(key: string): boolean {
-    const value = this.#values.get(key);
-    if (value === undefined) return false;
-    this.#bytes -= this.#sizeOf(key, value);
-    return this.#values.delete(key);
+    const encoded = this.#encode(key);
+    const length = this.#values.lengthOf(encoded);
+    if (length === undefined) return false;
+    this.#bytes -= ENTRY_BYTES + encoded.length + length;
+    this.#values.delete(encoded);
+    return true;
   }
 
   serialize(): Uint8Array {
-    const values = this.#values;
-    const keys = [...values.keys()].sort();
-    return this.#write(
-      keys.map((key) => [key, values.get(key) as StoredValue]),
-      this.#bytes - this.#reserved,
-    );
+    const bytes = Buffer.allocUnsafeSlow(this.#encodedBytes());
+    let offset = 0;
+    if (this.#options.keysAs === 'latin1') {
+      for (const run of this.#values.encode()) {
+        bytes.set(run, offset);
+        offset += run.length;
+      }
+      return bytes;
+    }
+    // Texts are ordered by their UTF-16 code units, not by their bytes.
+    for (const key of [...this.keys()].sort()) {
+      offset = writeField(key, 'utf8', bytes, offset);
+      offset = writeField(this.get(key) as StoredValue, 'latin1', bytes, offset);
+    }
+    return bytes;
   }
 
   snapshot(): Iterator<Uint8Array> {
-    const entries = this.#values.snapshot();
-    const chunks = this.#toChunks({ [Symbol.iterator]: () => entries });
-    return {
-      next: () => chunks.next(),
-      return() {
-        entries.return?.();
-        return { done: true, value: undefined };
-      },
-    };
+    const { pieceBytes } = this.#options;
+    CHUNK_BYTES.hitIf(this.size > 1 && this.#encodedBytes() > pieceBytes);
+    return this.#values.snapshot(pieceBytes);
+  }
+
+  #encodedBytes(): number {
+    return this.#bytes - this.#reserved - this.size * (ENTRY_BYTES - 2 * LENGTH_BYTES);
   }
 
   /**
-   * Loads serialised entries, yielding after about one chunk's worth. Throws if they are malformed. `validate` returns
-   * the problem with a key or value, if any. `onRecord` receives each record between entries, and returns the bytes to
-   * charge for it, or `undefined` if it is invalid.
+   * Loads serialised entries, yielding after about one chunk's worth. Throws if they are malformed. `onRecord` receives
+   * each record between entries, and returns the bytes to charge for it, or `undefined` if it is invalid.
    */
   *restore(
     chunks: Iterable<Uint8Array>,
-    validate: (key: Buffer, value: Buffer) => string | undefined,
+    validate: EntryCheck | undefined,
     onRecord: (record: Buffer) => number | undefined = () => undefined,
   ): Generator<void, void> {
     for (const chunk of chunks) {
@@ -172,10 +191,10 @@ export class EntryMap {
   #read(
     bytes: Buffer,
     from: number,
-    validate: Parameters<EntryMap['restore']>[1],
+    validate: EntryCheck | undefined,
     onRecord: (record: Buffer) => number | undefined,
   ): number {
-    const { keysAs, keys, pieceBytes } = this.#options;
+    const { pieceBytes } = this.#options;
     let offset = from;
     while (offset < bytes.length && offset - from < pieceBytes) {
       const isRecord =
@@ -191,79 +210,45 @@ export class EntryMap {
         offset = end;
         continue;
       }
-      const field = bytes.subarray(offset + LENGTH_BYTES, keyEnd);
-      const text = bytes.subarray(keyEnd + LENGTH_BYTES, end);
-      const problem = validate(field, text);
+      const problem =
+        validate?.(
+          bytes.subarray(offset + LENGTH_BYTES, keyEnd),
+          bytes.subarray(keyEnd + LENGTH_BYTES, end),
+        ) ?? this.#restoreEntry(bytes, offset, keyEnd, end);
       if (problem !== undefined) throw invalidState(offset, problem);
-      const key = field.toString(keysAs);
-      const value = toStoredValue(text);
-      this.#bytes += this.#sizeOf(key, value);
-      // Entries beyond the budget are only counted, to report the budget that is needed.
-      if (this.#bytes <= this.#stateBytes) {
-        if (!this.#values.add(key, value)) throw invalidState(offset, 'has a duplicate key');
-        if (this.#values.size > keys)
-          throw invalidState(offset, 'exceeds the maximum number of keys');
-      }
       offset = end;
     }
     return offset;
   }
 
-  /** Groups entries into chunks. A long value gets its own chunk, without copying if possible. */
-  *#toChunks(entries: Iterable<KeyValuePair>): Generator<Uint8Array> {
-    const { keysAs, pieceBytes } = this.#options;
-    let batch: KeyValuePair[] = [];
-    let bytes = 0;
-    for (const entry of entries) {
-      const inMemory = viewIntoRequest(entry, keysAs);
-      if (inMemory !== undefined) {
-        yield inMemory;
-        continue;
-      }
-      batch.push(entry);
-      bytes += this.#sizeOf(...entry);
-      if (bytes < pieceBytes) continue;
-      CHUNK_BYTES.hit();
-      yield this.#write(batch, bytes);
-      batch = [];
-      bytes = 0;
+  /** Returns the problem with the entry, if any. */
+  #restoreEntry(bytes: Buffer, start: number, keyEnd: number, end: number): string | undefined {
+    const values = this.#values;
+    const keyLength = keyEnd - start - LENGTH_BYTES;
+    const valueLength = end - keyEnd - LENGTH_BYTES;
+    const { keys, keyBytes = keyLength, valueBytes = valueLength } = this.#options;
+    if (keyLength > keyBytes || valueLength > valueBytes) return 'is too long';
+    this.#bytes += ENTRY_BYTES + keyLength + valueLength;
+    // Entries beyond the budget are only counted, to report the budget that is needed.
+    if (this.isOverBudget) return undefined;
+    if (!values.tryAppend(bytes, start, end, valueLength)) {
+      const key = bytes.toString('latin1', start + LENGTH_BYTES, keyEnd);
+      if (values.lengthOf(key) !== undefined) return 'has a duplicate key';
+      values.set(key, toStoredValue(bytes.subarray(keyEnd + LENGTH_BYTES, end)));
     }
-    if (batch.length > 0) yield this.#write(batch, bytes);
+    return values.size > keys ? 'exceeds the maximum number of keys' : undefined;
   }
 
-  /** Serialises entries. `budgetBytes` is their total size as charged to the budget. */
-  #write(entries: readonly KeyValuePair[], budgetBytes: number): Uint8Array {
-    const bytes = Buffer.allocUnsafeSlow(
-      budgetBytes - entries.length * (ENTRY_BYTES - 2 * LENGTH_BYTES),
-    );
-    let offset = 0;
-    for (const [key, value] of entries) {
-      offset = writeField(key, this.#options.keysAs, bytes, offset);
-      offset = writeField(value, 'latin1', bytes, offset);
-    }
-    return bytes;
+  #encode(key: string): ByteString {
+    return this.#isOwnEncoding(key) ? key : Buffer.from(key).toString('latin1');
   }
 
-  #sizeOf(key: string, value: StoredValue): number {
-    return ENTRY_BYTES + Buffer.byteLength(key, this.#options.keysAs) + value.length;
+  #isOwnEncoding(key: string): boolean {
+    return this.#options.keysAs === 'latin1' || Buffer.byteLength(key) === key.length;
   }
 }
 
 export type KeyValuePair = readonly [key: string, value: StoredValue];
-
-/** Returns the serialised entry without copying, if its value is long and still a view into its set request. */
-function viewIntoRequest(
-  [key, value]: KeyValuePair,
-  keysAs: EntryMapOptions['keysAs'],
-): Uint8Array | undefined {
-  if (typeof value === 'string') return undefined;
-  const head = Buffer.allocUnsafe(2 * LENGTH_BYTES + Buffer.byteLength(key, keysAs));
-  head.writeInt32BE(value.length, writeField(key, keysAs, head, 0));
-  const from = value.byteOffset - head.length;
-  if (from < 0) return undefined;
-  const entry = Buffer.from(value.buffer, from, head.length + value.length);
-  return entry.subarray(0, head.length).equals(head) ? entry : undefined;
-}
 
 /** A service that can load a serialised state. This is done only once, on a new instance. */
 interface Restorable<S> extends Service {

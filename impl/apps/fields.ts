@@ -1,8 +1,7 @@
 /**
  * # Length-prefixed fields
  *
- * A field is a length followed by that many bytes, both in messages and in a store's serialised state. `entryMap.ts`
- * explains why keys and values are stored as strings.
+ * A field is a length followed by that many bytes, both in messages and in a store's serialised state.
  */
 import { LONG_BYTES } from '../framework/allocate.ts';
 

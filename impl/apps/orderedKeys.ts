@@ -1,8 +1,8 @@
 /**
  * # Ordered keys
  *
- * A store's keys in lexicographic order, for range queries. They are split into blocks, so that an insertion or
- * deletion moves only a few keys. This costs about 12 bytes per key on top of the store's map.
+ * Strings in lexicographic order, such as a store's deadlines. They are split into blocks, so that an insertion or
+ * deletion moves only a few.
  */
 import { Limit } from '../framework/probes.ts';
 

@@ -13,7 +13,7 @@ const DELETED = Symbol('deleted');
 /** Entries moved down per write. Must exceed 1, so that the upper layer empties. */
 const MOVES_PER_WRITE = new Limit(8, {
   name: 'movesPerWrite',
-  scope: 'replica',
+  scope: 'store',
   small: [1],
   goal: 'the layers of a map are merged by several writes',
 });
@@ -172,7 +172,7 @@ export class SnapshotMap<K, V extends {}> {
 /** The maximum number of entries per part. Doubling a map to this size takes about 0.1 s. */
 const MAX_PART_SIZE = new Limit(2 ** 20, {
   name: 'mapPartSize',
-  scope: 'replica',
+  scope: 'store',
   small: [2, 5],
   goal: 'a map has several parts',
 });

@@ -38,6 +38,8 @@ export interface Storage {
   readonly isQuiet: boolean;
   /** True if the log since the latest snapshot is long enough that a new snapshot is due. */
   readonly isLong: boolean;
+  /** Reports requests that a recovery from the current log would execute again. They make a snapshot due sooner. */
+  addReplayWork?(requests: number): void;
   /**
    * Starts saving a snapshot of the current state, replacing any save in progress. Requires `isQuiet`. Chunks are
    * pulled between later steps and must not reflect them. Calls `done` when all are on disk; records from before this

@@ -4,8 +4,9 @@
  * Implements a host's {@link Storage} on a disk: write-ahead logs, and periodic snapshots that replace the records
  * before them. It is opened at each start, and `recover` restores the host's state.
  *
- * A snapshot is due when the logs are longer than both `longLogBytes` and the last snapshot. The logs that it replaces
- * are deleted, so a folder does not grow while clients overwrite the same data.
+ * A snapshot is due when the logs are longer than both `longLogBytes` and the last snapshot. Short requests take longer to
+ * replay than their bytes suggest, so each counts as some more. The logs that a snapshot replaces are deleted, so a
+ * folder does not grow while clients overwrite the same data.
  *
  * Any disk error is fatal. The store stops writing and reports the error once, through `onFailure` or as an exception
  * from `write`.
@@ -46,6 +47,9 @@ const LONG_LOG_BYTES = new Limit(64 * 1024 * 1024, {
   small: [200, 2_000, 8_000],
   goal: 'a long log is replaced by a snapshot',
 });
+
+/** This many requests take about as long to replay as `longLogBytes` of long values. */
+const REQUESTS_PER_LONG_LOG = 150_000;
 
 const SNAPSHOT_BEGINS = new Probe('disk', 'a snapshot begins');
 
@@ -90,6 +94,8 @@ export class DurableStore implements Storage {
   #markedFlushed = 0;
   /** The size of the logs since the latest snapshot, excluding the current log. */
   #bytesBefore = 0;
+  /** The number of requests since the latest snapshot began. */
+  #requestsToReplay = 0;
   /** The total log size at which a snapshot is due. */
   #snapshotThresholdBytes = 0;
   #failure: Error | undefined;
@@ -262,13 +268,19 @@ export class DurableStore implements Storage {
     this.#markedFlushed = this.#flushed;
   }
 
+  addReplayWork(requests: number): void {
+    this.#requestsToReplay += requests;
+  }
+
   get isLong(): boolean {
     if (this.#pendingSnapshot !== undefined || this.#isReplacing) return false;
     const { state, parameters } = this.#manifest;
     // A state restored from a backup is not in any record, so it needs a snapshot.
     if (state === undefined && parameters['restored'] !== undefined) return true;
+    const workBytes = (this.#requestsToReplay / REQUESTS_PER_LONG_LOG) * this.#options.longLogBytes;
+    const logBytes = this.#bytesBefore + this.#current.bytes;
     return (
-      LONG_LOG_BYTES.hitIf(this.#bytesBefore + this.#current.bytes >= this.#snapshotThresholdBytes)
+      LONG_LOG_BYTES.hitIf(logBytes + workBytes >= this.#snapshotThresholdBytes)
       || MAX_LOGS.isExceededBy(this.#manifest.logs.length)
     );
   }
@@ -276,6 +288,7 @@ export class DurableStore implements Storage {
   save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (!this.isQuiet) throw new Error('A snapshot can be saved only while the storage is quiet');
     SNAPSHOT_BEGINS.hit();
+    this.#requestsToReplay = 0;
     this.#attempt(() => {
       this.#pendingSnapshot?.writer.abandon();
       this.#pendingSnapshot = undefined;

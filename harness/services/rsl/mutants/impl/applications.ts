@@ -54,12 +54,15 @@ const keyValue: readonly AppMutant[] = [
   }),
   ...bugsIn(ENTRIES, killedBy([REPLY, STATE]), {
     'keeps the value that was set first': [
-      'const previous = values.get(key);\n',
-      'const previous = values.get(key);\n    if (previous !== undefined) return true;\n',
+      'const previous = values.lengthOf(encoded);\n',
+      'const previous = values.lengthOf(encoded);\n    if (previous !== undefined) return true;\n',
     ],
   }),
   ...bugsIn(ENTRIES, killedBy([STATE, RESTORED]), {
-    'serialises entries in insertion order': ['[...values.keys()].sort()', '[...values.keys()]'],
+    'serialises entries in reverse order': [
+      '[...this.keys()].sort()',
+      '[...this.keys()].reverse()',
+    ],
   }),
   ...bugsIn(KEY_VALUE, killedBy(REPLY, {}, ALONE), {
     'measures values in bytes': [
@@ -157,18 +160,21 @@ const forApplication = (
 
 const STORE = 'impl/apps/store.ts';
 const TIME = 'impl/apps/storeTime.ts';
-const KEYS = 'impl/apps/orderedKeys.ts';
+const PAGES = 'impl/apps/pagedMap.ts';
 
 const THROWS = 'handleRequest throws no error';
 
 const SETTINGS = { settings: { application: 'store' } };
 
 export const store: readonly ServiceMutant[] = [
-  ...bugsIn(KEYS, killedBy(REPLY, SETTINGS), {
-    'store: lists keys in insertion order': [
-      'const position = lowerBound(block, key);\n    block.splice(position',
-      'const position = block.length;\n    block.splice(position',
+  ...bugsIn(PAGES, killedBy(REPLY, {}, ALONE), {
+    'store: skips the first key of each further page in a range': [
+      '      index = 0;',
+      '      index = 1;',
     ],
+  }),
+  ...bugsIn(PAGES, killedBy(SNAPSHOT, {}, ALONE), {
+    'store: changes a page that a snapshot has yet to read': ['.readers > 0', '.readers > 1'],
   }),
   ...bugsIn(STORE, killedBy([REPLY, THROWS], SETTINGS), {
     'store: executes operations whatever the value is': [
@@ -234,10 +240,6 @@ export const store: readonly ServiceMutant[] = [
     'store: reports for every failed transaction that its conditions held': [
       "{ type: 'aborted', holds, index",
       "{ type: 'aborted', holds: true, index",
-    ],
-    'store: does not list the keys at which a restore paused': [
-      'this.#orderedKeys.add(key);\n      if (KEYS_PER_STEP.hitIf(++added % KEYS_PER_STEP.value === 0)) yield;',
-      'if (KEYS_PER_STEP.hitIf(++added % KEYS_PER_STEP.value === 0)) yield;\n      else this.#orderedKeys.add(key);',
     ],
     'store: does not count restored timers that run': [
       ['  version = 1;', '  version = 1;\n  uncounted = 0;'],

@@ -1,0 +1,216 @@
+/**
+ * # An ordered map in pages
+ *
+ * Entries are packed into sorted pages, as in the leaves of a B-tree. Millions of strings in a `Map` would stall a
+ * server in each full garbage collection and whenever the map doubles, and would need a second index for ranges. Pages
+ * lie outside the heap, and a snapshot is their concatenation.
+ *
+ * A write copies a page that an open snapshot has yet to read.
+ */
+import { EntryPage, headBytesOf } from './entryPage.ts';
+import type { ByteString, StoredValue } from './fields.ts';
+
+/** A value is external unless a page can hold this many of its size. */
+const MIN_VALUES_PER_PAGE = 8;
+
+export class PagedMap {
+  /** Only a page with a single entry is larger. */
+  readonly #pageBytes: number;
+  /** No page is empty, unless it is the only one. */
+  readonly #pages: EntryPage[];
+  /** For each page, a bound that is at most its first key and above all earlier keys. That of the first is unused. */
+  readonly #bounds: ByteString[] = [''];
+  #size = 0;
+  /** The last search, which a write usually repeats: its key, its page, and the result of `find` there. */
+  #soughtKey: ByteString | undefined;
+  #pageIndex = 0;
+  #found = 0;
+
+  constructor(pageBytes: number) {
+    this.#pageBytes = pageBytes;
+    this.#pages = [new EntryPage(pageBytes)];
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: ByteString): StoredValue | undefined {
+    const page = this.#seek(key);
+    return this.#found < 0 ? undefined : page.valueAt(this.#found);
+  }
+
+  /** Returns the length of the key's value. */
+  lengthOf(key: ByteString): number | undefined {
+    const page = this.#seek(key);
+    return this.#found < 0 ? undefined : page.valueLengthAt(this.#found);
+  }
+
+  set(key: ByteString, value: StoredValue): void {
+    const isExternal = this.#isExternal(value.length);
+    const bytes = headBytesOf(key) + (isExternal ? 0 : value.length);
+    while (!this.#fits(this.#seek(key), bytes)) this.#split(key, bytes);
+    const page = this.#writable(this.#pageIndex);
+    const { usedBytes } = page;
+    page.write(this.#found, key, value, isExternal);
+    if (this.#found < 0) this.#size++;
+    this.#soughtKey = undefined;
+    if (page.usedBytes < usedBytes) this.#compact();
+  }
+
+  delete(key: ByteString): void {
+    this.#seek(key);
+    if (this.#found < 0) return;
+    this.#writable(this.#pageIndex).remove(this.#found);
+    this.#size--;
+    this.#soughtKey = undefined;
+    this.#compact();
+  }
+
+  /**
+   * Adds the encoded entry in `[from, to)` without a search, if it follows all others and fits into the last page.
+   * Returns true if so.
+   */
+  tryAppend(source: Buffer, from: number, to: number, valueLength: number): boolean {
+    const last = this.#writable(this.#pages.length - 1);
+    const fits = !this.#isExternal(valueLength) && last.usedBytes + to - from <= this.#pageBytes;
+    if (!fits || !last.tryAppend(source, from, to)) return false;
+    this.#size++;
+    this.#soughtKey = undefined;
+    return true;
+  }
+
+  /** Yields all keys ≥ `first` in order. The map must not change during iteration. */
+  *keysFrom(first: ByteString): Generator<ByteString, void> {
+    this.#seek(first);
+    let index = this.#found < 0 ? ~this.#found : this.#found;
+    for (let pageIndex = this.#pageIndex; pageIndex < this.#pages.length; pageIndex++) {
+      const page = this.#page(pageIndex);
+      for (; index < page.count; index++) yield page.keyAt(index);
+      index = 0;
+    }
+  }
+
+  /** Yields the encoded entries in order, as views that are valid until the map changes. */
+  *encode(): Generator<Uint8Array> {
+    for (const page of this.#pages) yield* page.encode();
+  }
+
+  /**
+   * Returns the encoded entries in order, in chunks of about `chunkBytes` that later writes do not affect. The caller
+   * must exhaust the iterator or call `return`.
+   */
+  snapshot(chunkBytes: number): Iterator<Uint8Array> {
+    const unread = this.#pages.toReversed();
+    for (const page of unread) page.readers++;
+    const chunks = readChunks(unread, chunkBytes);
+    return {
+      next: () => chunks.next(),
+      return() {
+        for (const page of unread.splice(0)) page.readers--;
+        return chunks.return(undefined);
+      },
+    };
+  }
+
+  #seek(key: ByteString): EntryPage {
+    if (key !== this.#soughtKey) {
+      const bounds = this.#bounds;
+      let low = 0;
+      let high = bounds.length - 1;
+      while (low < high) {
+        const middle = (low + high + 1) >> 1;
+        if ((bounds[middle] as ByteString) <= key) low = middle;
+        else high = middle - 1;
+      }
+      this.#soughtKey = key;
+      this.#pageIndex = low;
+      this.#found = this.#page(low).find(key);
+    }
+    return this.#page(this.#pageIndex);
+  }
+
+  #isExternal(valueLength: number): boolean {
+    return MIN_VALUES_PER_PAGE * valueLength > this.#pageBytes;
+  }
+
+  /** Whether the sought entry may have this many bytes. */
+  #fits(page: EntryPage, bytes: number): boolean {
+    const otherBytes = page.usedBytes - (this.#found < 0 ? 0 : page.bytesAt(this.#found));
+    return otherBytes === 0 || otherBytes + bytes <= this.#pageBytes;
+  }
+
+  /** Splits the sought page in half. Keys that are added in ascending order, and large entries, start a new page. */
+  #split(key: ByteString, bytes: number): void {
+    const next = this.#pageIndex + 1;
+    const page = this.#writable(this.#pageIndex);
+    const position = ~this.#found;
+    const isLast = position === page.count && next === this.#pages.length;
+    const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
+    const kept = position >= 0 && (isLast || isLarge) ? position : page.count >> 1;
+    this.#pages.splice(next, 0, this.#copyOf(page, kept));
+    this.#bounds.splice(next, 0, kept < page.count ? page.keyAt(kept) : key);
+    // The buffer may have grown for the entry that has moved.
+    if (kept === 0) this.#pages[this.#pageIndex] = new EntryPage(this.#pageBytes);
+    else page.truncate(kept);
+    this.#soughtKey = undefined;
+  }
+
+  /** Removes the sought page if it is empty, or merges it with neighbours if they fill at most half a page. */
+  #compact(): void {
+    const index = this.#pageIndex;
+    if (this.#page(index).count === 0 && this.#pages.length > 1) this.#removePage(index);
+    this.#mergeIfSmall(index);
+    this.#mergeIfSmall(index - 1);
+  }
+
+  #mergeIfSmall(index: number): void {
+    if (index < 0 || index + 1 >= this.#pages.length) return;
+    const next = this.#page(index + 1);
+    if (2 * (this.#page(index).usedBytes + next.usedBytes) > this.#pageBytes) return;
+    this.#writable(index).copyFrom(next, 0);
+    this.#removePage(index + 1);
+  }
+
+  #removePage(index: number): void {
+    this.#pages.splice(index, 1);
+    this.#bounds.splice(index, 1);
+  }
+
+  #writable(index: number): EntryPage {
+    if (this.#page(index).readers > 0) this.#pages[index] = this.#copyOf(this.#page(index), 0);
+    return this.#page(index);
+  }
+
+  #copyOf(page: EntryPage, first: number): EntryPage {
+    const copy = new EntryPage(this.#pageBytes);
+    copy.copyFrom(page, first);
+    return copy;
+  }
+
+  #page(index: number): EntryPage {
+    return this.#pages[index] as EntryPage;
+  }
+}
+
+/** Reads and releases the pages from the end of the list. No view of a released page is held across a `yield`. */
+function* readChunks(unread: EntryPage[], chunkBytes: number): Generator<Uint8Array> {
+  const runs: Uint8Array[] = [];
+  let bytes = 0;
+  for (let page = unread.at(-1); page !== undefined; page = unread.at(-1)) {
+    for (const run of page.encode()) {
+      if (bytes > 0 && bytes + run.length > chunkBytes) {
+        bytes = 0;
+        yield Buffer.concat(runs.splice(0));
+      }
+      if (run.length >= chunkBytes && !page.owns(run)) yield run;
+      else {
+        runs.push(run);
+        bytes += run.length;
+      }
+    }
+    page.readers--;
+    unread.pop();
+  }
+  if (bytes > 0) yield Buffer.concat(runs);
+}
