@@ -17,8 +17,6 @@ const SHORT_COPY_BYTES = 100;
 export const headBytesOf = (key: ByteString): number => 2 * LENGTH_BYTES + key.length;
 
 export class EntryPage {
-  /** The number of snapshots that have yet to read this page. It must not change while there are any. */
-  readers = 0;
   #buffer: Buffer;
   /** The offset of each entry, followed by the end of the last. */
   readonly #starts = [0];
@@ -151,13 +149,15 @@ export class EntryPage {
 
   truncate(count: number): void {
     this.#starts.length = count + 1;
-    if (this.#external) this.#external.length = count;
+    this.#external = count === 0 ? undefined : this.#external?.slice(0, count);
   }
 
   /** Yields the encoded entries, in runs. A run may be a view that is valid only until the page changes. */
   *encode(): Generator<Uint8Array> {
     let from = 0;
-    for (const [index, value] of this.#external?.entries() ?? []) {
+    const external = this.#external ?? [];
+    for (let index = 0; index < external.length; index++) {
+      const value = external[index];
       if (value === undefined) continue;
       const start = this.#start(index);
       if (from < start) yield this.#buffer.subarray(from, start);
@@ -188,7 +188,7 @@ export class EntryPage {
   #ensureCapacity(bytes: number): void {
     if (bytes <= this.#buffer.length) return;
     const previous = this.#buffer;
-    this.#buffer = Buffer.allocUnsafeSlow(bytes);
+    this.#buffer = Buffer.allocUnsafeSlow(Math.max(bytes, 2 * previous.length));
     previous.copy(this.#buffer, 0, 0, this.usedBytes);
   }
 

@@ -4,11 +4,10 @@
  * Entries are packed into sorted pages, as in the leaves of a B-tree. Millions of strings in a `Map` would stall a
  * server in each full garbage collection and whenever the map doubles, and would need a second index for ranges. Pages
  * lie outside the heap, and a snapshot is their concatenation.
- *
- * A write copies a page that an open snapshot has yet to read.
  */
 import { EntryPage, headBytesOf } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
+import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
 
 /** A value is external unless a page can hold this many of its size. */
 const MIN_VALUES_PER_PAGE = 8;
@@ -20,6 +19,7 @@ export class PagedMap {
   readonly #pages: EntryPage[];
   /** For each page, a bound that is at most its first key and above all earlier keys. That of the first is unused. */
   readonly #bounds: ByteString[] = [''];
+  readonly #snapshots = new Set<PagedSnapshot>();
   #size = 0;
   /** The last search, which a write usually repeats: its key, its page, and the result of `find` there. */
   #soughtKey: ByteString | undefined;
@@ -50,20 +50,18 @@ export class PagedMap {
     const isExternal = this.#isExternal(value.length);
     const bytes = headBytesOf(key) + (isExternal ? 0 : value.length);
     while (!this.#fits(this.#seek(key), bytes)) this.#split(key, bytes);
-    const page = this.#writable(this.#pageIndex);
+    const page = this.#seekForChange(key);
     const { usedBytes } = page;
     page.write(this.#found, key, value, isExternal);
     if (this.#found < 0) this.#size++;
-    this.#soughtKey = undefined;
     if (page.usedBytes < usedBytes) this.#compact();
   }
 
   delete(key: ByteString): void {
     this.#seek(key);
     if (this.#found < 0) return;
-    this.#writable(this.#pageIndex).remove(this.#found);
+    this.#seekForChange(key).remove(this.#found);
     this.#size--;
-    this.#soughtKey = undefined;
     this.#compact();
   }
 
@@ -72,9 +70,9 @@ export class PagedMap {
    * Returns true if so.
    */
   tryAppend(source: Buffer, from: number, to: number, valueLength: number): boolean {
-    const last = this.#writable(this.#pages.length - 1);
+    const last = this.#page(this.#pages.length - 1);
     const fits = !this.#isExternal(valueLength) && last.usedBytes + to - from <= this.#pageBytes;
-    if (!fits || !last.tryAppend(source, from, to)) return false;
+    if (!fits || this.#snapshots.size > 0 || !last.tryAppend(source, from, to)) return false;
     this.#size++;
     this.#soughtKey = undefined;
     return true;
@@ -82,8 +80,7 @@ export class PagedMap {
 
   /** Yields all keys ≥ `first` in order. The map must not change during iteration. */
   *keysFrom(first: ByteString): Generator<ByteString, void> {
-    this.#seek(first);
-    let index = this.#found < 0 ? ~this.#found : this.#found;
+    let index = this.#tailFrom(first).firstIndex;
     for (let pageIndex = this.#pageIndex; pageIndex < this.#pages.length; pageIndex++) {
       const page = this.#page(pageIndex);
       for (; index < page.count; index++) yield page.keyAt(index);
@@ -101,16 +98,33 @@ export class PagedMap {
    * must exhaust the iterator or call `return`.
    */
   snapshot(chunkBytes: number): Iterator<Uint8Array> {
-    const unread = this.#pages.toReversed();
-    for (const page of unread) page.readers++;
-    const chunks = readChunks(unread, chunkBytes);
-    return {
-      next: () => chunks.next(),
-      return() {
-        for (const page of unread.splice(0)) page.readers--;
-        return chunks.return(undefined);
-      },
+    const snapshot = new PagedSnapshot();
+    const chunks = snapshot.read((key) => this.#tailFrom(key), chunkBytes);
+    this.#snapshots.add(snapshot);
+    const close = (): IteratorResult<Uint8Array> => {
+      this.#snapshots.delete(snapshot);
+      return chunks.return(undefined);
     };
+    return {
+      next() {
+        const result = chunks.next();
+        return result.done ? close() : result;
+      },
+      return: close,
+    };
+  }
+
+  #tailFrom(key: ByteString): PageTail {
+    const page = this.#seek(key);
+    const firstIndex = this.#found < 0 ? ~this.#found : this.#found;
+    return { page, firstIndex, end: this.#bounds[this.#pageIndex + 1] };
+  }
+
+  #seekForChange(key: ByteString): EntryPage {
+    const page = this.#seek(key);
+    for (const snapshot of this.#snapshots) snapshot.beforeChange(key, page, this.#found);
+    this.#soughtKey = undefined;
+    return page;
   }
 
   #seek(key: ByteString): EntryPage {
@@ -143,12 +157,14 @@ export class PagedMap {
   /** Splits the sought page in half. Keys that are added in ascending order, and large entries, start a new page. */
   #split(key: ByteString, bytes: number): void {
     const next = this.#pageIndex + 1;
-    const page = this.#writable(this.#pageIndex);
+    const page = this.#page(this.#pageIndex);
     const position = ~this.#found;
     const isLast = position === page.count && next === this.#pages.length;
     const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
     const kept = position >= 0 && (isLast || isLarge) ? position : page.count >> 1;
-    this.#pages.splice(next, 0, this.#copyOf(page, kept));
+    const upper = new EntryPage(this.#pageBytes);
+    upper.copyFrom(page, kept);
+    this.#pages.splice(next, 0, upper);
     this.#bounds.splice(next, 0, kept < page.count ? page.keyAt(kept) : key);
     // The buffer may have grown for the entry that has moved.
     if (kept === 0) this.#pages[this.#pageIndex] = new EntryPage(this.#pageBytes);
@@ -168,7 +184,7 @@ export class PagedMap {
     if (index < 0 || index + 1 >= this.#pages.length) return;
     const next = this.#page(index + 1);
     if (2 * (this.#page(index).usedBytes + next.usedBytes) > this.#pageBytes) return;
-    this.#writable(index).copyFrom(next, 0);
+    this.#page(index).copyFrom(next, 0);
     this.#removePage(index + 1);
   }
 
@@ -177,40 +193,7 @@ export class PagedMap {
     this.#bounds.splice(index, 1);
   }
 
-  #writable(index: number): EntryPage {
-    if (this.#page(index).readers > 0) this.#pages[index] = this.#copyOf(this.#page(index), 0);
-    return this.#page(index);
-  }
-
-  #copyOf(page: EntryPage, first: number): EntryPage {
-    const copy = new EntryPage(this.#pageBytes);
-    copy.copyFrom(page, first);
-    return copy;
-  }
-
   #page(index: number): EntryPage {
     return this.#pages[index] as EntryPage;
   }
-}
-
-/** Reads and releases the pages from the end of the list. No view of a released page is held across a `yield`. */
-function* readChunks(unread: EntryPage[], chunkBytes: number): Generator<Uint8Array> {
-  const runs: Uint8Array[] = [];
-  let bytes = 0;
-  for (let page = unread.at(-1); page !== undefined; page = unread.at(-1)) {
-    for (const run of page.encode()) {
-      if (bytes > 0 && bytes + run.length > chunkBytes) {
-        bytes = 0;
-        yield Buffer.concat(runs.splice(0));
-      }
-      if (run.length >= chunkBytes && !page.owns(run)) yield run;
-      else {
-        runs.push(run);
-        bytes += run.length;
-      }
-    }
-    page.readers--;
-    unread.pop();
-  }
-  if (bytes > 0) yield Buffer.concat(runs);
 }

@@ -13,6 +13,7 @@
 import { DEFAULT_LIMITS } from '../../spec/apps/store.ts';
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { ChangeMessage } from '../../spec/apps/storeMessages.ts';
+import { writeBytes } from '../framework/byteStrings.ts';
 import { Limit, Tap } from '../framework/probes.ts';
 import { ENTRY_BYTES } from './entryMap.ts';
 import { type ByteString, bytesOf, type StoredValue } from './fields.ts';
@@ -65,6 +66,8 @@ export class StoreChanges {
   revision = 0;
   readonly #limits: ChangeLimits;
   #buffer = Buffer.alloc(0);
+  /** Counts the snapshots that may still read `#buffer`, whose changes must then stay where they are. */
+  #readers = { count: 0 };
   /** The offset of each change, oldest first, and of the next one. Changes before `#first` are forgotten. */
   #starts = [0];
   #first = 0;
@@ -186,7 +189,9 @@ export class StoreChanges {
     const from = this.#start(this.#first);
     const retained = this.#buffer.subarray(from, this.#start(this.#end()));
     const needed = retained.length + length;
-    if (1.5 * needed > this.#buffer.length) this.#buffer = Buffer.alloc(2 * needed);
+    if (1.5 * needed > this.#buffer.length || this.#readers.count > 0)
+      this.#buffer = Buffer.alloc(2 * needed);
+    this.#readers = { count: 0 };
     retained.copy(this.#buffer);
     this.#starts = this.#starts.slice(this.#first).map((start) => start - from);
     this.#first = 0;
@@ -196,14 +201,16 @@ export class StoreChanges {
   snapshot(): Iterable<ChangeMessage> {
     const starts = this.#starts.slice(this.#first);
     const { forgotten } = this;
-    const from = this.#start(this.#first);
-    const copy = Buffer.from(this.#buffer.subarray(from, this.#start(this.#end())));
+    const buffer = this.#buffer;
+    const readers = this.#readers;
+    readers.count++;
     return (function* () {
       for (let index = 1; index < starts.length; index++) {
         const start = starts[index - 1] as number;
         const end = starts[index] as number;
-        yield readChange(copy, start - from, end - from, forgotten + index);
+        yield readChange(buffer, start, end, forgotten + index);
       }
+      readers.count--;
     })();
   }
 
@@ -258,16 +265,6 @@ export class StoreChanges {
   #bytesOf(index: number): number {
     return ENTRY_BYTES + this.#start(index + 1) - this.#start(index) - HEADER_BYTES;
   }
-}
-
-/** Up to this length, a loop is faster than a call into Node. */
-const SHORT_BYTES = 32;
-
-function writeBytes(bytes: ByteString, buffer: Buffer, offset: number): void {
-  if (bytes.length > SHORT_BYTES) buffer.write(bytes, offset, 'latin1');
-  else
-    for (let index = 0; index < bytes.length; index++)
-      buffer[offset + index] = bytes.charCodeAt(index);
 }
 
 const readType = (buffer: Buffer, start: number) =>

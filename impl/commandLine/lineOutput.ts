@@ -38,6 +38,12 @@ export class LineOutput {
     this.#lineCount++;
   }
 
+  /** For the progress of work that blocks the event loop. */
+  readonly lineNow = (text: string): void => {
+    this.line(text);
+    this.flush();
+  };
+
   /** Writes the buffered lines, or drops them if the reader is too far behind. */
   flush(): void {
     if (this.#lineCount === 0) return;

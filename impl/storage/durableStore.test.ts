@@ -113,6 +113,21 @@ describe('a durable store', () => {
     expect([store.isLong, store.savedUpTo]).toEqual([false, 3]);
   });
 
+  test('many short requests make a snapshot due, and it resets their count', () => {
+    const store = DurableStore.open(new SimulatedDisk(), IDENTITY, 'id');
+    store.recover(new Ledger());
+    store.addReplayWork(100_000);
+    expect(store.isLong).toBe(false);
+    store.addReplayWork(50_000);
+    expect(store.isLong).toBe(true);
+    store.save([].values());
+    store.writeSnapshot(1_000);
+    store.addReplayWork(100_000);
+    expect(store.isLong).toBe(false);
+    store.addReplayWork(50_000);
+    expect(store.isLong).toBe(true);
+  });
+
   test('recovers identically on the real and the simulated disk', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {

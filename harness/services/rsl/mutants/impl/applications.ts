@@ -174,7 +174,10 @@ export const store: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(PAGES, killedBy(SNAPSHOT, {}, ALONE), {
-    'store: changes a page that a snapshot has yet to read': ['.readers > 0', '.readers > 1'],
+    'store: deletes a key that a snapshot has yet to read': [
+      'this.#seekForChange(key).remove',
+      'this.#soughtKey = undefined;\n    this.#page(this.#pageIndex).remove',
+    ],
   }),
   ...bugsIn(STORE, killedBy([REPLY, THROWS], SETTINGS), {
     'store: executes operations whatever the value is': [
