@@ -11,7 +11,7 @@
  */
 import { groupBy } from '../statements.ts';
 import type { Leaf } from './mask.ts';
-import type { NamedReply } from './outcomes.ts';
+import type { NamedReply } from './requests.ts';
 
 export interface LabelledBody {
   readonly request: NamedReply;

@@ -6,7 +6,8 @@
  * burst may not have more of the first kind, nor more of the first two kinds, and so on.
  */
 import type { Coroutine } from '../worldThread.ts';
-import type { NamedReply, Outcome, OutcomeMasks } from './outcomes.ts';
+import type { Outcome, OutcomeMasks } from './outcomes.ts';
+import type { NamedReply } from './requests.ts';
 import type { Order, SerialComparer } from './serialComparer.ts';
 
 export interface BurstOrder {

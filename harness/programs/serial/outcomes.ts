@@ -9,17 +9,9 @@ import type { Effects, EffectTable } from './effects.ts';
 import { Features, Interner, type OutcomePart } from './features.ts';
 import { Mask } from './mask.ts';
 import { type FeaturePair, Renaming, type ValueDifference } from './renaming.ts';
-import type { HttpReply, RequestIndex } from './requests.ts';
+import type { HttpReply, NamedReply } from './requests.ts';
 import { indexOf, type SetupIndex, type SetupState } from './setupState.ts';
 import type { Lesson } from './valueSource.ts';
-
-export interface NamedReply {
-  /** Such as `POST /signup`. It may contain ids from `setup`, which differ between runs. */
-  readonly name: string;
-  /** Replies to one request of the description share a mask. */
-  readonly planned: { readonly request: RequestIndex } | undefined;
-  readonly reply: HttpReply | undefined;
-}
 
 export interface Outcome {
   /** The replies to the requests in serial order, followed by those to `after`. */

@@ -163,6 +163,14 @@ export interface HttpReply {
   readonly error?: string;
 }
 
+export interface NamedReply {
+  /** Such as `POST /signup`. It may contain ids from `setup`, which differ between runs. */
+  readonly name: string;
+  /** Replies to one request of the description share a mask. */
+  readonly planned: { readonly request: RequestIndex } | undefined;
+  readonly reply: HttpReply | undefined;
+}
+
 /** Throws an Error with the reason if the request is invalid. */
 export function parseRequest(described: string | RequestOptions): ParsedRequest {
   const options = typeof described === 'string' ? optionsIn(described) : described;
