@@ -117,10 +117,10 @@ export const RARE_BUGS = {
     find: 'first.subarray(maxBytes)',
     replace: 'first.subarray(maxBytes + 1)',
   },
-  'a restored store does not index its keys': {
+  'a restored store does not list its keys': {
     file: 'impl/apps/store.ts',
-    find: 'for (const key of this.#entries.keys())',
-    replace: 'for (const key of [])',
+    find: '    return this;',
+    replace: '    this.#entries.keys = () => [];\n    return this;',
   },
   'backup does not flush its folder': {
     file: 'harness/commands/cli/operate/backupCommand.ts',

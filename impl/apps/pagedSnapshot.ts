@@ -4,6 +4,7 @@
  * It reads the live pages in key order. For each key that changes before it is read, it keeps the previous value. So its
  * memory grows with the writes, whereas copying pages on write would soon copy all of them.
  */
+import { Knob } from '../framework/probes.ts';
 import { EntryPage } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
@@ -20,7 +21,7 @@ export interface PageTail {
 const ABSENT = Symbol('absent');
 
 /** A page is read in several steps if more of its keys have changed, as after a range was deleted. */
-const MAX_UNDONE_KEYS = 100;
+const MAX_UNDONE_KEYS = new Knob(100, { name: 'undoneKeys', scope: 'replica', small: [1] });
 
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
@@ -67,7 +68,7 @@ export class PagedSnapshot {
       const key = this.#changedKeys.first;
       if (key === undefined || (end !== undefined && key >= end)) return;
       const found = copy.find(key);
-      if (count === MAX_UNDONE_KEYS) {
+      if (count === MAX_UNDONE_KEYS.value) {
         copy.truncate(found < 0 ? ~found : found);
         this.#cursor = key;
         return;

@@ -230,7 +230,7 @@ test('small limits, an aimed fault and a series of backups cause no violation', 
 
 test.for([
   ['a snapshot that is written in parts loses a byte', /does not end by itself[\s\S]*damaged/],
-  ['a restored store does not index its keys', /rebuilt from its snapshot[\s\S]*The replies to/],
+  ['a restored store does not list its keys', /rebuilt from its snapshot[\s\S]*The replies to/],
   ['backup does not flush its folder', /survive a power cut[\s\S]*its folder was not flushed/],
   ['backup --keep deletes the backups of other servers', /backup --keep deletes exactly/],
 ])('detects the bug: %s', { tags: 'deep' }, async ([name, expected]) => {

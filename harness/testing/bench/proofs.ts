@@ -47,6 +47,8 @@ async function prove(args: readonly string[]): Promise<ProofRun> {
   const command = [CLI, 'prove', ...args, '--jobs', '1', '--json'];
   const before = treeCpuSeconds();
   let bytes = 0;
+  // A solver that outlives its parent leaves the tree, and takes its time with it.
+  let sampledSeconds = before;
   const output = await new Promise<string>((resolve, reject) => {
     const child = execFile(process.execPath, command, (error, stdout) => {
       clearInterval(sampler);
@@ -54,11 +56,13 @@ async function prove(args: readonly string[]): Promise<ProofRun> {
       else reject(error ?? new Error(`prove ${args.join(' ')} printed no verdict`));
     });
     const sampler = setInterval(() => {
+      sampledSeconds = Math.max(sampledSeconds, treeCpuSeconds());
       bytes = Math.max(bytes, treePeakBytes(`${child.pid}`));
     }, SAMPLE_MS);
   });
   const { verdict } = JSON.parse(output);
-  return { verdict, seconds: treeCpuSeconds() - before, megabytes: bytes / 1e6 };
+  const seconds = Math.max(sampledSeconds, treeCpuSeconds()) - before;
+  return { verdict, seconds, megabytes: bytes / 1e6 };
 }
 
 const COST_COLUMNS = [

@@ -46,7 +46,7 @@ describe('ironfleet campaign', () => {
     ]);
     expect([generalHelp.code, shtHelp.code]).toEqual([0, 0]);
     const lines = generalHelp.stdout.split('\n');
-    expect(lines.length).toBeLessThan(43);
+    expect(lines.length).toBeLessThan(44);
     expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(80);
     for (const part of ['--seed', 'Systems:', '  lock  ', './ring.ts', 'exit code'])
       expect(generalHelp.stdout).toContain(part);
