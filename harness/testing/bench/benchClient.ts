@@ -9,11 +9,8 @@ export interface BenchClient {
   prepareLock(name: string): Promise<() => Promise<number>>;
 }
 
-/**
- * The URL of etcd's leader, or a store's service file. `build` is another commit's `dist` folder, whose library is
- * used.
- */
+/** The URL of etcd's leader, or a store's service file. */
 export type ClientTarget = { readonly pids: readonly number[] } & (
   | { readonly leader: string }
-  | { readonly serviceFile: string; readonly build?: string }
+  | { readonly serviceFile: string }
 );

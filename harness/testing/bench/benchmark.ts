@@ -1,6 +1,7 @@
 /** # What a benchmark is, and the data that it returns */
 import type { Peer } from './peers.ts';
 import type { Stats } from './stats.ts';
+import { WINDOW_MS } from './warmUp.ts';
 
 /** A label, a single figure, the median and range of several, or a ratio. */
 export type Cell = string | number | Stats | { readonly ratio: number };
@@ -11,6 +12,8 @@ export interface Table {
   readonly caption: string;
   readonly columns: readonly string[];
   readonly rows: readonly Row[];
+  /** Why some figures are missing or invalid. */
+  readonly failures?: readonly string[];
 }
 
 export const ratio = (ours: Stats, peer: Stats): Cell => ({ ratio: ours.median / peer.median });
@@ -33,8 +36,10 @@ interface Effort {
   readonly runs: number;
   /** The length of one repetition under load. */
   readonly times: LoadTimes;
-  /** The load that a process gets before the first repetition, so that V8 has compiled its code. */
+  /** The load that a campaign gets before the first repetition, so that V8 has compiled its code. */
   readonly warmUp: LoadTimes;
+  /** Servers instead warm up in windows of this length, until their rate is steady. */
+  readonly windowMs: number;
 }
 
 export const FULL: Effort = {
@@ -42,6 +47,7 @@ export const FULL: Effort = {
   runs: 3,
   times: { warmUpMs: 200, measuredMs: 1_000 },
   warmUp: { warmUpMs: 0, measuredMs: 3_000 },
+  windowMs: WINDOW_MS,
 };
 
 export const QUICK: Effort = {
@@ -49,13 +55,14 @@ export const QUICK: Effort = {
   runs: 1,
   times: { warmUpMs: 100, measuredMs: 300 },
   warmUp: { warmUpMs: 0, measuredMs: 200 },
+  windowMs: 30,
 };
 
 export interface BenchOptions extends Effort {
   /** The benchmark's arguments, from `name=1,2` on the command line. */
   readonly numbers: readonly number[];
-  /** From `--baseline`: a commit, or the folder of a built clone. */
-  readonly baseline?: string | undefined;
+  /** Whether a benchmark that measures its peer separately may omit it. */
+  readonly skipsPeer: boolean;
 }
 
 export interface Benchmark {
@@ -69,6 +76,8 @@ export interface Benchmark {
   /** Markdown that follows the tables. */
   readonly notes?: string;
   readonly peers?: readonly Peer[];
+  /** Replaces the default limit in a run of all benchmarks. */
+  readonly timeoutMinutes?: number;
   /** Runs in a process of its own. Afterwards the runner kills its child processes and deletes its folders. */
   measure(options: BenchOptions): Promise<readonly Table[]>;
 }
@@ -83,6 +92,8 @@ export interface BenchRun {
   readonly quick: boolean;
   /** By the name of the benchmark. */
   readonly outcomes: Record<string, Outcome>;
+  /** The arguments of the benchmarks that were selected by name. */
+  readonly numbers?: Readonly<Record<string, readonly number[]>>;
 }
 
 /** A generated page of the manual. */

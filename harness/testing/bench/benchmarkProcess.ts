@@ -1,6 +1,5 @@
 /** # The process of one benchmark; see `isolated.ts` */
-import type { Outcome } from './benchmark.ts';
-import { BENCHMARKS } from './catalogue.ts';
+import type { Benchmark, Outcome } from './benchmark.ts';
 
 const report = (outcome: Outcome) => process.send?.(outcome);
 
@@ -11,7 +10,7 @@ process.on('uncaughtException', (error) => {
   report({ failure: `${error}`.split('\n', 1).join('') });
 });
 
-const [name, options = ''] = process.argv.slice(2);
-const benchmark = BENCHMARKS.find((each) => each.name === name);
+const [module = '', name, options = ''] = process.argv.slice(2);
+const benchmark = Object.values<Benchmark>(await import(module)).find((each) => each.name === name);
 if (benchmark === undefined) throw new Error(`there is no benchmark ${name}`);
 report({ tables: await benchmark.measure(JSON.parse(options)) });

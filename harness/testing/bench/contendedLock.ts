@@ -5,6 +5,7 @@ import { newFolder } from './machine.ts';
 import { startService } from './services.ts';
 import { summariseField } from './stats.ts';
 import { startClients } from './storeClients.ts';
+import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 const CLIENTS = 200;
 
@@ -14,7 +15,9 @@ export const CONTENDED_LOCK: Benchmark = {
   title: 'A contended lock',
   method: `
     Connected clients request one lock together, and each releases it at once. Three replicas write to disk. The
-    store's requests include polls. etcd's clients call its Lock service, with leases granted beforehand.`,
+    store's requests include polls. etcd's clients call its Lock service, with leases granted beforehand.
+
+    ${WARM_UP_METHOD}`,
   peers: ['etcd'],
   async measure(options) {
     const [count = options.quick ? 20 : CLIENTS, runs = options.runs] = options.numbers;
@@ -25,8 +28,8 @@ export const CONTENDED_LOCK: Benchmark = {
       ...(await store.command('contend')),
       etcd: (await etcd.command('contend')).milliseconds,
     });
-    // Warms up the servers and the clients.
-    for (const { load } of [store, etcd]) await load('set', options.warmUp.measuredMs);
+    for (const { load } of [store, etcd])
+      await warmUntilSteady(({ measuredMs }) => load('set', measuredMs), options);
     await run();
     const results: Awaited<ReturnType<typeof run>>[] = [];
     while (results.length < runs) results.push(await run());

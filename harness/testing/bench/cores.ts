@@ -4,6 +4,7 @@ import { type Benchmark, type BenchOptions, ratio, type Table } from './benchmar
 import { startService } from './services.ts';
 import { alternate, type Stats, type Throughput } from './stats.ts';
 import { type BenchTarget, SETS, startLoad } from './storeLoad.ts';
+import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 const CLIENTS = 200;
 const SERVERS = 3;
@@ -15,12 +16,12 @@ const KEYS = 10_000;
  */
 async function startCapacityLoad(
   target: BenchTarget,
-  { times: loadTimes, warmUp }: BenchOptions,
+  options: BenchOptions,
   inFlight = 1,
 ): Promise<() => Promise<Throughput>> {
-  const workload = { ...SETS, clients: CLIENTS, inFlight, ...loadTimes };
+  const workload = { ...SETS, clients: CLIENTS, inFlight, ...options.times };
   const measure = await startLoad(target, workload, KEYS);
-  await measure(warmUp);
+  await warmUntilSteady(measure, options);
   return async () => {
     const { rate, shares } = await measure();
     const times = shares.slice(0, target.pids.length).map((share) => share / rate);
@@ -86,6 +87,8 @@ export const CORES: Benchmark = {
 
     Clients with \`relay\` send to any server, which passes requests to the leader in batches. That relieves the
     leader, but all servers together do more work, so it helps only if they do not share cores. With many servers the
-    leader is the limit again.`,
+    leader is the limit again.
+
+    ${WARM_UP_METHOD}`,
   measure: async (options) => [await benchStore(options), await benchTable(options)],
 };

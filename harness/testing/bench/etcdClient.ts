@@ -23,7 +23,7 @@ const integerField = (number: number, value: number): Buffer =>
 const LEASE_SECONDS = 3_600;
 let lastLease = 0;
 
-const HEADER_BYTES = 5;
+export const HEADER_BYTES = 5;
 
 export function grpcMessage(fields: readonly Buffer[]): Buffer {
   const content = Buffer.concat(fields);
@@ -105,7 +105,7 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
           && buffered.length >= HEADER_BYTES + buffered.readUInt32BE(1)
         ) {
           const end = HEADER_BYTES + buffered.readUInt32BE(1);
-          forEachEvent(buffered.subarray(HEADER_BYTES, end), onChange);
+          forEachField(buffered.subarray(HEADER_BYTES, end), EVENTS_FIELD, onChange);
           buffered = buffered.subarray(end);
         }
       });
@@ -114,8 +114,23 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
   };
 }
 
-/** Events are field 11 of a `WatchResponse`. All its fields are varints or length-delimited. */
-function forEachEvent(response: Buffer, onEvent: () => void): void {
+/** In a `WatchResponse`. */
+const EVENTS_FIELD = 11;
+
+/** Returns the encoded content of a field, if the message has it. */
+export function readField(message: Buffer | undefined, number: number): Buffer | undefined {
+  let content: Buffer | undefined;
+  if (message)
+    forEachField(message, number, (start, end) => (content = message.subarray(start, end)));
+  return content;
+}
+
+/** Visits the fields with this number. All fields of etcd's responses are varints or length-delimited. */
+function forEachField(
+  response: Buffer,
+  number: number,
+  visit: (start: number, end: number) => void,
+): void {
   let offset = 0;
   const varint = (): number => {
     const byte = response.readUInt8(offset++);
@@ -123,8 +138,12 @@ function forEachEvent(response: Buffer, onEvent: () => void): void {
   };
   while (offset < response.length) {
     const tag = varint();
+    let start = offset;
     const length = varint();
-    if (tag % 8 === 2) offset += length;
-    if (tag >> 3 === 11) onEvent();
+    if (tag % 8 === 2) {
+      start = offset;
+      offset += length;
+    }
+    if (tag >> 3 === number) visit(start, offset);
   }
 }

@@ -6,11 +6,21 @@
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { BenchOptions, Outcome } from './benchmark.ts';
+import type { Benchmark, BenchOptions, Outcome } from './benchmark.ts';
 import { deleteFoldersOf } from './machine.ts';
 
-const PROGRAM = fileURLToPath(new URL('./benchmarkProcess.js', import.meta.url));
+const OWN_FOLDER = fileURLToPath(new URL('.', import.meta.url));
+
+/** The process loads only this module of the catalogue, because a baseline may lack what the others import. */
+async function moduleOf(benchmark: Benchmark): Promise<string> {
+  const catalogue = readFileSync(join(OWN_FOLDER, 'catalogue.js'), 'utf8');
+  for (const [module] of catalogue.matchAll(/(?<=from ["'])[^"']+/g))
+    if (Object.values(await import(module)).includes(benchmark)) return module;
+  throw new Error(`the catalogue does not import ${benchmark.name}`);
+}
 
 function cleanUpAfter(pid: number | undefined): void {
   if (pid === undefined) return;
@@ -24,11 +34,13 @@ function cleanUpAfter(pid: number | undefined): void {
 
 /** The benchmark's standard output is shown as progress, and its standard error only if it fails. */
 export async function measureIsolated(
-  name: string,
+  benchmark: Benchmark,
   options: BenchOptions,
-  timeoutMs?: number,
+  timeoutMs: number | undefined,
+  folder = OWN_FOLDER,
 ): Promise<Outcome> {
-  const child = fork(PROGRAM, [name, JSON.stringify(options)], {
+  const args = [await moduleOf(benchmark), benchmark.name, JSON.stringify(options)];
+  const child = fork(join(folder, 'benchmarkProcess.js'), args, {
     detached: true,
     stdio: ['ignore', process.stderr, 'pipe', 'ipc'],
     timeout: timeoutMs,

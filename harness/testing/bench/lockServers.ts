@@ -2,11 +2,12 @@
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TestService } from '../servers/testService.ts';
-import { type Benchmark, beside, type LoadTimes } from './benchmark.ts';
+import { type Benchmark, type BenchOptions, beside, type LoadTimes } from './benchmark.ts';
 import { startEcho } from './echo.ts';
 import { newFolder } from './machine.ts';
 import { alternate } from './stats.ts';
 import { SETS, startLoad } from './storeLoad.ts';
+import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 /** The size of a frame with one lock message. */
 const FRAME_BYTES = 24;
@@ -14,24 +15,27 @@ const FRAME_BYTES = 24;
 /** Runs all servers with their output redirected to files. Returns the lock passes per second. */
 async function passesPerSecond(
   service: TestService,
-  times: LoadTimes,
+  options: BenchOptions,
   isTraced: boolean,
 ): Promise<number> {
   const servers = service.traceFiles.map((trace, index) => {
     const outputFile = `${trace}.out`;
     rmSync(outputFile, { force: true });
-    const options = isTraced ? [`trace=${trace}`, 'overwrite=true'] : [];
+    const args = isTraced ? [`trace=${trace}`, 'overwrite=true'] : [];
     const prefix = ['sh', '-c', 'exec "$@" > "$0"', outputFile];
-    return { outputFile, process: service.start(index + 1, options, { prefix }) };
+    return { outputFile, process: service.start(index + 1, args, { prefix }) };
   });
   const latestEpoch = (): number =>
     Math.max(...servers.map(({ outputFile }) => lastEpoch(outputFile)));
   while (latestEpoch() < 2 * service.count) await sleep(50);
-  await sleep(times.warmUpMs);
-  const startedAt = performance.now();
-  const before = latestEpoch();
-  await sleep(times.measuredMs);
-  const rate = ((latestEpoch() - before) * 1000) / (performance.now() - startedAt);
+  const measure = async ({ measuredMs }: LoadTimes): Promise<number> => {
+    const startedAt = performance.now();
+    const before = latestEpoch();
+    await sleep(measuredMs);
+    return ((latestEpoch() - before) * 1000) / (performance.now() - startedAt);
+  };
+  await warmUntilSteady(measure, options);
+  const rate = await measure(options.times);
   await Promise.all(servers.map((server) => server.process.stop()));
   return rate;
 }
@@ -53,10 +57,11 @@ export const LOCK: Benchmark = {
   method: `
     Three servers each pass the lock on as soon as they have it. A pass has one message on its critical path, so the
     limit is half a round trip of a bare Node echo between two processes. Both depend on whether a message has to wake
-    a sleeping core, which takes longer than the message itself.`,
-  async measure({ runs, times, warmUp }) {
-    // Each repetition starts fresh servers, which need a longer warm-up.
-    const fresh = { ...times, warmUpMs: 2 * warmUp.measuredMs };
+    a sleeping core, which takes longer than the message itself.
+
+    ${WARM_UP_METHOD}`,
+  async measure(options) {
+    const { runs, times } = options;
     const start = async (useSsl: boolean) => {
       const service = await TestService.create('IronLock', newFolder(), { useSsl });
       const echo = await startLoad(await startEcho(useSsl, FRAME_BYTES), {
@@ -64,9 +69,9 @@ export const LOCK: Benchmark = {
         clients: 1,
         ...times,
       });
-      await echo();
+      await warmUntilSteady(echo, options);
       return {
-        passes: (isTraced = false) => passesPerSecond(service, fresh, isTraced),
+        passes: (isTraced = false) => passesPerSecond(service, options, isTraced),
         messages: async () => 2 * (await echo()).rate,
       };
     };

@@ -1,6 +1,6 @@
 /** # The machine's description, installed programs and temporary folders */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { availableParallelism, cpus, release, tmpdir, totalmem, type } from 'node:os';
 import { join } from 'node:path';
 import { plural } from '../../../impl/commandLine/counts.ts';
@@ -37,3 +37,11 @@ export function deleteFoldersOf(pid: number): void {
 /** The processor time of the whole machine. A command does not wait for its databases or compiler, so it lacks theirs. */
 export const busySeconds = (): number =>
   cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1_000;
+
+const BLOCK_BYTES = 512;
+
+/** Returns the bytes allocated to a folder's files, some of which may be deleted concurrently. */
+export const diskUsage = (folder: string): number =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .map((name) => statSync(join(folder, name), { throwIfNoEntry: false })?.blocks ?? 0)
+    .reduce((sum, blocks) => sum + BLOCK_BYTES * blocks, 0);

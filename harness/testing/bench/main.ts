@@ -5,16 +5,17 @@ import { parseArgs } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { exitCodeOf } from '../../../impl/server/stopSignals.ts';
 import { ROOT } from '../pages.ts';
-import { type Benchmark, type BenchRun, FULL, QUICK } from './benchmark.ts';
+import { compareOutcome, prepareBaseline } from './baseline.ts';
+import { type Benchmark, type BenchRun, FULL, type Outcome, QUICK } from './benchmark.ts';
 import { BENCHMARKS, ON_PAGES, RESULT_PAGES } from './catalogue.ts';
 import { measureIsolated } from './isolated.ts';
-import { describeMachine } from './machine.ts';
+import { deleteFoldersOf, describeMachine } from './machine.ts';
 import { findPeers, formatMissing } from './peers.ts';
-import { renderPage, renderResults } from './render.ts';
+import { renderComparisons, renderPage, renderResults } from './render.ts';
 
 const SAVED_RUN = 'dist/harness/testing/bench/run.json';
 /** For each benchmark of the pages. One that is selected by name has no limit. */
-const TIMEOUT_MS = 600_000;
+const TIMEOUT_MINUTES = 10;
 
 const listOf = (benchmarks: readonly Benchmark[]): string =>
   benchmarks
@@ -26,15 +27,17 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for about 35 minutes and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
-The exit code is 1 if a benchmark could not be measured.
+Without a name, measures for over an hour and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+The exit code is 1 if a benchmark could not be measured. Servers run on the same Node as this command.
 
   --quick   only try that the benchmarks work, and write no file
   --json    print the raw figures
   --render  write the pages from the saved run, ${SAVED_RUN}
   --resume  measure what the saved run lacks, and write the pages
+  --write   with names: replace their sections of the pages, and keep the others
+  --alone   measure "deployed" and "sht-deployed" without their peers
 
-  --baseline COMMIT|FOLDER  what "earlier" compares with: a commit, or a built clone
+  --baseline COMMIT|FOLDER  run each benchmark again on a commit or a built clone, and print the ratios
 
 On the pages:
 ${listOf(ON_PAGES)}
@@ -66,6 +69,23 @@ function readSavedRun(): BenchRun {
   return JSON.parse(readFileSync(path, 'utf8'));
 }
 
+const isComplete = (outcome: Outcome | undefined): boolean =>
+  outcome !== undefined
+  && 'tables' in outcome
+  && outcome.tables.every(({ failures = [] }) => failures.length === 0);
+
+function updatePage(benchmark: Benchmark, outcome: Outcome, run: BenchRun): void {
+  for (const page of RESULT_PAGES) {
+    if (!Object.values(page.sections).flat().includes(benchmark)) continue;
+    const previous = readFileSync(join(ROOT, page.file), 'utf8');
+    write(
+      page.file,
+      renderPage(page, { ...run, outcomes: { [benchmark.name]: outcome } }, previous),
+    );
+    log(`Wrote ${benchmark.name} to ${page.file}`);
+  }
+}
+
 const FLAG = { type: 'boolean', default: false } as const;
 const OPTIONS = {
   help: FLAG,
@@ -73,12 +93,14 @@ const OPTIONS = {
   quick: FLAG,
   render: FLAG,
   resume: FLAG,
+  write: FLAG,
+  alone: FLAG,
   baseline: { type: 'string' },
 } as const;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume, baseline } = values;
+  const { help, json, quick, render, resume, write: updatesPages, alone, baseline } = values;
   if (help) {
     process.stdout.write(HELP);
     return 0;
@@ -89,6 +111,14 @@ async function main(): Promise<number> {
   if ((render || resume) && !writesPages) {
     throw new UsageError('--render and --resume take neither a name nor --quick');
   }
+  if (updatesPages && (quick || !selected.every((each) => ON_PAGES.includes(each)))) {
+    throw new UsageError('--write takes only benchmarks of the pages, and not --quick');
+  }
+  process.once('exit', () => deleteFoldersOf(process.pid));
+  if (baseline !== undefined) log(`preparing ${baseline} …`);
+  const baselineFolder = baseline === undefined ? undefined : prepareBaseline(baseline);
+  const comparisons: BenchRun['outcomes'] = {};
+  const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
   const { versions, missing } = await findPeers(
     render ? [] : selected.flatMap(({ peers = [] }) => peers),
   );
@@ -97,15 +127,15 @@ async function main(): Promise<number> {
   const run: BenchRun =
     render || resume
       ? { ...readSavedRun(), ...(!render && { versions }) }
-      : { date, machine: describeMachine(), versions, quick, outcomes: {} };
-  const unmeasured = () => selected.filter(({ name }) => !('tables' in (run.outcomes[name] ?? {})));
+      : { date, machine: describeMachine(), versions, quick, numbers, outcomes: {} };
+  const unmeasured = () => selected.filter(({ name }) => !isComplete(run.outcomes[name]));
   const report = (): string =>
     json
-      ? `${JSON.stringify(run)}\n`
+      ? `${JSON.stringify({ ...run, comparisons })}\n`
       : renderResults(
           selected.filter(({ name }) => name in run.outcomes),
           run,
-        );
+        ) + (baseline === undefined ? '' : `\n${renderComparisons(baseline, comparisons)}`);
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       log('Interrupted: printing the results so far');
@@ -114,21 +144,33 @@ async function main(): Promise<number> {
   }
   const pending = render ? [] : unmeasured();
   for (const [index, benchmark] of pending.entries()) {
-    const { name, peers = [] } = benchmark;
+    const { name, peers = [], timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = peers.filter((peer) => missing.includes(peer));
     const options = {
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
-      baseline,
+      skipsPeer: alone,
     };
+    const timeoutMs = named.size > 0 ? undefined : timeoutMinutes * 60_000;
     const outcome =
       absent.length > 0
         ? { failure: formatMissing(absent) }
-        : await measureIsolated(name, options, named.size > 0 ? undefined : TIMEOUT_MS);
+        : await measureIsolated(benchmark, options, timeoutMs);
     if ('failure' in outcome) log(`ERROR - ${name}: ${outcome.failure}`);
     run.outcomes[name] = outcome;
     if (writesPages) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
+    if ('failure' in outcome) continue;
+    if (updatesPages) updatePage(benchmark, outcome, run);
+    if (baselineFolder === undefined) continue;
+    log(`measuring ${name} on ${baseline} …`);
+    const other = await measureIsolated(
+      benchmark,
+      { ...options, skipsPeer: true },
+      timeoutMs,
+      baselineFolder,
+    );
+    comparisons[name] = compareOutcome(outcome.tables, other);
   }
   if (json || !render) process.stdout.write(report());
   for (const page of writesPages ? RESULT_PAGES : []) {
@@ -139,7 +181,9 @@ async function main(): Promise<number> {
     .map(({ name }) => name)
     .join(', ');
   if (failed) log(`ERROR - not measured: ${failed}${writesPages ? '; retry with --resume' : ''}`);
-  return failed ? 1 : 0;
+  const isCompared = Object.values(comparisons).every(isComplete);
+  if (!isCompared) log(`ERROR - not all figures of ${baseline} were measured`);
+  return failed || !isCompared ? 1 : 0;
 }
 
 try {

@@ -4,6 +4,7 @@ import { type Benchmark, beside } from './benchmark.ts';
 import { startService } from './services.ts';
 import { alternate } from './stats.ts';
 import { startSets } from './storeLoad.ts';
+import { WARM_UP_METHOD } from './warmUp.ts';
 
 const CLIENTS = 50;
 const SCRAPE_MS = 1000;
@@ -13,7 +14,9 @@ export const METRICS: Benchmark = {
   title: 'The cost of metrics',
   method: `
     Replicas whose metrics are scraped every second are compared with replicas without metrics. The difference is
-    small, so this takes more and longer repetitions than other benchmarks.`,
+    small, so this takes more and longer repetitions than other benchmarks.
+
+    ${WARM_UP_METHOD}`,
   async measure(options) {
     const ports = await freePorts(3);
     const optionsOf = (number: number) => [`http=${ports[number - 1]}`];

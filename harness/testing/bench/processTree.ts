@@ -24,8 +24,8 @@ export function processTree(pid = String(process.pid)): readonly string[] {
 }
 
 /** The sum of these fields of proc_pid_stat(5), numbered as there. */
-function sumStatFields(...numbers: readonly number[]): number {
-  return processTree()
+function sumStatFields(numbers: readonly number[], root?: string): number {
+  return processTree(root)
     .flatMap((pid) =>
       unlessExited(() => {
         const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
@@ -37,9 +37,9 @@ function sumStatFields(...numbers: readonly number[]): number {
 }
 
 /** Includes descendants that have exited. */
-export const treeCpuSeconds = (): number => sumStatFields(14, 15, 16, 17) / TICKS_PER_SECOND;
+export const treeCpuSeconds = (): number => sumStatFields([14, 15, 16, 17]) / TICKS_PER_SECOND;
 
-export const treeResidentBytes = (): number => sumStatFields(24) * PAGE_BYTES;
+export const treeResidentBytes = (root?: string): number => sumStatFields([24], root) * PAGE_BYTES;
 
 /** The sum of the peak resident sizes of a process and its live descendants. */
 export const treePeakBytes = (root: string): number =>

@@ -30,15 +30,9 @@ export async function startRedis({
 }: RedisOptions): Promise<RedisTarget> {
   const directory = newFolder();
   const [port = 0] = await freePorts(1);
-  const options = {
-    ...(useTls ? { port: 0, 'tls-port': port, ...(await tlsOptions(directory)) } : { port }),
-    bind: '127.0.0.1',
-    dir: directory,
-    save: '',
-    appendonly: isDurable ? 'yes' : 'no',
-    appendfsync: 'always',
-  };
-  const args = Object.entries(options).flatMap(([key, value]) => [`--${key}`, `${value}`]);
+  const file = useTls ? await selfSignedFile(directory) : undefined;
+  const tls = file === undefined ? undefined : { file, keyFile: file, isMutual: false };
+  const args = redisArguments(directory, port, isDurable, tls);
   const [command = '', ...rest] = [...pinPrefix(SERVER_PROCESSOR), 'redis-server', ...args];
   const { stdout, pid = 0 } = spawn(command, rest, { stdio: ['ignore', 'pipe', 'ignore'] });
   for await (const line of createInterface(stdout)) {
@@ -47,14 +41,28 @@ export async function startRedis({
   throw new Error('redis-server exited before it was ready');
 }
 
-async function tlsOptions(directory: string) {
-  const file = await selfSignedFile(directory);
-  return {
-    'tls-cert-file': file,
-    'tls-key-file': file,
-    'tls-ca-cert-file': file,
-    'tls-auth-clients': 'no',
+export function redisArguments(
+  directory: string,
+  port: number,
+  isDurable: boolean,
+  tls?: { readonly file: string; readonly keyFile: string; readonly isMutual: boolean },
+): readonly string[] {
+  const options = {
+    port: tls ? 0 : port,
+    bind: '127.0.0.1',
+    dir: directory,
+    save: '',
+    appendonly: isDurable ? 'yes' : 'no',
+    appendfsync: 'always',
+    ...(tls && {
+      'tls-port': port,
+      'tls-cert-file': tls.file,
+      'tls-key-file': tls.keyFile,
+      'tls-ca-cert-file': tls.file,
+      'tls-auth-clients': tls.isMutual ? 'yes' : 'no',
+    }),
   };
+  return Object.entries(options).flatMap(([key, value]) => [`--${key}`, `${value}`]);
 }
 
 interface RedisBenchmarkOptions extends RequestSpec {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { compareTables } from './baseline.ts';
 import { type Benchmark, type BenchRun, beside, type Page } from './benchmark.ts';
 import { renderPage, renderResults } from './render.ts';
 import { summarise } from './stats.ts';
@@ -107,4 +108,30 @@ test('prose is wrapped, and keeps its paragraphs, list items and long words', ()
   expect(renderResults([benchmark('set', method)], RUN)).toContain(
     `${'word '.repeat(23)}word\nword\n${long}\n\n- one item\n- another\n`,
   );
+});
+
+test('updating a page keeps the methods, figures and date of the other sections', () => {
+  const previous = renderPage(PAGE, RUN).replace('How set is', 'How set was');
+  const outcomes = { get: { tables: [TABLE] } };
+  const page = renderPage(
+    PAGE,
+    { ...RUN, date: '2001-01-01', outcomes, numbers: { get: [5] } },
+    previous,
+  );
+  const section = /### About get.*(?=## Lock)/s;
+  expect(page.replace(section, '')).toBe(previous.replace(section, ''));
+  expect(page.match(section)?.[0]).toMatch(/2001-01-01.*2,000.*bench -- get=5/s);
+  expect(renderPage(PAGE, { ...RUN, outcomes: {} }, page)).toBe(page);
+});
+
+test('a comparison has the ratio of each figure that the baseline has', () => {
+  const baseline = {
+    ...TABLE,
+    columns: ['load', 'ours'],
+    rows: TABLE.rows.map(([label = '']) => [label, 14]),
+  };
+  const { columns, rows } = compareTables(TABLE, baseline);
+  expect(columns).toEqual(['load', 'ours', 'baseline', 'ratio']);
+  expect(rows[0]?.at(-1)).toEqual({ ratio: 2_000 / 14 });
+  expect(rows.at(-1)).toEqual(['alone', 7, 14, { ratio: 0.5 }]);
 });

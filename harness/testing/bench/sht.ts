@@ -14,6 +14,7 @@ import { startRedis } from './redis.ts';
 import { startService } from './services.ts';
 import { alternate } from './stats.ts';
 import { type BenchTarget, type BenchWorkload, SETS, startLoad } from './storeLoad.ts';
+import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 const KEYS = 10_000;
 const HOSTS = 3;
@@ -30,7 +31,7 @@ const workloadsOf = (operation: 'get' | 'set', valueBytes: number): readonly Wor
 
 async function measureTable(
   useTls: boolean,
-  { runs, times, numbers: [valueBytes = SETS.valueBytes] }: BenchOptions,
+  { runs, times, windowMs, numbers: [valueBytes = SETS.valueBytes] }: BenchOptions,
 ): Promise<readonly Table[]> {
   const halved = { warmUpMs: times.warmUpMs / 2, measuredMs: times.measuredMs / 2 };
   const start = async (target: BenchTarget) => {
@@ -40,7 +41,8 @@ async function measureTable(
       KEYS,
       pinPrefix(LOAD_PROCESSOR),
     );
-    for (const operation of ['set', 'get'] as const) await load({ ...times, operation });
+    for (const operation of ['set', 'get'] as const)
+      await warmUntilSteady((window) => load({ ...window, operation }), { windowMs });
     return load;
   };
   const startHosts = async (count: number) =>
@@ -88,7 +90,9 @@ export const HASH_TABLE: Benchmark = {
     The sharded hash table (SHT) and Redis each hold ${showCount(KEYS)} keys in memory. One load generator, on a core
     of its own, speaks to both and to a bare Node echo server. The echo's messages are as long as the hash table's,
     which are longer than those of Redis because they carry sequence numbers and keys. The servers share the remaining
-    cores. So on two cores, the figures for three hosts show what sharding costs, not what three machines would do.`,
+    cores. So on two cores, the figures for three hosts show what sharding costs, not what three machines would do.
+
+    ${WARM_UP_METHOD}`,
   peers: ['Redis'],
   measure: (options) => measureTable(false, options),
 };

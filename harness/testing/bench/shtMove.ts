@@ -4,8 +4,15 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { KEY_INF } from '../../../impl/sht/client/messages.ts';
 import type { Benchmark } from './benchmark.ts';
-import { disturbanceTable, loadDuring, readLoadSummary, startService } from './services.ts';
+import {
+  disturbanceTable,
+  loadDuring,
+  readLoadSummary,
+  startService,
+  warmUnder,
+} from './services.ts';
 import { alternate } from './stats.ts';
+import { WARM_UP_METHOD } from './warmUp.ts';
 
 const HOSTS = 3;
 const KEYS = 1_000_000;
@@ -21,8 +28,10 @@ export const MOVING_KEYS: Benchmark = {
   method: `
     A host delegates all its keys to another while clients get and set them. Each chunk of keys leaves time for
     requests, so a move takes longer under load. Before, the keys are spread over two hosts, because a move also keeps
-    two hosts busy.`,
-  async measure({ quick, runs }) {
+    two hosts busy.
+
+    ${WARM_UP_METHOD}`,
+  async measure({ quick, runs, windowMs }) {
     const keys = quick ? QUICK_KEYS : KEYS;
     const hosts = await startService('IronSHT', { count: HOSTS });
     const { serviceFile } = hosts.target;
@@ -33,6 +42,7 @@ export const MOVING_KEYS: Benchmark = {
 
     const administrator = await ShtAdministrator.connect(serviceFile);
     await administrator.arrange([{ range: { low: 0n, high: BigInt(keys / 2) }, recipient: 1 }]);
+    await warmUnder(hosts.endlessLoad([...size, ...MIXED]), windowMs);
     const before = [];
     while (before.length < runs) before.push(await load(() => sleep(3_000)));
     let moves = 0;

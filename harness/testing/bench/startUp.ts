@@ -1,10 +1,10 @@
-/** # The processor time of short commands, beside the last release */
+/** # The processor time of short commands */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { readReleases } from '../releases.ts';
-import { type Benchmark, beside, type Row } from './benchmark.ts';
-import { buildCommit, CURRENT_BUILD } from './earlierBuild.ts';
+import { join } from 'node:path';
+import { ROOT } from '../pages.ts';
+import { CLI } from '../serverProcess.ts';
+import type { Benchmark, Row } from './benchmark.ts';
 import { busySeconds, newFolder } from './machine.ts';
 import { alternate } from './stats.ts';
 
@@ -25,17 +25,17 @@ const COMMANDS = [
   'campaign lock --runs 1 --seed 1',
 ];
 
-/** Links a build into a new project. Returns a function that runs a command there, and returns its milliseconds. */
-function projectWith(build: string): (command: string) => number {
+/** Links the clone into a new project. Returns a function that runs a command there, and returns its milliseconds. */
+function createProject(): (command: string) => number {
   const cwd = newFolder();
   mkdirSync(join(cwd, 'node_modules'));
-  symlinkSync(dirname(build), join(cwd, 'node_modules/ironfleet'));
+  symlinkSync(ROOT, join(cwd, 'node_modules/ironfleet'));
   writeFileSync(join(cwd, 'model.ts'), MODEL);
   // Node would read these certificates at every start.
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
   return (command) => {
     const startedAt = busySeconds();
-    execFileSync(process.execPath, [join(build, 'harness/cli.js'), ...command.split(' ')], {
+    execFileSync(process.execPath, [CLI, ...command.split(' ')], {
       cwd,
       env,
     });
@@ -46,22 +46,19 @@ function projectWith(build: string): (command: string) => number {
 export const START_UP: Benchmark = {
   name: 'start',
   parameters: 'RUNS',
-  title: 'Short commands, compared with the last release',
+  title: 'Short commands',
   method: `
-    Each figure is a whole command on an otherwise idle machine, with warm caches. The model has ten lines. Both builds
-    are clones, so the figures include the check for a stale build.`,
+    Each figure is a whole command on an otherwise idle machine, with warm caches. The model has ten lines. The build
+    is a clone, so the figures include the check for a stale build.`,
   async measure({ quick, numbers: [times = quick ? 1 : 9] }) {
-    const { commit = 'HEAD' } = readReleases().findLast((each) => each.commit) ?? {};
-    const runBaseline = projectWith(buildCommit(commit));
-    const runCurrent = projectWith(CURRENT_BUILD);
+    const run = createProject();
     const rows: Row[] = [];
     for (const command of COMMANDS) {
-      const measures = { current: () => runCurrent(command), baseline: () => runBaseline(command) };
-      await alternate(measures, 1);
-      const { current, baseline } = await alternate(measures, times);
-      rows.push([command, ...beside(current, baseline)]);
+      run(command);
+      const { warm } = await alternate({ warm: () => run(command) }, times);
+      rows.push([command, warm]);
     }
     const caption = 'Milliseconds of processor time';
-    return [{ caption, columns: ['command', 'this build', commit, 'ratio'], rows }];
+    return [{ caption, columns: ['command', 'time'], rows }];
   },
 };

@@ -41,9 +41,3 @@ export async function startClients(servers: ClientTarget, count: number) {
   };
   return { command, load, close };
 }
-
-/** Sums over the first `processes` processes. */
-export const cpuMicrosecondsPerRequest = (
-  { rate, shares }: Throughput,
-  processes: number,
-): number => (1e6 * shares.slice(0, processes).reduce((sum, share) => sum + share, 0)) / rate;

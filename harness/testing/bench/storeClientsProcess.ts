@@ -18,10 +18,7 @@ const KEYS = 1000;
 
 async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
-  const { build, serviceFile } = servers;
-  const library: { readonly StoreClient: typeof StoreClient } =
-    build === undefined ? { StoreClient } : await import(`${build}/impl/index.js`);
-  const store = await library.StoreClient.connect(serviceFile);
+  const store = await StoreClient.connect(servers.serviceFile);
   const follow = async (options: WatchOptions, onChange: () => void): Promise<void> => {
     try {
       for await (const _ of store.watch(options)) onChange();
@@ -43,7 +40,7 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
         },
       });
       return async () => {
-        await (await new library.StoreClient(counting).lock(name)).release();
+        await (await new StoreClient(counting).lock(name)).release();
         return requests;
       };
     },

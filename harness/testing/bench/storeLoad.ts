@@ -16,6 +16,7 @@ import { fileURLToPath } from 'node:url';
 import type { BenchOptions } from './benchmark.ts';
 import type { RequestSpec } from './loadCodecs.ts';
 import type { Throughput } from './stats.ts';
+import { warmUntilSteady } from './warmUp.ts';
 
 const PROGRAM = fileURLToPath(new URL('./storeLoadProcess.js', import.meta.url));
 
@@ -83,12 +84,8 @@ export async function startLoad(
 export const SETS = { operation: 'set', valueBytes: 100, inFlight: 1 } as const;
 
 /** Starts a load of sets, and warms up both the servers and the load generator. */
-export async function startSets(
-  target: BenchTarget,
-  clients: number,
-  { times, warmUp }: BenchOptions,
-) {
-  const load = await startLoad(target, { ...SETS, ...times, clients });
-  await load(warmUp);
+export async function startSets(target: BenchTarget, clients: number, options: BenchOptions) {
+  const load = await startLoad(target, { ...SETS, ...options.times, clients });
+  await warmUntilSteady(load, options);
   return load;
 }

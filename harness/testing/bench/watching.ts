@@ -9,6 +9,7 @@ import { IN_MEMORY, newFolder } from './machine.ts';
 import { startService } from './services.ts';
 import { summarise, summariseField } from './stats.ts';
 import { startClients } from './storeClients.ts';
+import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 const WATCHERS = 1000;
 const WRITERS = 50;
@@ -25,7 +26,11 @@ const PREFIXES = {
   'all keys': 'key/',
 };
 
-async function startVariant(servers: ClientTarget, count: number, { times, warmUp }: BenchOptions) {
+async function startVariant(
+  servers: ClientTarget,
+  count: number,
+  { times, windowMs }: BenchOptions,
+) {
   const writers = await startClients(servers, WRITERS);
   const watchers = await startClients(servers, count);
   const withWatchers = async <Result>(
@@ -42,9 +47,11 @@ async function startVariant(servers: ClientTarget, count: number, { times, warmU
     return { ...result, delivered };
   };
   const notify = () => withWatchers('news', () => watchers.command('notify', 'news', WATCHERS));
-  const write = (prefix?: string, { measuredMs } = times) =>
-    withWatchers(prefix, () => writers.load('set', measuredMs));
-  await write(PREFIXES['one of the 1,000 keys'], warmUp);
+  const write = (prefix?: string) =>
+    withWatchers(prefix, () => writers.load('set', times.measuredMs));
+  await withWatchers(PREFIXES['one of the 1,000 keys'], () =>
+    warmUntilSteady(({ measuredMs }) => writers.load('set', measuredMs), { windowMs }),
+  );
   const delays: Awaited<ReturnType<typeof notify>>[] = [];
   const cases = Object.entries(PREFIXES).map(([label, prefix]) => {
     return { label, prefix, runs: [] as Awaited<ReturnType<typeof write>>[] };
@@ -74,7 +81,9 @@ export const WATCHES: Benchmark = {
 
     A change that is delivered alone costs a write to a socket, which is the largest cost of a set, too.
     Watchers of all keys fall behind if they receive fewer than ${showCount(WATCHERS)}
-    changes for each set.`,
+    changes for each set.
+
+    ${WARM_UP_METHOD}`,
   peers: ['etcd'],
   async measure(options) {
     const [count = options.quick ? 50 : CONNECTIONS, runs = options.runs] = options.numbers;
