@@ -1,5 +1,6 @@
 /** # The store and the hash table, deployed */
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { ShtClient, StoreClient } from '../../../../impl/client.ts';
 import { snapshotFile } from '../../../../impl/storage/recovery.ts';
 import type { ServerProcess } from '../../serverProcess.ts';
@@ -17,7 +18,9 @@ import {
 
 const CLIENT_OPTIONS = { timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS };
 const PADDING_BYTES = 100_000;
-const MAX_PADDING_WRITES = 10_000;
+const MAX_LOG_BYTES = 1e9;
+const MAX_ATTEMPTS = 3;
+const SIZE_TOLERANCE = 0.05;
 
 /** A folder has two snapshots while the newer one is being written. */
 const snapshotsIn = (folder: string): readonly number[] =>
@@ -34,21 +37,33 @@ async function padLog(folder: string, client: Client, period: SnapshotPeriod): P
   const padding = Buffer.alloc(PADDING_BYTES, 'a');
   const pad = () => client.set(period.unusedKey, padding);
   const latest = () => Math.max(0, ...snapshotsIn(folder));
+  const sizeOf = (number: number): number =>
+    statSync(join(folder, snapshotFile(number)), { throwIfNoEntry: false })?.size ?? 0;
+  /** Returns the predicted length of the log at the snapshot after that. */
   const padUntilSnapshot = async (): Promise<number> => {
-    let writes = 0;
-    for (const before = latest(); latest() === before; writes++) {
-      if (writes === MAX_PADDING_WRITES) throw new Error('a long log caused no snapshot');
+    let logBytes = 0;
+    let previousBytes = 0;
+    for (const previous = latest(); latest() === previous; logBytes += PADDING_BYTES) {
+      if (logBytes > MAX_LOG_BYTES) throw new Error('a long log caused no snapshot');
+      previousBytes = sizeOf(previous);
       await pad();
     }
     await waitFor('a snapshot to complete', () => snapshotsIn(folder).length === 1);
-    return writes;
+    // A large snapshot's size is the limit of the next log, and varies with the votes in it.
+    const isLimitedBySize = Math.abs(logBytes - previousBytes) < SIZE_TOLERANCE * logBytes;
+    return logBytes + (isLimitedBySize ? sizeOf(latest()) - previousBytes : 0);
   };
-  await padUntilSnapshot();
-  const interval = await padUntilSnapshot();
   const halfPeriodBytes = (period.sets / 2) * (keyName(1).length + period.valueBytes);
-  // A snapshot's file can appear one write late.
-  const omitted = 1 + Math.ceil(halfPeriodBytes / PADDING_BYTES);
-  for (let writes = omitted; writes < interval; writes++) await pad();
+  await padUntilSnapshot();
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+    // A snapshot's file can appear one write late.
+    const marginBytes = attempt * (halfPeriodBytes + PADDING_BYTES);
+    let writes = Math.floor(((await padUntilSnapshot()) - marginBytes) / PADDING_BYTES);
+    const previous = latest();
+    while (writes-- > 0 && latest() === previous) await pad();
+    if (latest() === previous) return;
+  }
+  throw new Error('each snapshot began earlier than predicted');
 }
 
 const deployService =
