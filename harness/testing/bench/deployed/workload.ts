@@ -1,5 +1,5 @@
 /** # YCSB's mixes of gets and sets, at the highest rate and at a fixed rate */
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachConcurrently } from '../../../load/program.ts';
 import type { Client } from './deployment.ts';
@@ -15,6 +15,9 @@ export const SAMPLED_KEYS = 1_000;
 const TRANSACTION = { maxKeys: 128, maxValueBytes: 50_000, inFlight: 16 };
 /** A value begins with the number of its key, and then its version. */
 const VERSION_OFFSET = 4;
+const RANDOM_RANGE = 2 ** 32;
+
+const randomFraction = (): number => randomInt(RANDOM_RANGE) / RANDOM_RANGE;
 
 /** Returns a function that maps a uniform number in [0, 1) to a key. Key 0 is the most popular. */
 export function zipfian(keys: number): (uniform: number) => number {
@@ -129,8 +132,8 @@ export class Workload {
   }
 
   async #request(mix: Mix, index: number): Promise<'get' | 'set'> {
-    const key = this.#chooseKey(Math.random());
-    if (Math.random() < MIXES[mix]) {
+    const key = this.#chooseKey(randomFraction());
+    if (randomFraction() < MIXES[mix]) {
       await this.client(index).set(key, this.#valueOf(key));
       return 'set';
     }
