@@ -36,20 +36,32 @@ export function isQuorumConnected(
   return linked === undefined || membership.isQuorum(executor.operationsComplete, linked);
 }
 
+/**
+ * A replica that restarts without its members may enter the view of one that never joined, which no link reports. A
+ * replica that lags cannot tell. It would depose each new member, and the changes of view would delay its retries for ever.
+ */
+const hasNeverJoined = (
+  { membership, acceptor, executor }: FailoverContext,
+  replica: number,
+): boolean =>
+  replica >= (membership.last?.next ?? Number.POSITIVE_INFINITY)
+  && acceptor.lastCheckpointed.every((checkpoint) => checkpoint <= executor.operationsComplete);
+
 /** True if the leader's process has exited, or it is not quorum-connected as far as this replica can tell. */
 export function hasLeaderFailed(r: FailoverContext): boolean {
   const { proposer: leader } = r.election.view;
   const endPoint = r.membership.replicas[leader];
   if (endPoint !== undefined && r.flow.isGone?.(endPoint) === true) return true;
-  // A replica that restarts without its members may enter the view of one that never joined. No link reports that.
-  if (leader >= (r.membership.last?.next ?? Number.POSITIVE_INFINITY)) return true;
+  if (hasNeverJoined(r, leader)) return true;
   return r.membership.hasJoined && !isQuorumConnected(r, leader);
 }
 
 /** True if the leader has failed and this replica does not suspect it yet. */
 export function maySuspectEarly(r: FailoverContext): boolean {
   const { index, parameters } = r.constants;
-  return !r.election.suspectors.has(index) && !parameters.compatible && hasLeaderFailed(r);
+  if (r.election.suspectors.has(index) || parameters.compatible) return false;
+  // No leader sends heartbeats to a removed replica, and a member that lags would still count its suspicion.
+  return hasLeaderFailed(r) && !r.membership.isRemoved(index);
 }
 
 export function suspectEarly(r: FailoverContext, io: Io): string {

@@ -201,3 +201,19 @@ test('the members leave the view of a replica that never joined, without a reque
   const leaders = cluster.hosts.filter((replica) => replica.status().leads);
   expect(leaders.map(({ election }) => election.view.seqno)).toEqual([2]);
 });
+
+test('a replica that lags does not suspect a leader of which it has not heard', () => {
+  const cluster = new Cluster();
+  const view = { seqno: 1, proposer: members.founders };
+  cluster.send('a0', 'b0', { type: 'heartbeat', view, suspicious: false, checkpoint: 9 });
+  cluster.settle();
+  expect([cluster.count('suspectEarly', 1), cluster.count('suspectEarly', 2)]).toEqual([0, 1]);
+});
+
+test('a removed replica suspects no leader', () => {
+  const cluster = new Cluster(3);
+  cluster.reconfigure(0, [0, 1]);
+  cluster.advance(10 * DEFAULT.baselineViewTimeout);
+  expect(cluster.hosts[2].membership.isRemoved(2)).toBe(true);
+  expect(cluster.count('suspectEarly', 2)).toBe(0);
+});

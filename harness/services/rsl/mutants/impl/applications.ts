@@ -167,7 +167,7 @@ const THROWS = 'handleRequest throws no error';
 const SETTINGS = { settings: { application: 'store' } };
 
 export const store: readonly ServiceMutant[] = [
-  ...bugsIn(PAGES, killedBy(REPLY, {}, ALONE), {
+  ...bugsIn(PAGES, killedBy([REPLY, STATE], {}, ALONE), {
     'store: skips the first key of each further page in a range': [
       '      index = 0;',
       '      index = 1;',
