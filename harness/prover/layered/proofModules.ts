@@ -16,6 +16,8 @@ import { namesIn } from '../symbolic/syntax.ts';
 const PROOF_MODULE =
   /\/refinement\/(?!framework\/)\w+\/(?:proof|livenessProof)(?:\/[\w/]+)?\.[jt]s$/;
 
+/** A patched build imports the unchanged modules by their URLs. */
+const FILE_IMPORT = /^(?:\.|file:)/;
 const DECLARATION = /^(?:Import|ExportNamed|Function|Variable)Declaration$/;
 const REFLECTION = /^(?:Reflect|Function|eval|global|globalThis|process|constructor|prototype)$/;
 const READS_OBJECT = /^(?:keys|values|entries|fromEntries|hasOwn)$/;
@@ -65,7 +67,7 @@ function isWritten(node: MemberExpression, bindings: Bindings): boolean {
 function mayTamper(node: AnyNode, bindings: Bindings): boolean {
   const [parent] = bindings.ancestorsOf(node);
   if (node.type === 'ImportDeclaration')
-    return node.specifiers.length === 0 || !String(node.source.value).startsWith('.');
+    return node.specifiers.length === 0 || !FILE_IMPORT.test(String(node.source.value));
   if (parent?.type === 'Program') return !DECLARATION.test(node.type);
   if (node.type === 'MemberExpression')
     return isWritten(node, bindings) && !isOwn(node.object, bindings);
