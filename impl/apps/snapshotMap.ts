@@ -5,17 +5,16 @@
  * a snapshot is open, writes go to a new layer above the ones that it reads. Once no snapshot needs the lower layers,
  * each write moves a few entries down, until a single layer remains.
  */
-import { Limit } from '../framework/probes.ts';
+import { Knob, Limit } from '../framework/probes.ts';
 
 /** A tombstone, which hides an entry of a lower layer. */
 const DELETED = Symbol('deleted');
 
 /** Entries moved down per write. Must exceed 1, so that the upper layer empties. */
-const MOVES_PER_WRITE = new Limit(8, {
+const MOVES_PER_WRITE = new Knob(8, {
   name: 'movesPerWrite',
   scope: 'store',
   small: [1],
-  goal: 'the layers of a map are merged by several writes',
 });
 
 interface Layer<K, V> {
@@ -146,7 +145,7 @@ export class SnapshotMap<K, V extends {}> {
   /** Moves some entries of the newest layer down, and removes the layer when it has none left. */
   #moveDown(): void {
     this.#moving ??= (this.#layers.at(-1) as Layer<K, V>).entries.entries();
-    for (let count = 0; !MOVES_PER_WRITE.isReachedBy(count); count++) {
+    for (let count = 0; count < MOVES_PER_WRITE.value; count++) {
       const { done, value } = this.#moving.next();
       if (done) {
         this.#layers.pop();
