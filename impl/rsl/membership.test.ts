@@ -202,7 +202,7 @@ test('the members leave the view of a replica that never joined, without a reque
   expect(leaders.map(({ election }) => election.view.seqno)).toEqual([2]);
 });
 
-test('a replica that lags does not suspect a leader of which it has not heard', () => {
+test('a replica that lags does not suspect a leader that it does not know', () => {
   const cluster = new Cluster();
   const view = { seqno: 1, proposer: members.founders };
   cluster.send('a0', 'b0', { type: 'heartbeat', view, suspicious: false, checkpoint: 9 });

@@ -13,6 +13,7 @@ import { shtLiveness } from '../../../refinement/sht/liveness.ts';
 import { shtLivenessProofs } from '../../../refinement/sht/livenessProof/proofs.ts';
 import { initialHistory, shtProof } from '../../../refinement/sht/proof/proof.ts';
 import { shtStatement } from '../../../refinement/sht/statement.ts';
+import { stepConditions } from '../../../refinement/sht/stepConditions.ts';
 import { isKey } from '../../../refinement/sht/vocabulary.ts';
 import { GRAMMAR, readMessage } from '../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -67,7 +68,7 @@ function hasValidKeys(msg: Message): boolean {
 export const shtSubjects: readonly LayeredSubject[] = [
   {
     name: 'all modes',
-    proof: stated(shtStatement, shtProof),
+    proof: stated(shtStatement, { ...shtProof, steps: stepConditions }),
     liveness: { ...shtLiveness, proofs: shtLivenessProofs },
     settings: SETTINGS,
     // Compatible servers compare none of their settings. The proof needs no agreement in other modes either.

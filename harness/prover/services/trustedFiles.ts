@@ -49,5 +49,5 @@ const livenessFilesOf = (service: string, ...imported: readonly string[]): reado
 export const TRUSTED_FOR_LIVENESS = {
   lock: livenessFilesOf('lock'),
   rsl: livenessFilesOf('rsl', 'refinement/framework/systemRefinement.ts'),
-  sht: livenessFilesOf('sht', 'protocol/sht/budget.ts'),
+  sht: livenessFilesOf('sht', 'refinement/sht/stepConditions.ts', 'protocol/sht/budget.ts'),
 };

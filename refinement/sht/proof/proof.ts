@@ -19,7 +19,6 @@
  * - `carriers.ts`: the last delegation of each key
  * - `delegationMap.ts`: the contracts of the delegation map
  * - `loops.ts`: loop invariants
- * - `steps.ts`: what single steps do with redirects and shard commands
  * - `unackedBytes.ts`: the size of the unacknowledged messages
  *
  * ## Departures from IronFleet
@@ -39,7 +38,6 @@ import { hostInvariants, packetInvariants } from './link.ts';
 import { loops, packingContract } from './loops.ts';
 import { ownership } from './ownership.ts';
 import { record } from './record.ts';
-import { steps } from './steps.ts';
 import { theorems } from './theorems.ts';
 import { bytesContracts, bytesLoops } from './unackedBytes.ts';
 
@@ -54,7 +52,6 @@ export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
   record,
   hostInvariants,
   packetInvariants,
-  steps,
   loops: { ...loops, ...delegationMapLoops, ...abstractionLoops, ...bytesLoops },
   needOrder: ['assign', 'mergeAdjacent'],
   contracts: {

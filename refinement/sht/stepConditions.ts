@@ -1,18 +1,17 @@
 /**
  * # What single steps do with redirects and shard commands
  *
- * The theorems of `../liveness.ts` speak of delegation maps, `orders` and `numDelegations`. These conditions tie them
- * to the messages.
+ * The theorems of `liveness.ts` speak of delegation maps, `orders` and `numDelegations`. These conditions tie them
+ * to the messages. So they are part of what is proved, and a proof cannot drop them.
  */
-import type { Host } from '../../../protocol/sht/host.ts';
-import type { Content, Message, ShardCommand } from '../../../protocol/sht/messages.ts';
-import type { Packet } from '../../../spec/framework/environment.ts';
-import { identical } from '../../framework/proof/facts.ts';
-import type { Conditions, HostStep } from '../../framework/proof/layeredProof.ts';
-import { isEmpty, lastSent, ownerAt, peerOf, resolveAlias } from '../definitions.ts';
-import { requestsOf } from '../statement.ts';
-import { ofType } from '../vocabulary.ts';
-import type { History } from './history.ts';
+import type { Host } from '../../protocol/sht/host.ts';
+import type { Content, Message, ShardCommand } from '../../protocol/sht/messages.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
+import { identical } from '../framework/proof/facts.ts';
+import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
+import { isEmpty, lastSent, ownerAt, peerOf, resolveAlias } from './definitions.ts';
+import { requestsOf } from './statement.ts';
+import { ofType } from './vocabulary.ts';
 
 const contentOf = (packet: Packet<Message> | undefined): Content | undefined =>
   packet?.msg.type === 'single' ? packet.msg.content : undefined;
@@ -27,7 +26,7 @@ function restOf(
   return { range: { low, high: range.high }, recipient };
 }
 
-export const steps: Conditions<[h: History, step: HostStep<Host, Message>]> = {
+export const stepConditions: Conditions<[h: unknown, step: HostStep<Host, Message>]> = {
   'a redirect names the owner in the delegation map, which is another host': (
     _,
     { action, before, step },
