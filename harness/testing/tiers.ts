@@ -51,6 +51,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/services/coordination/campaign.process.test.ts': { deep: 110 },
     'harness/services/servers/campaign.process.test.ts': { gate: 80 },
     'harness/testing/mutants/livenessMutants.process.test.ts': { deep: 600 },
+    'harness/testing/mutants/wrongProofs.process.test.ts': { deep: 150 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },
   };
 

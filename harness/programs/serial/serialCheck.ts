@@ -162,11 +162,11 @@ export class SerialCheck {
   *#checkOrders(orders: readonly Order[]): Coroutine<Comparisons> {
     let all = yield* this.#compare(orders);
     if (all === undefined || (yield* this.#matchesWithoutPauses(orders, all))) return undefined;
+    if (this.#isBurst) all = yield* this.#comparer.compareWithFurtherTwins(orders[0] ?? [], orders);
+    if (all === undefined || (yield* this.#tolerates(all))) return undefined;
     // Which rows are on the first page of a list depends on their times and ids.
     if (this.#isBurst && all.some(differsOnlyInViews))
       return this.#warnOfBurst('stores the same rows as a serial run, but `after` differs');
-    if (this.#isBurst) all = yield* this.#comparer.compareWithFurtherTwins(orders[0] ?? [], orders);
-    if (all === undefined || (yield* this.#tolerates(all))) return undefined;
     for (const comparison of all.slice(0, MAX_TWINNED_ORDERS)) {
       const instability = yield* this.#findInstability(comparison);
       if (instability === undefined) continue;
