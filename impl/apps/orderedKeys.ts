@@ -60,6 +60,13 @@ export class OrderedKeys {
     if (block.length === 0) blocks.splice(index, 1);
   }
 
+  /** Returns the highest key ≤ `key`. */
+  floor(key: string): string | undefined {
+    const block = this.#blocks[this.#findBlock(key)] ?? [];
+    const position = lowerBound(block, key);
+    return block[position] === key ? key : block[position - 1];
+  }
+
   /** Yields all keys ≥ `key` in order. The set must not change during iteration. */
   *from(key: string): Generator<string, void> {
     const first = this.#findBlock(key);

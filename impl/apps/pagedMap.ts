@@ -122,7 +122,8 @@ export class PagedMap {
 
   #seekForChange(key: ByteString): EntryPage {
     const page = this.#seek(key);
-    for (const snapshot of this.#snapshots) snapshot.beforeChange(key, page, this.#found);
+    for (const snapshot of this.#snapshots)
+      snapshot.beforeChange(key, this.#found >= 0, this.#tailFrom(key));
     this.#soughtKey = undefined;
     return page;
   }

@@ -18,7 +18,21 @@ export interface PageTail {
   readonly end: ByteString | undefined;
 }
 
-const ABSENT = Symbol('absent');
+/**
+ * A range, from a new key on, in which the snapshot has no entries. Reading skips it at once. Otherwise a run of new
+ * keys would block the server for as long as it takes to undo each.
+ */
+class Gap {
+  /** Undefined if no key follows. */
+  readonly end: ByteString | undefined;
+
+  constructor(end: ByteString | undefined) {
+    this.end = end;
+  }
+}
+
+const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
+  end === undefined || key < end;
 
 /** A page is read in several steps if more of its keys have changed, as after a range was deleted. */
 const MAX_UNDONE_KEYS = new Knob(100, { name: 'undoneKeys', scope: 'replica', small: [1] });
@@ -26,15 +40,43 @@ const MAX_UNDONE_KEYS = new Knob(100, { name: 'undoneKeys', scope: 'replica', sm
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
   #cursor: ByteString | undefined = '';
-  readonly #previous = new LargeMap<ByteString, StoredValue | typeof ABSENT>();
+  readonly #previous = new LargeMap<ByteString, StoredValue | Gap>();
   readonly #changedKeys = new OrderedKeys();
   readonly #copy = new EntryPage(0);
 
-  /** Called before a key changes. `found` is the result of `find` in its page. */
-  beforeChange(key: ByteString, page: EntryPage, found: number): void {
-    if (this.#cursor === undefined || key < this.#cursor || this.#previous.has(key)) return;
-    this.#previous.set(key, found < 0 ? ABSENT : page.valueAt(found));
+  /** Called before a key changes. The tail begins where the key is, or belongs. */
+  beforeChange(key: ByteString, exists: boolean, { page, firstIndex, end }: PageTail): void {
+    if (isBelow(key, this.#cursor) || this.#isRecorded(key)) return;
+    if (exists) this.#previous.set(key, page.valueAt(firstIndex));
+    else {
+      const nextLive = firstIndex < page.count ? page.keyAt(firstIndex) : end;
+      this.#previous.set(key, this.#gapFrom(key, nextLive));
+    }
     this.#changedKeys.add(key);
+  }
+
+  #isRecorded(key: ByteString): boolean {
+    const start = this.#changedKeys.floor(key);
+    const previous = start === undefined ? undefined : this.#previous.get(start);
+    return previous instanceof Gap ? isBelow(key, previous.end) : start === key;
+  }
+
+  /** A gap ends at the next key that is live or has changed. It absorbs a gap that begins there. */
+  #gapFrom(key: ByteString, nextLive: ByteString | undefined): Gap {
+    const [nextChanged] = this.#changedKeys.from(key);
+    if (nextChanged === undefined || (nextLive !== undefined && nextLive < nextChanged))
+      return new Gap(nextLive);
+    const next = this.#previous.get(nextChanged);
+    if (!(next instanceof Gap)) return new Gap(nextChanged);
+    this.#take(nextChanged);
+    return next;
+  }
+
+  #take(key: ByteString): StoredValue | Gap {
+    const previous = this.#previous.get(key) as StoredValue | Gap;
+    this.#previous.delete(key);
+    this.#changedKeys.delete(key);
+    return previous;
   }
 
   /** Yields the encoded entries. Only a single run of entries makes a chunk of over `chunkBytes`. */
@@ -66,18 +108,16 @@ export class PagedSnapshot {
     this.#cursor = end;
     for (let count = 0; ; count++) {
       const key = this.#changedKeys.first;
-      if (key === undefined || (end !== undefined && key >= end)) return;
+      if (key === undefined || !isBelow(key, end)) return;
       const found = copy.find(key);
-      if (count === MAX_UNDONE_KEYS.value) {
+      // An empty gap leaves the key for the next step.
+      const previous = count === MAX_UNDONE_KEYS.value ? new Gap(key) : this.#take(key);
+      if (previous instanceof Gap) {
         copy.truncate(found < 0 ? ~found : found);
-        this.#cursor = key;
+        this.#cursor = previous.end;
         return;
       }
-      const value = this.#previous.get(key) ?? ABSENT;
-      if (value !== ABSENT) copy.write(found, key, value, true);
-      else if (found >= 0) copy.remove(found);
-      this.#previous.delete(key);
-      this.#changedKeys.delete(key);
+      copy.write(found, key, previous, true);
     }
   }
 }
