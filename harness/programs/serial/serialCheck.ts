@@ -180,7 +180,7 @@ export class SerialCheck {
     }));
   }
 
-  /** Compares with the usual serial runs. Returns `undefined` also if the differences are only warnings. */
+  /** Compares with the default serial runs. Returns `undefined` also if the differences are only warnings. */
   *#compare(orders: readonly Order[]): Coroutine<Comparisons> {
     // Mixed bodies are common in correct programs, and further twins would not remove them.
     const isMixed = (closest: SerialComparison): boolean =>

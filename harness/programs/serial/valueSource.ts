@@ -25,6 +25,12 @@ const MAX_TWIN_DISTANCE_MS = 86_400_000;
 /** ULIDs, CUIDs, object ids and snowflakes contain a time, but are unique. */
 const TIMED_ID = /^(?:[a-z]+_)?[\da-z]{17,27}$/i;
 
+const numbersIn = (texts: readonly string[]): readonly number[] =>
+  texts.flatMap((text) => text.match(/\d+/g) ?? []).map(Number);
+
+const earliestTimeIn = (texts: readonly string[]): number =>
+  texts.reduce((min, text) => Math.min(min, timeOf(text) ?? min), Number.POSITIVE_INFINITY);
+
 const ascending = (a: number, b: number): number => a - b;
 
 /**
@@ -35,9 +41,8 @@ export function offsetBetween(
   texts: readonly string[],
   twinTexts: readonly string[],
 ): number | 'mixed' | undefined {
-  const [numbers = [], twinNumbers = []] = [texts, twinTexts].map((all) =>
-    all.flatMap((text) => text.match(/\d+/g) ?? []).map(Number),
-  );
+  const numbers = numbersIn(texts);
+  const twinNumbers = numbersIn(twinTexts);
   const original = without(numbers, twinNumbers, String).toSorted(ascending);
   const advanced = without(twinNumbers, numbers, String).toSorted(ascending);
   const isOffset = (difference: number): boolean =>
@@ -134,10 +139,8 @@ export class ValueSource {
   }
 
   #learnTimes(replaced: readonly string[], replacing: readonly string[]): void {
-    const [earliest = 0, twinEarliest = 0] = [replaced, replacing].map((texts) =>
-      texts.reduce((min, text) => Math.min(min, timeOf(text) ?? min), Number.POSITIVE_INFINITY),
-    );
-    this.#hasTimes ||= Math.abs(earliest - twinEarliest) < MAX_TWIN_DISTANCE_MS;
+    const distanceMs = Math.abs(earliestTimeIn(replaced) - earliestTimeIn(replacing));
+    this.#hasTimes ||= distanceMs < MAX_TWIN_DISTANCE_MS;
   }
 
   #learnRandom(
