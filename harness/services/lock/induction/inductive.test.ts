@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { clause } from '../../../../spec/framework/verdict.ts';
 import { fullClaim } from '../../../search/induction/induction.ts';
 import { search } from '../../../search/induction/search.ts';
 import { MUTATIONS } from '../mistakes.ts';
@@ -16,6 +17,21 @@ describe('the lock', () => {
     for (const { name } of model.refinement.protocol.actions) {
       if (name !== 'ignore') expect(actions[name]?.changing).toBeGreaterThan(0);
     }
+  });
+
+  // A host that has never held the lock could then offer the first epoch.
+  test('has a counterexample to induction unless an offering host has held the lock (L7)', () => {
+    const weaker = lockModel(['a', 'b', 'c'], (system) => ({
+      ...system,
+      hostInvariants: {
+        ...system.hostInvariants,
+        L7: ({ held, offeredAt }) =>
+          clause('a host that offers the lock does not hold it', offeredAt === undefined || !held),
+      },
+    }));
+    expect(searchModel(weaker, 1_000).counterexamples).toMatchObject([
+      { counterexample: { law: 'L1', event: { action: 'offer', before: { epoch: 0 } } } },
+    ]);
   });
 
   test('has a counterexample to induction without L8 (a former holder has granted the lock)', () => {
