@@ -73,8 +73,6 @@ export interface Benchmark {
   readonly title: string;
   /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */
   readonly method: string;
-  /** Markdown that follows the tables. */
-  readonly notes?: string;
   readonly peers?: readonly Peer[];
   /** Replaces the default limit in a run of all benchmarks. */
   readonly timeoutMinutes?: number;

@@ -7,14 +7,14 @@ import { exitCodeOf } from '../../../impl/server/stopSignals.ts';
 import { ROOT } from '../pages.ts';
 import { compareOutcome, prepareBaseline } from './baseline.ts';
 import { type Benchmark, type BenchRun, FULL, type Outcome, QUICK } from './benchmark.ts';
-import { BENCHMARKS, ON_PAGES, RESULT_PAGES } from './catalogue.ts';
+import { BENCHMARKS, ON_PAGE, RESULT_PAGE } from './catalogue.ts';
 import { measureIsolated } from './isolated.ts';
 import { deleteFoldersOf, describeMachine } from './machine.ts';
 import { findPeers, formatMissing } from './peers.ts';
 import { renderComparisons, renderPage, renderResults } from './render.ts';
 
 const SAVED_RUN = 'dist/harness/testing/bench/run.json';
-/** For each benchmark of the pages. One that is selected by name has no limit. */
+/** For each benchmark of the page. One that is selected by name has no limit. */
 const TIMEOUT_MINUTES = 10;
 
 const listOf = (benchmarks: readonly Benchmark[]): string =>
@@ -27,23 +27,23 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for over an hour and writes ${RESULT_PAGES.map(({ file }) => file).join(' and\n')}. With names, only prints the results. Use an idle Linux machine.
+Without a name, measures for over an hour and writes ${RESULT_PAGE.file}. With names, only prints the results. Use an idle Linux machine.
 The exit code is 1 if a benchmark could not be measured. Servers run on the same Node as this command.
 
   --quick   only try that the benchmarks work, and write no file
   --json    print the raw figures
-  --render  write the pages from the saved run, ${SAVED_RUN}
-  --resume  measure what the saved run lacks, and write the pages
-  --write   with names: replace their sections of the pages, and keep the others
+  --render  write the page from the saved run, ${SAVED_RUN}
+  --resume  measure what the saved run lacks, and write the page
+  --write   with names: replace their sections of the page, and keep the others
   --alone   measure "deployed" and "sht-deployed" without their peers
 
   --baseline COMMIT|FOLDER  run each benchmark again on a commit or a built clone, and print the ratios
 
-On the pages:
-${listOf(ON_PAGES)}
+On the page:
+${listOf(ON_PAGE)}
 
 Only by name:
-${listOf(BENCHMARKS.filter((each) => !ON_PAGES.includes(each)))}
+${listOf(BENCHMARKS.filter((each) => !ON_PAGE.includes(each)))}
 `;
 
 const log = (line: string) => process.stderr.write(`${line}\n`);
@@ -75,15 +75,11 @@ const isComplete = (outcome: Outcome | undefined): boolean =>
   && outcome.tables.every(({ failures = [] }) => failures.length === 0);
 
 function updatePage(benchmark: Benchmark, outcome: Outcome, run: BenchRun): void {
-  for (const page of RESULT_PAGES) {
-    if (!Object.values(page.sections).flat().includes(benchmark)) continue;
-    const previous = readFileSync(join(ROOT, page.file), 'utf8');
-    write(
-      page.file,
-      renderPage(page, { ...run, outcomes: { [benchmark.name]: outcome } }, previous),
-    );
-    log(`Wrote ${benchmark.name} to ${page.file}`);
-  }
+  const { file } = RESULT_PAGE;
+  const previous = readFileSync(join(ROOT, file), 'utf8');
+  const outcomes = { [benchmark.name]: outcome };
+  write(file, renderPage(RESULT_PAGE, { ...run, outcomes }, previous));
+  log(`Wrote ${benchmark.name} to ${file}`);
 }
 
 const FLAG = { type: 'boolean', default: false } as const;
@@ -100,19 +96,19 @@ const OPTIONS = {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume, write: updatesPages, alone, baseline } = values;
+  const { help, json, quick, render, resume, write: updatesPage, alone, baseline } = values;
   if (help) {
     process.stdout.write(HELP);
     return 0;
   }
   const named = new Map(positionals.map(parseSelection));
-  const selected = named.size > 0 ? [...named.keys()] : ON_PAGES;
-  const writesPages = named.size === 0 && !quick;
-  if ((render || resume) && !writesPages) {
+  const selected = named.size > 0 ? [...named.keys()] : ON_PAGE;
+  const writesPage = named.size === 0 && !quick;
+  if ((render || resume) && !writesPage) {
     throw new UsageError('--render and --resume take neither a name nor --quick');
   }
-  if (updatesPages && (quick || !selected.every((each) => ON_PAGES.includes(each)))) {
-    throw new UsageError('--write takes only benchmarks of the pages, and not --quick');
+  if (updatesPage && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
+    throw new UsageError('--write takes only benchmarks of the page, and not --quick');
   }
   process.once('exit', () => deleteFoldersOf(process.pid));
   if (baseline !== undefined) log(`preparing ${baseline} …`);
@@ -159,9 +155,9 @@ async function main(): Promise<number> {
         : await measureIsolated(benchmark, options, timeoutMs);
     if ('failure' in outcome) log(`ERROR - ${name}: ${outcome.failure}`);
     run.outcomes[name] = outcome;
-    if (writesPages) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
+    if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
-    if (updatesPages) updatePage(benchmark, outcome, run);
+    if (updatesPage) updatePage(benchmark, outcome, run);
     if (baselineFolder === undefined) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(
@@ -173,14 +169,14 @@ async function main(): Promise<number> {
     comparisons[name] = compareOutcome(outcome.tables, other);
   }
   if (json || !render) process.stdout.write(report());
-  for (const page of writesPages ? RESULT_PAGES : []) {
-    write(page.file, renderPage(page, run));
-    log(`Wrote ${page.file}`);
+  if (writesPage) {
+    write(RESULT_PAGE.file, renderPage(RESULT_PAGE, run));
+    log(`Wrote ${RESULT_PAGE.file}`);
   }
   const failed = unmeasured()
     .map(({ name }) => name)
     .join(', ');
-  if (failed) log(`ERROR - not measured: ${failed}${writesPages ? '; retry with --resume' : ''}`);
+  if (failed) log(`ERROR - not measured: ${failed}${writesPage ? '; retry with --resume' : ''}`);
   const isCompared = Object.values(comparisons).every(isComplete);
   if (!isCompared) log(`ERROR - not all figures of ${baseline} were measured`);
   return failed || !isCompared ? 1 : 0;

@@ -60,13 +60,12 @@ const formatOutcome = (outcome: Outcome): readonly string[] =>
     : [formatFailure(outcome.failure)];
 
 function blocksOf(benchmark: Benchmark, { outcomes, numbers }: BenchRun): readonly string[] {
-  const { name, method, notes } = benchmark;
+  const { name, method } = benchmark;
   const outcome = outcomes[name] ?? { failure: 'the run did not reach it' };
   return [
     wrap(method),
     ...formatOutcome(outcome),
     `Command: ${commandOf(benchmark, numbers?.[name])}`,
-    ...(notes === undefined ? [] : [wrap(notes)]),
   ];
 }
 
