@@ -27,8 +27,9 @@ It prints [[READY]] when it listens, and then how many of the others it is conne
 whether they are enough to serve. Control-C stops it.
 
 The service is available while a replica has working links to a majority. A client need reach only
-that replica; if it does not lead, each request takes about half a second. With compatible=true a
-client must reach the leader, or more than half of all replicas.
+that replica; if it does not lead, it forwards a request after half of viewtimeout=, or at once if
+it has no link to the leader. With compatible=true a client must reach the leader, or more than half
+of all replicas.
 
 With data= the same command restarts a replica, and it keeps its private key. Otherwise its
 promises are only in memory, so a replica that has stopped must never be started again: safeguard=true
