@@ -15,7 +15,7 @@ const VERDICTS = [
   [
     'GREEN, but',
     'search/campaign/report.ts',
-    'There was no violation, but the line names something that was never exercised. `--strict` makes it fail.',
+    'There was no violation, but the line names something that was never exercised, or a difference that may be a race. `--strict` makes it fail.',
   ],
   [
     'NOT GREEN',

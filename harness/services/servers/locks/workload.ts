@@ -53,7 +53,7 @@ const UNSUPPORTED_LIMITS = ['rangeEntries', 'rangeBytes', 'storeBytes'];
 
 /** Two clients contend for a lock. From three on, the order of its queue matters. */
 const CLIENT_COUNTS = [2, 3, 3, 4];
-/** Most behaviours have both direct and relayed clients. */
+/** A behaviour usually has both direct and relayed clients. */
 const RELAYED_SHARE = 0.4;
 
 export function withLockClients(
@@ -196,7 +196,7 @@ const SHORT_LOCK = {
   ttls: [400, 800, 1_500],
   /** Mostly short, so that the lock changes hands often. The longest needs a renewal of the shortest TTL. */
   holdTimes: [0, 20, 20, 100, 100, 500],
-  /** Most calls come at the start of the burst, so that a queue forms. */
+  /** Early calls come at the start of the burst, so that a queue forms. */
   earlyShare: 0.6,
   earlyMs: 100,
   /** Some clients give up, while their request is in flight or in the queue. */
@@ -220,7 +220,7 @@ function randomLockCall(random: Random) {
 }
 
 const LONG_LOCK = {
-  /** Most calls contend for one lock, but the other is often held at the same time. */
+  /** Calls usually contend for one lock, but the other is often held at the same time. */
   firstLockShare: 0.75,
   /** A lock survives a change of leader, and may be held throughout one. */
   ttls: [1_500, 2_500, 2_500],
@@ -319,7 +319,7 @@ function randomKeyCall(random: Random, keys: readonly string[]) {
 }
 
 const WATCH = {
-  /** Most watches begin with the burst, and see its writes. The others begin among them. */
+  /** Early watches begin with the burst, and see its writes. The others begin among them. */
   earlyShare: 0.6,
   /** A slow watcher takes this long for each change, and falls behind. */
   slowShare: 0.2,
@@ -338,7 +338,7 @@ const randomWatch = (random: Random, prefixes: readonly string[]) => ({
 });
 
 const AIMED_FAULT = {
-  /** Faults can combine, but most calls still succeed. */
+  /** Faults can combine, but leave time for calls to succeed. */
   maxCount: 4,
   /** The first server leads at first. */
   firstServerShare: 0.6,
