@@ -1,7 +1,7 @@
 /**
- * # Counterexamples that show why a rule is needed
+ * # Diagrams of counterexamples and walkthroughs
  *
- * The explorer finds them while the site is built, so the pages always match the code.
+ * Their behaviours are computed while the site is built, so the pages always match the code.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -17,6 +17,7 @@ import { behaviourData } from '../../views/report/behaviourData.ts';
 import { stepTable } from '../../views/report/stepTable.ts';
 import { counterexamplePage, findCounterexample } from './counterexamples.ts';
 import type { Invariant } from './invariants.ts';
+import { stepsOf, type Walkthrough } from './life/walkthrough.ts';
 import type { MutationSummary } from './mutations.ts';
 import type { CounterexampleLink } from './notation.ts';
 import type { SiteContext } from './siteContext.ts';
@@ -37,6 +38,18 @@ export async function renderCounterexample(
 \`\`\`sh
 npx ironfleet explore ${exploreArgs}
 \`\`\``;
+}
+
+/** Renders the behaviour of a page of "The life of a request". */
+export function renderWalkthrough(
+  page: string,
+  walkthrough: Walkthrough,
+  site: SiteContext,
+): string {
+  const { record, shown } = walkthrough.run(stepsOf(walkthrough));
+  return `Select a step to see what it changes, and its source. Scroll the diagram for later steps.
+
+${renderDiagram(`${record.system} ${page}`, record, site, shown)}`;
 }
 
 /** Small enough that exploring for all invariants takes only a few seconds in total. */
@@ -67,19 +80,21 @@ const sourcesBySystem = new Map<string, readonly Source[]>();
 
 /**
  * Writes the behaviour to a JSON file. Returns the element that draws it, with a table as the fallback for browsers
- * without scripts.
+ * without scripts. The first word of `name` is the system.
  */
 function renderDiagram(
-  exploreArgs: string,
+  name: string,
   record: BehaviourRecord,
   { sources, publicFolder, base }: SiteContext,
+  shown?: readonly number[],
 ): string {
-  const [system = ''] = exploreArgs.split(' ', 1);
-  const file = `behaviours/${exploreArgs.replace(/[^\w]+/g, '-')}.json`;
+  const [system = ''] = name.split(' ', 1);
+  const file = `behaviours/${name.replace(/[^\w]+/g, '-')}.json`;
   mkdirSync(dirname(join(publicFolder, file)), { recursive: true });
   const systemSources = sourcesBySystem.get(system) ?? sourcesOf(system, sources);
   sourcesBySystem.set(system, systemSources);
-  writeFileSync(join(publicFolder, file), JSON.stringify(behaviourData(record, systemSources)));
+  const data = { ...behaviourData(record, systemSources), shown };
+  writeFileSync(join(publicFolder, file), JSON.stringify(data));
   // Kept on one line, because in markdown a blank line would close the element.
   const table = stepTable(record).text.replaceAll('\n', '&#10;');
   return `<ironfleet-behaviour v-pre src="${base}${file}">

@@ -1,7 +1,8 @@
 /** # Renders a markdown page for the site, expanding the lines that `notation.ts` describes */
 import { posix } from 'node:path';
-import { renderCounterexample } from './behaviours.ts';
+import { renderCounterexample, renderWalkthrough } from './behaviours.ts';
 import type { Invariant } from './invariants.ts';
+import { WALKTHROUGHS } from './life/pages.ts';
 import { codeBlock } from './literate.ts';
 import { rewriteLinks } from './markdown.ts';
 import { parseCounterexample, parseInvariants, parseRule, STEPPER } from './notation.ts';
@@ -12,7 +13,10 @@ import { read } from './sources.ts';
 export async function expandPage(page: string, site: SiteContext): Promise<string> {
   const lines: string[] = [];
   for (const line of read(page).split('\n')) lines.push(await expandLine(page, line, site));
-  return rewriteLinks(page, lines.join('\n'), site.sources);
+  const text = rewriteLinks(page, lines.join('\n'), site.sources);
+  const walkthrough = WALKTHROUGHS.get(page);
+  if (walkthrough === undefined) return text;
+  return text.replace(/^```mermaid$.*?^```$/ms, () => renderWalkthrough(page, walkthrough, site));
 }
 
 async function expandLine(page: string, line: string, site: SiteContext): Promise<string> {

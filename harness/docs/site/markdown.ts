@@ -39,7 +39,8 @@ export const rewriteLinks = (path: string, text: string, sources: Sources): stri
       if (image !== '') return `![${label}](/${file})`;
       const isInvariant =
         file.includes('/invariants') && file.endsWith('.ts') && isInvariantNumber(label);
-      const link = sources.linkTo(entryFileOf(file), isInvariant ? label : undefined);
+      const name = isInvariant ? label : definitionNamed(label, file, sources);
+      const link = sources.linkTo(entryFileOf(file), name);
       if (link !== undefined) return `[${label}](${link}${hash})`;
       if (!existsSync(join(ROOT, file)))
         throw new Error(`${path} links ${target}, which does not exist`);
@@ -48,6 +49,13 @@ export const rewriteLinks = (path: string, text: string, sources: Sources): stri
         : `${label} (\`${file}\`)`;
     }),
   );
+
+/** Returns the definition of a module that a link's label names as code, if any. */
+function definitionNamed(label: string, file: string, sources: Sources): string | undefined {
+  if (!file.endsWith('.ts') || sources.linkTo(file) === undefined) return undefined;
+  const defined = sources.module(file).declarations.flatMap(({ names }) => names);
+  return defined.find((name) => label === `\`${name}\``);
+}
 
 /** Resolves a folder to its README or main module, if it has one. A file resolves to itself. */
 export function entryFileOf(path: string): string {

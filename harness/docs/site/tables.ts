@@ -2,6 +2,7 @@
 import type { Markdown } from './markdownIt.ts';
 
 const MAX_SHORT_CELL_LENGTH = 40;
+const MAX_NARROW_COLUMNS = 4;
 
 export function stackedTables({ renderer: { rules } }: Markdown): void {
   rules['table_open'] = (tokens, start) => {
@@ -12,7 +13,8 @@ export function stackedTables({ renderer: { rules } }: Markdown): void {
     for (const [index, cell] of ofType('td_open').entries()) {
       if (columns > 2) cell.attrSet('data-label', texts[index % columns] ?? '');
     }
-    const isWide = texts.some((text) => text.length > MAX_SHORT_CELL_LENGTH);
+    const isWide =
+      columns > MAX_NARROW_COLUMNS || texts.some((text) => text.length > MAX_SHORT_CELL_LENGTH);
     return `<table tabindex="0"${isWide ? ' class="stacked"' : ''}>\n`;
   };
 }

@@ -134,6 +134,7 @@ export class BehaviourView {
       if (index === this.#selected || index === this.#finalStep || this.#expanded.has(index))
         return true;
       if (query !== '') return this.#searchTextOf(index).includes(query);
+      if (this.#behaviour.shown?.includes(index) === false) return false;
       return !this.#onlyCauses || (this.#causes.get(index) ?? Number.POSITIVE_INFINITY) <= depth;
     };
     this.#shown = [...steps.keys()].filter(isVisible);

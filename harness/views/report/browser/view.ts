@@ -34,7 +34,8 @@ export function showBehaviour(container: HTMLElement, behaviour: PageBehaviour):
   const app = element('div', { class: 'app', id: 'diagram' });
   root.replaceChildren(app);
   const view = new BehaviourView(behaviour, app, {
-    hasFilters: behaviour.steps.length > MAX_UNFILTERED_STEPS,
+    chosen: behaviour.shown?.[0],
+    hasFilters: behaviour.shown === undefined && behaviour.steps.length > MAX_UNFILTERED_STEPS,
   });
   app.addEventListener('keydown', (event) => {
     view.onKeyDown(event);
