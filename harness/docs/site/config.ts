@@ -65,5 +65,9 @@ const NAVIGATION = [
   { text: 'Manual', link: '/manual', activeMatch: '^/(manual|check/|operate/|develop/)' },
   { text: 'Reference', link: '/reference/commands', activeMatch: '^/reference/' },
   { text: 'Why', link: '/why/', activeMatch: '^/(why|step)/' },
-  { text: 'Source', link: '/reading', activeMatch: '^/(reading|spec/|protocol/|refinement/)' },
+  {
+    text: 'Source',
+    link: '/reading',
+    activeMatch: '^/(reading|life/|spec/|protocol/|refinement/)',
+  },
 ];

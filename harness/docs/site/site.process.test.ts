@@ -76,7 +76,7 @@ test('on a phone no page is wider than the screen', async () => {
     !/^(?:spec|protocol|refinement|impl|harness)\//.test(path)
     || index % byTier({ gate: 8, soak: 1 }) === 0;
   for (const path of files.filter(isSampled)) await visit(plain, path);
-  for (const path of files.filter((each) => /^(?:why|step)\//.test(each)))
+  for (const path of files.filter((each) => /^(?:why|step|life)\//.test(each)))
     await visit(scripted, path);
   expect(tooWide).toEqual([]);
 }, 600_000);
