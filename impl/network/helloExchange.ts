@@ -97,7 +97,7 @@ export class HelloExchange {
     this.refresh();
   }
 
-  /** Re-encodes the hellos after the service or the known stores have changed. */
+  /** Re-encodes the hellos after the service, the host or the known stores have changed. */
   refresh(): void {
     const known = Object.entries(this.#stores?.knownIds ?? {}).filter(([server]) =>
       this.#known.servers.has(server),

@@ -1,4 +1,4 @@
-import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   makeIdentities,
   nextPacket,
@@ -251,6 +251,17 @@ describe('a peer that has sent a hello', () => {
       'the limit of 1 clients is reached (maxclients=)',
       undefined,
     ]);
+  });
+
+  test('receives the health as soon as the server has a host', async () => {
+    // A stopped clock keeps the hello for clients in its cache.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+    onTestFinished(() => clock.mockRestore());
+    const one = await start(0);
+    one.host = { health: () => ({ leads: 1 }) };
+    const { hellos } = await connectWithHello(identity(4), {});
+    await until(() => hellos.length === 1);
+    expect(hellos[0]?.health).toEqual({ leads: 1 });
   });
 
   test('receives the host status for each hello if it is an administrator', async () => {
