@@ -12,6 +12,7 @@
 
 import { RECORD_MARK } from '../../spec/apps/storeMessages.ts';
 import { Limit } from '../framework/probes.ts';
+import type { EntryLimits } from './entryPage.ts';
 import {
   type ByteString,
   bufferOf,
@@ -27,6 +28,9 @@ import { runToCompletion, StateTooLargeError } from './snapshots.ts';
 
 /** The overhead charged to the budget per entry, on top of its key and value. */
 export const ENTRY_BYTES = 100;
+
+/** The overhead of an encoded entry. */
+const ENCODED_ENTRY_BYTES = 2 * LENGTH_BYTES;
 
 /** The size of a snapshot chunk in bytes, unless a single entry is larger. */
 export const CHUNK_BYTES = new Limit(64 * 1024, {
@@ -59,6 +63,7 @@ export interface EntryMapOptions {
 export class EntryMap {
   readonly #options: EntryMapOptions;
   readonly #stateBytes: number;
+  readonly #entryLimits: EntryLimits;
   readonly #values: PagedMap;
   #bytes = 0;
   /** The part of `#bytes` that is reserved for data other than entries. */
@@ -66,7 +71,9 @@ export class EntryMap {
   #rejected = 0;
 
   constructor(options: EntryMapOptions) {
+    const { keyBytes = Number.POSITIVE_INFINITY, valueBytes = Number.POSITIVE_INFINITY } = options;
     this.#options = options;
+    this.#entryLimits = { keyBytes, valueBytes };
     this.#values = new PagedMap(Math.min(PAGE_BYTES, options.pieceBytes));
     this.#stateBytes = options.stateBytes ?? Number.POSITIVE_INFINITY;
   }
@@ -164,7 +171,7 @@ export class EntryMap {
   }
 
   #encodedBytes(): number {
-    return this.#bytes - this.#reserved - this.size * (ENTRY_BYTES - 2 * LENGTH_BYTES);
+    return this.#bytes - this.#reserved - this.size * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
   }
 
   /**
@@ -216,7 +223,7 @@ export class EntryMap {
           bytes.subarray(keyEnd + LENGTH_BYTES, end),
         ) ?? this.#restoreEntry(bytes, offset, keyEnd, end);
       if (problem !== undefined) throw invalidState(offset, problem);
-      offset = end;
+      offset = validate === undefined ? this.#restoreRun(bytes, end) : end;
     }
     return offset;
   }
@@ -226,17 +233,27 @@ export class EntryMap {
     const values = this.#values;
     const keyLength = keyEnd - start - LENGTH_BYTES;
     const valueLength = end - keyEnd - LENGTH_BYTES;
-    const { keys, keyBytes = keyLength, valueBytes = valueLength } = this.#options;
+    const { keyBytes, valueBytes } = this.#entryLimits;
     if (keyLength > keyBytes || valueLength > valueBytes) return 'is too long';
     this.#bytes += ENTRY_BYTES + keyLength + valueLength;
     // Entries beyond the budget are only counted, to report the budget that is needed.
     if (this.isOverBudget) return undefined;
-    if (!values.tryAppend(bytes, start, end, valueLength)) {
+    if (values.append(bytes.subarray(start, end), this.#entryLimits) === 0) {
       const key = bytes.toString('latin1', start + LENGTH_BYTES, keyEnd);
       if (values.lengthOf(key) !== undefined) return 'has a duplicate key';
       values.set(key, toStoredValue(bytes.subarray(keyEnd + LENGTH_BYTES, end)));
     }
-    return values.size > keys ? 'exceeds the maximum number of keys' : undefined;
+    return values.size > this.#options.keys ? 'exceeds the maximum number of keys' : undefined;
+  }
+
+  /** Loads up to a page of ascending entries at once, and returns the end offset. Stops before any that has a problem. */
+  #restoreRun(bytes: Buffer, from: number): number {
+    if (this.isOverBudget) return from;
+    const { size } = this;
+    const maxLength = (this.#options.keys - size) * ENCODED_ENTRY_BYTES;
+    const length = this.#values.append(bytes.subarray(from, from + maxLength), this.#entryLimits);
+    this.#bytes += length + (this.size - size) * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);
+    return from + length;
   }
 
   #encode(key: string): ByteString {

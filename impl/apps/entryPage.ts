@@ -7,14 +7,32 @@
  *
  * A long value is *external*: it is kept beside the buffer, so that an insertion need not move it.
  */
-import { writeBytes } from '../framework/byteStrings.ts';
-import { type ByteString, LENGTH_BYTES, type StoredValue } from './fields.ts';
+import { readBytes, writeBytes } from '../framework/byteStrings.ts';
+import {
+  type ByteString,
+  endOfField,
+  LENGTH_BYTES,
+  readInt32,
+  type StoredValue,
+} from './fields.ts';
 
-/** Up to this length, a loop is faster than a call into Node. */
-const SHORT_COPY_BYTES = 100;
+export interface EntryLimits {
+  readonly keyBytes: number;
+  readonly valueBytes: number;
+}
+
+/** Consecutive encoded entries. */
+export interface Run {
+  readonly bytes: Uint8Array;
+  /** If true, the bytes are valid only until their page changes. */
+  readonly isView: boolean;
+}
 
 /** The bytes of an entry without its value. */
 export const headBytesOf = (key: ByteString): number => 2 * LENGTH_BYTES + key.length;
+
+/** Where a key is or belongs, given the result of {@link EntryPage.find}. */
+export const indexOf = (found: number): number => (found < 0 ? ~found : found);
 
 export class EntryPage {
   #buffer: Buffer;
@@ -68,18 +86,16 @@ export class EntryPage {
   }
 
   keyAt(index: number): ByteString {
-    return this.#buffer.toString('latin1', this.#start(index) + LENGTH_BYTES, this.#keyEnd(index));
+    return readBytes(this.#buffer, this.#start(index) + LENGTH_BYTES, this.#keyEnd(index));
   }
 
   valueAt(index: number): StoredValue {
     const start = this.#keyEnd(index) + LENGTH_BYTES;
-    return (
-      this.#external?.[index] ?? this.#buffer.toString('latin1', start, this.#start(index + 1))
-    );
+    return this.#external?.[index] ?? readBytes(this.#buffer, start, this.#start(index + 1));
   }
 
   valueLengthAt(index: number): number {
-    return this.#buffer.readInt32BE(this.#keyEnd(index));
+    return readInt32(this.#buffer, this.#keyEnd(index));
   }
 
   bytesAt(index: number): number {
@@ -88,7 +104,7 @@ export class EntryPage {
 
   /** Inserts or replaces the entry at `found`, which is the result of {@link find}. */
   write(found: number, key: ByteString, value: StoredValue, isExternal: boolean): void {
-    const index = found < 0 ? ~found : found;
+    const index = indexOf(found);
     if (found < 0) {
       this.#starts.splice(index, 0, this.#start(index));
       this.#external?.splice(index, 0, undefined);
@@ -108,31 +124,27 @@ export class EntryPage {
     this.#external?.splice(index, 1);
   }
 
-  /** Appends the encoded entry in `[from, to)` if it fits, and if its key is above the last. Returns true if so. */
-  tryAppend(source: Buffer, from: number, to: number): boolean {
-    const buffer = this.#buffer;
+  /**
+   * Appends the encoded entries at the start of `source`, while they are complete, ascending and within the limits.
+   * Returns their length in bytes. The page must not be empty.
+   */
+  append(source: Buffer, { keyBytes, valueBytes }: EntryLimits): number {
     const { usedBytes } = this;
-    const end = usedBytes + to - from;
-    if (this.count === 0 || end > buffer.length || !this.#endsBelow(source, from)) return false;
-    if (to - from > SHORT_COPY_BYTES) source.copy(buffer, usedBytes, from, to);
-    else
-      for (let offset = from; offset < to; offset++)
-        buffer[usedBytes + offset - from] = source[offset] as number;
-    this.#starts.push(end);
-    this.#external?.push(undefined);
-    return true;
-  }
-
-  #endsBelow(source: Buffer, entry: number): boolean {
-    const start = this.#start(this.count - 1) + LENGTH_BYTES;
-    const length = this.#keyEnd(this.count - 1) - start;
-    const otherLength = source.readInt32BE(entry);
-    for (let offset = 0; offset < length && offset < otherLength; offset++) {
-      const own = this.#buffer[start + offset] as number;
-      const other = source[entry + LENGTH_BYTES + offset] as number;
-      if (own !== other) return own < other;
+    this.#ensureCapacity(usedBytes + source.length);
+    let previous = this.#start(this.count - 1);
+    let start = 0;
+    for (;;) {
+      const keyEnd = endOfField(source, start);
+      if (keyEnd === undefined || keyEnd - start - LENGTH_BYTES > keyBytes) break;
+      const end = endOfField(source, keyEnd);
+      if (end === undefined || end - keyEnd - LENGTH_BYTES > valueBytes) break;
+      if (!hasLowerKey(start === 0 ? this.#buffer : source, previous, source, start)) break;
+      this.#starts.push(usedBytes + end);
+      this.#external?.push(undefined);
+      previous = start;
+      start = end;
     }
-    return length < otherLength;
+    return source.copy(this.#buffer, usedBytes, 0, start);
   }
 
   /** Appends the entries of another page, from the index `first` on. */
@@ -149,27 +161,19 @@ export class EntryPage {
 
   truncate(count: number): void {
     this.#starts.length = count + 1;
-    this.#external = count === 0 ? undefined : this.#external?.slice(0, count);
+    this.#external = this.#external?.slice(0, count);
   }
 
-  /** Yields the encoded entries, in runs. A run may be a view that is valid only until the page changes. */
-  *encode(): Generator<Uint8Array> {
-    let from = 0;
-    const external = this.#external ?? [];
-    for (let index = 0; index < external.length; index++) {
-      const value = external[index];
-      if (value === undefined) continue;
-      const start = this.#start(index);
-      if (from < start) yield this.#buffer.subarray(from, start);
-      from = this.#start(index + 1);
-      yield joinEntry(this.#buffer.subarray(start, from), value);
-    }
-    if (from < this.usedBytes) yield this.#buffer.subarray(from, this.usedBytes);
-  }
-
-  /** True if the bytes are a view of this page. */
-  owns({ buffer }: Uint8Array): boolean {
-    return buffer === this.#buffer.buffer;
+  /** Encodes the first of the entries in `[from, to)`, and as many more as need no copy. */
+  encodeRun(from: number, to: number): Run & { readonly end: number } {
+    const external = this.#external;
+    const value = external?.[from];
+    let end = external === undefined ? to : from + 1;
+    while (value === undefined && end < to && external?.[end] === undefined) end++;
+    const view = this.#buffer.subarray(this.#start(from), this.#start(end));
+    return value === undefined
+      ? { bytes: view, isView: true, end }
+      : { bytes: joinEntry(view, value), isView: false, end };
   }
 
   /** Moves the later entries, so that this one has `bytes` bytes. */
@@ -203,8 +207,26 @@ export class EntryPage {
 
   #keyEnd(index: number): number {
     const start = this.#start(index);
-    return start + LENGTH_BYTES + this.#buffer.readInt32BE(start);
+    return start + LENGTH_BYTES + readInt32(this.#buffer, start);
   }
+}
+
+/** Whether the entry at `aStart` in `a` has a lower key than that at `bStart` in `b`. */
+function hasLowerKey(a: Buffer, aStart: number, b: Buffer, bStart: number): boolean {
+  const aLength = readInt32(a, aStart);
+  const bLength = readInt32(b, bStart);
+  const end = LENGTH_BYTES + Math.min(aLength, bLength);
+  for (let offset = LENGTH_BYTES; offset < end; offset++) {
+    const order = (a[aStart + offset] as number) - (b[bStart + offset] as number);
+    if (order !== 0) return order < 0;
+  }
+  return aLength < bLength;
+}
+
+export function encodeEntry(key: ByteString, value: StoredValue): Uint8Array {
+  const head = Buffer.allocUnsafe(headBytesOf(key));
+  head.writeInt32BE(value.length, writeBytes(key, head, head.writeInt32BE(key.length)));
+  return joinEntry(head, value);
 }
 
 /** Copies nothing if the value is still a view into its set request, where the same head precedes it. */

@@ -35,10 +35,17 @@ export const LENGTH_BYTES = 4;
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
+/** Big-endian. Unlike `Buffer.readInt32BE`, it leaves it to the caller to check the offset. */
+export const readInt32 = (bytes: Uint8Array, offset: number): number =>
+  ((bytes[offset] as number) << 24)
+  | ((bytes[offset + 1] as number) << 16)
+  | ((bytes[offset + 2] as number) << 8)
+  | (bytes[offset + 3] as number);
+
 /** Returns the end of the field at `offset`, or `undefined` if its length is missing or invalid. */
 export function endOfField(bytes: Buffer, offset: number): number | undefined {
   if (bytes.length < offset + LENGTH_BYTES) return undefined;
-  const length = bytes.readInt32BE(offset);
+  const length = readInt32(bytes, offset);
   const end = offset + LENGTH_BYTES + length;
   return length >= 0 && end <= bytes.length ? end : undefined;
 }

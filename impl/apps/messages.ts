@@ -7,9 +7,10 @@
  */
 import { requireBytes } from '../client/caller.ts';
 import { allocatePadded, LONG_BYTES } from '../framework/allocate.ts';
+import { readBytes } from '../framework/byteStrings.ts';
 import {
   type ByteString,
-  bufferOf,
+  readInt32,
   type StoredValue,
   toStoredValue,
   writeField,
@@ -212,12 +213,12 @@ export class MessageReader {
   readonly version: number;
   /** The number of list elements seen so far. */
   elements = 0;
-  readonly #bytes: Buffer;
+  readonly #bytes: Uint8Array;
   #offset = 0;
 
   constructor(bytes: Uint8Array, version = 0x3fff_ffff) {
     this.version = version;
-    this.#bytes = bufferOf(bytes);
+    this.#bytes = bytes;
   }
 
   /** True if no read failed and no bytes remain. */
@@ -235,23 +236,23 @@ export class MessageReader {
 
   i32(): number {
     const start = this.#advance(4);
-    return start === undefined ? 0 : this.#bytes.readInt32BE(start);
+    return start === undefined ? 0 : readInt32(this.#bytes, start);
   }
 
   i64(): bigint {
-    const start = this.#advance(8);
-    return start === undefined ? 0n : this.#bytes.readBigInt64BE(start);
+    return (BigInt(this.i32()) << 32n) | BigInt(this.i32() >>> 0);
   }
 
   field(): Buffer {
     const start = this.#advance(this.i32());
-    return start === undefined ? EMPTY : this.#bytes.subarray(start, this.#offset);
+    if (start === undefined) return EMPTY;
+    return Buffer.from(this.#bytes.buffer, this.#bytes.byteOffset + start, this.#offset - start);
   }
 
   /** Reads a field as a string with one character per byte. */
   string(): ByteString {
     const start = this.#advance(this.i32());
-    return start === undefined ? '' : this.#bytes.toString('latin1', start, this.#offset);
+    return start === undefined ? '' : readBytes(this.#bytes, start, this.#offset);
   }
 
   /** Reads a field as a stored value. A short one needs no view. */

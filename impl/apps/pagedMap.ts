@@ -5,16 +5,22 @@
  * server in each full garbage collection and whenever the map doubles, and would need a second index for ranges. Pages
  * lie outside the heap, and a snapshot is their concatenation.
  */
-import { EntryPage, headBytesOf } from './entryPage.ts';
+import { type EntryLimits, EntryPage, headBytesOf, indexOf } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
 
 /** A value is external unless a page can hold this many of its size. */
 const MIN_VALUES_PER_PAGE = 8;
 
+/** Ascending keys, as in a snapshot, fill this share of each page. Otherwise the next insertions would split them all. */
+const FILL_FACTOR = 0.8;
+
 export class PagedMap {
   /** Only a page with a single entry is larger. */
   readonly #pageBytes: number;
+  readonly #fillBytes: number;
+  /** Longer values are external. */
+  readonly #maxInternalBytes: number;
   /** No page is empty, unless it is the only one. */
   readonly #pages: EntryPage[];
   /** For each page, a bound that is at most its first key and above all earlier keys. That of the first is unused. */
@@ -28,6 +34,8 @@ export class PagedMap {
 
   constructor(pageBytes: number) {
     this.#pageBytes = pageBytes;
+    this.#fillBytes = Math.floor(FILL_FACTOR * pageBytes);
+    this.#maxInternalBytes = Math.floor(pageBytes / MIN_VALUES_PER_PAGE);
     this.#pages = [new EntryPage(pageBytes)];
   }
 
@@ -47,7 +55,7 @@ export class PagedMap {
   }
 
   set(key: ByteString, value: StoredValue): void {
-    const isExternal = this.#isExternal(value.length);
+    const isExternal = value.length > this.#maxInternalBytes;
     const bytes = headBytesOf(key) + (isExternal ? 0 : value.length);
     while (!this.#fits(this.#seek(key), bytes)) this.#split(key, bytes);
     const page = this.#seekForChange(key);
@@ -66,16 +74,19 @@ export class PagedMap {
   }
 
   /**
-   * Adds the encoded entry in `[from, to)` without a search, if it follows all others and fits into the last page.
-   * Returns true if so.
+   * Adds the encoded entries at the start of `source` without a search, while they follow all others, are within the
+   * limits and fit into the last page. Returns their length in bytes.
    */
-  tryAppend(source: Buffer, from: number, to: number, valueLength: number): boolean {
+  append(source: Buffer, { keyBytes, valueBytes }: EntryLimits): number {
     const last = this.#page(this.#pages.length - 1);
-    const fits = !this.#isExternal(valueLength) && last.usedBytes + to - from <= this.#pageBytes;
-    if (!fits || this.#snapshots.size > 0 || !last.tryAppend(source, from, to)) return false;
-    this.#size++;
+    const { count } = last;
+    const freeBytes = this.#fillBytes - last.usedBytes;
+    if (count === 0 || freeBytes <= 0 || this.#snapshots.size > 0) return 0;
+    const limits = { keyBytes, valueBytes: Math.min(valueBytes, this.#maxInternalBytes) };
+    const length = last.append(source.subarray(0, freeBytes), limits);
+    this.#size += last.count - count;
     this.#soughtKey = undefined;
-    return true;
+    return length;
   }
 
   /** Yields all keys ≥ `first` in order. The map must not change during iteration. */
@@ -90,7 +101,13 @@ export class PagedMap {
 
   /** Yields the encoded entries in order, as views that are valid until the map changes. */
   *encode(): Generator<Uint8Array> {
-    for (const page of this.#pages) yield* page.encode();
+    for (const page of this.#pages) {
+      for (let index = 0; index < page.count; ) {
+        const { bytes, end } = page.encodeRun(index, page.count);
+        yield bytes;
+        index = end;
+      }
+    }
   }
 
   /**
@@ -116,7 +133,7 @@ export class PagedMap {
 
   #tailFrom(key: ByteString): PageTail {
     const page = this.#seek(key);
-    const firstIndex = this.#found < 0 ? ~this.#found : this.#found;
+    const firstIndex = indexOf(this.#found);
     return { page, firstIndex, end: this.#bounds[this.#pageIndex + 1] };
   }
 
@@ -145,14 +162,17 @@ export class PagedMap {
     return this.#page(this.#pageIndex);
   }
 
-  #isExternal(valueLength: number): boolean {
-    return MIN_VALUES_PER_PAGE * valueLength > this.#pageBytes;
+  /** Whether the sought key is above all others. */
+  #isAfterLast(): boolean {
+    const index = this.#pageIndex;
+    return index === this.#pages.length - 1 && ~this.#found === this.#page(index).count;
   }
 
   /** Whether the sought entry may have this many bytes. */
   #fits(page: EntryPage, bytes: number): boolean {
     const otherBytes = page.usedBytes - (this.#found < 0 ? 0 : page.bytesAt(this.#found));
-    return otherBytes === 0 || otherBytes + bytes <= this.#pageBytes;
+    const maxBytes = this.#isAfterLast() ? this.#fillBytes : this.#pageBytes;
+    return otherBytes === 0 || otherBytes + bytes <= maxBytes;
   }
 
   /** Splits the sought page in half. Keys that are added in ascending order, and large entries, start a new page. */
@@ -160,9 +180,8 @@ export class PagedMap {
     const next = this.#pageIndex + 1;
     const page = this.#page(this.#pageIndex);
     const position = ~this.#found;
-    const isLast = position === page.count && next === this.#pages.length;
     const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
-    const kept = position >= 0 && (isLast || isLarge) ? position : page.count >> 1;
+    const kept = position >= 0 && (this.#isAfterLast() || isLarge) ? position : page.count >> 1;
     const upper = new EntryPage(this.#pageBytes);
     upper.copyFrom(page, kept);
     this.#pages.splice(next, 0, upper);

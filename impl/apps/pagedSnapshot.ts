@@ -4,8 +4,7 @@
  * It reads the live pages in key order. For each key that changes before it is read, it keeps the previous value. So its
  * memory grows with the writes, whereas copying pages on write would soon copy all of them.
  */
-import { Knob } from '../framework/probes.ts';
-import { EntryPage } from './entryPage.ts';
+import { type EntryPage, encodeEntry, indexOf, type Run } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
 import { LargeMap } from './snapshotMap.ts';
@@ -34,15 +33,13 @@ class Gap {
 const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
   end === undefined || key < end;
 
-/** A page is read in several steps if more of its keys have changed, as after a range was deleted. */
-const MAX_UNDONE_KEYS = new Knob(100, { name: 'undoneKeys', scope: 'replica', small: [1] });
+const successor = (key: ByteString): ByteString => `${key}\0`;
 
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
   #cursor: ByteString | undefined = '';
   readonly #previous = new LargeMap<ByteString, StoredValue | Gap>();
   readonly #changedKeys = new OrderedKeys();
-  readonly #copy = new EntryPage(0);
 
   /** Called before a key changes. The tail begins where the key is, or belongs. */
   beforeChange(key: ByteString, exists: boolean, { page, firstIndex, end }: PageTail): void {
@@ -81,43 +78,49 @@ export class PagedSnapshot {
 
   /** Yields the encoded entries. Only a single run of entries makes a chunk of over `chunkBytes`. */
   *read(tailFrom: (key: ByteString) => PageTail, chunkBytes: number): Generator<Uint8Array> {
-    const pending = Buffer.allocUnsafe(chunkBytes);
+    let pending: Uint8Array[] = [];
     let length = 0;
     while (this.#cursor !== undefined) {
-      this.#copyAndUndo(tailFrom(this.#cursor));
-      for (const run of this.#copy.encode()) {
-        if (length > 0 && length + run.length > chunkBytes) {
-          yield Buffer.from(pending.subarray(0, length));
-          length = 0;
-        }
-        if (run.length >= chunkBytes) yield this.#copy.owns(run) ? Buffer.from(run) : run;
-        else {
-          pending.set(run, length);
-          length += run.length;
-        }
+      const run = this.#advance(tailFrom(this.#cursor));
+      if (run === undefined) continue;
+      const { bytes, isView } = run;
+      if (length + bytes.length < chunkBytes) {
+        pending.push(bytes);
+        length += bytes.length;
+        continue;
       }
+      // The pages may change while this generator is suspended.
+      const next = isView ? Buffer.from(bytes) : bytes;
+      if (length > 0) yield Buffer.concat(pending, length);
+      const isWholeChunk = next.length >= chunkBytes;
+      if (isWholeChunk) yield next;
+      pending = isWholeChunk ? [] : [next];
+      length = isWholeChunk ? 0 : next.length;
     }
-    if (length > 0) yield pending.subarray(0, length);
+    if (length > 0) yield Buffer.concat(pending, length);
   }
 
-  /** Advances the cursor, and leaves the entries that it has passed in `#copy`. */
-  #copyAndUndo({ page, firstIndex, end }: PageTail): void {
-    const copy = this.#copy;
-    copy.truncate(0);
-    copy.copyFrom(page, firstIndex);
-    this.#cursor = end;
-    for (let count = 0; ; count++) {
-      const key = this.#changedKeys.first;
-      if (key === undefined || !isBelow(key, end)) return;
-      const found = copy.find(key);
-      // An empty gap leaves the key for the next step.
-      const previous = count === MAX_UNDONE_KEYS.value ? new Gap(key) : this.#take(key);
-      if (previous instanceof Gap) {
-        copy.truncate(found < 0 ? ~found : found);
-        this.#cursor = previous.end;
-        return;
-      }
-      copy.write(found, key, previous, true);
+  /** Moves the cursor past a run of unchanged entries, a changed key or a gap. Returns the entries that it has passed. */
+  #advance({ page, firstIndex, end }: PageTail): Run | undefined {
+    const changed = this.#changedKeys.first;
+    const hasChange = changed !== undefined && isBelow(changed, end);
+    const unchangedEnd = hasChange ? indexOf(page.find(changed)) : page.count;
+    if (firstIndex < unchangedEnd) {
+      const run = page.encodeRun(firstIndex, unchangedEnd);
+      const isPageDone = !hasChange && run.end === page.count;
+      this.#cursor = isPageDone ? end : successor(page.keyAt(run.end - 1));
+      return run;
     }
+    if (!hasChange) {
+      this.#cursor = end;
+      return undefined;
+    }
+    const previous = this.#take(changed);
+    if (previous instanceof Gap) {
+      this.#cursor = previous.end;
+      return undefined;
+    }
+    this.#cursor = successor(changed);
+    return { bytes: encodeEntry(changed, previous), isView: false };
   }
 }

@@ -1,4 +1,6 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { markedRecord } from '../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from './entryMap.ts';
 import { StoreChanges } from './storeChanges.ts';
 
@@ -9,26 +11,51 @@ const LIMITS = {
   rangeBytes: 1000,
 };
 
-test('a snapshot is unaffected when the buffer is reused', () => {
-  const changes = new StoreChanges(LIMITS);
-  const snapshots = Array.from({ length: 50 }, (_, index) => {
-    changes.note('k', `${index}`);
-    return changes.snapshot();
-  });
-  expect([...(snapshots[20] ?? [])]).toEqual([
-    { type: 'set', revision: 20, key: 'k', value: '19' },
-    { type: 'set', revision: 21, key: 'k', value: '20' },
-  ]);
-});
+const CHUNK_BYTES = 100;
+
+test.for([0, 2 ** 32 - 20, 2 ** 52])(
+  'snapshots after revision %i keep their records while buffers are reused',
+  (first) => {
+    const values = fc.option(fc.string({ maxLength: 12, size: 'max' }), { nil: undefined });
+    const writes = fc.array(fc.tuple(fc.string(), values, fc.nat(9)), {
+      maxLength: 60,
+      size: 'max',
+    });
+    fc.assert(
+      fc.property(fc.constantFrom(1, 40, CHUNK_BYTES), writes, (chunkBytes, list) => {
+        const changes = new StoreChanges({ ...LIMITS, changesBytes: 6 * ENTRY_BYTES }, chunkBytes);
+        changes.startAt(first);
+        const model = [];
+        const snapshots = [];
+        for (const [key, value, choice] of list) {
+          changes.note(key, value);
+          const revision = first + model.length + 1;
+          if (value === undefined) model.push({ type: 'deleted', revision, key });
+          else if (value.length > LIMITS.changedValueBytes)
+            model.push({ type: 'setLong', revision, key });
+          else model.push({ type: 'set', revision, key, value });
+          const kept = model.slice(changes.forgotten - first);
+          expect(changes.read('', changes.forgotten).changes).toEqual(kept);
+          if (choice === 0) snapshots.push([changes.snapshot(), kept]);
+        }
+        for (const [chunks, kept] of snapshots) {
+          const records = kept.map((change) => markedRecord({ type: 'change', change }));
+          expect(Buffer.concat(chunks).toString('latin1')).toBe(records.join(''));
+        }
+      }),
+      { numRuns: 50 },
+    );
+  },
+);
 
 test('a prefix does not match past the end of the key', () => {
-  const changes = new StoreChanges(LIMITS);
+  const changes = new StoreChanges(LIMITS, CHUNK_BYTES);
   changes.note('a', 'b');
   expect(changes.read('ab', 0)).toEqual({ type: 'changed', revision: 1, changes: [] });
 });
 
 test('forgotten changes are skipped only while their keys are known to lack the prefix', () => {
-  const changes = new StoreChanges(LIMITS);
+  const changes = new StoreChanges(LIMITS, CHUNK_BYTES);
   for (const key of ['a', 'b', 'c', 'd']) changes.note(key, undefined);
   expect(['a', 'b', 'c', ''].map((prefix) => changes.skipForgotten(prefix, 0))).toEqual([
     0, 0, 2, 0,
@@ -43,7 +70,7 @@ test('forgotten changes are skipped only while their keys are known to lack the 
 });
 
 test('a truncated key matches every prefix that the full key could have', () => {
-  const changes = new StoreChanges({ ...LIMITS, changesBytes: 1000 });
+  const changes = new StoreChanges({ ...LIMITS, changesBytes: 1000 }, CHUNK_BYTES);
   changes.note('k'.repeat(2000), '');
   const prefixes = ['k'.repeat(1000), `${'k'.repeat(200)}x`];
   expect(prefixes.map((prefix) => changes.skipForgotten(prefix, 0))).toEqual([0, 1]);

@@ -1,10 +1,7 @@
 /**
  * # The store's change log
  *
- * Implements `spec/apps/storeChanges.ts`. Changes are packed into one buffer. As objects they would live long enough
- * for the garbage collector to move them, which makes every write 25% more expensive. Each change is
- *
- *     its type (1 byte), the length of its key (4), the key, the value if it has one
+ * Implements `spec/apps/storeChanges.ts`. The changes are kept in a queue: see `changeQueue.ts`.
  *
  * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
@@ -13,8 +10,8 @@
 import { DEFAULT_LIMITS } from '../../spec/apps/store.ts';
 import type { ChangeLimits } from '../../spec/apps/storeChanges.ts';
 import type { ChangeMessage } from '../../spec/apps/storeMessages.ts';
-import { writeBytes } from '../framework/byteStrings.ts';
 import { Limit, Tap } from '../framework/probes.ts';
+import { ChangeQueue } from './changeQueue.ts';
 import { ENTRY_BYTES } from './entryMap.ts';
 import { type ByteString, bytesOf, type StoredValue } from './fields.ts';
 import { MAX_LIST_LENGTH } from './messages.ts';
@@ -50,9 +47,6 @@ export const RANGE_BYTES = new Limit(1024 * 1024, {
 export const CHANGE_KEPT = new Tap<[change: ChangeMessage]>('changeKept');
 export const REVISIONS_SKIPPED = new Tap<[from: number, to: number]>('revisionsSkipped');
 
-const TYPES = ['set', 'setLong', 'deleted', 'expired'] as const;
-const HEADER_BYTES = 5;
-
 /** The key of a forgotten change is truncated to this length. */
 const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
   name: 'forgottenKeyBytes',
@@ -62,34 +56,30 @@ const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
 });
 
 export class StoreChanges {
-  /** The revision of the latest change. */
-  revision = 0;
   readonly #limits: ChangeLimits;
-  #buffer = Buffer.alloc(0);
-  /** Counts the snapshots that may still read `#buffer`, whose changes must then stay where they are. */
-  #readers = { count: 0 };
-  /** The offset of each change, oldest first, and of the next one. Changes before `#first` are forgotten. */
-  #starts = [0];
-  #first = 0;
+  readonly #chunkBytes: number;
+  #queue: ChangeQueue;
   /** How much of the budget is used. */
   #bytes = 0;
   readonly #keepsForgottenKeys: boolean;
   /** The latest forgotten changes, without values. */
   #forgottenKeys: StoreChanges | undefined;
 
-  constructor(limits: ChangeLimits, keepsForgottenKeys = true) {
+  constructor(limits: ChangeLimits, chunkBytes: number, keepsForgottenKeys = true) {
     this.#limits = limits;
+    this.#chunkBytes = chunkBytes;
+    this.#queue = new ChangeQueue(chunkBytes, 0);
     this.#keepsForgottenKeys = keepsForgottenKeys;
+  }
+
+  /** The revision of the latest change. */
+  get revision(): number {
+    return this.#queue.latest;
   }
 
   /** The revision of the latest change that is no longer kept. */
   get forgotten(): number {
-    return this.revision - (this.#end() - this.#first);
-  }
-
-  /** The index of the next change. Not a getter, because V8 does not inline private ones. */
-  #end(): number {
-    return this.#starts.length - 1;
+    return this.#queue.removed;
   }
 
   /** Records that a key was set, or deleted if `value` is undefined. */
@@ -104,8 +94,13 @@ export class StoreChanges {
   /** Continues at a higher revision, and forgets all changes. */
   skipTo(revision: number): void {
     REVISIONS_SKIPPED.emit(this.revision, revision);
-    this.revision = revision;
-    this.#first = this.#end();
+    this.startAt(revision);
+  }
+
+  /** Starts at a revision, without any changes. */
+  startAt(revision: number): void {
+    this.#queue = new ChangeQueue(this.#chunkBytes, revision);
+    this.#forgottenKeys = undefined;
     this.#bytes = 0;
   }
 
@@ -113,53 +108,38 @@ export class StoreChanges {
   keep(change: ChangeMessage): void {
     CHANGE_KEPT.emit(change);
     const { type, key } = change;
-    const value = type === 'set' ? change.value : '';
-    const offset = this.#beginChange(type, key.length, value.length);
-    writeBytes(key, this.#buffer, offset);
-    writeBytes(value, this.#buffer, offset + key.length);
-    this.#endChange(change.revision);
+    const value = type === 'set' ? change.value : undefined;
+    this.#queue.push(type, key, value);
+    this.#charge(key.length + (value?.length ?? 0));
   }
 
-  /** Allocates the next change and writes its header. Returns the offset of its key. */
-  #beginChange(type: ChangeMessage['type'], keyLength: number, valueLength: number): number {
-    const length = HEADER_BYTES + keyLength + valueLength;
-    if (this.#start(this.#end()) + length > this.#buffer.length) this.#ensureCapacity(length);
-    const start = this.#start(this.#end());
-    this.#buffer[start] = TYPES.indexOf(type);
-    this.#buffer.writeUInt32BE(keyLength, start + 1);
-    this.#starts.push(start + length);
-    return start + HEADER_BYTES;
-  }
-
-  #endChange(revision: number): void {
-    this.revision = revision;
-    this.#bytes += this.#bytesOf(this.#end() - 1);
-    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) this.#forgetOldest();
+  /** Charges a new change to the budget, and forgets the oldest ones that no longer fit. */
+  #charge(payloadBytes: number): void {
+    this.#bytes += ENTRY_BYTES + payloadBytes;
+    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) {
+      if (this.#keepsForgottenKeys) this.#keepOldestKey();
+      this.#bytes -= this.#bytesOf(this.forgotten + 1);
+      this.#queue.shift();
+    }
   }
 
   /** Once the budget is used, this runs for every write. So it copies the key without making a string of it. */
-  #forgetOldest(): void {
-    if (this.#keepsForgottenKeys) {
-      const buffer = this.#buffer;
-      const start = this.#start(this.#first);
-      const keys =
-        this.#forgottenKeysAfter(this.forgotten) ?? new StoreChanges(this.#limits, false);
-      const type = readType(buffer, start);
-      const keyLength = buffer.readUInt32BE(start + 1);
-      const length = MAX_FORGOTTEN_KEY_BYTES.clamp(keyLength);
-      const offset = keys.#beginChange(type === 'set' ? 'setLong' : type, length, 0);
-      for (let index = 0; index < length; index++)
-        keys.#buffer[offset + index] = buffer[start + HEADER_BYTES + index] as number;
-      keys.#endChange(this.forgotten + 1);
-      this.#forgottenKeys = keys;
+  #keepOldestKey(): void {
+    if (this.#forgottenKeys === undefined) {
+      this.#forgottenKeys = new StoreChanges(this.#limits, this.#chunkBytes, false);
+      this.#forgottenKeys.startAt(this.forgotten);
     }
-    this.#bytes -= this.#bytesOf(this.#first++);
+    const oldest = this.forgotten + 1;
+    const segment = this.#queue.segmentOf(oldest);
+    const keyLength = MAX_FORGOTTEN_KEY_BYTES.clamp(segment.keyLength(oldest));
+    this.#forgottenKeys.#queue.pushKeyFrom(segment, keyLength);
+    this.#forgottenKeys.#charge(keyLength);
   }
 
   /** Returns the keys of the forgotten changes if none after `since` is missing. */
   #forgottenKeysAfter(since: number): StoreChanges | undefined {
     const keys = this.#forgottenKeys;
-    return keys?.revision === this.forgotten && keys.forgotten <= since ? keys : undefined;
+    return keys !== undefined && keys.forgotten <= since ? keys : undefined;
   }
 
   /** Advances `since` past all forgotten changes, if it is known that none of them has a key with the prefix. */
@@ -167,8 +147,8 @@ export class StoreChanges {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
-    for (let index = keys.#indexAfter(since); index < keys.#end(); index++)
-      if (hasPrefix(keys.#buffer, keys.#start(index), truncated)) return since;
+    for (let revision = since + 1; revision <= keys.revision; revision++)
+      if (keys.#queue.segmentOf(revision).hasPrefix(revision, truncated)) return since;
     return this.forgotten;
   }
 
@@ -184,40 +164,17 @@ export class StoreChanges {
     }));
   }
 
-  /** Moves the kept changes to the front of the buffer, or of a larger one if little would be free. */
-  #ensureCapacity(length: number): void {
-    const from = this.#start(this.#first);
-    const retained = this.#buffer.subarray(from, this.#start(this.#end()));
-    const needed = retained.length + length;
-    if (1.5 * needed > this.#buffer.length || this.#readers.count > 0)
-      this.#buffer = Buffer.alloc(2 * needed);
-    this.#readers = { count: 0 };
-    retained.copy(this.#buffer);
-    this.#starts = this.#starts.slice(this.#first).map((start) => start - from);
-    this.#first = 0;
-  }
-
-  /** Returns the retained changes in order, unaffected by later writes. */
-  snapshot(): Iterable<ChangeMessage> {
-    const starts = this.#starts.slice(this.#first);
-    const { forgotten } = this;
-    const buffer = this.#buffer;
-    const readers = this.#readers;
-    readers.count++;
-    return (function* () {
-      for (let index = 1; index < starts.length; index++) {
-        const start = starts[index - 1] as number;
-        const end = starts[index] as number;
-        yield readChange(buffer, start, end, forgotten + index);
-      }
-      readers.count--;
-    })();
+  /** Returns the records of the retained changes, in chunks that later writes do not affect. */
+  snapshot(): readonly Uint8Array[] {
+    return this.#queue.snapshot();
   }
 
   /** The keys of the changes after a revision, in order. They must not be forgotten. */
   keysAfter(since: number): readonly ByteString[] {
-    const starts = this.#starts.slice(this.#indexAfter(since), -1);
-    return starts.map((start) => readKey(this.#buffer, start));
+    const keys: ByteString[] = [];
+    for (let revision = since + 1; revision <= this.revision; revision++)
+      keys.push(this.#queue.segmentOf(revision).key(revision));
+    return keys;
   }
 
   read(prefix: ByteString, since: number): SentReply {
@@ -225,17 +182,17 @@ export class StoreChanges {
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: ChangeMessage[] = [];
     let bytes = 0;
-    for (let index = this.#indexAfter(since); index < this.#end(); index++) {
-      if (!hasPrefix(this.#buffer, this.#start(index), prefix)) continue;
-      const revision = this.revision - (this.#end() - 1 - index);
-      bytes += this.#bytesOf(index);
+    for (let revision = since + 1; revision <= this.revision; revision++) {
+      const segment = this.#queue.segmentOf(revision);
+      if (!segment.hasPrefix(revision, prefix)) continue;
+      bytes += this.#bytesOf(revision);
       if (
         RANGE_ENTRIES.hitIf(changes.length >= rangeEntries)
         || (changes.length > 0 && RANGE_BYTES.hitIf(bytes > rangeBytes))
       ) {
         return { type: 'changed', revision: revision - 1, changes };
       }
-      changes.push(readChange(this.#buffer, this.#start(index), this.#start(index + 1), revision));
+      changes.push(segment.change(revision));
     }
     return { type: 'changed', revision: Math.max(since, this.revision), changes };
   }
@@ -253,42 +210,8 @@ export class StoreChanges {
     return first >= this.forgotten && this.keysAfter(first).every(isAllowed);
   }
 
-  #indexAfter(since: number): number {
-    return this.#end() - (this.revision - since);
-  }
-
-  #start(index: number): number {
-    return this.#starts[index] as number;
-  }
-
   /** The bytes charged to the budget for a change. */
-  #bytesOf(index: number): number {
-    return ENTRY_BYTES + this.#start(index + 1) - this.#start(index) - HEADER_BYTES;
+  #bytesOf(revision: number): number {
+    return ENTRY_BYTES + this.#queue.segmentOf(revision).payloadBytes(revision);
   }
-}
-
-const readType = (buffer: Buffer, start: number) =>
-  TYPES[buffer.readUInt8(start)] as ChangeMessage['type'];
-
-function readKey(buffer: Buffer, start: number): ByteString {
-  const length = buffer.readUInt32BE(start + 1);
-  return buffer.toString('latin1', start + HEADER_BYTES, start + HEADER_BYTES + length);
-}
-
-function hasPrefix(buffer: Buffer, start: number, prefix: ByteString): boolean {
-  for (let index = 0; index < prefix.length; index++)
-    if (buffer[start + HEADER_BYTES + index] !== prefix.charCodeAt(index)) return false;
-  return prefix.length <= buffer.readUInt32BE(start + 1);
-}
-
-function readChange(buffer: Buffer, start: number, end: number, revision: number): ChangeMessage {
-  const type = readType(buffer, start);
-  const key = readKey(buffer, start);
-  if (type !== 'set') return { type, revision, key };
-  return {
-    type,
-    revision,
-    key,
-    value: buffer.toString('latin1', start + HEADER_BYTES + key.length, end),
-  };
 }

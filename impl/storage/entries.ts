@@ -41,6 +41,8 @@ export interface FileEntry {
 const HEADER_BYTES = 8;
 const FIXED_BYTES = 16;
 const HAS_PART = 2 ** 31;
+/** Copying this many bytes costs more than another system call. */
+const BYTES_PER_WRITE_CALL = 16 * 1024;
 
 /**
  * Encodes an entry as buffers to be written in order, so that long records are not copied. `seed` is the checksum of
@@ -56,7 +58,8 @@ export function encodeEntry(
   const lengths = records.map((parts) => parts.reduce((sum, { length }) => sum + length, 0));
   const tableEnd = HEADER_BYTES + FIXED_BYTES + 4 * lengths.length;
   const total = lengths.reduce((sum, length) => sum + length, tableEnd);
-  const isLong = total >= LONG_BYTES.value;
+  const partCount = records.reduce((sum, { length }) => sum + length, 0);
+  const isLong = total >= LONG_BYTES.value || total >= (partCount + 1) * BYTES_PER_WRITE_CALL;
   const bytes = Buffer.allocUnsafe(isLong ? tableEnd : total);
   bytes.writeUInt32LE(total - HEADER_BYTES, 4);
   bytes.writeUIntLE(number, HEADER_BYTES, 6);
