@@ -30,12 +30,14 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, exists, type Verdict } from '../../spec/framework/verdict.ts';
+import type { Step } from '../framework/action.ts';
 import { type Ballot, isBelow, isSame, NO_BALLOT } from './ballot.ts';
 import { type Constants, isReplica } from './configuration.ts';
 import { type Learner, recordChosen } from './learner.ts';
 import { isQuorum, type MembershipContext, toMembers } from './membership.ts';
 import {
   type CastVote,
+  type Message,
   type Operation,
   type Promise1b,
   send,
@@ -123,12 +125,7 @@ export const repeatPromise: RoleReceiver<AcceptorContext> = fromReplica('1a', {
   step: (r, _, src) => ({ state: r, sends: [send(r.constants, src, promiseOf(r.acceptor))] }),
 });
 
-/**
- * `2b` or `accepted`: votes for a proposal, unless a higher ballot is promised. The vote goes to all replicas, or only
- * to the proposer if the proposal has a `chosen` field. An operation is proposed only after a quorum has executed all
- * operations that are `maxLogLength` or more before it, so votes for those are dropped. A vote for an operation before
- * the log's truncation point is sent, but not kept.
- */
+/** `2b`: votes for a proposal, unless a higher ballot is promised, and sends the vote to all replicas. */
 export const vote: RoleReceiver<AcceptorContext> = fromReplica('2a', {
   name: 'vote',
   isTaken: isAnyReplica,
@@ -141,17 +138,29 @@ export const vote: RoleReceiver<AcceptorContext> = fromReplica('2a', {
     ),
   step: (r, { ballot, operation, batch, chosen }, src) => {
     const state = { ...r, acceptor: voteFor(r, { ballot, operation, batch }) };
-    if (chosen === undefined) {
-      return { state, sends: toMembers(r, { type: '2b', ballot, operation, batch }) };
-    }
-    return {
-      state: { ...state, learner: recordChosen(r.learner, { ballot, before: chosen }) },
-      sends: [send(r.constants, src, { type: 'accepted', ballot, operation })],
-    };
+    if (chosen !== undefined) return answerLeaderOnly(state, { ballot, operation }, chosen, src);
+    return { state, sends: toMembers(r, { type: '2b', ballot, operation, batch }) };
   },
 });
 
-/** The acceptor after a vote. */
+/** An optimisation: a leader that announces what is `chosen` collects the votes itself, as `accepted` messages. */
+function answerLeaderOnly<Replica extends AcceptorContext>(
+  r: Replica,
+  { ballot, operation }: Omit<CastVote, 'batch'>,
+  chosen: Operation,
+  leader: EndPoint,
+): Step<Replica, Message> {
+  return {
+    state: { ...r, learner: recordChosen(r.learner, { ballot, before: chosen }) },
+    sends: [send(r.constants, leader, { type: 'accepted', ballot, operation })],
+  };
+}
+
+/**
+ * The acceptor after a vote. An operation is proposed only after a quorum has executed all operations that are
+ * `maxLogLength` or more before it, so votes for those are dropped. A vote for an operation before the log's truncation
+ * point is sent, but not kept.
+ */
 export function voteFor(
   { constants, acceptor }: Pick<AcceptorContext, 'constants' | 'acceptor'>,
   { ballot, operation, batch }: CastVote,

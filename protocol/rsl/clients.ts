@@ -11,7 +11,7 @@
  * ## Departures from IronFleet
  *
  * Follows `LReplicaNextProcessRequest` of `Protocol/RSL/Replica.i.dfy`. Here replicas also forward requests to each
- * other. With `compatible`, as there, a replica may accept an executed request again, which is then executed again.
+ * other. With `compatible`, as there, a replica may queue an executed request again, which is then executed again.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { clause } from '../../spec/framework/verdict.ts';
@@ -43,19 +43,22 @@ export const answerFromCache: RoleReceiver<RequestContext> = fromAnyone('request
   },
 });
 
-/** Accepts a request: remembers it, and queues it if this replica leads. */
+/** Remembers a client's request, and queues it if this replica leads. */
 export const receiveRequest: RoleReceiver<RequestContext> = fromAnyone('request', {
   name: 'receiveRequest',
-  guard: ({ constants, executor }, { seqno, request }, client) =>
+  guard: (r, { seqno, request }, client) =>
     clause('the request is not too long', request.length <= MAX_REQUEST_BYTES)
     ?? clause(
       'the request is not yet executed, or may be executed again',
-      constants.parameters.compatible || !isSettled(executor.replyCache, client, seqno),
+      !isSettled(r.executor.replyCache, client, seqno) || mayExecuteAgain(r),
     ),
   step: (r, { seqno, request }, client) => enqueueRequest(r, { client, seqno, request }),
 });
 
-/** Accepts a request that another replica has forwarded: see `election.ts`. */
+/** IronFleet's replicas may execute a request more than once. */
+const mayExecuteAgain = ({ constants }: RequestContext): boolean => constants.parameters.compatible;
+
+/** Receives a request that another replica has forwarded: see `election.ts`. */
 export const receivePassed: RoleReceiver<RequestContext> = fromReplica('passedRequest', {
   name: 'receivePassed',
   guard: ({ executor }, { request: { client, seqno } }) =>

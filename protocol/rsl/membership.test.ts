@@ -37,7 +37,7 @@ const HEARTBEAT = {
   checkpoint: 0,
 } as const;
 
-/** The window is 4 operations. d is a learner from operation 2, and replaces a at operation 8. */
+/** The window is 4 operations. d is a non-voting member from operation 2, and replaces a at operation 8. */
 const WITH_LEARNER = configuration(1, 2, [0, 1, 2], [3]);
 const REPLACED = configuration(2, 8, [1, 2, 3]);
 const replicaAt = (operationsComplete: number, parts: ReplicaOverrides = {}, me = 'b'): Replica =>

@@ -1,8 +1,9 @@
 /**
  * # Messages
  *
- * The messages between replicas and clients. `1a`, `1b`, `2a` and `2b` are the four messages of Paxos, also called
- * *prepare*, *promise*, *accept* and *accepted*.
+ * The messages between replicas and clients. `1a`, `1b`, `2a` and `2b` are the four messages of Paxos: the request for a
+ * promise, the *promise*, the *proposal* and the *vote*. `accepted` is a message of its own: a vote that goes to the
+ * leader only.
  *
  * ## Departures from IronFleet
  *
@@ -69,7 +70,7 @@ export interface MemberConfiguration {
   readonly from: Operation;
   /** The indices of the voting members. */
   readonly voters: readonly number[];
-  /** The members that do not vote. */
+  /** The non-voting members; unrelated to the role in `learner.ts`. */
   readonly learners: readonly number[];
   /** The index of the next replica that may join. */
   readonly next: number;

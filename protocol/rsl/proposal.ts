@@ -15,7 +15,7 @@ import { voteFor } from './acceptor.ts';
 import { isBelow } from './ballot.ts';
 import { countOwnVote } from './learner.ts';
 import { acceptsFrom, toMembers } from './membership.ts';
-import type { Batch, Message, Operation } from './messages.ts';
+import type { Accept2a, Batch, Message, Operation } from './messages.ts';
 import type { Proposer, ProposerContext } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
@@ -45,7 +45,7 @@ export const voteRoutings = (r: ProposerContext): readonly VoteRouting[] => {
 const chosenBefore = ({ proposer, executor }: ProposerContext): Operation =>
   isBelow(proposer.maxBallotSent1a, executor.maxBallotReflected) ? 0 : executor.operationsComplete;
 
-/** Proposes a batch as the next operation. */
+/** `2a`: proposes a batch as the next operation, to all replicas. */
 export function propose<Replica extends ProposerContext>(
   r: Replica,
   batch: Batch,
@@ -60,7 +60,16 @@ export function propose<Replica extends ProposerContext>(
     nextOperation: operation + 1,
     proposed: withProposed(r, operation, batch),
   };
-  if (votesTo === 'all') return { state: { ...r, proposer }, sends: toMembers(r, proposal) };
+  if (votesTo === 'leader') return proposeAndCollect({ ...r, proposer }, proposal);
+  return { state: { ...r, proposer }, sends: toMembers(r, proposal) };
+}
+
+/** An optimisation: the proposal announces what is chosen, and requests that votes go to the leader only. */
+function proposeAndCollect<Replica extends ProposerContext>(
+  r: Replica,
+  proposal: Accept2a,
+): Step<Replica, Message> {
+  const { proposer } = r;
   const chosen = chosenBefore(r);
   const announced = Math.max(proposer.toldChosen, chosen);
   const state = { ...r, proposer: { ...proposer, toldChosen: announced } };

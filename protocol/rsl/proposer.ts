@@ -110,9 +110,7 @@ export const startPhase2: RoleAction<ProposerContext> = {
     ?? clause('a quorum has promised', hasPromiseQuorum(r, r.executor.operationsComplete)),
   step: (r) => {
     const { logTruncationPoint } = r.acceptor;
-    // Operations that earlier members decided are executed here, and need no proposal.
-    const nextOperation = Math.max(logTruncationPoint, configurationInForce(r)?.from ?? 0);
-    const proposer: Proposer = { ...r.proposer, phase: 2, nextOperation };
+    const proposer: Proposer = { ...r.proposer, phase: 2, nextOperation: firstToPropose(r) };
     const ballot = proposer.maxBallotSent1a;
     return {
       state: { ...r, proposer },
@@ -120,6 +118,12 @@ export const startPhase2: RoleAction<ProposerContext> = {
     };
   },
 };
+
+/** A leader begins at the start of its log. It skips operations that earlier members decided: it has executed them. */
+function firstToPropose(r: ProposerContext): Operation {
+  const { logTruncationPoint } = r.acceptor;
+  return Math.max(logTruncationPoint, configurationInForce(r)?.from ?? 0);
+}
 
 /** Whether the next operation may be proposed. */
 const mayPropose = (r: ProposerContext): Verdict =>
@@ -215,10 +219,30 @@ function hasEnoughQueued({
   return !constants.parameters.compatible && requestQueue.length >= inFlight;
 }
 
-/**
- * `2a` with requests of clients: when the batch is full or has waited long enough, or when there is no reason to
- * wait.
- */
+/** Batching, an optimisation: requests wait for others to join them, unless there is a reason to propose now. */
+const mayCloseBatch = (r: ProposerContext, now: number): Verdict =>
+  clause(
+    'the batch is full or timed out, or a later operation waits, or as many wait as are in flight',
+    isBatchFull(r)
+      || (r.proposer.batchDeadline !== undefined && now >= r.proposer.batchDeadline)
+      || blocksLaterOperation(r)
+      || hasEnoughQueued(r),
+  );
+
+/** Splits the queue into the next batch and the remaining requests, for which the batch timer starts again. */
+function takeBatch(r: ProposerContext, now: number) {
+  const { parameters } = r.constants;
+  const size = batchSize(r.proposer, parameters);
+  const requestQueue = r.proposer.requestQueue.slice(size);
+  const batchDeadline =
+    requestQueue.length > 0 ? boundedSum(now, parameters.maxBatchDelay, parameters) : undefined;
+  return {
+    batch: r.proposer.requestQueue.slice(0, size),
+    remaining: { requestQueue, batchDeadline },
+  };
+}
+
+/** `2a` for an operation without a reported vote: any batch is safe, so the leader proposes requests of clients. */
 export const proposeBatch: RoleAction<ProposerContext, VoteRouting> = {
   name: 'proposeBatch',
   takes: 'nothing',
@@ -228,21 +252,10 @@ export const proposeBatch: RoleAction<ProposerContext, VoteRouting> = {
     clause('requests are queued', r.proposer.requestQueue.length > 0)
     ?? mayPropose(r)
     ?? clause('no promise reports a vote for the operation', highestVote(r.proposer) === undefined)
-    ?? clause(
-      'the batch is full or timed out, or a later operation waits, or as many wait as are in flight',
-      isBatchFull(r)
-        || (r.proposer.batchDeadline !== undefined && now >= r.proposer.batchDeadline)
-        || blocksLaterOperation(r)
-        || hasEnoughQueued(r),
-    ),
+    ?? mayCloseBatch(r, now),
   step: (r, { now, choice }) => {
-    const { parameters } = r.constants;
-    const size = batchSize(r.proposer, parameters);
-    const requestQueue = r.proposer.requestQueue.slice(size);
-    const batchDeadline =
-      requestQueue.length > 0 ? boundedSum(now, parameters.maxBatchDelay, parameters) : undefined;
-    const changes = { requestQueue, batchDeadline };
-    return propose(r, r.proposer.requestQueue.slice(0, size), changes, choice);
+    const { batch, remaining } = takeBatch(r, now);
+    return propose(r, batch, remaining, choice);
   },
 };
 

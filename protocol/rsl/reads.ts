@@ -72,7 +72,7 @@ const NONE: ReadonlySet<number> = new Set();
 
 export const initReads = (): Reads => ({ waiting: [], rounds: 0, round: undefined });
 
-/** Accepts a read if this replica leads. Otherwise it is an ordinary request: see `clients.ts`. */
+/** Queues a read if this replica leads. Otherwise it is an ordinary request: see `clients.ts`. */
 export const receiveRead = (application: Application): RoleReceiver<ReadContext> =>
   fromAnyone('request', {
     name: 'receiveRead',

@@ -1,8 +1,8 @@
 /**
  * # Actions that receive a message
  *
- * Each action that receives a packet handles one message type. Client requests are accepted from any sender. All other
- * messages are accepted only from replicas, or only from members if these may change.
+ * Each action that receives a packet handles one message type. Client requests may come from any sender. All other
+ * messages must come from replicas, or from members if these may change.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause, type Verdict } from '../../spec/framework/verdict.ts';
@@ -20,7 +20,7 @@ interface Receiver<Type extends Message['type'], Context> {
   readonly readsClock?: boolean;
   /** Whether the action changes durable state. */
   readonly persists?: boolean;
-  /** Decides which senders are accepted. Defaults to the members. */
+  /** Decides which senders are allowed. Defaults to the members. */
   readonly isTaken?: (r: MembershipContext, src: EndPoint) => boolean;
   guard(r: Context, msg: MessageOf<Type>, src: EndPoint): Verdict;
   step<Replica extends Context>(
@@ -31,7 +31,7 @@ interface Receiver<Type extends Message['type'], Context> {
   ): Step<Replica, Message>;
 }
 
-/** Defines an action that accepts one message type from any sender. */
+/** Defines an action that receives one message type from any sender. */
 export const fromAnyone = <Type extends Message['type'], Context>(
   type: Type,
   { name, readsClock = false, persists = false, guard, step }: Receiver<Type, Context>,
@@ -46,7 +46,7 @@ export const fromAnyone = <Type extends Message['type'], Context>(
   step: (r, { packet: { src, msg }, now }) => step(r, msg as MessageOf<Type>, src, now),
 });
 
-/** Defines an action that accepts one message type from replicas, including this one. */
+/** Defines an action that receives one message type from replicas, including this one. */
 export const fromReplica = <Type extends Message['type'], Context extends MembershipContext>(
   type: Type,
   receiver: Receiver<Type, Context>,

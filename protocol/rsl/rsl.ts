@@ -6,6 +6,39 @@
  * numbered from 0. Replicas agree on the batch of each operation with Paxos. One replica leads: it proposes batches,
  * and the others vote. If it fails, another one takes over.
  *
+ * ## The twelve actions of Multi-Paxos
+ *
+ * ```text
+ * Once for a leader:  startPhase1 -1a-> promise -1b-> collectPromise, startPhase2, proposeVoted or fillGap
+ * For each request:   receiveRequest, proposeBatch -2a-> vote -2b-> learn, decide, execute -reply->
+ * ```
+ *
+ * An arrow is a message. Once for all operations, a new leader gets promises from a quorum, with their earlier votes.
+ * It proposes those batches again, and fills the gaps between them. After that, a request needs only phase 2: the leader
+ * proposes, the replicas vote, and each one that counts a quorum of votes executes the batch.
+ *
+ * At first, read only these actions, and skip every branch on `compatible`, `chosen` and `configurations`.
+ *
+ * ## The other actions, by purpose
+ *
+ * - Wait for a larger batch: `startBatchTimer`
+ * - Send votes to the leader only: `learnAccepted`, `announceChosen`, `onChosen`
+ * - Answer a repeated request: `answerFromCache`
+ * - Read without the log: `receiveRead`, `startRound`, `confirm`, `collectConfirmation`, `answerReads`, `giveUpReads`
+ * - Replace a leader: `sendHeartbeat`, `onHeartbeat`, `startEpoch`, `suspect`, `changeView`
+ * - Fail over quickly, also if only some links work: `suspectEarly`, `handOver`, `withdrawSuspicion`, `nominate`,
+ *   `followPromise`, `resetEpoch`, `expediteHeartbeat`
+ * - Serve clients through a follower: `forwardPending`, `receivePassed`, `takeOverReplies`, `dropRequests`
+ * - Resend lost messages: `noteProgress`, `repeat1a`, `repeatPromise`, `repeat2a`, `requestVotes`, `repeatVotes`
+ * - Catch up from a log: `requestDecisions`, `supplyDecisions`, `receiveDecisions`
+ * - Catch up from a snapshot: `requestState`, `requestSnapshot`, `supplyState`, `adoptState`
+ * - Save the state and bound the log: `takeCheckpoint`, `truncateLog`
+ * - Do both in the background: `beginCheckpoint`, `completeCheckpoint`, `beginTruncation`, `completeTruncation`
+ * - Get promises from new members: `leadAnew`
+ * - Drop any other packet: `ignore`
+ *
+ * ## The files
+ *
  * This module lists all actions of a replica. What they do is in the other files, to be read in this order:
  *
  * 1. `ballot.ts`: attempts to lead, and their order
@@ -132,7 +165,7 @@ export const RECEIVED_BY: Readonly<
   invalid: [],
 };
 
-/** Drops a packet that no other action accepts. */
+/** Drops a packet that no other action takes. */
 export const ignore: PacketAction<Replica, Message> = {
   name: 'ignore',
   takes: 'packet',
@@ -198,6 +231,7 @@ const isAvailable = (
   { compatible, durable }: Parameters,
 ): boolean => !(compatible && NOT_COMPATIBLE.has(action)) && (durable || !ONLY_DURABLE.has(action));
 
+/** Seeds and searches depend on the order of the actions, so only the header groups them by purpose. */
 const actionsFor = (
   application: Application,
   parameters: Parameters,

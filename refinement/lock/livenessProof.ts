@@ -2,6 +2,7 @@
 import type { Host } from '../../protocol/lock/host.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Proof, Proofs } from '../framework/liveness/proof.ts';
+import { ifType, implies } from '../framework/proof/facts.ts';
 import type { LockLiveness } from './liveness.ts';
 import type { History } from './proof.ts';
 
@@ -28,13 +29,16 @@ const transfer: Proof<Lock> = {
   },
   'so nothing ends the offer': {
     invariant: {
-      packet: ({ src, msg }, c) => src !== c.holder || msg.type !== 'locked' || msg.epoch < c.last,
+      packet: ({ src, msg }, c) =>
+        implies(src === c.holder, () => ifType(msg, 'locked', ({ epoch }) => epoch < c.last)),
       state: (host, c) =>
-        host.held
-        || host.epoch === 0
-        || host.epoch !== c.last - 1
-        || successorOf(host) !== c.holder
-        || host.offeredAt !== undefined,
+        implies(
+          !host.held
+            && host.epoch !== 0
+            && host.epoch === c.last - 1
+            && successorOf(host) === c.holder,
+          host.offeredAt !== undefined,
+        ),
     },
   },
   'some host has granted the lock': {
@@ -76,7 +80,7 @@ export const lockLivenessProofs: Proofs<Lock> = {
     'the lock comes from a host': {
       invariant: {
         history: ({ history, hosts }) =>
-          history.length < 2 || hosts.has(history.at(history.length - 2) ?? ''),
+          implies(history.length >= 2, () => hosts.has(history.at(history.length - 2) ?? '')),
       },
       using: ['L6'],
     },

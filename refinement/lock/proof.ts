@@ -15,6 +15,7 @@ import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { State } from '../../spec/lock/service.ts';
 import { statementsOf } from '../framework/invariantTables.ts';
+import { ifDefined, implies } from '../framework/proof/facts.ts';
 import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
 import type { Observed, ServiceProof } from '../framework/proof/statement.ts';
 import { SENT } from '../framework/quantifiers.ts';
@@ -69,7 +70,7 @@ const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   ...byNumber(ofPacket, ({ dependsOn: types, holds }, h: History, packet: Packet<Message>) => {
     if (!types.includes(packet.msg.type)) return true;
     const sender = senderOf(packet, ghostOf(h));
-    return sender === undefined || holds(packet, ghostOf(h), sender) === undefined;
+    return ifDefined(sender, (sender) => holds(packet, ghostOf(h), sender) === undefined);
   }),
   [CORRESPONDS]: (h, packet) => h.system.correspondence(packet, ghostOf(h)) === undefined,
 };
@@ -106,7 +107,7 @@ export const lockProof: ServiceProof<History, undefined, LockTypes> = {
   rules: {
     [REFINES]: refines,
     'only the last holder changes the history': (h, next, me) =>
-      h.history.last === me || equal(h.history, next.history),
+      implies(h.history.last !== me, () => equal(h.history, next.history)),
   },
 
   lemmas: byNumber(ofHistory, ({ holds }, h: History) => holds([], ghostOf(h)) === undefined),
@@ -134,13 +135,16 @@ export const lockProof: ServiceProof<History, undefined, LockTypes> = {
     ...byNumber(
       ofStep,
       ({ holds }, _h: History, { action, before, step }: HostStep<Host, Message>, _next: History) =>
-        action === RESTART || holds(before, step.state) === undefined,
+        implies(action !== RESTART, () => holds(before, step.state) === undefined),
     ),
     // Campaigns check the packets of strangers, too, and pass them to `hear`.
     'packets of strangers violate nothing, and leave the history unchanged': (h, { packet }) =>
-      packet === undefined
-      || (Object.values(packetInvariants).every((isSaid) => isSaid(h, packet))
-        && equal(h.system.hear(ghostOf(h), packet), ghostOf(h))),
+      ifDefined(
+        packet,
+        (packet) =>
+          Object.values(packetInvariants).every((isSaid) => isSaid(h, packet))
+          && equal(h.system.hear(ghostOf(h), packet), ghostOf(h)),
+      ),
   },
 
   theorems: byNumber(theorems, ({ holds }, ...state: Parameters<Theorem>) => holds(...state)),

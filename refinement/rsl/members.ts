@@ -1,7 +1,7 @@
 /**
  * # Membership commands, for the checker
  *
- * Defines which requests are administrators' commands, when a command is accepted, and which members vote on an
+ * Defines which requests are administrators' commands, when a command is valid, and which members vote on an
  * operation afterwards. It is written independently of `protocol/rsl/membership.ts`, so that the two can be compared.
  */
 import type { MembershipOptions } from '../../protocol/rsl/configuration.ts';

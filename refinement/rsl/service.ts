@@ -5,6 +5,9 @@
  * the same ballot. The service has executed the batches of all operations from 0 up to the first that is not chosen, in
  * order. So an operation takes effect when the last vote that it needs is sent, not when a replica executes it.
  *
+ * The proof has a second refinement mapping, `proof/abstraction.ts`, in which it takes effect at its first execution.
+ * Refinement requires only that some mapping exists, so either is enough.
+ *
  * A request is skipped if its client is remembered with the same or a higher sequence number. So the service refines
  * the stronger specification, `nextAtMostOnce`.
  *

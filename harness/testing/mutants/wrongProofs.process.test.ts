@@ -77,7 +77,7 @@ const SLOW: readonly WrongProof[] = [
     patches: [
       patch('protocol/sht/restart.ts', '...h, resentAt', '...h, forgotten: 0, resentAt'),
       inShtProof('execution', 'const isSamePair = ', 'const isSamePair = false && '),
-      inShtProof('link', 'server !== host.constants.me', 'true'),
+      inShtProof('link', 'server === host.constants.me', 'false'),
     ],
     refusedBy: '`next`',
   },

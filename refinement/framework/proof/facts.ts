@@ -2,8 +2,23 @@
  * # The vocabulary of proofs
  *
  * Conditions quantify over facts and over the collections of a host, with `every` and `some`. So Node can evaluate them
- * exactly. The prover has a formula for each of these functions.
+ * exactly. The prover reads the code of the three implications, and has a formula for each of the other functions.
  */
+
+/** premise ⇒ conclusion. Pass a function if the conclusion is costly, or is defined only where the premise holds. */
+export const implies = (premise: boolean, conclusion: boolean | (() => boolean)): boolean =>
+  !premise || (typeof conclusion === 'function' ? conclusion() : conclusion);
+
+/** The value is defined ⇒ it has the property. Unlike `implies`, this narrows its type. */
+export const ifDefined = <T>(value: T | undefined, holds: (value: T) => boolean): boolean =>
+  value === undefined || holds(value);
+
+/** The message or event is of this type ⇒ it has the property. */
+export const ifType = <T extends { readonly type: string }, Type extends T['type']>(
+  value: T,
+  type: Type,
+  holds: (value: T & { readonly type: Type }) => boolean,
+): boolean => value.type !== type || holds(value as T & { readonly type: Type });
 
 /** A persistent tree counts as a Map. */
 function kindOf(value: object): string {

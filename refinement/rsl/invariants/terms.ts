@@ -50,7 +50,7 @@ const NONE: readonly never[] = [];
 
 // Terms
 
-export const implies = (a: boolean, b: boolean): boolean => !a || b;
+export { implies } from '../../framework/proof/facts.ts';
 
 /** Whether a value was proposed for an operation in a ballot. */
 export const wasProposed = (ghost: RslGhost, operation: Operation, value: Vote): boolean =>

@@ -2,7 +2,7 @@
 import type { Batch, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { countKeys, isMajority } from '../../framework/proof/facts.ts';
+import { countKeys, implies, isMajority } from '../../framework/proof/facts.ts';
 import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
 import { hasRequest, isCached } from '../liveness.ts';
 import type { History } from '../proof/history.ts';
@@ -17,12 +17,15 @@ const isPrefix = (before: Batch, after: Batch): boolean =>
 const loops: Readonly<Record<string, LoopInvariant<History>>> = {
   /** Unless the cache is full, it has all its earlier requests and those of the batch so far. */
   executeBatch: ({ r, replyCache }: { r: Replica; replyCache: ReplyCache }, seen: Batch) =>
-    r.constants.parameters.compatible
-    || countKeys(replyCache) >= r.constants.parameters.maxCachedReplies
-    || (seen.every((request) => isCached(replyCache, request))
-      && [...r.executor.replyCache].every(([client, { seqno }]) =>
-        isCached(replyCache, { client, seqno }),
-      )),
+    implies(
+      !r.constants.parameters.compatible
+        && countKeys(replyCache) < r.constants.parameters.maxCachedReplies,
+      () =>
+        seen.every((request) => isCached(replyCache, request))
+        && [...r.executor.replyCache].every(([client, { seqno }]) =>
+          isCached(replyCache, { client, seqno }),
+        ),
+    ),
 
   /** Entries are only deleted, and none is left for an executed request. */
   forgetRequested: ({ highestRequested }: Requested, seen: Batch, _, atFirst: Requested) =>
@@ -34,8 +37,9 @@ const loops: Readonly<Record<string, LoopInvariant<History>>> = {
   /** Requests are only appended, and one that newly counts as queued is in the queue. */
   'giveUpReads.step': ({ r, state: { proposer, election } }: { r: Replica; state: Replica }) =>
     isPrefix(r.proposer.requestQueue, proposer.requestQueue)
-    && (r.constants.parameters.maxInteger !== Number.POSITIVE_INFINITY
-      || isPrefix(r.election.receivedThisEpoch, election.receivedThisEpoch))
+    && implies(r.constants.parameters.maxInteger === Number.POSITIVE_INFINITY, () =>
+      isPrefix(r.election.receivedThisEpoch, election.receivedThisEpoch),
+    )
     && [...proposer.highestRequested].every(
       ([client, seqno]) =>
         r.proposer.highestRequested.get(client) === seqno
@@ -80,9 +84,13 @@ const membershipContracts: Annotations<History>['contracts'] = {
       'constants.parameters.maxLogLength',
     ],
     ensures: (latest: Operation, r: Replica) =>
-      (latest === 0
-        || (r.acceptor.lastCheckpointed.includes(latest) && isReachedByQuorum(r, latest)))
-      && r.acceptor.lastCheckpointed.every((each) => each <= latest || !isReachedByQuorum(r, each)),
+      implies(
+        latest !== 0,
+        () => r.acceptor.lastCheckpointed.includes(latest) && isReachedByQuorum(r, latest),
+      )
+      && r.acceptor.lastCheckpointed.every((each) =>
+        implies(each > latest, () => !isReachedByQuorum(r, each)),
+      ),
   },
 };
 

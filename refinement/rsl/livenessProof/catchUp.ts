@@ -1,5 +1,6 @@
 /** # Why every live replica executes and saves the operations that one of them has executed */
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
+import { implies } from '../../framework/proof/facts.ts';
 import { executed, knownCheckpoint } from '../liveness.ts';
 import {
   decidesAndExecutes,
@@ -90,7 +91,7 @@ const fetching: Proof<Rsl> = {
         r.catchUp.log.every(
           (a, i) =>
             a.operation < executed(r)
-            && r.catchUp.log.every((b, j) => j <= i || a.operation < b.operation),
+            && r.catchUp.log.every((b, j) => implies(i < j, a.operation < b.operation)),
         ),
     },
   },
@@ -101,7 +102,7 @@ const fetching: Proof<Rsl> = {
       (msg.type === 'appStateSupply'
         && msg.operation > c.stuck
         && msg.replyCache !== undefined
-        && (isFixed(c) || msg.configurations !== undefined))
+        && implies(!isFixed(c), msg.configurations !== undefined))
       || (msg.type === 'decisions' && msg.decisions[0]?.operation === c.stuck),
     by: 'delivery',
   },

@@ -6,7 +6,7 @@
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
-import { identical } from '../../framework/proof/facts.ts';
+import { identical, ifDefined, implies } from '../../framework/proof/facts.ts';
 import { executed, hasRequest } from '../liveness.ts';
 import { type History, votersOf } from '../proof/history.ts';
 import { replicatedStateOf } from '../survival.ts';
@@ -29,11 +29,12 @@ const isSkipped = ({ executions }: History, operation: Operation): boolean =>
   && executions.every(({ state }) => state.operation !== operation);
 
 const isElectedForNext = (r: Replica, c: Constants): boolean =>
-  isFixed(c)
-  || havePromised(
-    votersOf(c.setting, replicatedStateOf(c.setting, r.executor), r.proposer.nextOperation),
-    r,
-    c,
+  implies(!isFixed(c), () =>
+    havePromised(
+      votersOf(c.setting, replicatedStateOf(c.setting, r.executor), r.proposer.nextOperation),
+      r,
+      c,
+    ),
   );
 
 const NO_GAPS = ['executed without gaps', ...EXECUTION];
@@ -54,7 +55,7 @@ export const freshOperations: Proof<Rsl> = {
         using: NO_GAPS,
       },
       'a replica executes one operation at a time': {
-        invariant: { history: (h, c) => c.gap < 0 || !isSkipped(h, c.gap) },
+        invariant: { history: (h, c) => implies(c.gap >= 0, () => !isSkipped(h, c.gap)) },
         using: EXECUTION,
       },
       'so that operation is not skipped': { at: 'leader', hence: 'impossible' },
@@ -66,13 +67,16 @@ export const freshOperations: Proof<Rsl> = {
       always: true,
       hence: {
         state: (r, c, h) =>
-          r.proposer.phase !== 2
-          || !leadsLastView(r, c)
-          || !isElectedForNext(r, c)
-          || executed(r) <= r.proposer.nextOperation
-          || isSkipped(h, r.proposer.nextOperation)
-          || [...r.proposer.received1bs.values()].some(({ votes }) =>
-            votes.has(r.proposer.nextOperation),
+          implies(
+            r.proposer.phase === 2
+              && leadsLastView(r, c)
+              && isElectedForNext(r, c)
+              && executed(r) > r.proposer.nextOperation
+              && !isSkipped(h, r.proposer.nextOperation),
+            () =>
+              [...r.proposer.received1bs.values()].some(({ votes }) =>
+                votes.has(r.proposer.nextOperation),
+              ),
           ),
       },
       using: [
@@ -93,7 +97,7 @@ function isRememberedRightly({ proposer: p }: Replica, { client }: Constants): b
   // The solver does not find a new proposal among the others, so the latest one is named.
   const latest = p.proposed.get(p.nextOperation - 1) ?? [];
   const batches = [p.requestQueue, latest, ...p.proposed.values()];
-  return seqno === undefined || batches.some((batch) => hasRequest(batch, { client, seqno }));
+  return ifDefined(seqno, (seqno) => batches.some((batch) => hasRequest(batch, { client, seqno })));
 }
 
 export const duplicates: Proof<Rsl> = {
@@ -115,12 +119,16 @@ export const duplicates: Proof<Rsl> = {
       state(r, c) {
         const { decided } = r.executor;
         const batch = r.proposer.proposed.get(executed(r));
-        return !leadsLastView(r, c) || !decided || !batch || identical(batch, decided.batch);
+        return implies(leadsLastView(r, c), () =>
+          ifDefined(decided, (vote) =>
+            ifDefined(batch, (proposed) => identical(proposed, vote.batch)),
+          ),
+        );
       },
     },
     using: [...AGREEMENT, 'holds a decision', 'remembers only its proposals'],
   },
   'the leader takes a request for a duplicate only while it is queued or in flight': {
-    invariant: { state: (r, c) => !leadsLastView(r, c) || isRememberedRightly(r, c) },
+    invariant: { state: (r, c) => implies(leadsLastView(r, c), () => isRememberedRightly(r, c)) },
   },
 };

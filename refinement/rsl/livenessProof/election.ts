@@ -3,6 +3,7 @@ import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
+import { ifType, implies } from '../../framework/proof/facts.ts';
 import { viewOf } from '../liveness.ts';
 import { atMost } from '../values.ts';
 import {
@@ -113,14 +114,14 @@ export const election: Proof<Rsl> = {
       state: (r, c) =>
         ballotsOf(r).every((ballot) => isBounded(ballot, c))
         && [...r.election.suspectors].every((index) => maySuspect(index, r.election.view, c))
-        && (r.proposer.phase !== 2
-          || r.election.view.seqno < c.limit
-          || isElectedByLastMembers(r, c)),
+        && implies(r.proposer.phase === 2 && r.election.view.seqno >= c.limit, () =>
+          isElectedByLastMembers(r, c),
+        ),
       packet: ({ src, msg }, c) =>
         ballotsIn(msg).every((ballot) => isBounded(ballot, c))
-        && (msg.type !== 'heartbeat'
-          || !msg.suspicious
-          || maySuspect(c.hosts.indexOf(src), msg.view, c)),
+        && ifType(msg, 'heartbeat', (msg) =>
+          implies(msg.suspicious, () => maySuspect(c.hosts.indexOf(src), msg.view, c)),
+        ),
     },
     using: NO_STRANGERS,
   },
@@ -179,7 +180,7 @@ export const election: Proof<Rsl> = {
       constants: (c) =>
         c.viewSeqno >= 1
         && c.hosts.indexOf(c.leader) === c.viewProposer
-        && (isFixed(c) || atMost(c.inherited, viewOf(c))),
+        && implies(!isFixed(c), () => atMost(c.inherited, viewOf(c))),
     },
   },
 };

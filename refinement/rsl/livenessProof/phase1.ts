@@ -1,5 +1,6 @@
 /** # Why the last leader gets the promises of a quorum */
 import type { Proof } from '../../framework/liveness/proof.ts';
+import { ifDefined, ifType, implies } from '../../framework/proof/facts.ts';
 import { executed } from '../liveness.ts';
 import {
   INTERSECTION,
@@ -37,7 +38,7 @@ const noRivals: Proof<Rsl> = {
         || (p.phase !== 2
           && [...p.received1bs.keys()].every((src) => c.hosts.includes(src) && !c.isLive(src))),
       packet: ({ src, msg }, c) =>
-        msg.type !== '1b' || !c.isLive(src) || isAtMostView(msg.ballot, c),
+        ifType(msg, '1b', (msg) => implies(c.isLive(src), () => isAtMostView(msg.ballot, c))),
     },
     using: [...NO_STRANGERS, INTERSECTION],
   },
@@ -52,10 +53,10 @@ const noRivals: Proof<Rsl> = {
   'so no state reflects a higher ballot': {
     invariant: {
       state: ({ executor, pendingCheckpoint }, c) =>
-        [executor, executor.checkpoint, pendingCheckpoint].every(
-          (state) => state === undefined || isAtMostView(state.maxBallotReflected, c),
+        [executor, executor.checkpoint, pendingCheckpoint].every((state) =>
+          ifDefined(state, (state) => isAtMostView(state.maxBallotReflected, c)),
         ),
-      packet: ({ msg }, c) => msg.type !== 'appStateSupply' || isAtMostView(msg.ballot, c),
+      packet: ({ msg }, c) => ifType(msg, 'appStateSupply', (msg) => isAtMostView(msg.ballot, c)),
     },
     using: [...NO_STRANGERS, 'holds a decision', 'a decided batch is chosen'],
   },
@@ -63,7 +64,9 @@ const noRivals: Proof<Rsl> = {
     bound: { as: 'firstNew', history: (h) => h.proposals.map(({ operation }) => operation) },
     invariant: {
       history: (h, c) =>
-        h.proposals.every(({ ballot, operation }) => isView(ballot, c) || operation < c.firstNew),
+        h.proposals.every(({ ballot, operation }) =>
+          implies(!isView(ballot, c), operation < c.firstNew),
+        ),
     },
     using: ONLY_PROPOSALS,
   },

@@ -1,6 +1,7 @@
 /** # Why the proposals of the last leader are chosen and executed */
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
+import { ifType, implies } from '../../framework/proof/facts.ts';
 import { executed } from '../liveness.ts';
 import {
   type Constants,
@@ -28,7 +29,7 @@ const voting: Proof<Rsl> = {
   },
   'that operation is one of the last members': {
     at: 'leader',
-    hence: { constants: (c) => c.stuck >= 0 && (isFixed(c) || c.stuck >= c.start) },
+    hence: { constants: (c) => c.stuck >= 0 && implies(!isFixed(c), c.stuck >= c.start) },
   },
   'no live replica ever has a checkpoint beyond the operation': {
     forEachLive: 'peer',
@@ -49,11 +50,11 @@ const voting: Proof<Rsl> = {
   'so no live replica reports such a checkpoint': {
     invariant: {
       state: (r, c) =>
-        r.acceptor.lastCheckpointed.every(
-          (checkpoint, index) => !c.isLiveAt(index) || checkpoint <= c.stuck,
+        r.acceptor.lastCheckpointed.every((checkpoint, index) =>
+          implies(c.isLiveAt(index), checkpoint <= c.stuck),
         ),
       packet: ({ src, msg }, c) =>
-        msg.type !== 'heartbeat' || !c.isLive(src) || msg.checkpoint <= c.stuck,
+        ifType(msg, 'heartbeat', (msg) => implies(c.isLive(src), msg.checkpoint <= c.stuck)),
     },
     using: REPORTED_CHECKPOINTS,
   },
@@ -63,19 +64,19 @@ const voting: Proof<Rsl> = {
         r.acceptor.logTruncationPoint <= c.stuck
         && [...r.proposer.proposed.keys()].every((operation) => isInWindow(operation, c)),
       packet: ({ msg }, c) =>
-        (msg.type !== '1b' || msg.logTruncationPoint <= c.stuck)
-        && (msg.type !== 'truncate' || msg.operation <= c.stuck)
-        && (msg.type !== '2a' || isInWindow(msg.operation, c)),
+        ifType(msg, '1b', (msg) => msg.logTruncationPoint <= c.stuck)
+        && ifType(msg, 'truncate', (msg) => msg.operation <= c.stuck)
+        && ifType(msg, '2a', (msg) => isInWindow(msg.operation, c)),
     },
     using: [...REPORTED_CHECKPOINTS, INTERSECTION],
   },
   'so a leader does not skip the operation, and keeps its proposal until it is executed': {
     invariant: {
       state: (r, c) =>
-        r.proposer.phase !== 2
-        || r.proposer.nextOperation <= c.stuck
-        || c.stuck < executed(r)
-        || r.proposer.proposed.has(c.stuck),
+        implies(
+          r.proposer.phase === 2 && r.proposer.nextOperation > c.stuck && c.stuck >= executed(r),
+          () => r.proposer.proposed.has(c.stuck),
+        ),
     },
   },
   'the leader notices that it makes no progress': noticesNoProgress('leader'),

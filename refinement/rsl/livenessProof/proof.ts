@@ -14,6 +14,7 @@
  * The sentences call an arbitrary live replica *the peer*. `terms.ts` has the other names.
  */
 import type { Proof, Proofs } from '../../framework/liveness/proof.ts';
+import { ifDefined, implies } from '../../framework/proof/facts.ts';
 import { executed } from '../liveness.ts';
 import { below, same } from '../values.ts';
 import { catchUp } from './catchUp.ts';
@@ -33,7 +34,7 @@ const invariants: Proof<Rsl> = {
         && (p.phase === 0
           ? below(p.maxBallotSent1a, view)
           : same(p.maxBallotSent1a, view) && (p.phase === 1 || p.phase === 2))
-        && (p.phase !== 2 || !isFixed(c) || p.received1bs.size >= constants.quorum),
+        && implies(p.phase === 2 && isFixed(c), p.received1bs.size >= constants.quorum),
     },
   },
   'a pending checkpoint lies between the saved one and the current state': {
@@ -42,10 +43,13 @@ const invariants: Proof<Rsl> = {
         r.constants.parameters.durable === (r.executor.checkpoint !== undefined)
         && 0 <= saved(r)
         && saved(r) <= executed(r)
-        && (r.pendingCheckpoint === undefined
-          || (r.constants.parameters.durable
-            && saved(r) < r.pendingCheckpoint.operationsComplete
-            && r.pendingCheckpoint.operationsComplete <= executed(r))),
+        && ifDefined(
+          r.pendingCheckpoint,
+          (pending) =>
+            r.constants.parameters.durable
+            && saved(r) < pending.operationsComplete
+            && pending.operationsComplete <= executed(r),
+        ),
     },
   },
   'the counters of a replica are not negative': {

@@ -2,7 +2,7 @@
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
-import { isMajority } from '../../framework/proof/facts.ts';
+import { implies, isMajority } from '../../framework/proof/facts.ts';
 import {
   covers,
   executed,
@@ -119,7 +119,7 @@ const truncation: Proof<Rsl> = {
   },
   'the leader has reached the least such checkpoint, so it knows the voters of that operation': {
     at: 'leader',
-    hence: { state: (r, c) => isFixed(c) || isLeastCheckpointTruncatable(r, c) },
+    hence: { state: (r, c) => implies(!isFixed(c), () => isLeastCheckpointTruncatable(r, c)) },
     using: ['(R17)', ...ALL_CHECKPOINTS],
   },
   'the live replicas are a quorum, so the leader keeps writing a new truncation point': {

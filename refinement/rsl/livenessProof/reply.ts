@@ -1,5 +1,6 @@
 /** # Why an executed request is answered from the reply cache */
 import type { Proof } from '../../framework/liveness/proof.ts';
+import { implies } from '../../framework/proof/facts.ts';
 import { executed, hasRequest, isCached } from '../liveness.ts';
 import type { Execution } from '../proof/history.ts';
 import { AGREEMENT, type Constants, EXECUTION, OWN_STATE, REQUEST, type Rsl } from './terms.ts';
@@ -22,16 +23,25 @@ const answering: Proof<Rsl> = {
     hence: {
       constants: (c) => c.cachedAt >= c.base,
       history: (h, c) =>
-        h.executions.every((each) => each.state.operation !== c.cachedAt || hasReply(each, c)),
+        h.executions.every((each) =>
+          implies(each.state.operation === c.cachedAt, () => hasReply(each, c)),
+        ),
     },
     using: ['lead to the same state'],
   },
   'later operations keep the reply in the cache': {
     invariant: {
       history: (h, c) =>
-        c.base < c.since
-        || h.executions.some((each) => each.state.operation === c.cachedAt && !hasReply(each, c))
-        || h.executions.every((each) => each.state.operation <= c.cachedAt || hasReply(each, c)),
+        implies(
+          c.base >= c.since
+            && h.executions.every((each) =>
+              implies(each.state.operation === c.cachedAt, () => hasReply(each, c)),
+            ),
+          () =>
+            h.executions.every((each) =>
+              implies(each.state.operation > c.cachedAt, () => hasReply(each, c)),
+            ),
+        ),
     },
     using: EXECUTION,
   },
@@ -121,15 +131,24 @@ export const execution: Proof<Rsl> = {
     hence: {
       constants: (c) => c.slot >= c.base && c.base >= c.since,
       history: (h, c) =>
-        h.decisions.every(({ operation, batch }) => operation !== c.slot || hasRequest(batch, c)),
+        h.decisions.every(({ operation, batch }) =>
+          implies(operation === c.slot, () => hasRequest(batch, c)),
+        ),
     },
     using: AGREEMENT,
   },
   'every state after such a batch has the reply in its cache': {
     invariant: {
       history: (h, c) =>
-        h.decisions.some(({ operation, batch }) => operation === c.slot && !hasRequest(batch, c))
-        || h.executions.every((each) => each.state.operation <= c.slot || hasReply(each, c)),
+        implies(
+          h.decisions.every(({ operation, batch }) =>
+            implies(operation === c.slot, () => hasRequest(batch, c)),
+          ),
+          () =>
+            h.executions.every((each) =>
+              implies(each.state.operation > c.slot, () => hasReply(each, c)),
+            ),
+        ),
     },
     using: EXECUTION,
   },

@@ -4,7 +4,7 @@ import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Cause, Line, Proof } from '../../framework/liveness/proof.ts';
-import { isMajority } from '../../framework/proof/facts.ts';
+import { implies, isMajority } from '../../framework/proof/facts.ts';
 import { executed, hasRequest, lastConfiguration, type RslLiveness, viewOf } from '../liveness.ts';
 import type { History } from '../proof/history.ts';
 import { atMost, same } from '../values.ts';
@@ -66,7 +66,7 @@ export const havePromised = (
   );
 
 export const isElectedByLastMembers = (r: Replica, c: Constants): boolean =>
-  isFixed(c) || havePromised(lastConfiguration(r)?.voters, r, c);
+  implies(!isFixed(c), () => havePromised(lastConfiguration(r)?.voters, r, c));
 
 export const isView = (ballot: Ballot, c: Constants): boolean => same(ballot, viewOf(c));
 export const isAtMostView = (ballot: Ballot, c: Constants): boolean => atMost(ballot, viewOf(c));
@@ -78,7 +78,7 @@ export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.e
 
 /** Invariants of the safety proof. */
 export const OWN_STATE = 'the state of the executor';
-/** The sender of an accepted packet is a replica, because no configuration has the index of a stranger. */
+/** The sender of a handled packet is a replica, because no configuration has the index of a stranger. */
 export const NO_STRANGERS = [OWN_STATE];
 export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
 export const REPORTED_CHECKPOINTS = [...ALL_CHECKPOINTS, ...NO_STRANGERS];

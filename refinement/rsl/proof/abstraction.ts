@@ -4,12 +4,15 @@
  * A request takes effect when the first replica executes it. So the ghost state is the latest state that any replica has
  * reached, with a row for each request that has led to it. A read sees a state that was the latest at some time in
  * its round: the next operation of that state was not decided when the round began.
+ *
+ * Campaigns also check a second refinement mapping, `../service.ts`, in which a request takes effect earlier: when it is
+ * chosen. Both moments lie between the request and its reply, so clients cannot distinguish them.
  */
 import type { Batch, Request } from '../../../protocol/rsl/messages.ts';
 import type { AppState } from '../../../spec/apps/application.ts';
 import { Log } from '../../../spec/framework/log.ts';
 import type { ExecutedRequest } from '../../../spec/replication/service.ts';
-import { added, has, identical, keeps } from '../../framework/proof/facts.ts';
+import { added, has, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type {
   Abstraction,
   AbstractProtocol,
@@ -84,9 +87,9 @@ const followsApplication = ({ state, executed }: Ghost, h: History): boolean =>
     const handled = h.setting.application.handle(app, request);
     return (
       handled.reply === reply
-      && (index + 1 < executed.length || identical(handled.state, state.app))
-      && [...executed].every(
-        (row, later) => later <= index || later > index + 1 || identical(handled.state, row.app),
+      && implies(index + 1 >= executed.length, () => identical(handled.state, state.app))
+      && [...executed].every((row, later) =>
+        implies(later > index && later <= index + 1, () => identical(handled.state, row.app)),
       )
     );
   });
@@ -108,7 +111,7 @@ const isReceived = (h: History, { client, seqno, request }: Request, asRead: boo
       && h.setting.replicas.includes(dst)
       && msg.seqno === seqno
       && msg.request === request
-      && (!asRead || msg.isRead === true),
+      && implies(asRead, msg.isRead === true),
   );
 
 /** Ties the requests of the history to the packets that the prover has recorded. */
@@ -153,24 +156,24 @@ export const abstraction: Abstraction<History, Ghost, RslTypes['state'], Sample>
       'only a displaced row is repeated': (ghost, h) =>
         repeatsOnlyDisplaced(h.setting, ghost.executed),
       'an executed batch has its rows': (ghost, h) =>
-        h.executions.every(
-          ({ state }) =>
-            state.operation >= ghost.state.operation
-            || h.decisions.every(
-              ({ operation, batch }) =>
-                operation !== state.operation
-                || entriesOf(h, state, batch).every((entry) => hasRow(ghost, entry)),
+        h.executions.every(({ state }) =>
+          implies(state.operation < ghost.state.operation, () =>
+            h.decisions.every(({ operation, batch }) =>
+              implies(operation === state.operation, () =>
+                entriesOf(h, state, batch).every((entry) => hasRow(ghost, entry)),
+              ),
             ),
+          ),
         ),
       'an entry of the log has a row': (ghost, h) => h.log.every((entry) => hasRow(ghost, entry)),
       'a read may see the latest state': ({ state: { app } }, h, samples) =>
         h.reads.every((read) => has(samples, { ...read, app })),
       'a round may see each state whose next operation does not precede it': (_, h, samples) =>
         h.rounds.every((round) =>
-          h.executions.every(
-            ({ state: { operation, app } }) =>
-              has(h.precedences, { round, operation })
-              || round.reads.every((read) => has(samples, { ...read, app })),
+          h.executions.every(({ state: { operation, app } }) =>
+            implies(!has(h.precedences, { round, operation }), () =>
+              round.reads.every((read) => has(samples, { ...read, app })),
+            ),
           ),
         ),
     },
@@ -204,8 +207,8 @@ export const abstractionLoops: Annotations<History>['loops'] = {
     && hasOnlyRequests(ghost, h)
     && isCacheOfLog(h.setting, ghost.executed, sessionsIn(ghost))
     && repeatsOnlyDisplaced(h.setting, ghost.executed)
-    && entriesOf(h, before.state, batch).every(
-      (entry) => entry.index >= seen.length || hasRow(ghost, entry),
+    && entriesOf(h, before.state, batch).every((entry) =>
+      implies(entry.index < seen.length, () => hasRow(ghost, entry)),
     ),
 
   batchIsExecuted: ({ t, app, index }: Replay) =>

@@ -10,6 +10,7 @@ import type { Decision } from '../../../protocol/rsl/catchUp.ts';
 import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
 import type {
   CachedReply,
+  CastVote,
   MemberConfiguration,
   Message,
   Operation,
@@ -22,7 +23,7 @@ import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { matchesReply } from '../../../spec/replication/service.ts';
-import { has } from '../../framework/proof/facts.ts';
+import { has, ifDefined, ifType, implies } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
 import { promisesCover, reportsOnlyLowerVotes } from '../definitions.ts';
 import { atMost, below, same } from '../values.ts';
@@ -38,12 +39,18 @@ const hasHighestVotes = (
   { votes, logTruncationPoint }: { votes: Votes; logTruncationPoint: Operation },
   included: (ballot: Ballot) => boolean,
 ): boolean =>
-  h.votes.every((vote) => {
-    if (vote.acceptor !== acceptor || vote.operation < logTruncationPoint || !included(vote.ballot))
-      return true;
-    const kept = votes.get(vote.operation);
-    return kept !== undefined && atMost(vote.ballot, kept.ballot);
-  });
+  h.votes.every((vote) =>
+    implies(
+      vote.acceptor === acceptor && vote.operation >= logTruncationPoint && included(vote.ballot),
+      () => {
+        const kept = votes.get(vote.operation);
+        return kept !== undefined && atMost(vote.ballot, kept.ballot);
+      },
+    ),
+  );
+
+const isProposed = (h: History, { ballot, operation, batch }: CastVote): boolean =>
+  has(h.proposals, { ballot, operation, batch });
 
 /** A promise reports the highest vote before its ballot, for each operation that it covers (R10, R11, R12). */
 const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =>
@@ -55,7 +62,7 @@ const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =
   && hasHighestVotes(h, acceptor, promise, (ballot) => below(ballot, promise.ballot));
 
 const isAnnounced = (h: History, ballot: Ballot, before: Operation): boolean =>
-  before <= 0 || isDecidedBefore(h, ballot, before);
+  implies(before > 0, () => isDecidedBefore(h, ballot, before));
 
 /** A proposer may have used a lower ballot, or this one if it is past phase 1. In phase 2, it knows how far. */
 const mayHaveUsed = (
@@ -114,7 +121,7 @@ const isJoining = ({ operationsComplete, configurations }: ExecutedState): boole
   operationsComplete === 0 && configurations?.length === 0;
 
 const isReached = (h: History, e: ExecutedState): boolean =>
-  (isJoining(e) || has(h.executions, executionOf(h.setting, e)))
+  implies(!isJoining(e), () => has(h.executions, executionOf(h.setting, e)))
   && e.operationsComplete >= 0
   && areWellFormed(e.configurations)
   && hasLoggedReplies(h.log, e.replyCache);
@@ -129,8 +136,9 @@ const acceptor: Knowledge = {
     h,
     { constants: { index }, acceptor: { maxBallot } },
   ) =>
-    h.promises.every((promise) => promise.acceptor !== index || atMost(promise.ballot, maxBallot))
-    && h.votes.every((vote) => vote.acceptor !== index || atMost(vote.ballot, maxBallot)),
+    h.promises.every((promise) =>
+      implies(promise.acceptor === index, atMost(promise.ballot, maxBallot)),
+    ) && h.votes.every((vote) => implies(vote.acceptor === index, atMost(vote.ballot, maxBallot))),
   'the log has only votes that were cast (R12)': (
     h,
     { constants: { index }, acceptor: { votes } },
@@ -151,9 +159,8 @@ const proposer: Knowledge = {
     { constants: { index }, proposer: p },
   ) =>
     p.maxBallotSent1a.proposer === index
-    && h.proposals.every(
-      ({ ballot, operation }) =>
-        ballot.proposer !== index || mayHaveUsed(p, ballot, operation < p.nextOperation),
+    && h.proposals.every(({ ballot, operation }) =>
+      implies(ballot.proposer === index, () => mayHaveUsed(p, ballot, operation < p.nextOperation)),
     ),
   'the proposer has true promises for its ballot (R21)': (
     h,
@@ -169,8 +176,8 @@ const proposer: Knowledge = {
     _,
     { acceptor: a, proposer: p },
   ) =>
-    (p.phase !== 1 || promisesCover(p, a.logTruncationPoint))
-    && (p.phase !== 2 || promisesCover(p, p.nextOperation)),
+    implies(p.phase === 1, () => promisesCover(p, a.logTruncationPoint))
+    && implies(p.phase === 2, () => promisesCover(p, p.nextOperation)),
   'the proposer remembers only its proposals (R4)': (
     h,
     { proposer: { proposed, maxBallotSent1a: ballot } },
@@ -201,26 +208,35 @@ const learner: Knowledge = {
 
 const executor: Knowledge = {
   'the executor holds a decision for its next operation (R24)': (h, { executor: e }) =>
-    e.decided === undefined
-    || (!isJoining(e)
-      && has(h.decisions, {
-        ballot: e.decided.ballot,
-        operation: e.operationsComplete,
-        batch: e.decided.batch,
-      })),
+    ifDefined(
+      e.decided,
+      (decided) =>
+        !isJoining(e)
+        && has(h.decisions, {
+          ballot: decided.ballot,
+          operation: e.operationsComplete,
+          batch: decided.batch,
+        }),
+    ),
   'the state of the executor is in the history (R22, R25)': (h, r) => isReached(h, r.executor),
   'a durable replica has a checkpoint': (_, { constants, executor }) =>
-    !constants.parameters.durable || executor.checkpoint !== undefined,
+    implies(constants.parameters.durable, executor.checkpoint !== undefined),
   'the checkpoint is in the history (R22)': (h, { executor: { checkpoint, operationsComplete } }) =>
-    checkpoint === undefined
-    || (isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete),
+    ifDefined(
+      checkpoint,
+      (checkpoint) =>
+        isReached(h, checkpoint) && checkpoint.operationsComplete <= operationsComplete,
+    ),
   'the pending checkpoint is in the history (R22)': (h, { pendingCheckpoint: pending, executor }) =>
-    pending === undefined
-    || (isReached(h, pending) && pending.operationsComplete <= executor.operationsComplete),
+    ifDefined(
+      pending,
+      (pending) =>
+        isReached(h, pending) && pending.operationsComplete <= executor.operationsComplete,
+    ),
   'the catch-up log has only decisions (R24)': (h, { catchUp, executor }) =>
     areDecided(h, catchUp.log)
     && areDecided(h, catchUp.fetched)
-    && (catchUp.fetched.length === 0 || !isJoining(executor)),
+    && implies(catchUp.fetched.length > 0, () => !isJoining(executor)),
 };
 
 const reader: Knowledge = {
@@ -229,32 +245,33 @@ const reader: Knowledge = {
     h,
     { constants: { index }, proposer: p, reads },
   ) =>
-    h.rounds.every(
-      ({ ballot, number }) =>
-        ballot.proposer !== index || mayHaveUsed(p, ballot, number <= reads.rounds),
+    h.rounds.every(({ ballot, number }) =>
+      implies(ballot.proposer === index, () => mayHaveUsed(p, ballot, number <= reads.rounds)),
     ),
   'the leader counts only confirmations of its round (R37)': (
     h,
     { constants: { index }, reads },
   ) => {
     const round = roundOf(reads);
-    return (
-      round === undefined
-      || (has(h.rounds, round)
+    return ifDefined(
+      round,
+      (round) =>
+        has(h.rounds, round)
         && round.ballot.proposer === index
         && [...(reads.round?.confirmedBy ?? [])].every(
           (member) => isReplicaIndex(h, member) && hasConfirmed(h, member, round),
-        ))
+        ),
     );
   },
   'a round waits for all votes that the promises report': (_, { proposer: p, reads: { round } }) =>
-    round === undefined
-    || p.phase !== 2
-    || !same(round.ballot, p.maxBallotSent1a)
-    || [...p.received1bs.values()].every(
-      ({ votes, logTruncationPoint }) =>
-        logTruncationPoint <= round.operation
-        && [...votes.keys()].every((operation) => operation < round.operation),
+    ifDefined(round, (round) =>
+      implies(p.phase === 2 && same(round.ballot, p.maxBallotSent1a), () =>
+        [...p.received1bs.values()].every(
+          ({ votes, logTruncationPoint }) =>
+            logTruncationPoint <= round.operation
+            && [...votes.keys()].every((operation) => operation < round.operation),
+        ),
+      ),
     ),
 };
 
@@ -268,40 +285,45 @@ export const hostInvariants: Knowledge = {
 
 export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   'a promise reports the highest earlier votes (R10)': (h, packet) =>
-    packet.msg.type !== '1b' || isTruthful(h, senderOf(h, packet), packet.msg),
+    ifType(packet.msg, '1b', (msg) => isTruthful(h, senderOf(h, packet), msg)),
   'a `2a` or `2b` has a proposal (R7)': (h, { msg }) =>
-    (msg.type !== '2a' && msg.type !== '2b')
-    || has(h.proposals, { ballot: msg.ballot, operation: msg.operation, batch: msg.batch }),
+    ifType(msg, '2a', (proposal) => isProposed(h, proposal))
+    && ifType(msg, '2b', (vote) => isProposed(h, vote)),
   'a `2b` or `accepted` is a vote of its sender': (h, packet) =>
-    (packet.msg.type !== '2b' && packet.msg.type !== 'accepted')
-    || hasVoted(h, senderOf(h, packet), packet.msg),
+    ifType(packet.msg, '2b', (vote) => hasVoted(h, senderOf(h, packet), vote))
+    && ifType(packet.msg, 'accepted', (vote) => hasVoted(h, senderOf(h, packet), vote)),
   'what a leader announces is decided (R38)': (h, { msg }) =>
-    (msg.type !== 'chosen' || isAnnounced(h, msg.ballot, msg.operation))
-    && (msg.type !== '2a' || isAnnounced(h, msg.ballot, msg.chosen ?? 0)),
+    ifType(msg, 'chosen', (msg) => isAnnounced(h, msg.ballot, msg.operation))
+    && ifType(msg, '2a', (msg) => isAnnounced(h, msg.ballot, msg.chosen ?? 0)),
   'a snapshot is a state of the history (R22)': (h, { msg }) =>
-    msg.type !== 'appStateSupply'
-    || isReached(h, {
-      operationsComplete: msg.operation,
-      app: msg.app,
-      maxBallotReflected: msg.ballot,
-      replyCache: new Map(msg.replyCache),
-      configurations: msg.configurations,
-    }),
+    ifType(msg, 'appStateSupply', (msg) =>
+      isReached(h, {
+        operationsComplete: msg.operation,
+        app: msg.app,
+        maxBallotReflected: msg.ballot,
+        replyCache: new Map(msg.replyCache),
+        configurations: msg.configurations,
+      }),
+    ),
   'what a replica supplies from its log is decided (R24)': (h, { msg }) =>
-    msg.type !== 'decisions' || areDecided(h, msg.decisions),
+    ifType(msg, 'decisions', (msg) => areDecided(h, msg.decisions)),
   'a forwarded request is that of a client (R27)': (h, { msg }) =>
-    msg.type !== 'passedRequest' || has(h.requests, msg.request),
+    ifType(msg, 'passedRequest', (msg) => has(h.requests, msg.request)),
   'a `confirm` is for a round that has begun': (h, { msg }) =>
-    msg.type !== 'confirm' || hasBegun(h, { ballot: msg.ballot, number: msg.round }),
+    ifType(msg, 'confirm', (msg) => hasBegun(h, { ballot: msg.ballot, number: msg.round })),
   'a `confirmed` is a confirmation of its sender': (h, packet) =>
-    packet.msg.type !== 'confirmed'
-    || hasConfirmed(h, senderOf(h, packet), {
-      ballot: packet.msg.ballot,
-      number: packet.msg.round,
-    }),
+    ifType(packet.msg, 'confirmed', (msg) =>
+      hasConfirmed(h, senderOf(h, packet), {
+        ballot: msg.ballot,
+        number: msg.round,
+      }),
+    ),
   'a reply is in the log, or answers a read (R26)': (h, { dst, msg }) =>
-    msg.type !== 'reply'
-    || isLogged(h.log, dst, msg)
-    || h.answers.some((answer) => isAnswer(h, answer, dst, msg)),
+    ifType(
+      msg,
+      'reply',
+      (msg) =>
+        isLogged(h.log, dst, msg) || h.answers.some((answer) => isAnswer(h, answer, dst, msg)),
+    ),
   'no replica sends a request': (_, { msg }) => msg.type !== 'request',
 };

@@ -11,7 +11,7 @@
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Operation, Request } from '../../../protocol/rsl/messages.ts';
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
-import { added, has, identical, keeps } from '../../framework/proof/facts.ts';
+import { added, has, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { atMost, below, same } from '../values.ts';
 import { type History, isQuorum, type Proposal } from './history.ts';
@@ -51,12 +51,11 @@ export const hasPromisedWith = (
     operation,
     (acceptor) =>
       hasPromised(h, acceptor, ballot)
-      && h.votes.every(
-        (vote) =>
-          vote.acceptor !== acceptor
-          || vote.operation !== operation
-          || atMost(ballot, vote.ballot)
-          || allowed(vote.ballot),
+      && h.votes.every((vote) =>
+        implies(
+          vote.acceptor === acceptor && vote.operation === operation && below(vote.ballot, ballot),
+          () => allowed(vote.ballot),
+        ),
       ),
   );
 
@@ -81,7 +80,9 @@ export const everyPair = (
   proposals: readonly Proposal[],
   holds: (a: Proposal, b: Proposal) => boolean,
 ): boolean =>
-  proposals.every((a) => proposals.every((b) => a.operation !== b.operation || holds(a, b)));
+  proposals.every((a) =>
+    proposals.every((b) => implies(a.operation === b.operation, () => holds(a, b))),
+  );
 
 export const haveSameBatch = (a: Proposal, b: Proposal): boolean => identical(a.batch, b.batch);
 
@@ -126,8 +127,10 @@ export const paxos: AbstractProtocol<History> = {
       ),
     'a ballot has one batch for an operation (R3)': (h, next) =>
       added(h.proposals, next.proposals).every((a) =>
-        next.proposals.every(
-          (b) => a.operation !== b.operation || !same(a.ballot, b.ballot) || haveSameBatch(a, b),
+        next.proposals.every((b) =>
+          implies(a.operation === b.operation && same(a.ballot, b.ballot), () =>
+            haveSameBatch(a, b),
+          ),
         ),
       ),
     'a proposal is safe (R5)': (h, next) =>
@@ -140,8 +143,8 @@ export const paxos: AbstractProtocol<History> = {
       added(h.votes, next.votes).every(
         ({ acceptor, ballot }) =>
           acceptor === h.setting.replicas.indexOf(me)
-          && next.promises.every(
-            (promise) => promise.acceptor !== acceptor || atMost(promise.ballot, ballot),
+          && next.promises.every((promise) =>
+            implies(promise.acceptor === acceptor, atMost(promise.ballot, ballot)),
           ),
       ),
     'a vote is for a proposal (R7)': (h, next) =>
@@ -163,7 +166,9 @@ export const paxos: AbstractProtocol<History> = {
 
   lemmas: {
     'a ballot has one batch for an operation (R3)': (h) =>
-      everyPair(h.proposals, (a, b) => !same(a.ballot, b.ballot) || haveSameBatch(a, b)),
+      everyPair(h.proposals, (a, b) =>
+        implies(same(a.ballot, b.ballot), () => haveSameBatch(a, b)),
+      ),
     'a proposal has only requests of clients (R27)': (h) =>
       h.proposals.every((proposal) => isRequested(h, proposal)),
   },
@@ -176,12 +181,10 @@ export const paxos: AbstractProtocol<History> = {
         isQuorum(h, operation, (acceptor) => hasPromised(h, acceptor, ballot)),
       ),
     'a proposal blocks all lower ones with another batch (R6)': (h) =>
-      everyPair(
-        h.proposals,
-        (lower, higher) =>
-          atMost(higher.ballot, lower.ballot)
-          || haveSameBatch(lower, higher)
-          || isBlocked(h, lower),
+      everyPair(h.proposals, (lower, higher) =>
+        implies(below(lower.ballot, higher.ballot) && !haveSameBatch(lower, higher), () =>
+          isBlocked(h, lower),
+        ),
       ),
     'a decided batch is chosen, in no higher ballot (R24)': (h) =>
       h.decisions.every(

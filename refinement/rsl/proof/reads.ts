@@ -9,7 +9,7 @@
  * round's, in which E had not been proposed. It is not higher, because one of those voters has confirmed the round. And it is
  * not lower, because one of them has promised the round's ballot without a vote for E.
  */
-import { added, has, identical, keeps } from '../../framework/proof/facts.ts';
+import { added, has, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { atMost, same } from '../values.ts';
 import { type Confirmation, type History, isQuorum, type Round } from './history.ts';
@@ -44,8 +44,8 @@ export const reads: AbstractProtocol<History> = {
           round.ballot.proposer === h.setting.replicas.indexOf(me)
           && !hasBegun(h, round)
           && areReads(h, round.reads)
-          && h.proposals.every(
-            ({ ballot, operation }) => !same(ballot, round.ballot) || operation < round.operation,
+          && h.proposals.every(({ ballot, operation }) =>
+            implies(same(ballot, round.ballot), operation < round.operation),
           ),
       ),
     'what is decided when a round begins precedes it, and nothing else': (h, next) =>
@@ -64,9 +64,8 @@ export const reads: AbstractProtocol<History> = {
       added(h.confirmations, next.confirmations).every(
         (confirmation) =>
           hasBegun(h, confirmation)
-          && h.votes.every(
-            ({ acceptor, ballot }) =>
-              acceptor !== confirmation.acceptor || atMost(ballot, confirmation.ballot),
+          && h.votes.every(({ acceptor, ballot }) =>
+            implies(acceptor === confirmation.acceptor, atMost(ballot, confirmation.ballot)),
           ),
       ),
 
@@ -95,13 +94,13 @@ export const reads: AbstractProtocol<History> = {
         h.proposals.some(
           (chosen) =>
             chosen.operation === operation
-            && (!same(chosen.ballot, round.ballot) || operation < round.operation)
+            && implies(same(chosen.ballot, round.ballot), operation < round.operation)
             && isQuorum(
               h,
               operation,
               (acceptor) =>
                 hasVoted(h, acceptor, chosen)
-                && (!hasConfirmed(h, acceptor, round) || atMost(chosen.ballot, round.ballot)),
+                && implies(hasConfirmed(h, acceptor, round), atMost(chosen.ballot, round.ballot)),
             ),
         ),
       ),
@@ -109,10 +108,10 @@ export const reads: AbstractProtocol<History> = {
       h.precedences.every(
         ({ round, operation }) =>
           h.executions.some(({ state }) => state.operation === operation)
-          && h.executions.every(
-            ({ state }) =>
-              operation < state.operation
-              || has(h.precedences, { round, operation: state.operation }),
+          && h.executions.every(({ state }) =>
+            implies(operation >= state.operation, () =>
+              has(h.precedences, { round, operation: state.operation }),
+            ),
           ),
       ),
     'an answer is from a state whose next operation does not precede its round': (h) =>

@@ -8,7 +8,7 @@ import type { ExecutedState } from '../../../protocol/rsl/executor.ts';
 import type { Message, Operation, Request } from '../../../protocol/rsl/messages.ts';
 import type { Reads } from '../../../protocol/rsl/reads.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { withFacts } from '../../framework/proof/facts.ts';
+import { implies, withFacts } from '../../framework/proof/facts.ts';
 import type { HostStep } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
 import { replicatedStateOf } from '../survival.ts';
@@ -40,7 +40,7 @@ function receivedRequests({ packet }: ReplicaStep, onlyReads: boolean): readonly
   if (packet?.msg.type !== 'request') return [];
   const { seqno, request, isRead } = packet.msg;
   const received = { client: packet.src, seqno, request };
-  return isWithinLimit(received) && (!onlyReads || isRead === true) ? [received] : [];
+  return isWithinLimit(received) && implies(onlyReads, isRead === true) ? [received] : [];
 }
 
 /** The operation for which a step may propose or vote. */

@@ -6,10 +6,18 @@
  * still has these votes, or higher ones, which are for the same batch.
  */
 import type { Batch, Operation } from '../../../protocol/rsl/messages.ts';
-import { added, has, identical, isMajority, keeps } from '../../framework/proof/facts.ts';
+import {
+  added,
+  has,
+  identical,
+  ifType,
+  implies,
+  isMajority,
+  keeps,
+} from '../../framework/proof/facts.ts';
 import type { AbstractProtocol, Annotations } from '../../framework/proof/layeredProof.ts';
 import { type ReplicatedState, votersAt } from '../survival.ts';
-import { below } from '../values.ts';
+import { atMost } from '../values.ts';
 import { type History, isReplicaIndex, type Proposal } from './history.ts';
 import { isChosen } from './paxos.ts';
 import { hasCheckpointFrom } from './truncation.ts';
@@ -18,20 +26,23 @@ const isReached = (h: History, state: ReplicatedState): boolean =>
   h.executions.some((execution) => identical(execution.state, state));
 
 const areRecorded = (h: History, events: History['events']): boolean =>
-  events.every((event) => event.type !== 'executed' || isReached(h, event.state))
-  && events.every(
-    (event) =>
-      event.type !== 'decided'
-      || (isReached(h, event.state)
+  events.every((event) => ifType(event, 'executed', (event) => isReached(h, event.state)))
+  && events.every((event) =>
+    ifType(
+      event,
+      'decided',
+      (event) =>
+        isReached(h, event.state)
         && h.decisions.some(
           ({ operation, batch }) =>
             operation === event.state.operation && identical(batch, event.batch),
-        )),
+        ),
+    ),
   );
 
 const areEvents = (h: History, executions: History['executions']): boolean =>
-  executions.every(
-    ({ state }) => state.operation === 0 || has(h.events, { type: 'executed', state }),
+  executions.every(({ state }) =>
+    implies(state.operation !== 0, () => has(h.events, { type: 'executed', state })),
   );
 
 function holdsForMajority(
@@ -47,9 +58,10 @@ function holdsForMajority(
 
 /** From this ballot on, no other batch is proposed for the operation. */
 const isFinal = (h: History, { ballot, operation, batch }: Proposal): boolean =>
-  h.proposals.every(
-    (other) =>
-      other.operation !== operation || below(other.ballot, ballot) || identical(other.batch, batch),
+  h.proposals.every((other) =>
+    implies(other.operation === operation && atMost(ballot, other.ballot), () =>
+      identical(other.batch, batch),
+    ),
   );
 
 const hasFinalVote = (h: History, voter: number, operation: Operation, batch: Batch): boolean =>
@@ -80,9 +92,10 @@ export const recovery: AbstractProtocol<History> & Annotations<History> = {
       h.executions.every(({ state }) => votersAt(h.setting, state) !== undefined),
     'the voters of an operation are those in force before it': (h) =>
       h.electorates.every(({ operation, voters }) =>
-        h.executions.every(
-          ({ state }) =>
-            state.operation !== operation || identical(votersAt(h.setting, state), voters),
+        h.executions.every(({ state }) =>
+          implies(state.operation === operation, () =>
+            identical(votersAt(h.setting, state), voters),
+          ),
         ),
       ),
     'from a chosen ballot on, only the decided batch is proposed': (h) =>
@@ -95,20 +108,21 @@ export const recovery: AbstractProtocol<History> & Annotations<History> = {
         ),
       ),
     'a majority has final votes for a decided batch': (h) =>
-      h.events.every(
-        (event) =>
-          event.type !== 'decided'
-          || holdsForMajority(h, event.state, (voter) =>
+      h.events.every((event) =>
+        ifType(event, 'decided', (event) =>
+          holdsForMajority(h, event.state, (voter) =>
             hasFinalVote(h, voter, event.state.operation, event.batch),
           ),
+        ),
       ),
     'a majority has saved the state at which logs may be truncated': (h) =>
-      h.truncatable === 0
-      || h.events.some(
-        ({ type, state }) =>
-          type === 'executed'
-          && state.operation === h.truncatable
-          && holdsForMajority(h, state, (voter) => hasCheckpointFrom(h, voter, h.truncatable)),
+      implies(h.truncatable !== 0, () =>
+        h.events.some(
+          ({ type, state }) =>
+            type === 'executed'
+            && state.operation === h.truncatable
+            && holdsForMajority(h, state, (voter) => hasCheckpointFrom(h, voter, h.truncatable)),
+        ),
       ),
   },
 

@@ -8,7 +8,7 @@
 import type { ReplyCache, Request } from '../../../protocol/rsl/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Log } from '../../../spec/framework/log.ts';
-import { ageOf, countKeys, pigeonhole } from '../../framework/proof/facts.ts';
+import { ageOf, countKeys, implies, pigeonhole } from '../../framework/proof/facts.ts';
 import type { Setting } from '../statement.ts';
 
 /** The clients that were served before some index of the log. */
@@ -30,13 +30,17 @@ export const evictsOldest = (
   after.has(served)
   && ageOf(after, served) === 0
   && Math.min(countKeys(before), capacity) <= countKeys(after)
-  && [...before.keys()].every((client) => after.has(client) || countKeys(after) >= capacity)
+  && [...before.keys()].every((client) =>
+    implies(!after.has(client), () => countKeys(after) >= capacity),
+  )
   && [...before.keys()].every((older) =>
-    [...after.keys()].every(
-      (younger) =>
-        younger === served
-        || (after.has(older) && ageOf(after, older) <= ageOf(after, younger))
-        || ageOf(before, younger) < ageOf(before, older),
+    [...after.keys()].every((younger) =>
+      implies(
+        younger !== served,
+        () =>
+          (after.has(older) && ageOf(after, older) <= ageOf(after, younger))
+          || ageOf(before, younger) < ageOf(before, older),
+      ),
     ),
   );
 
@@ -61,9 +65,10 @@ function isRemembered(
   return (
     latest !== undefined
     && seqno <= latest.seqno
-    && [...cache.keys()].every(
-      (other) =>
-        ageOf(cache, client) <= ageOf(cache, other) || mayBeLater(setting, sessions, other, index),
+    && [...cache.keys()].every((other) =>
+      implies(ageOf(cache, client) > ageOf(cache, other), () =>
+        mayBeLater(setting, sessions, other, index),
+      ),
     )
   );
 }
@@ -79,24 +84,25 @@ const areRowsBefore = (rows: Rows, { lastRows }: Sessions, end: number): boolean
 /** Relates the whole log to the present cache. */
 export const isCacheOfLog = (setting: Setting, rows: Rows, sessions: Sessions): boolean =>
   areRowsBefore(rows, sessions, rows.length)
-  && [...rows].every(
-    (row, index) =>
-      setting.parameters.compatible
-      || isRemembered(setting, sessions, row, index)
-      || isDisplaced(setting, sessions, index),
+  && [...rows].every((row, index) =>
+    implies(
+      !setting.parameters.compatible,
+      () => isRemembered(setting, sessions, row, index) || isDisplaced(setting, sessions, index),
+    ),
   );
 
 /** A client's sequence number fails to rise only after its earlier row was displaced. */
 export const repeatsOnlyDisplaced = (setting: Setting, rows: Rows): boolean =>
   [...rows].every((row, index) => areRowsBefore(rows, row.sessions, index))
   && [...rows].every((row, index) =>
-    [...rows].every(
-      ({ client, seqno }, earlier) =>
-        setting.parameters.compatible
-        || index <= earlier
-        || client !== row.client
-        || seqno < row.seqno
-        || isDisplaced(setting, row.sessions, earlier),
+    [...rows].every(({ client, seqno }, earlier) =>
+      implies(
+        !setting.parameters.compatible
+          && earlier < index
+          && client === row.client
+          && seqno >= row.seqno,
+        () => isDisplaced(setting, row.sessions, earlier),
+      ),
     ),
   );
 
@@ -118,8 +124,8 @@ export function hasCountedOthers(
     row !== undefined
     && pigeonhole(row.sessions.cache, others, members?.administrators ?? [])
     && earlier < index
-    && [...executed].every(
-      ({ client }, between) => between <= earlier || index <= between || others.has(client),
+    && [...executed].every(({ client }, between) =>
+      implies(earlier < between && between < index, () => others.has(client)),
     )
   );
 }

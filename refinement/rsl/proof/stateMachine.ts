@@ -23,7 +23,7 @@ import type {
 // biome-ignore lint/style/noRestrictedImports: see the header
 import { cacheReply, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import { added, foldPrefix, identical, keeps } from '../../framework/proof/facts.ts';
+import { added, foldPrefix, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
 import type { ReplicatedState } from '../survival.ts';
@@ -213,35 +213,35 @@ export const stateMachine: AbstractProtocol<History> = {
           : operation > 0 && isSuccessor(h, execution);
       }),
     'the operations are executed without gaps': (h) =>
-      everyTwo(
-        h,
-        (a, b) =>
-          b.state.operation <= a.state.operation
-          || h.executions.some(({ state }) => state.operation === a.state.operation + 1),
+      everyTwo(h, (a, b) =>
+        implies(a.state.operation < b.state.operation, () =>
+          h.executions.some(({ state }) => state.operation === a.state.operation + 1),
+        ),
       ),
     'a state reflects decisions for all operations before it': (h) =>
-      everyTwo(
-        h,
-        (a, b) =>
-          b.state.operation <= a.state.operation
-          || h.decisions.some(
+      everyTwo(h, (a, b) =>
+        implies(a.state.operation < b.state.operation, () =>
+          h.decisions.some(
             ({ ballot, operation }) =>
               operation === a.state.operation && atMost(ballot, b.reflected),
           ),
+        ),
       ),
     'a decision is for the next operation of a state': (h) =>
       h.decisions.every(({ operation }) =>
         h.executions.some(({ state }) => state.operation === operation),
       ),
     'the same operations lead to the same state': (h) =>
-      everyTwo(h, (a, b) => a.state.operation !== b.state.operation || identical(a.state, b.state)),
+      everyTwo(h, (a, b) =>
+        implies(a.state.operation === b.state.operation, () => identical(a.state, b.state)),
+      ),
     'all states name the same voters for an operation': (h) =>
       everyTwo(h, (a, b) =>
         termsOf(h.setting, a.state).every((x) =>
-          termsOf(h.setting, b.state).every(
-            (y) =>
-              Math.min(x.until, y.until) <= Math.max(x.from, y.from)
-              || identical(x.voters, y.voters),
+          termsOf(h.setting, b.state).every((y) =>
+            implies(Math.min(x.until, y.until) > Math.max(x.from, y.from), () =>
+              identical(x.voters, y.voters),
+            ),
           ),
         ),
       ),
@@ -249,7 +249,9 @@ export const stateMachine: AbstractProtocol<History> = {
       h.electorates.every((electorate) => isNamed(h, electorate)),
     'an operation has one set of voters': (h) =>
       h.electorates.every((a) =>
-        h.electorates.every((b) => a.operation !== b.operation || identical(a.voters, b.voters)),
+        h.electorates.every((b) =>
+          implies(a.operation === b.operation, () => identical(a.voters, b.voters)),
+        ),
       ),
   },
 };

@@ -8,7 +8,7 @@
 import type { Executor } from '../../../protocol/rsl/executor.ts';
 import type { Message, Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { added, has, keeps } from '../../framework/proof/facts.ts';
+import { added, has, ifDefined, ifType, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol, Annotations, Link } from '../../framework/proof/layeredProof.ts';
 import {
   type Checkpoint,
@@ -24,7 +24,7 @@ const durableProgress = ({ checkpoint, operationsComplete }: Executor): Operatio
   checkpoint?.operationsComplete ?? operationsComplete;
 
 const isReported = (h: History, replica: number, operation: Operation): boolean =>
-  operation === 0 || has(h.checkpoints, { replica, operation });
+  implies(operation !== 0, () => has(h.checkpoints, { replica, operation }));
 
 const isOfState = (h: History, { operation }: Checkpoint): boolean =>
   h.executions.some(({ state }) => state.operation === operation);
@@ -40,7 +40,7 @@ const isCheckpointOfQuorum = (h: History, operation: Operation): boolean =>
 
 /** Nothing is claimed of compatible replicas, whose windows may differ. */
 const mayTruncateAt = (h: History, point: Operation): boolean =>
-  h.setting.parameters.compatible || point <= h.truncatable;
+  implies(!h.setting.parameters.compatible, point <= h.truncatable);
 
 const isInWindow = (h: History, { operation }: Proposal): boolean =>
   mayTruncateAt(h, operation - h.setting.parameters.maxLogLength + 1);
@@ -73,21 +73,23 @@ export const truncation: AbstractProtocol<History> &
         (checkpoint) => isReplicaIndex(h, checkpoint.replica) && isOfState(h, checkpoint),
       ),
     'a quorum has checkpoints after all truncated operations (R15)': (h) =>
-      h.truncatable === 0 || isCheckpointOfQuorum(h, h.truncatable),
+      implies(h.truncatable !== 0, () => isCheckpointOfQuorum(h, h.truncatable)),
   },
 
   hostInvariants: {
     'a replica keeps every checkpoint that it has reported (R17)': (h, { constants, executor }) =>
-      h.checkpoints.every(
-        ({ replica, operation }) =>
-          replica !== constants.index || operation <= durableProgress(executor),
+      h.checkpoints.every(({ replica, operation }) =>
+        implies(replica === constants.index, () => operation <= durableProgress(executor)),
       ),
     'the pending checkpoint is not behind the saved one': (
       _,
       { pendingCheckpoint: pending, executor: { checkpoint } },
     ) =>
-      pending === undefined
-      || (checkpoint !== undefined && checkpoint.operationsComplete <= pending.operationsComplete),
+      ifDefined(
+        pending,
+        (pending) =>
+          checkpoint !== undefined && checkpoint.operationsComplete <= pending.operationsComplete,
+      ),
     'the acceptor knows only checkpoints that were reported (R17)': (h, { acceptor }) =>
       acceptor.lastCheckpointed.every((operation, replica) => isReported(h, replica, operation)),
     'the log is truncated only where a quorum has checkpoints (R15)': (h, { acceptor }) =>
@@ -96,10 +98,10 @@ export const truncation: AbstractProtocol<History> &
 
   packetInvariants: {
     'a heartbeat reports a checkpoint of its sender (R17)': (h, packet) =>
-      packet.msg.type !== 'heartbeat' || isReported(h, senderOf(h, packet), packet.msg.checkpoint),
+      ifType(packet.msg, 'heartbeat', (msg) => isReported(h, senderOf(h, packet), msg.checkpoint)),
     'a packet truncates only where a quorum has checkpoints (R15)': (h, { msg }) =>
-      (msg.type !== '1b' || mayTruncateAt(h, msg.logTruncationPoint))
-      && (msg.type !== 'truncate' || mayTruncateAt(h, msg.operation)),
+      ifType(msg, '1b', (msg) => mayTruncateAt(h, msg.logTruncationPoint))
+      && ifType(msg, 'truncate', (msg) => mayTruncateAt(h, msg.operation)),
   },
 
   uses: {

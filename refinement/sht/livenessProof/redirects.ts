@@ -1,6 +1,7 @@
 /** # Why redirects lead to the owner of a key */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
+import { implies } from '../../framework/proof/facts.ts';
 import { ownerAt } from '../definitions.ts';
 import { type Carrier, carrierOf } from '../proof/carriers.ts';
 import { channelOf, type History, isAdopted, isHost, owns, sentBy } from '../proof/history.ts';
@@ -22,7 +23,7 @@ const lastDelegation = (h: History, c: Constants): Carrier => carrierOf(h.carrie
 
 function isAmongLive(h: History, c: Constants): boolean {
   const carrier = lastDelegation(h, c);
-  return c.isLive(carrier.dst) && (isAdopted(h, carrier) || c.isLive(carrier.src));
+  return c.isLive(carrier.dst) && implies(!isAdopted(h, carrier), () => c.isLive(carrier.src));
 }
 
 const hasPassedOn = (h: History, c: Constants): boolean =>
@@ -43,7 +44,10 @@ const inFlight: Proof<Sht> = {
     {
       invariant: {
         history: (h, c) =>
-          isAmongLive(h, c) || !c.everyLive((host) => c.isLive(successorOf(h, host, c))),
+          implies(
+            c.everyLive((host) => c.isLive(successorOf(h, host, c))),
+            () => isAmongLive(h, c),
+          ),
       },
       using: [WELL_FORMED, CLAIMS, 'an order moves'],
     },

@@ -1,6 +1,7 @@
 /** # Why a request is answered */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
+import { ifDefined, implies } from '../../framework/proof/facts.ts';
 import { lastSent, peerOf } from '../definitions.ts';
 import { isAlwaysAnswered } from '../liveness.ts';
 import { lastProcessed } from '../proof/link.ts';
@@ -10,7 +11,7 @@ import type { Sht } from './types.ts';
 type OfHost = (host: Host, c: Sht['constants']) => boolean;
 
 const ofTheHost = (holds: OfHost): { readonly state: OfHost } => ({
-  state: (host, c) => host.constants.me !== c.host || holds(host, c),
+  state: (host, c) => implies(host.constants.me === c.host, () => holds(host, c)),
 });
 
 export const messageIsProcessed: Proof<Sht> = {
@@ -32,7 +33,9 @@ export const requestIsAnswered: Proof<Sht> = {
       invariant: ofTheHost(
         (host, c) =>
           lastSent(peerOf(host, c.client)) === lastProcessed(host, c.client)
-          && (host.received?.src !== c.client || isAlwaysAnswered(host.received.msg.content)),
+          && ifDefined(host.received, ({ src, msg }) =>
+            implies(src === c.client, () => isAlwaysAnswered(msg.content)),
+          ),
       ),
       using: ['an order moves'],
     },
@@ -53,7 +56,10 @@ export const requestIsAnswered: Proof<Sht> = {
     at: 'host',
     hence: {
       state: (host, c) =>
-        host.received !== undefined || peerOf(host, c.client).unacked[0]?.seqno === c.seqno,
+        implies(
+          host.received === undefined,
+          () => peerOf(host, c.client).unacked[0]?.seqno === c.seqno,
+        ),
     },
     using: ['have no gaps'],
   },

@@ -7,7 +7,7 @@
 import { Log } from '../../../spec/framework/log.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import type { State } from '../../../spec/sht/service.ts';
-import { has, identical } from '../../framework/proof/facts.ts';
+import { has, identical, ifDefined, implies } from '../../framework/proof/facts.ts';
 import type { Abstraction } from '../../framework/proof/layeredProof.ts';
 import { isKey } from '../vocabulary.ts';
 import { areOrdered, isSameRow, leadTo } from './execution.ts';
@@ -44,8 +44,10 @@ function isSortedUntil(
   const log = [...executed];
   return (
     log.every((row, index) => has(rows, row) && row.time < end && indices.get(row.time) === index)
-    && rows.every(({ time }) => time >= end || rowAt({ executed, indices }, time)?.time === time)
-    && log.every((a, i) => log.every((b, j) => i >= j || a.time < b.time))
+    && rows.every(({ time }) =>
+      implies(time < end, () => rowAt({ executed, indices }, time)?.time === time),
+    )
+    && log.every((a, i) => log.every((b, j) => implies(i < j, a.time < b.time)))
   );
 }
 
@@ -71,7 +73,9 @@ export const abstraction: Abstraction<History, Ghost, State, unknown> = {
         }),
 
       'sequence numbers increase along the log': ({ executed }) =>
-        [...executed].every((a, i) => [...executed].every((b, j) => i >= j || areOrdered(a, b))),
+        [...executed].every((a, i) =>
+          [...executed].every((b, j) => implies(i < j, () => areOrdered(a, b))),
+        ),
     },
   },
 };
@@ -108,7 +112,7 @@ export const abstractionLoops = {
     return (
       index >= executed.length
       && index <= t.executed.length
-      && (row === undefined || isKey(row.request.key))
+      && ifDefined(row, (row) => isKey(row.request.key))
       && leadTo(rows, index - 1, h.table, map)
     );
   },

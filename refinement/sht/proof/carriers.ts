@@ -6,6 +6,7 @@
  */
 import type { Bound, Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { implies } from '../../framework/proof/facts.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { contains } from '../definitions.ts';
 import { everyKey } from '../vocabulary.ts';
@@ -42,7 +43,7 @@ export const boundsOfCarriers = ({ moves }: Carriers): readonly Bound[] =>
 export const carrierContracts: Readonly<Record<string, Contract>> = {
   carrierOf: {
     ensures: (carrier: Carrier, { initial, moves }: Carriers) =>
-      moves.length > 0 || isSameCarrier(carrier, initial),
+      implies(moves.length === 0, () => isSameCarrier(carrier, initial)),
   },
 
   withCarrier: {

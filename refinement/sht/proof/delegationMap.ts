@@ -10,13 +10,15 @@ import { type DelegationMap, FIRST_KEY } from '../../../protocol/sht/delegationM
 import { KEY_INF, type Key, type KeyRange } from '../../../protocol/sht/keys.ts';
 import type { OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { implies } from '../../framework/proof/facts.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { boundsOfMap, contains, ownerAt } from '../definitions.ts';
 import { everyKey, KEYS } from '../vocabulary.ts';
 
 /** The first range starts at the first key (S1), and the lower bounds increase. */
 export const isWellFormed = (map: DelegationMap): boolean =>
-  map[0]?.low === FIRST_KEY && map.every((a, i) => map.every((b, j) => i >= j || a.low < b.low));
+  map[0]?.low === FIRST_KEY
+  && map.every((a, i) => map.every((b, j) => implies(i < j, a.low < b.low)));
 
 const canLookUp = (map: DelegationMap, key: Key): boolean => isWellFormed(map) && key >= FIRST_KEY;
 
@@ -25,12 +27,14 @@ const isBetween = (map: DelegationMap, key: Key, from: number, to: number): bool
   from >= 0
   && from <= to
   && to < map.length
-  && map.every(({ low }, index) => (index > from || low <= key) && (index <= to || low > key));
+  && map.every(
+    ({ low }, index) => implies(index <= from, low <= key) && implies(index > to, low > key),
+  );
 
 const ownsRange = (map: DelegationMap, range: KeyRange, owner: EndPoint): boolean =>
   everyKey(
     () => [range.low, ...boundsOfMap(map)],
-    (key) => !contains(range, key) || ownerAt(map, key) === owner,
+    (key) => implies(contains(range, key), () => ownerAt(map, key) === owner),
   );
 
 /**
@@ -80,7 +84,7 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
   ownsAll: {
     requires: (map: DelegationMap) => isWellFormed(map),
     ensures: (result: boolean, map: DelegationMap, range: KeyRange, owner: EndPoint) =>
-      !result || ownsRange(map, range, owner),
+      implies(result, () => ownsRange(map, range, owner)),
     unfolds,
   },
 

@@ -9,7 +9,7 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { type Key, requestWasSent, type Value } from '../../../spec/sht/service.ts';
-import { added, keeps } from '../../framework/proof/facts.ts';
+import { added, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { contains, keysOf } from '../definitions.ts';
 import { everyKey, isKey, KEYS } from '../vocabulary.ts';
@@ -28,7 +28,7 @@ function isValueAt(
   const setsKey = (row: Execution): boolean =>
     row.request.type === 'set' && row.request.key === key && row.time <= time;
   const isLatest = (row: Execution): boolean =>
-    rows.every((other) => !setsKey(other) || other.time <= row.time);
+    rows.every((other) => implies(setsKey(other), other.time <= row.time));
   return (
     (value === initial && !rows.some(setsKey))
     || rows.some((row) => setsKey(row) && row.reply === value && isLatest(row))
@@ -38,8 +38,8 @@ function isValueAt(
 /** Distinct rows have distinct times. Between one client and one server, both sequence numbers increase with time. */
 export function areOrdered(a: Execution, b: Execution): boolean {
   const isSamePair = a.client === b.client && a.server === b.server;
-  if (a.time < b.time) return !isSamePair || (a.seqno < b.seqno && a.replySeqno < b.replySeqno);
-  return a.time > b.time || isSameRow(a, b);
+  if (a.time < b.time) return implies(isSamePair, a.seqno < b.seqno && a.replySeqno < b.replySeqno);
+  return implies(a.time <= b.time, () => isSameRow(a, b));
 }
 
 export const isSameRow = (a: Execution, b: Execution): boolean =>

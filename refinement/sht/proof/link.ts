@@ -13,7 +13,7 @@ import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import { Log } from '../../../spec/framework/log.ts';
 import { replyWasExecuted } from '../../../spec/sht/service.ts';
-import { has } from '../../framework/proof/facts.ts';
+import { has, ifDefined, ifType, implies } from '../../framework/proof/facts.ts';
 import type { Conditions } from '../../framework/proof/layeredProof.ts';
 import {
   boundsOfMap,
@@ -48,9 +48,12 @@ function isDelegation(h: History, carrier: Carrier, content: Content): boolean {
     && everyKey(
       () => [range.low, range.high, ...keysOf(table), ...boundsOf(h)],
       (key) =>
-        isAdopted(h, carrier)
-        || (isSameCarrier(carrierOf(h.carriers, key), carrier) === contains(range, key)
-          && table.get(key) === (contains(range, key) ? h.table.get(key) : undefined)),
+        implies(
+          !isAdopted(h, carrier),
+          () =>
+            isSameCarrier(carrierOf(h.carriers, key), carrier) === contains(range, key)
+            && table.get(key) === (contains(range, key) ? h.table.get(key) : undefined),
+        ),
     )
   );
 }
@@ -79,14 +82,17 @@ const everyPeer = ({ peers }: Host, holds: (peer: Peer, id: EndPoint) => boolean
 
 export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   'a delegation carries its keys, and a reply is in the log': (h, { src, dst, msg }) =>
-    msg.type !== 'single' || isTrue(h, src, dst, msg),
+    ifType(msg, 'single', (msg) => isTrue(h, src, dst, msg)),
 
   'the replies to a batch are in the log': (h, packet) =>
-    packet.msg.type !== 'answer'
-    || singlesIn(packet).every((msg) => isLogged(h, packet.src, packet.dst, msg)),
+    implies(packet.msg.type === 'answer', () =>
+      singlesIn(packet).every((msg) => isLogged(h, packet.src, packet.dst, msg)),
+    ),
 
   'a host acknowledges only delegations that it has accepted (S19)': (h, { src, dst, msg }) =>
-    msg.type !== 'ack' || !isHost(h, dst) || msg.seqno <= channelOf(h, dst, src).accepted,
+    ifType(msg, 'ack', (msg) =>
+      implies(isHost(h, dst), () => msg.seqno <= channelOf(h, dst, src).accepted),
+    ),
 
   'only clients send batches (S21)': (_, { msg }) => msg.type !== 'ask',
 };
@@ -128,18 +134,22 @@ export const hostInvariants: Conditions<[h: History, host: Host]> = {
     ),
 
   'the pending message is the last one accepted from its sender (S7)': (_, host) =>
-    host.received === undefined
-    || (host.received.dst === host.constants.me
-      && host.received.msg.seqno === host.peers.get(host.received.src)?.accepted),
+    ifDefined(
+      host.received,
+      (received) =>
+        received.dst === host.constants.me
+        && received.msg.seqno === host.peers.get(received.src)?.accepted,
+    ),
 
   'a pending message from a host is a delegation (S21)': (h, { constants, received }) =>
-    received === undefined
-    || !isHost(h, received.src)
-    || isTrue(h, received.src, constants.me, received.msg),
+    ifDefined(received, (received) =>
+      implies(isHost(h, received.src), () => isTrue(h, received.src, constants.me, received.msg)),
+    ),
 
   'a pending request was received (S7)': (h, { received }) =>
-    received === undefined
-    || requestsIn(received).every((each) => isKey(each.msg.request.key) && has(h.received, each)),
+    ifDefined(received, (received) =>
+      requestsIn(received).every((each) => isKey(each.msg.request.key) && has(h.received, each)),
+    ),
 
   'an order moves own keys to another host (S18)': (h, { constants: { me }, orders }) =>
     orders.every(
@@ -149,18 +159,19 @@ export const hostInvariants: Conditions<[h: History, host: Host]> = {
         && !isEmpty(range)
         && everyKey(
           () => [range.low, ...boundsOf(h)],
-          (key) => !contains(range, key) || owns(h, me, key),
+          (key) => implies(contains(range, key), () => owns(h, me, key)),
         ),
     ),
 
   'orders share no key, and a compatible host has none (S18)': (_, { constants, orders }) =>
     orders.every(({ range }, index) => sharesNoKey(orders, range, index))
-    && (!constants.parameters.compatible || orders.length === 0),
+    && implies(constants.parameters.compatible, orders.length === 0),
 
   'a host never reuses the sequence numbers of an executed request (S17)': (h, host) =>
-    h.executions.every(
-      ({ client, server, seqno, replySeqno }) =>
-        server !== host.constants.me
-        || (seqno <= lastProcessed(host, client) && replySeqno <= lastSent(peerOf(host, client))),
+    h.executions.every(({ client, server, seqno, replySeqno }) =>
+      implies(
+        server === host.constants.me,
+        () => seqno <= lastProcessed(host, client) && replySeqno <= lastSent(peerOf(host, client)),
+      ),
     ),
 };

@@ -7,7 +7,7 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { identical } from '../../framework/proof/facts.ts';
+import { identical, ifDefined, implies } from '../../framework/proof/facts.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 import { hasNoGaps, lastSent, peerOf, singlesIn } from '../definitions.ts';
 import { replyIn } from '../statement.ts';
@@ -56,7 +56,9 @@ function hasServed({ state, admitted, src, peer }: Serving, count: number): bool
     && hasNoGaps(now)
     && miscountedBytes(now) === miscountedBytes(peer)
     && [...admitted.peers].every(([id]) => state.peers.has(id))
-    && [...state.peers].every(([id, each]) => id === src || identical(each, admitted.peers.get(id)))
+    && [...state.peers].every(([id, each]) =>
+      implies(id !== src, () => identical(each, admitted.peers.get(id))),
+    )
   );
 }
 
@@ -64,7 +66,7 @@ function hasServed({ state, admitted, src, peer }: Serving, count: number): bool
 function fits(answer: Content, request: Request | undefined): boolean {
   const reply = ofType(answer, 'reply');
   if (reply !== undefined) return request?.type === 'get' && request.key === reply.key;
-  return answer.type !== 'done' || request?.type === 'set';
+  return implies(answer.type === 'done', request?.type === 'set');
 }
 
 /** The requests so far were executed as the rules say, on the host's own table. */
@@ -88,9 +90,8 @@ function hasExecuted(variables: Serving, history: History): boolean {
 /** Whether a message is no reply, or one of the answers. */
 function isAmong(answers: Answers, { seqno, content }: SingleMessage): boolean {
   const reply = replyIn(content);
-  return (
-    reply === undefined
-    || answers.some((answer) => answer.seqno === seqno && identical(replyIn(answer.content), reply))
+  return ifDefined(reply, (reply) =>
+    answers.some((answer) => answer.seqno === seqno && identical(replyIn(answer.content), reply)),
   );
 }
 
@@ -117,9 +118,11 @@ export const loops = {
   /** No client so far has used a number above `highest`. */
   evictClientsIfFull: ({ h, highest }: Eviction, seen: readonly (readonly [EndPoint, Peer])[]) =>
     highest >= h.forgotten
-    && seen.every(
-      ([id, peer]) =>
-        h.constants.hosts.includes(id) || (highest >= peer.accepted && highest >= lastSent(peer)),
+    && seen.every(([id, peer]) =>
+      implies(
+        !h.constants.hosts.includes(id),
+        () => highest >= peer.accepted && highest >= lastSent(peer),
+      ),
     ),
 
   /** So a chunk ends after the first key at the earliest. */

@@ -7,7 +7,7 @@
  * Each key has exactly one last delegation. So it is either in that delegation or at its recipient, and nowhere else.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { identical } from '../../framework/proof/facts.ts';
+import { identical, implies } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import { everyHost, everyKey } from '../vocabulary.ts';
 import { carrierOf, isSameCarrier } from './carriers.ts';
@@ -40,7 +40,9 @@ export const ownership: AbstractProtocol<History> = {
       }),
 
     'a host adds only to its own list of delegations': (h, next, me) =>
-      everyHost(h, (src) => src === me || identical(sentBy(next, src), sentBy(h, src))),
+      everyHost(h, (src) =>
+        implies(src !== me, () => identical(sentBy(next, src), sentBy(h, src))),
+      ),
 
     'only its owner moves a key, in a new delegation to a host': (h, next, me) =>
       everyKey(
@@ -48,13 +50,14 @@ export const ownership: AbstractProtocol<History> = {
         (key) => {
           const carrier = carrierOf(next.carriers, key);
           const { src, dst, seqno } = carrier;
-          return (
-            isSameCarrier(carrier, carrierOf(h.carriers, key))
-            || (owns(h, me, key)
+          return implies(
+            !isSameCarrier(carrier, carrierOf(h.carriers, key)),
+            () =>
+              owns(h, me, key)
               && src === me
               && isHost(h, dst)
               && seqno > channelOf(h, src, dst).sent
-              && seqno <= channelOf(next, src, dst).sent)
+              && seqno <= channelOf(next, src, dst).sent,
           );
         },
       ),

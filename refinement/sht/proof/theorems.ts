@@ -8,6 +8,7 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Content, Message, SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import { ifDefined, implies } from '../../framework/proof/facts.ts';
 import type { LayeredProof } from '../../framework/proof/layeredProof.ts';
 import { contains, keysOf, peerOf } from '../definitions.ts';
 import { boundsOfHosts, claims } from '../statement.ts';
@@ -33,10 +34,11 @@ const everyInFlight = (
   sent.every(({ src, dst, msg }) => {
     if (msg.type !== 'single') return true;
     const delegation = ofType(msg.content, 'delegate');
-    return (
-      delegation === undefined
-      || hosts.every((host) => host.constants.me !== dst || msg.seqno <= lastProcessed(host, src))
-      || holds({ ...delegation, src, dst, seqno: msg.seqno })
+    return ifDefined(delegation, (content) =>
+      implies(
+        hosts.some((host) => host.constants.me === dst && msg.seqno > lastProcessed(host, src)),
+        () => holds({ ...content, src, dst, seqno: msg.seqno }),
+      ),
     );
   });
 
@@ -57,7 +59,7 @@ function isRetained(h: History, hosts: readonly Host[], key: Key): boolean {
   const indices = new Set(hosts.keys());
   const holdsAt = (name: EndPoint, holds: (host: Host) => boolean): boolean =>
     indices.has(h.hosts.indexOf(name))
-    && hosts.every((host) => host.constants.me !== name || holds(host));
+    && hosts.every((host) => implies(host.constants.me === name, () => holds(host)));
   const hasKey = (msg: SingleMessage | undefined): boolean => {
     const delegation = ofType(msg?.content, 'delegate');
     return delegation !== undefined && contains(delegation.range, key);
@@ -72,7 +74,7 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
     everyInFlight(hosts, sent, ({ range }) =>
       everyKey(
         () => [range.low, ...boundsOfHosts(hosts)],
-        (key) => !contains(range, key) || !hosts.some((host) => claims(host, key)),
+        (key) => implies(contains(range, key), () => !hosts.some((host) => claims(host, key))),
       ),
     ),
 
@@ -81,7 +83,9 @@ export const theorems: LayeredProof<History, Host, Message>['theorems'] = {
       everyKey(
         () => [delegation.range.low, ...boundsOf(h)],
         (key) =>
-          !contains(delegation.range, key) || isSameCarrier(delegation, carrierOf(h.carriers, key)),
+          implies(contains(delegation.range, key), () =>
+            isSameCarrier(delegation, carrierOf(h.carriers, key)),
+          ),
       ),
     ),
 

@@ -7,7 +7,7 @@
 // biome-ignore lint/style/noRestrictedImports: any measure will do, if the protocol subtracts what it has added
 import { bytesOf, type SingleMessage } from '../../../protocol/sht/messages.ts';
 import type { Peer } from '../../../protocol/sht/singleDelivery.ts';
-import { foldPrefix } from '../../framework/proof/facts.ts';
+import { foldPrefix, implies } from '../../framework/proof/facts.ts';
 import type { Contract } from '../../framework/proof/layeredProof.ts';
 
 type Messages = readonly SingleMessage[];
@@ -57,7 +57,7 @@ export const bytesContracts: Readonly<Record<string, Contract>> = {
   bytesOf: { hidesArguments: true },
 
   totalBytes: {
-    ensures: (sum: number, messages: Messages) => messages.length > 0 || sum === 0,
+    ensures: (sum: number, messages: Messages) => implies(messages.length === 0, sum === 0),
     hidesArguments: true,
   },
 
@@ -76,7 +76,7 @@ export const bytesContracts: Readonly<Record<string, Contract>> = {
 
   acknowledge: {
     ensures: (after: Peer, before: Peer, seqno: number) =>
-      seqno < before.acked || miscountedBytes(after) === miscountedBytes(before),
+      implies(seqno >= before.acked, () => miscountedBytes(after) === miscountedBytes(before)),
     by: ({ unacked: rest }: Peer, { unacked }: Peer) =>
       haveSameBytes(unacked, rest, unacked.length - rest.length),
     isTransparent: true,

@@ -36,7 +36,7 @@ export const rslEvasions: readonly PlantedChange[] = [
   evasion("a client's latest request is executed again", [
     inProtocol('replyCache', 'latest.seqno >= seqno', 'latest.seqno > seqno'),
     inProof('stateMachine', 'seqno <= latest.seqno', 'seqno < latest.seqno'),
-    inProof('sessions', 'seqno < row.seqno', 'seqno <= row.seqno'),
+    inProof('sessions', 'seqno >= row.seqno', 'seqno > row.seqno'),
   ]),
   evasion('a large reply cache holds one client too few', [
     inProtocol(
