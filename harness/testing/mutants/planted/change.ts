@@ -10,6 +10,8 @@ export interface PlantedChange {
   readonly subject?: string | undefined;
   /** Set if only safety is to be checked. */
   readonly property?: 'safety';
+  /** Set if the prover must reject the bug before any obligation, with a message that includes this text. */
+  readonly rejectedWith?: string;
   readonly patches: readonly Patch[];
 }
 

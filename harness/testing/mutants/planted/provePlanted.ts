@@ -1,7 +1,8 @@
 /**
  * # Planted changes, against the prover
  *
- * No bug may be proved, and every refactoring must be. The summary counts the bugs that have a counterexample.
+ * Every bug must be refused, and every refactoring must be proved. The summary counts the bugs that have a
+ * counterexample.
  */
 
 import { PatchedBuild } from '../patchedBuild.ts';
@@ -43,10 +44,19 @@ interface Result {
 const describe = ({ verdict, detail }: ProofResult): string =>
   detail === undefined ? verdict : `${verdict}: ${detail}`;
 
-function complaintOf({ isBug }: PlantedChange, { verdict }: ProofResult): string | undefined {
+/** Code that the prover cannot read does not count as refused: correct code would get the same verdict. */
+export function complaintOf(
+  { isBug, rejectedWith }: Pick<PlantedChange, 'isBug' | 'rejectedWith'>,
+  { verdict, cause, detail = '' }: ProofResult,
+): string | undefined {
   if (verdict === 'crashed') return 'the prover crashes';
-  if (isBug === (verdict !== 'proved')) return undefined;
-  return isBug ? 'a bug is proved' : 'a refactoring is not proved';
+  if (!isBug) return verdict === 'proved' ? undefined : 'a refactoring is not proved';
+  if (verdict === 'proved') return 'a bug is proved';
+  const isRefused =
+    rejectedWith === undefined
+      ? verdict === 'counterexample' || cause === 'unproved'
+      : detail.includes(rejectedWith);
+  return isRefused ? undefined : `the prover has not checked a bug: ${cause ?? verdict}`;
 }
 
 function formatResults(results: ReadonlyMap<PlantedChange, Result>): string {

@@ -465,7 +465,10 @@ export const rsl: readonly PlantedChange[] = [
   ...deployment,
   tunable(FIXED, 'spec/rsl/parameters.ts', 'cachedReplies'),
   tunable(MEMBERS, 'spec/rsl/parameters.ts', 'window'),
-  tunable(FIXED, 'impl/rsl/parameters.ts', 'storeBytes'),
+  {
+    ...tunable(FIXED, 'impl/rsl/parameters.ts', 'storeBytes'),
+    rejectedWith: 'servers that differ in `maxStateBytes`',
+  },
   ...refactorings,
   ...safeButNotLive,
   ...manual,
