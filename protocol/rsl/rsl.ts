@@ -17,7 +17,7 @@
  * It proposes those batches again, and fills the gaps between them. After that, a request needs only phase 2: the leader
  * proposes, the replicas vote, and each one that counts a quorum of votes executes the batch.
  *
- * At first, read only these actions, and skip every branch on `compatible`, `chosen` and `configurations`.
+ * At first, read only these actions, and skip every branch on a mode, on `chosen` and on `configurations`.
  *
  * ## The other actions, by purpose
  *

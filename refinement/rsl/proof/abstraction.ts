@@ -6,7 +6,7 @@
  * its round: the next operation of that state was not decided when the round began.
  *
  * Campaigns also check a second refinement mapping, `../service.ts`, in which a request takes effect earlier: when it is
- * chosen. Both moments lie between the request and its reply, so clients cannot distinguish them.
+ * chosen. Both points lie between the request and its reply, so clients cannot distinguish them.
  */
 import type { Batch, Request } from '../../../protocol/rsl/messages.ts';
 import type { AppState } from '../../../spec/apps/application.ts';

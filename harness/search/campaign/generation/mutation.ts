@@ -106,6 +106,14 @@ export const toSlug = (name: string): string =>
 
 const MAX_SUGGESTIONS = 5;
 
+/** A name that quotes a clause changes with its sentence. Commands and failure files may have the released one. */
+const RELEASED_NAMES: ReadonlyMap<string, string> = new Map([
+  [
+    'decide lacks the clause "the operation is known to be chosen"',
+    'decide lacks the clause "a quorum has voted for the operation"',
+  ],
+]);
+
 /** The input may call an action of `system` by its stored name. Throws a UsageError with suggestions if nothing matches. */
 export function findMutation(
   mutations: readonly AnyMutation[],
@@ -115,8 +123,10 @@ export function findMutation(
   const slug = toSlug(input);
   const withoutHyphens = (text: string): string => text.replaceAll('-', '');
   const matches = (name: string): boolean => withoutHyphens(toSlug(name)) === withoutHyphens(slug);
-  const found = mutations.find(
-    ({ name }) => matches(name) || matches(storedActionNames(system).encodeAll(name)),
+  const found = mutations.find(({ name }) =>
+    [name, storedActionNames(system).encodeAll(name), RELEASED_NAMES.get(name) ?? name].some(
+      matches,
+    ),
   );
   if (found !== undefined) return found;
   const names = mutations.map(({ name }) => toSlug(name));
