@@ -5,6 +5,7 @@
  * server in each full garbage collection and whenever the map doubles, and would need a second index for ranges. Pages
  * lie outside the heap, and a snapshot is their concatenation.
  */
+import type { Scratch } from '../framework/durable.ts';
 import { type EntryLimits, EntryPage, headBytesOf, indexOf } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
@@ -123,8 +124,8 @@ export class PagedMap {
       return chunks.return(undefined);
     };
     return {
-      next() {
-        const result = chunks.next();
+      next(scratch: Scratch) {
+        const result = chunks.next(scratch);
         return result.done ? close() : result;
       },
       return: close,

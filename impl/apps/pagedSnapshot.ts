@@ -4,6 +4,7 @@
  * It reads the live pages in key order. For each key that changes before it is read, it keeps the previous value. So its
  * memory grows with the writes, whereas copying pages on write would soon copy all of them.
  */
+import type { Scratch } from '../framework/durable.ts';
 import { type EntryPage, encodeEntry, indexOf, type Run } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { OrderedKeys } from './orderedKeys.ts';
@@ -34,6 +35,39 @@ const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
   end === undefined || key < end;
 
 const successor = (key: ByteString): ByteString => `${key}\0`;
+
+/** The runs of the next chunk. */
+class PendingChunk {
+  readonly #maxBytes: number;
+  readonly #runs: Uint8Array[] = [];
+  length = 0;
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
+  }
+
+  fits(bytes: number): boolean {
+    return this.length === 0 || this.length + bytes <= this.#maxBytes;
+  }
+
+  add(run: Uint8Array): void {
+    this.#runs.push(run);
+    this.length += run.length;
+  }
+
+  /** Returns a copy of the runs, and starts the next chunk. */
+  take(scratch: Scratch): Uint8Array {
+    const { length } = this;
+    const bytes = scratch && length <= scratch.length ? scratch : Buffer.allocUnsafe(length);
+    let offset = 0;
+    for (const run of this.#runs.splice(0)) {
+      bytes.set(run, offset);
+      offset += run.length;
+    }
+    this.length = 0;
+    return bytes.subarray(0, length);
+  }
+}
 
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
@@ -77,27 +111,26 @@ export class PagedSnapshot {
   }
 
   /** Yields the encoded entries. Only a single run of entries makes a chunk of over `chunkBytes`. */
-  *read(tailFrom: (key: ByteString) => PageTail, chunkBytes: number): Generator<Uint8Array> {
-    let pending: Uint8Array[] = [];
-    let length = 0;
+  *read(
+    tailFrom: (key: ByteString) => PageTail,
+    chunkBytes: number,
+  ): Generator<Uint8Array, void, Scratch> {
+    const chunk = new PendingChunk(chunkBytes);
+    let scratch: Scratch;
     while (this.#cursor !== undefined) {
-      const run = this.#advance(tailFrom(this.#cursor));
-      if (run === undefined) continue;
-      const { bytes, isView } = run;
-      if (length + bytes.length < chunkBytes) {
-        pending.push(bytes);
-        length += bytes.length;
+      const tail = tailFrom(this.#cursor);
+      // Pages change while this generator is suspended, so a chunk must end before a view that may not fit is taken.
+      if (!chunk.fits(tail.page.usedBytes)) {
+        scratch = yield chunk.take(scratch);
         continue;
       }
-      // The pages may change while this generator is suspended.
-      const next = isView ? Buffer.from(bytes) : bytes;
-      if (length > 0) yield Buffer.concat(pending, length);
-      const isWholeChunk = next.length >= chunkBytes;
-      if (isWholeChunk) yield next;
-      pending = isWholeChunk ? [] : [next];
-      length = isWholeChunk ? 0 : next.length;
+      const run = this.#advance(tail);
+      if (run === undefined) continue;
+      if (!chunk.fits(run.bytes.length)) scratch = yield chunk.take(scratch);
+      if (run.isView || run.bytes.length < chunkBytes) chunk.add(run.bytes);
+      else scratch = yield run.bytes;
     }
-    if (length > 0) yield Buffer.concat(pending, length);
+    if (chunk.length > 0) yield chunk.take(scratch);
   }
 
   /** Moves the cursor past a run of unchanged entries, a changed key or a gap. Returns the entries that it has passed. */

@@ -3,6 +3,7 @@
  *
  * Takes and restores snapshots of any service. A service without a `snapshot` method produces a single chunk.
  */
+import type { Scratch } from '../framework/durable.ts';
 import type { Service, ServiceClass } from './service.ts';
 
 /** The state being restored exceeds the service's budget. */
@@ -22,8 +23,8 @@ export function snapshotOf(app: Service): Iterator<Uint8Array> {
   // Generators are lazy, so run this one up to its first chunk now.
   let first: IteratorResult<Uint8Array> | undefined = rest.next();
   return {
-    next() {
-      const result = first ?? rest.next();
+    next(scratch: Scratch) {
+      const result = first ?? rest.next(scratch);
       first = undefined;
       return result;
     },

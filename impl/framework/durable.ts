@@ -24,6 +24,12 @@ export type RecordParts = readonly Uint8Array[];
 /** A part of a snapshot that is read back as a unit. It may be supplied as one buffer or several. */
 export type SnapshotChunk = Uint8Array | RecordParts;
 
+/**
+ * A reader that keeps no chunk may pass a buffer to a snapshot's `next`, which may then return the chunk in it.
+ * Otherwise the chunks of a large state cause many full garbage collections.
+ */
+export type Scratch = Uint8Array | undefined;
+
 /** A host's interface to its write-ahead log and snapshots. */
 export interface Storage {
   /**

@@ -9,7 +9,7 @@
 import type { ServiceClass } from '../apps/service.ts';
 import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
-import type { SnapshotChunk } from '../framework/durable.ts';
+import type { Scratch, SnapshotChunk } from '../framework/durable.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import {
   array,
@@ -109,9 +109,9 @@ const prepend = (
   chunks: Iterator<Chunk>,
   rest: Iterator<SnapshotChunk>,
 ): Iterator<SnapshotChunk> => ({
-  next() {
+  next(scratch: Scratch) {
     const chunk = chunks.next();
-    return chunk.done ? rest.next() : { done: false, value: encodeChunk(chunk.value) };
+    return chunk.done ? rest.next(scratch) : { done: false, value: encodeChunk(chunk.value) };
   },
   return: () => rest.return?.() ?? { done: true, value: undefined },
 });

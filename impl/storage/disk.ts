@@ -37,7 +37,7 @@ export interface Flushable {
 
 /** An append-only file. */
 export interface DiskFile extends Flushable {
-  /** Appends the parts in order. The caller must not modify them afterwards. */
+  /** Appends the parts in order. The caller may then reuse their memory. */
   append(parts: readonly Uint8Array[]): void;
   /** Flushes in flight still complete. Afterwards only `close` may be called. */
   close(): void;

@@ -56,7 +56,7 @@ export class DurableNetwork implements HostNetwork {
     };
     store.onWork = () => {
       const pause = PAUSE_FACTOR * (performance.now() - this.#lastSnapshotWriteAt);
-      this.#scheduleSnapshotWrite(Math.min(pause, MAX_PAUSE_MS));
+      this.#scheduleSnapshotWrite(Math.max(Math.min(pause, MAX_PAUSE_MS), store.snapshotSlackMs));
     };
   }
 

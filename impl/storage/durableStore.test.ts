@@ -128,6 +128,31 @@ describe('a durable store', () => {
     expect(store.isLong).toBe(true);
   });
 
+  test('a snapshot may pause only while it is far ahead of the log', () => {
+    const store = DurableStore.open(new SimulatedDisk(), IDENTITY, 'id');
+    store.recover(new Ledger());
+    store.save([Buffer.alloc(500_000)].values());
+    store.writeSnapshot(100_000);
+    expect(store.snapshotSlackMs).toBeGreaterThan(0);
+    store.write([Buffer.alloc(20_000)]);
+    expect(store.snapshotSlackMs).toBe(0);
+  });
+
+  test('recovers chunks that shared a buffer, and a long record with an empty part', () => {
+    const disk = new SimulatedDisk();
+    const store = DurableStore.open(disk, IDENTITY, 'id');
+    store.recover(new Ledger());
+    let count = 0;
+    store.save({ next: (scratch) => ({ done: ++count > 3, value: scratch.fill(count) }) });
+    for (let step = 0; step < 30; step++) store.writeSnapshot(10_000);
+    store.write([Buffer.alloc(2 ** 20, 4), new Uint8Array(new ArrayBuffer(0))]);
+    const read = [];
+    const redo = (bytes) => read.push(bytes[0], bytes.at(-1));
+    const host = { redo, restore: (chunks) => Array.from(chunks, redo), restarted() {} };
+    DurableStore.open(disk, IDENTITY, 'id').recover(host);
+    expect(read).toEqual([1, 1, 2, 2, 3, 3, 4, 4]);
+  });
+
   test('recovers identically on the real and the simulated disk', () => {
     const folder = mkdtempSync(join(tmpdir(), 'store-'));
     for (const seed of SEEDS.slice(0, 15)) {

@@ -13,7 +13,13 @@
  */
 
 import { crc32 } from 'node:zlib';
-import type { DurableHost, RecordParts, SnapshotChunk, Storage } from '../framework/durable.ts';
+import type {
+  DurableHost,
+  RecordParts,
+  Scratch,
+  SnapshotChunk,
+  Storage,
+} from '../framework/durable.ts';
 import { Limit, Probe } from '../framework/probes.ts';
 import { type Disk, type DiskFile, type DiskSteps, runSteps, runStepsSync } from './disk.ts';
 import { encodeEntry } from './entries.ts';
@@ -50,6 +56,10 @@ const LONG_LOG_BYTES = new Limit(64 * 1024 * 1024, {
 
 /** This many requests take about as long to replay as `longLogBytes` of long values. */
 const REQUESTS_PER_LONG_LOG = 150_000;
+
+/** A snapshot is written slowly while it grows this many times faster than the next log. */
+const SNAPSHOT_LEAD = 8;
+const SLOW_SNAPSHOT_BYTES_PER_MS = 20_000;
 
 const SNAPSHOT_BEGINS = new Probe('disk', 'a snapshot begins');
 
@@ -277,12 +287,24 @@ export class DurableStore implements Storage {
     const { state, parameters } = this.#manifest;
     // A state restored from a backup is not in any record, so it needs a snapshot.
     if (state === undefined && parameters['restored'] !== undefined) return true;
-    const workBytes = (this.#requestsToReplay / REQUESTS_PER_LONG_LOG) * this.#options.longLogBytes;
-    const logBytes = this.#bytesBefore + this.#current.bytes;
     return (
-      LONG_LOG_BYTES.hitIf(logBytes + workBytes >= this.#snapshotThresholdBytes)
-      || MAX_LOGS.isExceededBy(this.#manifest.logs.length)
+      LONG_LOG_BYTES.hitIf(
+        this.#bytesBefore + this.#recentWorkBytes() >= this.#snapshotThresholdBytes,
+      ) || MAX_LOGS.isExceededBy(this.#manifest.logs.length)
     );
+  }
+
+  /** The size of the current log, plus what the requests since the latest snapshot count as. */
+  #recentWorkBytes(): number {
+    const share = this.#requestsToReplay / REQUESTS_PER_LONG_LOG;
+    return this.#current.bytes + share * this.#options.longLogBytes;
+  }
+
+  /** How long the pending snapshot can afford to pause after a flush, which leaves the disk's bandwidth to the log. */
+  get snapshotSlackMs(): number {
+    const bytes = this.#pendingSnapshot?.writer.bytes;
+    const isAhead = bytes !== undefined && bytes > SNAPSHOT_LEAD * this.#recentWorkBytes();
+    return isAhead ? FLUSH_BYTES.value / SLOW_SNAPSHOT_BYTES_PER_MS : 0;
   }
 
   save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
@@ -438,6 +460,9 @@ const FLUSH_BYTES = new Limit(1024 * 1024, {
   goal: 'a snapshot is flushed in parts',
 });
 
+/** Enough for a chunk of the store's entries. */
+const SCRATCH_BYTES = 64 * 1024;
+
 const EMPTY = new Uint8Array(0);
 
 /**
@@ -449,6 +474,7 @@ export class SnapshotWriter {
   readonly #name: string;
   readonly #seed: number;
   readonly #chunks: Iterator<SnapshotChunk>;
+  readonly #scratch: Scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   readonly #file: DiskFile;
   readonly #after: number;
   /** The number of entries encoded, and the unwritten remainder of the current one. */
@@ -514,7 +540,7 @@ export class SnapshotWriter {
   }
 
   #nextEntry(): readonly Uint8Array[] {
-    const { done, value } = this.#chunks.next();
+    const { done, value } = this.#chunks.next(this.#scratch);
     this.#isLastEntry = done === true;
     const records = done ? [] : [value instanceof Uint8Array ? [value] : value];
     return encodeEntry(this.#seed, ++this.#count, this.#after, records);

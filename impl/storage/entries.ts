@@ -68,7 +68,8 @@ export function encodeEntry(
   lengths.forEach((length, index) => {
     bytes.writeUInt32LE(length, HEADER_BYTES + FIXED_BYTES + 4 * index);
   });
-  const rest = isLong ? records.flat() : [];
+  // For some empty arrays, `crc32` returns 0 instead of the checksum so far.
+  const rest = isLong ? records.flat().filter(({ length }) => length > 0) : [];
   let offset = tableEnd;
   for (const parts of isLong ? [] : records) {
     for (const part of parts) {

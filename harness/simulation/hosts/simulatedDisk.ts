@@ -193,7 +193,7 @@ class SimulatedFile implements DiskFile {
       const freeBytes =
         this.#disk.capacity === Number.POSITIVE_INFINITY ? part.length : this.#disk.freeBytes;
       const written = part.subarray(0, Math.max(0, freeBytes));
-      this.#parts.push(written);
+      this.#parts.push(Buffer.from(written));
       this.size += written.length;
       if (written.length < part.length) {
         throw Object.assign(new Error('ENOSPC: no space left on device, write'), {
