@@ -147,8 +147,8 @@ export class StoreChanges {
     const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
     if (keys === undefined) return since;
     const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
-    for (let revision = since + 1; revision <= keys.revision; revision++)
-      if (keys.#queue.segmentOf(revision).hasPrefix(revision, truncated)) return since;
+    for (let previous = since; previous < keys.revision; previous++)
+      if (keys.#queue.segmentOf(previous + 1).hasPrefix(previous + 1, truncated)) return since;
     return this.forgotten;
   }
 
@@ -172,8 +172,8 @@ export class StoreChanges {
   /** The keys of the changes after a revision, in order. They must not be forgotten. */
   keysAfter(since: number): readonly ByteString[] {
     const keys: ByteString[] = [];
-    for (let revision = since + 1; revision <= this.revision; revision++)
-      keys.push(this.#queue.segmentOf(revision).key(revision));
+    for (let previous = since; previous < this.revision; previous++)
+      keys.push(this.#queue.segmentOf(previous + 1).key(previous + 1));
     return keys;
   }
 
@@ -182,7 +182,8 @@ export class StoreChanges {
     const { rangeEntries, rangeBytes } = this.#limits;
     const changes: ChangeMessage[] = [];
     let bytes = 0;
-    for (let revision = since + 1; revision <= this.revision; revision++) {
+    for (let previous = since; previous < this.revision; previous++) {
+      const revision = previous + 1;
       const segment = this.#queue.segmentOf(revision);
       if (!segment.hasPrefix(revision, prefix)) continue;
       bytes += this.#bytesOf(revision);
@@ -190,7 +191,7 @@ export class StoreChanges {
         RANGE_ENTRIES.hitIf(changes.length >= rangeEntries)
         || (changes.length > 0 && RANGE_BYTES.hitIf(bytes > rangeBytes))
       ) {
-        return { type: 'changed', revision: revision - 1, changes };
+        return { type: 'changed', revision: previous, changes };
       }
       changes.push(segment.change(revision));
     }

@@ -20,7 +20,8 @@ export interface Disk {
   create(name: string, preallocate?: boolean): DiskFile;
   /** Renames a file, replacing any existing file named `to`. */
   rename(from: string, to: string): void;
-  remove(name: string): void;
+  /** With `mayFreeLater`, the file's space may stay in use for some seconds. */
+  remove(name: string, mayFreeLater?: boolean): void;
   /** The directory itself. Flush it to make creations, renames and removals durable. */
   readonly names: Flushable;
 }

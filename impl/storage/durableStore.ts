@@ -397,7 +397,7 @@ export class DurableStore implements Storage {
     });
     if (unlisted.length === 0) return;
     const files = this.#disk.list();
-    for (const name of unlisted) if (files.includes(name)) this.#disk.remove(name);
+    for (const name of unlisted) if (files.includes(name)) this.#disk.remove(name, true);
   }
 
   /** Returns the batch number, or `undefined` if the write failed. */

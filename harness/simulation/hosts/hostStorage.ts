@@ -7,6 +7,7 @@
 import type {
   DurableHost,
   RecordParts,
+  Scratch,
   SnapshotChunk,
   Storage,
 } from '../../../impl/framework/durable.ts';
@@ -36,8 +37,8 @@ const copyingIterator = (
   chunks: Iterator<SnapshotChunk>,
   written: Uint8Array[],
 ): Iterator<SnapshotChunk> => ({
-  next() {
-    const result = chunks.next();
+  next(scratch: Scratch) {
+    const result = chunks.next(scratch);
     if (!result.done) written.push(Buffer.concat([result.value].flat()));
     return result;
   },
