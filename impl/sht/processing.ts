@@ -96,7 +96,8 @@ function answerSingle(h: ProcessingHost, io: Io, src: EndPoint, request: Request
   if (content.type === 'refusal') return reject(h, io, src, content.reason);
   const isSet = content.type === 'done' && request.type === 'set';
   h.tell(io, src, isSet ? { type: 'reply', key: request.key, value: request.value } : content);
-  return content.type === 'redirect' ? 'redirect' : request.type;
+  if (content.type === 'redirect') return 'redirect';
+  return request.type === 'get' ? 'get' : 'set';
 }
 
 function reject(h: ProcessingHost, io: Io, src: EndPoint, reason: Reason): string {

@@ -30,3 +30,10 @@ test.each(['ignore', 'adopt'])(
     );
   },
 );
+
+test.each(['get', 'set', 'redirect'])(
+  '%s links to its handler, not to a message of that type',
+  (action) => {
+    expect(linkToAction('impl/sht', findHostAction, action)).toContain('answerSingle');
+  },
+);

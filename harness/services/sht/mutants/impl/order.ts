@@ -67,7 +67,7 @@ export const wrongIo: readonly ServiceMutant[] = [
     PROCESSING,
     killedBy('the action is enabled: it is of a type that the action processes'),
     {
-      'reports a get as a set': ["'redirect' : request.type;", "'redirect' : 'set';"],
+      'reports a get as a set': ["? 'get' : 'set';", "? 'set' : 'set';"],
     },
   ),
   ...bugsIn(RECEIVING, killedBy('a step ends without an exception'), {
