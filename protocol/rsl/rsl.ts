@@ -17,6 +17,8 @@
  * It proposes those batches again, and fills the gaps between them. After that, a request needs only phase 2: the leader
  * proposes, the replicas vote, and each one that counts a quorum of votes executes the batch.
  *
+ * By default, servers send a vote only to the leader, where `learnAccepted` takes the place of `learn`.
+ *
  * At first, read only these actions, and skip every branch on a mode, on `chosen` and on `configurations`.
  *
  * ## The other actions, by purpose

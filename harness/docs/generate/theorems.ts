@@ -80,7 +80,7 @@ async function sectionOf(service: string): Promise<string> {
     list(claim.trusted.map(linkTo)),
     INVARIANTS_HEADING,
     list(formatProvedInvariants(claim)),
-    'Only tested:',
+    'The theorem does not rely on the following, which are only tested:',
     list(formatTested(claim)),
     livenessSectionOf(claim),
   );

@@ -19,7 +19,7 @@ const READING_ORDER_FILE = `${PAGES}/reading.md`;
  * Returns one chapter per list under "Reading order": the linked modules, each followed by the modules in its header.
  */
 export function chapters(moduleAt: (path: string) => ParsedModule): readonly Chapter[] {
-  const text = /^## Reading order\n([\s\S]*)/m.exec(read(READING_ORDER_FILE))?.[1];
+  const text = /^## Reading order\n([\s\S]*?)^## /m.exec(read(READING_ORDER_FILE))?.[1];
   if (text === undefined) throw new Error(`${READING_ORDER_FILE} has no reading order`);
   const lists = text.split(/\n(?=1\. )/).slice(1);
   return lists.map((list) => {

@@ -99,7 +99,7 @@ A replica votes for a proposal unless it has promised a higher ballot. Votes and
     VOTES,
     `**The write takes effect with the second vote.** A majority has voted for the batch in one ballot, so it is *chosen*:
 operation 0 can never have another. No replica knows that yet. Only
-[the abstraction function](../../../refinement/rsl/service.ts), which sees all packets, does.
+[the campaigns' abstraction function](../../../refinement/rsl/service.ts), which sees all packets, does.
 
 ## The leader executes and replies
 
