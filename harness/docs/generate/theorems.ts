@@ -7,6 +7,11 @@ import {
 } from '../../prover/verdict/livenessTheorems.ts';
 import { type ServiceClaim, serviceClaimOf } from '../../prover/verdict/serviceClaim.ts';
 import {
+  formatUnread,
+  SHARED_ASSUMPTIONS,
+  UNREAD_HEADING,
+} from '../../prover/verdict/serviceReport.ts';
+import {
   formatProvedInvariants,
   formatTested,
   formatTheorem,
@@ -17,11 +22,14 @@ import { loadSystem } from '../../registry/load.ts';
 import { SERVICES } from '../site/invariants.ts';
 import { blocks, code, list, section, table } from './markdown.ts';
 
-const INTRODUCTION = `These lists are from the verdicts of [\`prove\`](../check/prove-services.md). With \`--verbose\` it also prints its assumptions.
+const INTRODUCTION = `These lists are from the verdicts of [\`prove\`](../check/prove-services.md). Each theorem depends on
+[the assumptions at the end](#assumptions). *Compatible* hosts run with \`compatible=true\`, and
+[behave like the original's](../start/from-ironfleet.md#what-differs).
 
 The [numbered invariants](../invariants.md) are not part of a theorem.
 [A table](../../prover/services/numberedInvariants.ts) names the proved conditions from which each follows. The solver does
-not check that implication. All other invariants count as only tested, although the proofs have some of their clauses.`;
+not check that implication. All other invariants count as only tested. That leaves no gap in a proof, which states and
+proves what it needs in its own terms, such as that a promise reports its acceptor's votes.`;
 
 const linkTo = (path: string): string =>
   path.endsWith('/') ? code(path) : `[${path}](../../../${path})`;
@@ -65,15 +73,14 @@ function livenessSectionOf(claim: ServiceClaim): string {
       'Fair group',
       theorems.map(({ fairness }) => fairness),
     ),
-    'Further trusted files:',
+    'They also need [fair hosts and networks](#assumptions). Further trusted files:',
     list(claim.trustedForLiveness.map(linkTo)),
   );
 }
 
-async function sectionOf(service: string): Promise<string> {
-  const claim = await claimOf(service);
+function sectionOf(claim: ServiceClaim): string {
   return section(
-    `## prove ${service}`,
+    `## prove ${claim.system.name}`,
     THEOREM_HEADING,
     list(formatTheorem(claim)),
     'Trusted files:',
@@ -86,15 +93,28 @@ async function sectionOf(service: string): Promise<string> {
   );
 }
 
-export async function theoremPages(): Promise<ReadonlyMap<string, string>> {
-  const sections = await Promise.all(SERVICES.map(sectionOf));
-  const page = blocks(
-    '# What is proved',
-    INTRODUCTION,
+const assumptionsOf = (claims: readonly ServiceClaim[]): string =>
+  section(
+    '## Assumptions',
+    'Besides [Z3 and the prover](prover.md#what-is-trusted), every theorem relies on these:',
+    list(SHARED_ASSUMPTIONS),
+    ...claims.flatMap(({ system, assumed }) =>
+      assumed.length === 0 ? [] : [`For ${system.name} also:`, list(assumed)],
+    ),
+    UNREAD_HEADING,
+    list([...new Set(claims.flatMap(formatUnread))]),
     GENERAL_HEADING,
     list(GENERAL_ASSUMPTIONS),
     '[Why a request is answered](../why/answered.md) has their proofs.',
-    ...sections,
+  );
+
+export async function theoremPages(): Promise<ReadonlyMap<string, string>> {
+  const claims = await Promise.all(SERVICES.map(claimOf));
+  const page = blocks(
+    '# What is proved',
+    INTRODUCTION,
+    ...claims.map(sectionOf),
+    assumptionsOf(claims),
   );
   return new Map([['harness/docs/reference/theorems.md', page]]);
 }

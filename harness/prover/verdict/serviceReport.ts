@@ -34,10 +34,9 @@ const ANY_SIZE =
 const HOSTS_NOTE =
   'The numbers of hosts that you gave do not limit this claim. Only the search after a failed proof uses them.';
 
-const assumedIn = (result: ServiceResult): readonly string[] => [
+export const SHARED_ASSUMPTIONS: readonly string[] = [
   'the hosts compute with integers below 2^53 in magnitude, whatever clocks and strangers supply, and these never supply -0',
   'no code changes the values that the functions capture',
-  trustInProver(result.solver),
   'the formulas that stand for helpers of the proof, such as `identical`, are right',
   'a packet that names a host as its sender was sent by that host',
   'each step of a host is atomic, and makes a choice that its action lists or that B1 infers',
@@ -50,6 +49,11 @@ const assumedIn = (result: ServiceResult): readonly string[] => [
   'an optional setting that is absent has the same effect as `undefined`',
   'the operands of any `>>` are below 2^31',
   'the axioms of counting hold, such as that two majorities intersect',
+];
+
+const assumedIn = (result: ServiceResult): readonly string[] => [
+  trustInProver(result.solver),
+  ...SHARED_ASSUMPTIONS,
   ...(includesLiveness(result.claim)
     ? ['the rules of proofs of liveness are valid, and so are the axioms on a live majority']
     : []),
@@ -63,7 +67,9 @@ function unreadIn({ variants }: ServiceClaim) {
   return [...new Map(entries.map((entry) => [JSON.stringify(entry), entry])).values()];
 }
 
-const formatUnread = (claim: ServiceClaim): readonly string[] =>
+export const UNREAD_HEADING = 'Code that the prover does not read, and what it assumes:';
+
+export const formatUnread = (claim: ServiceClaim): readonly string[] =>
   unreadIn(claim).map(({ name, file, assumption }) => `${name} (${file}): ${assumption}`);
 
 /** The theorem, and the consequences that the proof states in its own terms. */
@@ -226,10 +232,7 @@ function formatAssumptions(result: ServiceResult, isBrief: boolean): readonly st
       `Code that the prover does not read: ${names.join(', ')}.`,
       `Assumptions: ${assumed.length}, and ${unread.length} about that code; --verbose lists them.`,
     ];
-  return [
-    ...section('Assumptions:', assumed),
-    ...section('Code that the prover does not read, and what it assumes:', unread),
-  ];
+  return [...section('Assumptions:', assumed), ...section(UNREAD_HEADING, unread)];
 }
 
 const SERVICE_CAUSES: Readonly<Record<LayeredUndecided['cause'], string>> = {

@@ -114,7 +114,8 @@ a short \`accepted\` to the leader alone.
 ## Followers execute later
 
 So followers learn from the leader what is chosen. Its next \`2a\` would carry \`chosen before 1\`. Here no further request
-comes, and the leader sends a separate message when a heartbeat is due.`,
+comes, and the leader sends a separate message when a heartbeat is due. A follower then executes the batch, but leaves the
+reply to the leader.`,
     [
       { host: 'a0', action: 'announceChosen' },
       { host: 'c0', action: 'onChosen', receives: 'chosen(1.0 before 1)' },
