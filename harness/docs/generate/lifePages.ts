@@ -51,9 +51,6 @@ function formatPackets({ received, sent }: TranscriptStep): string {
   return (received === undefined ? sends : [`receives ${format(received)}`, ...sends]).join(', ');
 }
 
-/** A message type may have the name of an action. */
-const MESSAGE_TYPE = /\btype(?::| [=!]==) '\w+'/g;
-
 const sources = new Sources([]);
 
 /**
@@ -65,7 +62,7 @@ export function linkToAction(folder: string, find: typeof findAction, action: st
   const links = modules.flatMap((path) => {
     const { declarations, text } = sources.module(path);
     return declarations.flatMap(({ names: [name = ''], start, end }) => {
-      const source = text.slice(start, end).replace(MESSAGE_TYPE, '');
+      const source = text.slice(start, end);
       if (!source.includes(`'${action}'`)) return [];
       const found = find(
         [{ path, lines: source.split('\n'), isBuiltIn: true, isOwn: true }],
