@@ -6,7 +6,7 @@ import { marshal, u64 } from '../framework/marshal.ts';
 import { COMMAND_RESULTS, encodeCommand } from './configuration.ts';
 import { constantsOf } from './constants.ts';
 import { Membership } from './membership.ts';
-import type { Message } from './messages.ts';
+import { type Message, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
 import { nextProposal } from './proposer.ts';
 import { Replica } from './replica.ts';
@@ -134,6 +134,21 @@ test('a leader proposes to new members only with the promises of their quorum', 
   expect(nextProposal(leader)).toBeDefined();
   leader.proposer.promisers.delete(2);
   expect(nextProposal(leader)).toBeUndefined();
+});
+
+test('a leader keeps its ballot until the last operation of the old members is executed', () => {
+  const cluster = new Cluster(3);
+  const [leader] = cluster.hosts;
+  const lastOld = DEFAULT.maxLogLength - 1;
+  cluster.isLost = ({ bytes }) => {
+    const msg = parse(bytes, false);
+    return msg?.type === '2b' && msg.operation === lastOld;
+  };
+  cluster.reconfigure(0, [0, 2]);
+  expect([leader.executor.operationsComplete, cluster.count('leadAnew')]).toEqual([lastOld, 0]);
+  cluster.isLost = () => false;
+  cluster.advance(DEFAULT.baselineViewTimeout);
+  expect([cluster.submit('01', 1), cluster.count('leadAnew')]).toEqual([1, 1]);
 });
 
 test('a joining replica neither broadcasts nor leads, and listens to earlier replicas', () => {
