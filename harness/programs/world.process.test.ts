@@ -54,6 +54,23 @@ test.for([
   expect([lines, violation]).toEqual([expected, undefined]);
 });
 
+test.for([
+  [['echo', 'localhost'], 'caller: 100'],
+  [['echo', 'echo', 'localhost'], 'caller: 1100'],
+])('look-ups that time out share two slots: %j', ([names, expected]) => {
+  const caller = `
+    import dns from 'node:dns';
+    const log = (error) => error ?? console.log(Math.floor(performance.now() / 100) * 100);
+    setTimeout(() => ${JSON.stringify(names)}.forEach((name) => dns.lookup(name, log)), 100);
+    setInterval(() => {}, 1000);`;
+  const { lines } = simulate(
+    projectWith({ 'echo.js': ECHO, 'caller.js': caller }),
+    { programs: { echo: 'echo.js', caller: 'caller.js' } },
+    [{ kind: 'dns', program: 'caller', for: 2_000, by: 1_000 }],
+  );
+  expect(lines).toEqual([expected]);
+});
+
 test('clock drift affects timers, and a clock jump does not', () => {
   const folder = projectWith({
     'a.js': 'setTimeout(() => console.log(new Date().toISOString(), performance.now()), 1200)',

@@ -37,6 +37,11 @@ export const SERVER_BUGS = {
     replace: `const again = () => queueMicrotask(() => client.request(encodeRequest(request), settlement));
       client.request(encodeRequest(request), { ...settlement, reject: again }, { timeout: 1000,`,
   },
+  'each attempt to connect has a look-up of its own': {
+    file: 'impl/network/sharedLookups.ts',
+    find: 'LOOKUPS.value.lookUp(host, hints,',
+    replace: 'new SharedLookups().lookUp(host, hints,',
+  },
   'the disk does not wait for its flush': {
     file: 'impl/storage/nodeDisk.ts',
     find: `      done(failure);

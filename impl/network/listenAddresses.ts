@@ -6,10 +6,10 @@
  * programs, and also on the address from which it reaches the other servers.
  */
 import { createSocket } from 'node:dgram';
-import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { TransientUsageError } from '../commandLine/usageError.ts';
+import { resolveName } from './sharedLookups.ts';
 
 export interface ListenAddresses {
   readonly addresses: readonly string[];
@@ -34,10 +34,7 @@ export interface Routes {
 }
 
 const systemRoutes: Routes = {
-  async resolve(host) {
-    const results = await lookup(host, { all: true }).catch(() => []);
-    return results.map(({ address }) => address);
-  },
+  resolve: async (host) => (isIP(host) > 0 ? [host] : resolveName(host)),
   async from({ host, port }) {
     const socket = createSocket(isIP(host) === 6 ? 'udp6' : 'udp4');
     try {

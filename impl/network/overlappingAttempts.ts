@@ -2,7 +2,7 @@
  * # Overlapping connection attempts
  *
  * An attempt hangs until its timeout if the name leads to a former address, or if the network drops its packets. So
- * further attempts start meanwhile, each with a new name look-up. The first one to open wins. If none does, the outcome
+ * further attempts start meanwhile, and resolve the name again. The first one to open wins. If none does, the outcome
  * is that of the first attempt.
  *
  * The original's servers reply only on a peer's newest connection. So an attempt that has reached a

@@ -9,9 +9,13 @@ import { execFile } from 'node:child_process';
 import { formatLogLine } from '../commandLine/logLine.ts';
 import { bufferFileOutput, bufferTerminalOutput } from '../commandLine/processOutput.ts';
 import { watchOpenFiles } from '../network/openFiles.ts';
+import { LOOKUPS } from '../network/sharedLookups.ts';
 import { logErrorsOfProcess, serverLogStyle } from './errorLines.ts';
 import type { Surroundings } from './serve.ts';
 import { stopSignal } from './stopSignals.ts';
+
+/** How long a server that has shut down waits for a pending name look-up. */
+const LOOKUP_GRACE_MS = 1000;
 
 /** Runs a server until a signal stops it, and sets the exit code. Errors from the server are rethrown. */
 export async function serveInProcess(
@@ -39,6 +43,14 @@ export async function serveInProcess(
   }
   // Unread output must not keep the process alive.
   if (stdout.writableLength + stderr.writableLength > 0) process.exit();
+  if (signal.aborted && process.exitCode === 0) setTimeout(abandonLookups, LOOKUP_GRACE_MS).unref();
+}
+
+/** Even `process.exit` waits for the thread of a look-up, so only a signal ends the process sooner. */
+function abandonLookups(): void {
+  if (!LOOKUPS.value.isPending) return;
+  process.removeAllListeners('SIGTERM');
+  process.kill(process.pid, 'SIGTERM');
 }
 
 /**

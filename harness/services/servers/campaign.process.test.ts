@@ -67,6 +67,12 @@ const REPRODUCTIONS = {
     faults: ALL_SERVERS.map((server) => fault('slowDisk', server, 2_000, 200, 1_200)),
     expected: /B7[\s\S]*as if redis1's increment 20 .* had been executed twice/,
   },
+  'each attempt to connect has a look-up of its own': {
+    trace: false,
+    healsAt: 3_000,
+    faults: [fault('dns', 'server1', 500, 2_500, 10_000), fault('crash', 'server3', 600, 2_000)],
+    expected: /dead names leave the application a slot[\s\S]*another look-up of server3/,
+  },
   'the disk does not wait for its flush': {
     calls: [call('library1', 600, 'set', '1')],
     faults: ALL_SERVERS.flatMap((server) => [

@@ -59,8 +59,13 @@ export const SERVER_WAIVERS = {
     when: 'the server is paused, or it or its disk is slow',
     reason: 'It is then killed, and must recover as from a crash.',
   },
+  firstLookup: {
+    check: "a free slot for the application's look-ups",
+    when: 'a process looks up a name for the first time while another one hangs',
+    reason: 'One dead name would otherwise hide all other servers from a new process.',
+  },
   earlierRelease: {
-    check: "a server's ticks, state and start without DNS",
+    check: "a server's ticks, state, look-ups and start without DNS",
     when: 'it runs an earlier release',
     reason:
       'That release has no listener for its probes, and may exit if its name does not resolve. Its replies and data are checked.',

@@ -127,6 +127,7 @@ export interface ProgramLoop {
 
 /** The thread pool of a program. */
 export interface JobPool {
+  readonly threads: number;
   /** Calls `work`, now or later, and then `done` in a later step, in the current asynchronous context. */
   submit(action: string, work: () => void, done: () => void, duration?: JobDuration): void;
 }

@@ -13,6 +13,7 @@ import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
 import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { MAX_STALL_MS } from '../process/eventLoop.ts';
 import { drawRareResult } from './callResults.ts';
+import { LookupSlots } from './lookupSlots.ts';
 import { reportMongodbHost } from './mongodb.ts';
 
 export const isLoopback = (address: string): boolean =>
@@ -149,11 +150,29 @@ interface Query {
   oncomplete(status: number | string, ...results: readonly unknown[]): void;
 }
 
+interface LookupFailure {
+  readonly code: 'EAI_NONAME' | 'EAI_AGAIN';
+  /** How long the resolver waits before it fails. */
+  readonly silentMs: number;
+}
+
+const NO_NAME: LookupFailure = { code: 'EAI_NONAME', silentMs: 0 };
+
+/** The wait ends with the fault, so that programs have their full time to recover. */
+function dnsFailureOf(
+  { world, machine }: SimProgram,
+  target?: WorldMachine,
+): LookupFailure | undefined {
+  const fault = world.faults.findActive(['dns'], machine, target);
+  if (fault === undefined) return undefined;
+  return { code: 'EAI_AGAIN', silentMs: Math.min(fault.by, fault.at + fault.for - world.time) };
+}
+
 /**
- * Returns the addresses of a name, or an error code. A group name, such as `worker`, resolves to all its machines in a
+ * Returns the addresses of a name, or an error. A group name, such as `worker`, resolves to all its machines in a
  * random order.
  */
-function resolve(program: SimProgram, name: string): readonly string[] | string {
+function resolve(program: SimProgram, name: string): readonly string[] | LookupFailure {
   const { world, machine, random } = program;
   const hostname = name.toLowerCase().replace(/\.$/, '');
   if (hostname === 'localhost') return ['127.0.0.1'];
@@ -164,9 +183,10 @@ function resolve(program: SimProgram, name: string): readonly string[] | string 
   if (matches.length === 0) {
     reportMongodbHost(program, name);
     recordUnknownHost(machine, name);
-    return 'EAI_NONAME';
+    return NO_NAME;
   }
-  if (world.faults.findActive(['dns'], machine, matches[first])) return 'EAI_AGAIN';
+  const failure = dnsFailureOf(program, matches[first]);
+  if (failure !== undefined) return failure;
   return [...matches.slice(first), ...matches.slice(0, first)].map((each) =>
     each !== machine && world.time < each.staleUntil ? STALE_ADDRESS : each.address,
   );
@@ -185,11 +205,12 @@ function withRareAddress(
 }
 
 /** Returns the names of an address, or an error. */
-function reverse({ world, machine }: SimProgram, address: string): readonly string[] | string {
+function reverse(program: SimProgram, address: string): readonly string[] | LookupFailure {
+  const { world } = program;
   if (address === '127.0.0.1' || address === '::1') return ['localhost'];
   const target = world.machines.find((each) => each.address === address.replace(/^::ffff:/i, ''));
-  if (target === undefined) return 'EAI_NONAME';
-  return world.faults.findActive(['dns'], machine, target) ? 'EAI_AGAIN' : [target.config.name];
+  if (target === undefined) return NO_NAME;
+  return dnsFailureOf(program, target) ?? [target.config.name];
 }
 
 /** How long a name server takes to respond, in milliseconds. */
@@ -202,40 +223,40 @@ const SERVICES: Readonly<Record<number, string>> = { 22: 'ssh', 80: 'http', 443:
 
 export function simulateDns(): void {
   const binding = internalBinding<{ ChannelWrap: { prototype: object } }>('cares_wrap');
-  replace(binding, 'getaddrinfo', ({ program }, query: Query, name: string, family: number) => {
-    let result = resolve(program, name);
-    if (family === 0 && typeof result !== 'string') result = withRareAddress(program, name, result);
-    if (family === 6 && typeof result !== 'string')
-      result = result[0] === '127.0.0.1' ? ['::1'] : 'EAI_NONAME';
-    return lookUp(program, query, name, typeof result === 'string' ? result : [result]);
-  });
-  replace(binding, 'getnameinfo', ({ program }, query: Query, address: string, port: number) => {
-    const result = reverse(program, address);
-    const service = SERVICES[port] ?? String(port);
-    return lookUp(
-      program,
-      query,
-      address,
-      typeof result === 'string' ? result : [result[0], service],
-    );
-  });
+  replace(binding, 'getaddrinfo', ({ program }, query: Query, name: string, family: number) =>
+    lookUp(program, query, name, () => {
+      const result = resolve(program, name);
+      if ('code' in result) return result;
+      if (family === 6) return result[0] === '127.0.0.1' ? [['::1']] : NO_NAME;
+      return [family === 0 ? withRareAddress(program, name, result) : result];
+    }),
+  );
+  replace(binding, 'getnameinfo', ({ program }, query: Query, address: string, port: number) =>
+    lookUp(program, query, address, () => {
+      const result = reverse(program, address);
+      return 'code' in result ? result : [result[0], SERVICES[port] ?? String(port)];
+    }),
+  );
   simulateResolver(binding.ChannelWrap.prototype);
 }
 
-/** Simulates a call of the C library's resolver. `results` holds its results or an error code. */
+/** Simulates a call of the C library's resolver. `call` runs once a slot is free. */
 function lookUp(
   program: SimProgram,
   query: Query,
   name: string,
-  results: unknown[] | string,
+  call: () => unknown[] | LookupFailure,
 ): number {
-  const done = (): void => {
-    if (typeof results === 'string') {
+  const start = () => {
+    const results = call();
+    if (!('code' in results)) return { silentMs: 0, done: () => query.oncomplete(0, ...results) };
+    const done = (): void => {
       program.addOutput({ type: 'note', text: `cannot resolve ${name}` });
-      query.oncomplete(errno(results));
-    } else query.oncomplete(0, ...results);
+      query.oncomplete(errno(results.code));
+    };
+    return { silentMs: results.silentMs, done };
   };
-  program.pool.submit('lookup', () => {}, done);
+  LookupSlots.of(program).submit({ name, start });
   return 0;
 }
 
@@ -244,7 +265,7 @@ function recordsOf(program: SimProgram, method: string, name: string): unknown[]
   const pointer = /^(.*)\.in-addr\.arpa\.?$/i.exec(name)?.[1]?.split('.').reverse().join('.');
   const address = method === 'getHostByAddr' ? name : pointer;
   const result = address === undefined ? resolve(program, name) : reverse(program, address);
-  if (typeof result === 'string') return result === 'EAI_AGAIN' ? 'ETIMEOUT' : 'ENOTFOUND';
+  if ('code' in result) return result.code === 'EAI_AGAIN' ? 'ETIMEOUT' : 'ENOTFOUND';
   if (address !== undefined) return /Ptr$|Addr$/.test(method) ? [result] : 'ENODATA';
   if (method === 'queryA') return [result, result.map(() => TTL_SECONDS)];
   if (method !== 'queryAny') return 'ENODATA';

@@ -28,17 +28,19 @@ export class SimThreadPool implements JobPool {
     this.#program = program;
   }
 
+  /** Fixed when it is first read. */
+  get threads(): number {
+    const requested = this.#program.command.env['UV_THREADPOOL_SIZE'] ?? `${DEFAULT_THREADS}`;
+    this.#threads ??= Math.min(Math.max(Number.parseInt(requested, 10) || 1, 1), MAX_THREADS);
+    return this.#threads;
+  }
+
   submit(action: string, work: () => void, done: () => void, duration: JobDuration = {}): void {
-    const { world, handles, command } = this.#program;
+    const { world, handles } = this.#program;
     const callback = world.bind(done);
     const start = (): void => this.#start(action, work, callback, duration);
-    const requestedThreads = Number.parseInt(
-      command.env['UV_THREADPOOL_SIZE'] ?? `${DEFAULT_THREADS}`,
-      10,
-    );
-    this.#threads ??= Math.min(Math.max(requestedThreads || 1, 1), MAX_THREADS);
     handles.add(this.#handle);
-    if (this.#running < this.#threads) start();
+    if (this.#running < this.threads) start();
     else this.#queue.push(start);
   }
 
