@@ -109,6 +109,11 @@ export interface FlowControl {
    */
   meet?(file: Uint8Array, isInForce: boolean): ReadonlyMap<number, EndPoint> | undefined;
   /**
+   * Returns a server's index if a signed service file shows that the configuration with this number is outdated, and that
+   * the server is a later member. Absent if the host knows all servers in advance.
+   */
+  laterMemberIndex?(server: EndPoint, configuration: number): number | undefined;
+  /**
    * Sends a client the reason why it is rejected, and closes its connections. Has no effect on clients that would not
    * understand the rejection.
    */

@@ -70,7 +70,7 @@ export async function createServer(
   const me: PrivateIdentity = { ...credentials, ...address };
   const { pkcs12: _, ...server } = { ...me, number: index };
   const servers = new Map([...serversByIndex(service), [index, server]]);
-  const next = changedService(service, number, servers);
+  const next = changedService(service, number, servers, index);
   const serviceFile = `${name}.service.txt`;
   const signed =
     readPreviouslySigned(join(outputDir, serviceFile), next, service)
@@ -97,11 +97,12 @@ function readPreviouslySigned(
   }
 }
 
-/** Returns the service in configuration `number`, with the given servers by index. */
+/** Returns the service in configuration `number`, with the given servers by index. `joining` is not a member yet. */
 export const changedService = (
   service: ServiceIdentity,
   number: number,
   servers: ReadonlyMap<number, ServerIdentity>,
+  joining?: number,
 ): ServiceIdentity => ({
   ...service,
   servers: [...servers]
@@ -111,6 +112,7 @@ export const changedService = (
     number,
     first: fingerprint(service),
     founders: service.change?.founders ?? service.servers.length,
+    ...(joining !== undefined && { joining }),
   },
 });
 

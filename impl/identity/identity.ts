@@ -55,6 +55,8 @@ export interface ServiceChange {
   readonly first: string;
   /** How many servers the service began with. */
   readonly founders: number;
+  /** In the file that a new server starts with, the index of that server. It may never have become a member. */
+  readonly joining?: number;
 }
 
 /**
@@ -126,6 +128,7 @@ export function serviceOf(file: ServiceFile): ServiceIdentity {
     number: Change.Number,
     first: Change.First,
     founders: Change.Founders,
+    ...(Change.Joining !== undefined && { joining: Change.Joining }),
   };
   return {
     friendlyName: FriendlyName,

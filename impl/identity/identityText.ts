@@ -28,6 +28,7 @@ export const serviceFileText = (service: ServiceIdentity): string =>
         Number: `${service.change.number}`,
         First: string(service.change.first),
         Founders: `${service.change.founders}`,
+        ...(service.change.joining !== undefined && { Joining: `${service.change.joining}` }),
       }),
     }),
   });

@@ -57,8 +57,13 @@ const start = (index: number, service = initial): Promise<Transport> =>
   });
 
 /** The signed service file of a configuration with these servers. */
-function fileOf(number: number, indices: readonly number[], base = bench.service) {
-  const change = { number, first: fingerprint(initial), founders: 2 };
+function fileOf(
+  number: number,
+  indices: readonly number[],
+  base = bench.service,
+  joining?: number,
+) {
+  const change = { number, first: fingerprint(initial), founders: 2, joining };
   const all = base.servers.map((server, index) => ({ ...server, number: index }));
   const servers = all.filter((_, index) => indices.includes(index));
   return signService({ ...initial, servers, change }, initial, identity(3));
@@ -113,6 +118,41 @@ test('an in-process client learns of a change of members, even of an earlier one
   one.join('late', { receivedMembers });
   await Promise.resolve();
   expect(receivedMembers.mock.calls).toEqual([[file.text], [file.text]]);
+});
+
+describe('a server that has missed changes', () => {
+  test('trusts a new member that reaches it, even at its limit of clients', async () => {
+    const terms = { parameters: { compatible: false }, warn() {} };
+    const one = await bench.start(0, {
+      service: initial,
+      terms,
+      clientLimit: () => ({ clients: 0 }),
+    });
+    const file = fileOf(2, [0, 2]);
+    const three = await start(2, file.service);
+    applyFile(three, file);
+    await until(() => one.reached.has(endPoint(2)));
+    expect(one.laterMemberIndex(endPoint(2), 0)).toBe(2);
+    expect(one.laterMemberIndex(endPoint(4), 0)).toBeUndefined();
+  });
+
+  const forged = () => ({
+    text: fileOf(2, [0, 2]).text.replace('"Founders"', '"Other":1,"Founders"'),
+  });
+
+  test.each([
+    ['whose change may not be decided', () => [fileOf(1, [0, 1, 2])]],
+    ['that was only prepared to join', () => [fileOf(3, [0, 1, 2], bench.service, 2)]],
+    ['that a newer file omits', () => [fileOf(2, [0, 2]), fileOf(3, [0]), fileOf(2, [0, 2])]],
+    ['whose file has a wrong signature', () => [forged()]],
+  ])('does not trust a server %s', async (_, files) => {
+    const one = await start(0);
+    for (const { text } of files()) {
+      const { hellos } = await connectWithHello(identity(4), { members: text });
+      await until(() => hellos.length > 0);
+    }
+    expect(one.laterMemberIndex(endPoint(2), 0)).toBeUndefined();
+  });
 });
 
 describe('servers', () => {

@@ -179,7 +179,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     return this.#known.hasRemoved(this.#me);
   }
 
-  hearMembers(peer: TransportPeer, file: string): void {
+  hearMembers(peer: Pick<TransportPeer, 'endPoint'>, file: string): void {
     if (this.#closed || this.greeter?.initiates !== true) return;
     const problem = this.#known.receiveFile(file);
     if (problem === undefined) return;
@@ -252,8 +252,11 @@ export class PeerTable implements PeerContext, ListenerOwner {
     const known = this.#peers.get(connection.peer);
     const rejection = known ? undefined : this.#checkNewClient(connection.peer);
     if (rejection) {
-      this.#rejectedConnections.reject(connection, rejection.detail, ({ isServerClient }) => {
-        if (isServerClient) this.serverClients.add(connection.peer);
+      this.#rejectedConnections.reject(connection, rejection.detail, (hello) => {
+        if (hello.isServerClient) this.serverClients.add(connection.peer);
+        // It may be a server that joined while this one was away. Its next connection is then admitted.
+        if (hello.members !== undefined)
+          this.hearMembers({ endPoint: connection.peer }, hello.members);
       });
       this.failed({ ...rejection, address: connection.address });
       return;
@@ -366,7 +369,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     for (const peer of this.#peers.values()) peer.sendUpdatedHello(helloExchange);
   }
 
-  #nameOf({ endPoint }: TransportPeer): string {
+  #nameOf({ endPoint }: Pick<TransportPeer, 'endPoint'>): string {
     return describeEndPoint(this.#known.service, endPoint);
   }
 

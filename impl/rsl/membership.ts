@@ -8,6 +8,8 @@
  *
  * A joining replica has no configuration until it adopts a snapshot. Until then it accepts messages from the replicas
  * that joined before it, broadcasts nothing, and recognises no quorum.
+ *
+ * A *newcomer* has joined in a change that this replica has missed. It serves only to catch up from.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
@@ -54,6 +56,8 @@ export class Membership {
   sources: ReadonlyMap<EndPoint, number>;
   /** `sources` without this replica. Starts at the next index, so that replicas spread their requests. */
   others: readonly EndPoint[];
+  /** The newcomers that have sent messages, with their indices. */
+  readonly newcomers = new Map<EndPoint, number>();
   readonly #constants: Constants;
   readonly #progress: ExecutorProgress;
   readonly #administrators: ReadonlySet<EndPoint>;
@@ -147,6 +151,23 @@ export class Membership {
   /** True if the replica with this index is a former member. */
   isRemoved(member: number): boolean {
     return member < (this.last?.next ?? 0) && !this.#members.has(member);
+  }
+
+  /** Returns the index of a member or a newcomer, and records the latter. Returns `undefined` for any other sender. */
+  admitForCatchUp(src: EndPoint): number | undefined {
+    const member = this.sources.get(src);
+    if (member !== undefined || !this.mayChange) return member;
+    const index =
+      this.#flow.laterMemberIndex === undefined
+        ? this.indices.get(src)
+        : this.#flow.laterMemberIndex(src, this.last?.number ?? 0);
+    if (index === undefined || !this.#isNewcomer(index)) return undefined;
+    this.newcomers.set(src, index);
+    return index;
+  }
+
+  #isNewcomer(index: number): boolean {
+    return index >= (this.last?.next ?? this.#constants.index + 1);
   }
 
   /** True if the operation precedes a configuration that is not in force yet. */
@@ -256,6 +277,9 @@ export class Membership {
       this.hasJoined ? members : known.filter(([, member]) => member <= index),
     );
     this.others = this.#othersOf(this.sources);
+    for (const [replica, newcomer] of this.newcomers) {
+      if (!this.#isNewcomer(newcomer)) this.newcomers.delete(replica);
+    }
   }
 
   #othersOf(sources: ReadonlyMap<EndPoint, number>): readonly EndPoint[] {

@@ -3,7 +3,7 @@
  *
  * Dispatches a packet to the action that handles its message, or ignores it. Requests are accepted from any sender,
  * other messages only from current members. Acceptors count no quorums, so they also accept messages from former
- * members.
+ * members. Newcomers may send what this replica needs to catch up.
  *
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet.
  */
@@ -22,6 +22,7 @@ import {
   type Message,
   PROPOSAL_CASE,
   parse,
+  wireTypeOf,
 } from './messages.ts';
 import { collectPromise } from './proposer.ts';
 import { collectConfirmation, confirm, handleRead, type ReadContext } from './reads.ts';
@@ -54,14 +55,13 @@ export function receive(r: ReceiveContext, io: Io): string {
   const packet = io.receive();
   if (packet === undefined) return 'idle';
   const { src, bytes } = packet;
-  const { indices, sources } = r.membership;
   r.links.disk.onReceived(bytes, r.links.now);
-  const allowedSenders = isForAcceptor(bytes) || isBackgroundWrite(bytes) ? indices : sources;
-  const from = r.unwritten.has(bytes) ? undefined : allowedSenders.get(src);
+  const from = r.unwritten.has(bytes) ? undefined : senderIndex(r, packet);
   if (from === undefined && !isRequest(bytes)) {
     r.counters.uncalledFor++;
     // This may be the awaited snapshot, logged while its sender was still a member.
-    if (indices.has(src) && isSupply(bytes)) r.retry.isSnapshotPending = false;
+    const isKnown = r.membership.indices.has(src) || r.membership.newcomers.has(src);
+    if (isKnown && isSupply(bytes)) r.retry.isSnapshotPending = false;
     return 'ignore';
   }
   const msg = parsePacket(r, bytes);
@@ -72,6 +72,25 @@ export function receive(r: ReceiveContext, io: Io): string {
   }
   if (msg.type === 'request') return handleRead(r, src, msg) ?? handleRequest(r, io, src, msg);
   return from === undefined ? 'ignore' : handleReplicaMessage(r, io, packet, from, msg);
+}
+
+/** Returns the sender's index, if it is a replica that may send this type of message. */
+export function senderIndex(
+  { membership }: ReceiveContext,
+  { src, bytes }: ReceivedPacket,
+): number | undefined {
+  if (isForAcceptor(bytes) || isBackgroundWrite(bytes)) return membership.indices.get(src);
+  return isForCatchUp(bytes) ? membership.admitForCatchUp(src) : membership.sources.get(src);
+}
+
+function isForCatchUp(bytes: Uint8Array): boolean {
+  const type = wireTypeOf(bytes);
+  return (
+    type === 'heartbeat'
+    || type === 'heartbeatWithReport'
+    || type === 'decisions'
+    || isSupply(bytes)
+  );
 }
 
 /** Parses a packet. A known batch is compared instead of decoded. */

@@ -93,7 +93,7 @@ import {
 } from './proposer.ts';
 import { notReadyReason, Readiness } from './readiness.ts';
 import { giveUpReads, nextReadAction, Reads, roundDeadline } from './reads.ts';
-import { parsePacket, type ReceiveContext, receive } from './receiving.ts';
+import { parsePacket, type ReceiveContext, receive, senderIndex } from './receiving.ts';
 import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
 import type { ReplicaState } from './replicaState.ts';
 import { Retry, retry, retryTime } from './retry.ts';
@@ -364,7 +364,7 @@ export class Replica implements DurableHost, ReplicaState {
       return backgroundRecord(this, parsePacket(this, bytes));
     }
     if (!mustBeLogged(this, bytes)) return undefined;
-    if (!this.membership.indices.has(src)) {
+    if (senderIndex(this, { src, bytes }) === undefined) {
       if (this.membership.mayChange) this.unwritten.add(bytes);
       return undefined;
     }

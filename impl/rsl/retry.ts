@@ -136,12 +136,25 @@ function isStuck(r: RetryContext): boolean {
 }
 
 /** Every second retry requests a snapshot, if there is another replica. */
-const isStateRequestTurn = ({ retry: state, membership }: RetryContext): boolean =>
-  state.tries % 2 === 1 && membership.others.length > 0;
+const isStateRequestTurn = (r: RetryContext): boolean =>
+  r.retry.tries % 2 === 1 && (r.membership.others.length > 0 || newcomersAhead(r).length > 0);
+
+const isAhead = ({ acceptor, executor }: RetryContext, replica: number): boolean =>
+  (acceptor.lastCheckpointed[replica] ?? 0) > executor.operationsComplete;
+
+const newcomersAhead = (r: RetryContext): readonly EndPoint[] =>
+  [...r.membership.newcomers].filter(([, index]) => isAhead(r, index)).map(([replica]) => replica);
+
+/** True if the next retry repeats the 1a. A leader that lags also catches up, because its voters may have been replaced. */
+function isPromiseRequestTurn(r: RetryContext): boolean {
+  if (r.proposer.phase !== 1) return false;
+  const lags = r.acceptor.lastCheckpointed.some((_, replica) => isAhead(r, replica));
+  return !(r.membership.mayChange && lags && isStateRequestTurn(r));
+}
 
 /** The time of the next progress check or retry. */
 export function retryTime(r: RetryContext): number {
-  const { retry: state, constants, proposer, flow } = r;
+  const { retry: state, constants, flow } = r;
   if (state.isIdle) return isWaiting(r) ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
   if (!isStuck(r)) return Math.max(state.time, state.notBefore);
   // The missing data is already arriving.
@@ -150,7 +163,7 @@ export function retryTime(r: RetryContext): number {
   const { retryPeriod } = constants.parameters;
   const earliest = Math.max(state.time, state.notBefore, dataArrivedAt(r) + retryPeriod);
   const time = earliest + periods * retryPeriod + r.links.voteAllowanceMs;
-  if (proposer.phase === 1) return time + r.acceptor.voteBytes / STORED_BYTES_PER_MS;
+  if (isPromiseRequestTurn(r)) return time + r.acceptor.voteBytes / STORED_BYTES_PER_MS;
   if (isStateRequestTurn(r)) return Math.max(time, state.nextStateRequestAt);
   return time + outstandingBytes(r) / STORED_BYTES_PER_MS;
 }
@@ -206,10 +219,11 @@ export function retry(r: RetryContext, io: Io, now: number): string {
     state.isIdle = !isWaiting(r);
     return 'noteProgress';
   }
+  const wantsPromises = isPromiseRequestTurn(r);
   const wantsState = isStateRequestTurn(r);
   state.tries++;
   state.failedTries++;
-  if (proposer.phase === 1) {
+  if (wantsPromises) {
     r.broadcast(io, marshal({ type: '1a', ballot: proposer.maxBallotSent1a }));
     return 'repeat1a';
   }
@@ -227,20 +241,16 @@ function repeat2a(r: RetryContext, io: Io): string {
   return 'repeat2a';
 }
 
-function requestSnapshot(
-  { retry: state, election, executor, membership, links, acceptor }: RetryContext,
-  io: Io,
-  now: number,
-): string {
+function requestSnapshot(r: RetryContext, io: Io, now: number): string {
+  const { retry: state, election, executor, membership, links } = r;
   const leader = membership.replicas[election.view.proposer];
-  const { others, indices } = membership;
-  const indexOf = (other: EndPoint): number => indices.get(other) ?? -1;
+  const { indices, newcomers } = membership;
+  const others = [...membership.others, ...newcomersAhead(r)];
+  const indexOf = (other: EndPoint): number => newcomers.get(other) ?? indices.get(other) ?? -1;
   const reachable = others.filter(
     (other) => state.isAlive(indexOf(other), now) && links.works(indexOf(other)),
   );
-  const ahead = reachable.filter(
-    (other) => (acceptor.lastCheckpointed[indexOf(other)] ?? 0) > executor.operationsComplete,
-  );
+  const ahead = reachable.filter((other) => isAhead(r, indexOf(other)));
   const candidates = [ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;

@@ -18,7 +18,13 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
 import { type Ballot, isBelow } from './ballot.ts';
-import { acceptsFrom, hasJoined, isMemberAt, type MembershipContext } from './membership.ts';
+import {
+  acceptsFrom,
+  hasJoined,
+  isMemberAt,
+  type MembershipContext,
+  mayCatchUpFrom,
+} from './membership.ts';
 import { bytesOf, type CastVote, type Operation, send } from './messages.ts';
 import { fromReplica } from './receiving.ts';
 import type { RoleAction, RoleReceiver } from './role.ts';
@@ -140,6 +146,7 @@ export const supplyDecisions: RoleReceiver<CatchUpContext> = fromReplica('appSta
 /** Keeps decisions in order to execute them. They replace those fetched before. */
 export const receiveDecisions: RoleReceiver<CatchUpContext> = fromReplica('decisions', {
   name: 'receiveDecisions',
+  isTaken: mayCatchUpFrom,
   guard: (r, { decisions }) =>
     clause('this replica knows the members', hasJoined(r))
     ?? clause(

@@ -27,7 +27,7 @@ import {
   stableCheckpoint,
 } from './executor.ts';
 import { initLearner, type Learner } from './learner.ts';
-import { initialConfigurations, toMembers } from './membership.ts';
+import { initialConfigurations, mayCatchUpFrom, toMembers } from './membership.ts';
 import type { Message } from './messages.ts';
 import { initProposer, type Proposer, restartProposer, stepDown } from './proposerState.ts';
 import { initReads, type Reads } from './reads.ts';
@@ -149,6 +149,7 @@ export const sendHeartbeat: LocalAction<Replica, Message> = {
 /** Records the sender's checkpoint and suspicion, and follows it into a later view. */
 export const onHeartbeat: RoleReceiver<Replica> = fromReplica('heartbeat', {
   name: 'onHeartbeat',
+  isTaken: mayCatchUpFrom,
   readsClock: true,
   guard: () => undefined,
   step: (r, { view, suspicious, checkpoint }, src, now) => {

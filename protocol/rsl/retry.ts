@@ -19,11 +19,17 @@ import { clause, exists, type Verdict } from '../../spec/framework/verdict.ts';
 import type { Acceptor } from './acceptor.ts';
 import { type Ballot, isSame, NO_BALLOT } from './ballot.ts';
 import type { StateSource } from './catchUp.ts';
-import { boundedSum } from './configuration.ts';
+import { boundedSum, replicaIndex } from './configuration.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
 import type { Learner } from './learner.ts';
-import { acceptsFrom, isRemoved, type MembershipContext, toMembers } from './membership.ts';
+import {
+  acceptsFrom,
+  isRemoved,
+  type MembershipContext,
+  mayCatchUpFrom,
+  toMembers,
+} from './membership.ts';
 import { type Message, type Operation, send } from './messages.ts';
 import type { Proposer } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
@@ -89,8 +95,18 @@ const isRetryDue = ({ retry }: RetryContext, now: number): Verdict =>
 const isSecondTry = (r: RetryContext): boolean =>
   r.retry.tries % 2 === 1 && r.constants.replicas.some((replica) => canRequestFrom(r, replica));
 
+const isAhead = ({ constants, acceptor, executor }: RetryContext, replica: EndPoint): boolean =>
+  (acceptor.lastCheckpointed[replicaIndex(constants, replica)] ?? 0) > executor.operationsComplete;
+
+/** True for another member, and for a newcomer that has reported a later checkpoint. */
 const canRequestFrom = (r: RetryContext, replica: EndPoint): boolean =>
-  replica !== r.constants.me && acceptsFrom(r, replica);
+  replica !== r.constants.me
+  && (acceptsFrom(r, replica) || (mayCatchUpFrom(r, replica) && isAhead(r, replica)));
+
+/** A replica that lags may wait for the promises of voters that have been removed and switched off. */
+const mayHaveMissedChange = (r: RetryContext): boolean =>
+  r.executor.configurations !== undefined
+  && r.acceptor.lastCheckpointed.some((checkpoint) => checkpoint > r.executor.operationsComplete);
 
 /** Counts a retry and schedules the next check. */
 const afterRetry = <Replica extends RetryContext>(r: Replica, now: number): Replica => ({
@@ -125,7 +141,11 @@ export const repeat1a: RoleAction<RetryContext> = {
   guard: (r, { now }) =>
     isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
-    ?? clause('the proposer is in phase 1', r.proposer.phase === 1),
+    ?? clause('the proposer is in phase 1', r.proposer.phase === 1)
+    ?? clause(
+      'it is a first try, or the replica has missed no change of members',
+      !isSecondTry(r) || !mayHaveMissedChange(r),
+    ),
   step: (r, { now }) => ({
     state: afterRetry(r, now),
     sends: toMembers(r, { type: '1a', ballot: r.proposer.maxBallotSent1a }),
@@ -184,7 +204,10 @@ export const requestSnapshot: RoleAction<RetryContext, StateSource> = {
   guard: (r, { now, choice: { ask: source } }) =>
     isRetryDue(r, now)
     ?? clause('the replica is stuck', isStuck(r))
-    ?? clause('the proposer is not in phase 1', r.proposer.phase !== 1)
+    ?? clause(
+      'the proposer is not in phase 1, or may have missed a change of members',
+      r.proposer.phase !== 1 || mayHaveMissedChange(r),
+    )
     ?? clause('it is a second try', isSecondTry(r))
     ?? clause('it asks another replica', canRequestFrom(r, source)),
   step: (r, { now, choice: { ask: source } }) => {

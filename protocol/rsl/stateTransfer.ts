@@ -19,7 +19,7 @@ import { initCatchUp } from './catchUp.ts';
 import { removeSettled } from './election.ts';
 import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
-import { toMembers } from './membership.ts';
+import { mayCatchUpFrom, toMembers } from './membership.ts';
 import { type Batch, type Operation, send } from './messages.ts';
 import { forgetProposed, forgetRequested, type Proposer } from './proposerState.ts';
 import { fromReplica } from './receiving.ts';
@@ -84,6 +84,7 @@ const skippedRequests = (p: Proposer, reflected: Ballot, before: Operation): Bat
  */
 export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
   name: 'adoptState',
+  isTaken: mayCatchUpFrom,
   guard: ({ constants, executor }, { operation, replyCache, configurations }) =>
     clause('the state is ahead of this replica', operation > executor.operationsComplete)
     ?? clause(

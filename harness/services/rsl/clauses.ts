@@ -69,6 +69,11 @@ export const EXEMPT: readonly Exemption<RslConfig>[] = [
     because: 'a replica that is joining is answered with a snapshot',
   },
   {
+    clause: 'it is a first try, or the replica has missed no change of members',
+    because: 'the members never change',
+    where: hasFixedMembers,
+  },
+  {
     clause: 'the candidate is a voter',
     because: 'all replicas vote',
     where: hasFixedMembers,

@@ -72,6 +72,7 @@ import { RslHistoryRecorder } from './historyRecorder.ts';
 import { leaderRules } from './leaderRules.ts';
 import { expectReply, IMPL_TIMING } from './liveness.ts';
 import { rslProofCheck } from './proofCheck.ts';
+import { withRejoining } from './rejoining.ts';
 import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 import { countWork } from './work.ts';
@@ -150,7 +151,9 @@ function checksOf(
     expect: (states, _clock, monitor) => {
       const reply = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
       const progress = availability ? withAvailability(reply, clientName(2), states) : reply;
-      return audit && monitor ? withAudit(progress, { config, states, monitor }) : progress;
+      const audited =
+        audit && monitor ? withAudit(progress, { config, states, monitor }) : progress;
+      return withRejoining(audited, states);
     },
   };
 }

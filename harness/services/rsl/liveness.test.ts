@@ -209,14 +209,14 @@ describe('with membership changes', () => {
     expect(waitsFor()).toEqual([]);
   });
 
-  test('a replica need not catch up if all members that it knows are silent', () => {
+  test('a replica must catch up even if all members that it knows are silent', () => {
     const behind = protocol.init('b');
     const waitingWith = (live: readonly number[]) =>
       expectReply('counter', 'client1', withMembers([3, 4, 1]).with(1, behind))
         .begin(healed(live))
         .after?.(healed(live))
         .waitsFor();
-    expect(waitingWith([1, 3, 4])).toEqual(replies('d', 'e'));
+    expect(waitingWith([1, 3, 4])).toEqual(replies('b', 'd', 'e'));
     expect(waitingWith([0, 1, 3, 4])).toEqual(replies('b', 'd', 'e'));
   });
 

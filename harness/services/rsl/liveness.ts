@@ -61,18 +61,13 @@
  * catch up (C). Administrators issue no new commands, but earlier ones can still take effect: every pending one, and
  * one that is being voted on (the next is accepted only when that one is in force). Each change may end a view, which
  * counts as lost. There is no guarantee once the live replicas lack a majority in a configuration that still has to
- * decide. Nor is there one for a replica that was removed, or whose known members are all silent: it never learns of
- * the others.
+ * decide. Nor is there one for a replica that was removed.
  */
 import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
 import { MAX_DOUBLINGS, PERIODS_BETWEEN_STATES } from '../../../impl/rsl/retry.ts';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../../protocol/rsl/ballot.ts';
 import { type Parameters, quorumOf } from '../../../protocol/rsl/configuration.ts';
-import {
-  acceptsFrom,
-  configurationInForce,
-  parseCommand,
-} from '../../../protocol/rsl/membership.ts';
+import { configurationInForce, parseCommand } from '../../../protocol/rsl/membership.ts';
 import type { MemberConfiguration, Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isMajorityOf } from '../../../refinement/rsl/members.ts';
@@ -338,7 +333,10 @@ function pendingChanges(live: readonly Replica[]): number {
 }
 
 /** How far the latest of the live replicas' timers is ahead of its clock. */
-function timersLeft(live: readonly Replica[], { live: indexes, clocks }: HealedConditions): number {
+export function timersLeft(
+  live: readonly Replica[],
+  { live: indexes, clocks }: HealedConditions,
+): number {
   const left = live.map(({ nextHeartbeat, election, proposer, retry }, index) => {
     const clock = clocks[indexes[index] as number] as number;
     const latest = Math.max(
@@ -422,11 +420,7 @@ export function requiredReplicas(
 /** Names why live members are not required to make progress, if any are not. */
 function waiversOf(live: readonly number[], states: readonly Replica[]): readonly Waiver[] {
   if (hasFixedMembers(states)) return [];
-  const required = membersAmong(live, states);
-  if (required.length === 0) return [RSL_WAIVERS.noMajority];
-  const { voters = [], learners = [] } = decidingConfigurations(states)?.at(-1) ?? {};
-  const isStranded = (index: number): boolean => live.includes(index) && !required.includes(index);
-  return [...voters, ...learners].some(isStranded) ? [RSL_WAIVERS.strandedMember] : [];
+  return membersAmong(live, states).length === 0 ? [RSL_WAIVERS.noMajority] : [];
 }
 
 /** The live members, or none if the live replicas lack a majority. */
@@ -436,22 +430,6 @@ function membersAmong(indexes: readonly number[], states: readonly Replica[]): r
   const latest = deciding.at(-1);
   if (latest === undefined || !deciding.every((each) => isMajorityOf(indexes, each))) return [];
   return indexes.filter(
-    (index) =>
-      (latest.voters.includes(index) || latest.learners.includes(index))
-      && canLearnOf(latest, states[index] as Replica, live),
+    (index) => latest.voters.includes(index) || latest.learners.includes(index),
   );
-}
-
-/** True if the replica knows the configuration, or can learn it through live replicas that it knows. */
-function canLearnOf(
-  { number }: MemberConfiguration,
-  replica: Replica,
-  live: readonly Replica[],
-): boolean {
-  const reachable = new Set([replica]);
-  for (const each of reachable) {
-    if (each.executor.configurations?.at(-1)?.number === number) return true;
-    for (const replica of live) if (acceptsFrom(each, replica.constants.me)) reachable.add(replica);
-  }
-  return false;
 }

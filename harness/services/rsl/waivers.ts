@@ -24,11 +24,6 @@ export const RSL_WAIVERS = {
     when: 'new members lack a live majority',
     reason: 'A change may take effect after the silent replicas were chosen.',
   },
-  strandedMember: {
-    check: 'the progress of one member',
-    when: 'all members that it knows are silent',
-    reason: 'It cannot learn of the others.',
-  },
   orphanedVote: {
     check: 'that replicas become idle',
     when: 'a new leader has not learned of a vote',

@@ -103,6 +103,7 @@ const promises: Proof<Rsl> = {
         to: 'peer',
         sends: (msg, c) => msg.type === '1a' && isView(msg.ballot, c),
         by: RETRY,
+        rank: (r) => (r.retry.tries % 2 === 1 ? 1 : 0),
       },
       'the peer answers each with a `1b`': {
         at: 'peer',

@@ -4,6 +4,7 @@
  * Includes the rules that `harness/search/explorer/models/membership.ts` shows to be unsafe, where they apply to this
  * protocol.
  */
+import { acceptsFrom } from '../../../../protocol/rsl/membership.ts';
 import type { MemberConfiguration } from '../../../../protocol/rsl/messages.ts';
 import { hasPromiseQuorum } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
@@ -16,6 +17,7 @@ import {
   leaves,
   never,
 } from '../../../simulation/mutation/protocolChanges.ts';
+import { REJOINS } from '../rejoining.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import { killedBy, mutationGroup, type RslChange } from './builders.ts';
 
@@ -69,6 +71,15 @@ const mutateConfiguration = (
   });
 
 export const membership = [
+  ...mutationGroup(
+    { refusedBy: 'liveness', clauses: [REJOINS], options: CHANGING_MEMBERS },
+    {
+      'members: ignores the replicas that joined while it was away': allows(
+        'onHeartbeat adoptState receiveDecisions',
+        (r, packet, isEnabled) => isEnabled && acceptsFrom(r, packet?.src ?? ''),
+      ),
+    },
+  ),
   ...mutationGroup(killedBy('R5 R15 R24 R29 R34 R35', UNSTABLE_MEMBERSHIP), {
     'members: the old quorum counts too long, since a leader goes by where it is': both(
       never('leadAnew'),

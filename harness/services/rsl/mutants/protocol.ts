@@ -160,4 +160,7 @@ export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
     'Math.min(logTruncationPoint, r.executor.operationsComplete)',
   ),
   'tells only the leader of a request that waits too long': ONLY_THE_LEADER,
+  'members: ignores the replicas that joined while it was away': [
+    patch('impl/rsl/receiving.ts', 'membership.admitForCatchUp(', 'membership.sources.get('),
+  ],
 });
