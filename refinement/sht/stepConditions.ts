@@ -1,16 +1,20 @@
 /**
- * # What single steps do with redirects and shard commands
+ * # What single steps do with requests, redirects and shard commands
  *
  * The theorems of `liveness.ts` speak of delegation maps, `orders` and `numDelegations`. These conditions tie them
- * to the messages. So they are part of what is proved, and a proof cannot drop them.
+ * to the messages, and say when an answer may be a rejection. So they are
+ * part of what is proved, and a proof cannot drop them.
  */
+// biome-ignore lint/style/noRestrictedImports: the prover does not read `tableBytes`, so only it can name the size
+import { ENTRY_BYTES, tableBytes } from '../../protocol/sht/budget.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Content, Message, ShardCommand } from '../../protocol/sht/messages.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
+import type { Request, Value } from '../../spec/sht/service.ts';
 import { identical } from '../framework/proof/facts.ts';
 import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
 import { isEmpty, lastSent, ownerAt, peerOf, resolveAlias } from './definitions.ts';
-import { requestsOf } from './statement.ts';
+import { claims, replyIn, requestsOf } from './statement.ts';
 import { ofType } from './vocabulary.ts';
 
 const contentOf = (packet: Packet<Message> | undefined): Content | undefined =>
@@ -26,7 +30,36 @@ function restOf(
   return { range: { low, high: range.high }, recipient };
 }
 
+const storedBytes = (value: Value | undefined): number =>
+  value === undefined ? 0 : ENTRY_BYTES + value.length;
+
+/** Gets and deletes always fit. So does a valid value that does not enlarge the table. */
+function fits({ constants: { parameters }, table }: Host, request: Request): boolean {
+  if (request.type === 'get' || request.value === undefined) return true;
+  const growth = storedBytes(request.value) - storedBytes(table.get(request.key));
+  return (
+    request.value.length <= parameters.maxValueBytes
+    && growth <= Math.max(0, parameters.maxStoreBytes - tableBytes(table))
+  );
+}
+
 export const stepConditions: Conditions<[h: unknown, step: HostStep<Host, Message>]> = {
+  'the owner executes each get, and each set within `maxValueBytes` and `maxStoreBytes`, unless it is at `maxSeqno`':
+    (_, { before, packet, step }) => {
+      const { constants, received } = before;
+      if (packet !== undefined || received === undefined) return true;
+      if (step.state.received !== undefined) return true;
+      const mustExecute = requestsOf(received.msg.content).some(
+        (request) => claims(before, request.key) && fits(before, request),
+      );
+      const answer = contentOf(step.sends[0]);
+      return (
+        !mustExecute
+        || lastSent(peerOf(before, received.src)) >= constants.parameters.maxSeqno
+        || (answer !== undefined && replyIn(answer) !== undefined)
+      );
+    },
+
   'a redirect names the owner in the delegation map, which is another host': (
     _,
     { action, before, step },

@@ -48,6 +48,10 @@ const livenessFilesOf = (service: string, ...imported: readonly string[]): reado
 /** The theorems of liveness depend on these, too. */
 export const TRUSTED_FOR_LIVENESS = {
   lock: livenessFilesOf('lock'),
-  rsl: livenessFilesOf('rsl', 'refinement/framework/systemRefinement.ts'),
+  rsl: livenessFilesOf(
+    'rsl',
+    'refinement/rsl/stepConditions.ts',
+    'refinement/framework/systemRefinement.ts',
+  ),
   sht: livenessFilesOf('sht', 'refinement/sht/stepConditions.ts', 'protocol/sht/budget.ts'),
 };

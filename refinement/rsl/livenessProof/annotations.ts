@@ -1,11 +1,20 @@
 /** # The loop invariants and contracts that only liveness needs: see `../proof/annotations.ts` */
-import type { Batch, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
+import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
 import { countKeys, implies, isMajority } from '../../framework/proof/facts.ts';
 import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
 import { hasRequest, isCached } from '../liveness.ts';
 import type { History } from '../proof/history.ts';
+import { isCachedOrSentInFull, sendsNewRepliesInFull } from '../stepConditions.ts';
+
+/** The variables of `executeBatch`. */
+interface Executing {
+  readonly r: Replica;
+  readonly replyCache: ReplyCache;
+  readonly replies: readonly Packet<Message>[];
+}
 
 type Requested = Pick<Proposer, 'highestRequested'>;
 
@@ -15,9 +24,13 @@ const isPrefix = (before: Batch, after: Batch): boolean =>
   );
 
 const loops: Readonly<Record<string, LoopInvariant<History>>> = {
-  /** Unless the cache is full, it has all its earlier requests and those of the batch so far. */
-  executeBatch: ({ r, replyCache }: { r: Replica; replyCache: ReplyCache }, seen: Batch) =>
-    implies(
+  /** New replies are sent in full. Unless the cache is full, it has all its earlier requests and those of the batch so far. */
+  executeBatch: ({ r, replyCache, replies }: Executing, seen: Batch) =>
+    sendsNewRepliesInFull(r, replies)
+    && [...replyCache].every(([client, { seqno }]) =>
+      isCachedOrSentInFull(r, replies, client, seqno),
+    )
+    && implies(
       !r.constants.parameters.compatible
         && countKeys(replyCache) < r.constants.parameters.maxCachedReplies,
       () =>

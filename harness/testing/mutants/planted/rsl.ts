@@ -139,6 +139,10 @@ const execution = plant(
       ],
     },
     replyCache: {
+      'sends only the length of every reply': [
+        'MAX_REPLY_BYTES && !compatible',
+        'MAX_REPLY_BYTES || !compatible',
+      ],
       'a request is settled only by a later one': ['latest.seqno >= seqno', 'latest.seqno > seqno'],
       'evicts one client too early': ['cache.size > Math.max', 'cache.size >= Math.max'],
       'does not refresh a client that is served again': ['  cache.delete(client);\n', ''],

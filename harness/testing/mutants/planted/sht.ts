@@ -122,6 +122,8 @@ const replies = plant(BUG, {
   },
   budget: {
     'a delete keeps the value': ['table.without(key) : table.with', 'table : table.with'],
+    'rejects every new key': ['growth <= 0 ||', 'growth <= 0 &&'],
+    'rejects a value of the same length when it is full': ['growth <= 0 ||', 'growth < 0 ||'],
   },
   status: {
     'a rejected set deletes its key': [
