@@ -5,11 +5,13 @@
  * request as a read only in its first packet, so the theorem covers reads and writes alike.
  *
  * No protocol reaches consensus without some assumption about time. Here it is a failure detector that is finally right
- * (Chandra and Toueg, 1996). That views stop changing, and that the last leader is live, is proved.
+ * (Chandra and Toueg, 1996). A replica suspects the leader when a request times out, so this includes that requests
+ * finally stop timing out under a live leader. That views stop changing, and that the last leader is live, is proved.
  *
  * A replica that is cut off for ever counts as stopped: the live ones cannot tell the difference.
  *
- * If members may change, the theorem is about the time after the last change. That a change completes is not proved.
+ * If members may change, the theorem is about the time after the last change. Another one says that a change
+ * completes.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { StateSource } from '../../protocol/rsl/catchUp.ts';
@@ -41,7 +43,7 @@ import { atMost, below } from './values.ts';
 type RequestId = Pick<Request, 'client' | 'seqno'>;
 
 interface Constants extends World<Setting>, RequestId {
-  /** A replica that the client reaches. */
+  /** A replica that the client reaches, or any member that stays during a change. */
   readonly contact: EndPoint;
   /** Before this operation, the client may be evicted from the reply cache. */
   readonly since: number;
@@ -50,10 +52,16 @@ interface Constants extends World<Setting>, RequestId {
   readonly viewProposer: number;
   /** Whether the client reaches `all` live replicas. With any other value, it may reach only the contact. */
   readonly reach: string;
-  /** The first operation of the last members. It is 0 if they are the founders. */
+  /** The first operation of the last members, or of the old ones during a change. It is 0 for the founders. */
   readonly start: number;
   /** Earlier members elect no leader with a higher ballot. */
   readonly inherited: Ballot;
+  /** A change replaces the old voters by the new ones from the operation `end` on. */
+  readonly oldVoters: readonly number[];
+  readonly newVoters: readonly number[];
+  readonly end: number;
+  /** A replica that has executed the command for that change. */
+  readonly informed: EndPoint;
 }
 
 export interface RslLiveness {
@@ -78,6 +86,23 @@ export const lastConfiguration = (r: Replica): MemberConfiguration | undefined =
 /** Whether the replica has executed the operations before `start`, and has none of them left to propose. */
 export const hasCompletedChange = (r: Replica, start: number): boolean =>
   executed(r) >= start && (r.proposer.phase !== 2 || r.proposer.nextOperation >= start);
+
+/** Whether the replica has executed all commands that take effect up to this operation. */
+export const knowsMembersOf = (r: Replica, operation: number, c: Constants): boolean =>
+  lastConfiguration(r) !== undefined && operation < executed(r) + c.setting.parameters.maxLogLength;
+
+const isMember = ({ voters, learners }: MemberConfiguration, index: number): boolean =>
+  voters.includes(index) || learners.includes(index);
+
+export const havePromised = (
+  voters: readonly number[] | undefined,
+  r: Replica,
+  c: Constants,
+): boolean =>
+  voters !== undefined
+  && isMajority(voters, (voter) =>
+    [...r.proposer.received1bs.keys()].some((src) => c.hosts.indexOf(src) === voter),
+  );
 
 /** False while the replica is joining. */
 function lastMembersSatisfy(r: Replica, holds: (last: MemberConfiguration) => boolean): boolean {
@@ -137,7 +162,7 @@ const fairness: Liveness<RslLiveness>['fairness'] = {
   'a leader starts phase 1': { actions: ['startPhase1'] },
   'a leader starts phase 2': { actions: ['startPhase2'] },
   'a leader proposes if it has executed all its proposals': {
-    actions: ['proposeVoted', 'proposeBatch', 'startBatchTimer'],
+    actions: ['proposeVoted', 'proposeBatch', 'fillGap', 'startBatchTimer'],
     when: (r) => executed(r) >= r.proposer.nextOperation,
   },
   'a replica decides a chosen operation': { actions: ['decide'] },
@@ -166,13 +191,26 @@ const fixedMembers: Assumptions = {
 const areDistinctReplicas = (indices: readonly number[], c: Constants): boolean =>
   indices.every((a, i) => a < c.hosts.length && indices.every((b, j) => i === j || a !== b));
 
+const earlierMembers: Assumptions = {
+  'earlier members elect no leader beyond some view': {
+    always: true,
+    step: ({ action, before }, c) =>
+      action !== 'startPhase2'
+      || executed(before) >= c.start
+      || atMost(before.election.view, c.inherited),
+  },
+  // Their quorums may have no live replica. A leader that has seen their votes counts none in a lower ballot, and times out.
+  'the contact reaches that view': {
+    at: 'contact',
+    state: (r, c) => atMost(c.inherited, r.election.view),
+  },
+};
+
 const lastMembers: Assumptions = {
-  // A replica knows the members of one window of operations.
   'from some operation on, the members do not change, and a majority of their voters is live': {
     always: true,
     state: (r, c) =>
-      lastConfiguration(r) === undefined
-      || executed(r) + c.setting.parameters.maxLogLength <= c.start
+      !knowsMembersOf(r, c.start, c)
       || lastMembersSatisfy(
         r,
         ({ from, voters }) => from === c.start && isMajority(voters, c.isLiveAt),
@@ -182,11 +220,8 @@ const lastMembers: Assumptions = {
     at: 'live',
     state: (r, c) =>
       hasCompletedChange(r, c.start)
-      && lastMembersSatisfy(r, ({ voters, learners }) =>
-        c.everyLive(
-          (host) =>
-            voters.includes(c.hosts.indexOf(host)) || learners.includes(c.hosts.indexOf(host)),
-        ),
+      && lastMembersSatisfy(r, (last) =>
+        c.everyLive((host) => isMember(last, c.hosts.indexOf(host))),
       ),
     step: ({ before, step }) =>
       identical(lastConfiguration(before)?.voters, lastConfiguration(step.state)?.voters),
@@ -202,18 +237,7 @@ const lastMembers: Assumptions = {
           && (hasDeadLeader(r, c) || voters.includes(r.election.view.proposer)),
       ),
   },
-  'earlier members elect no leader beyond some view': {
-    always: true,
-    step: ({ action, before }, c) =>
-      action !== 'startPhase2'
-      || executed(before) >= c.start
-      || atMost(before.election.view, c.inherited),
-  },
-  // Their quorums may have no live replica. A leader that has seen their votes counts none in a lower ballot, and times out.
-  'the contact reaches that view': {
-    at: 'contact',
-    state: (r, c) => atMost(c.inherited, r.election.view),
-  },
+  ...earlierMembers,
 };
 
 const common: Assumptions = {
@@ -236,6 +260,24 @@ const common: Assumptions = {
   },
 };
 
+const othersStop: Assumptions = {
+  'the replicas that are not live finally stop': {
+    step: ({ before }, c) => c.isLive(before.constants.me),
+  },
+};
+
+const takesTurns: Assumptions = {
+  'a replica that keeps requesting snapshots takes turns among those that are ahead': {
+    isDuty: true,
+    at: 'live',
+    takesTurns: {
+      action: 'requestSnapshot',
+      isEligible: (r, peer) => knownCheckpoint(r, peer) > executed(r),
+      chooses: ({ ask }: StateSource, peer) => ask === peer,
+    },
+  },
+};
+
 const answered: Theorem<RslLiveness> = {
   given: {
     contact: 'host',
@@ -248,9 +290,7 @@ const answered: Theorem<RslLiveness> = {
   },
   assumes: {
     ...common,
-    'the replicas that are not live finally stop': {
-      step: ({ before }, c) => c.isLive(before.constants.me),
-    },
+    ...othersStop,
     'finally no replica begins to suspect a live leader, except the contact if it follows': {
       isDuty: true,
       at: 'live',
@@ -295,15 +335,7 @@ const answered: Theorem<RslLiveness> = {
         || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
         || isCached(state.executor.replyCache, c),
     },
-    'a replica that keeps requesting snapshots takes turns among those that are ahead': {
-      isDuty: true,
-      at: 'live',
-      takesTurns: {
-        action: 'requestSnapshot',
-        isEligible: (r, peer) => knownCheckpoint(r, peer) > executed(r),
-        chooses: ({ ask }: StateSource, peer) => ask === peer,
-      },
-    },
+    ...takesTurns,
   },
   goal: {
     at: 'contact',
@@ -336,6 +368,79 @@ const viewEnds: Theorem<RslLiveness> = {
   goal: { at: 'live', state: (r, c) => below(viewOf(c), r.election.view) || isDecided(r, c) },
 };
 
+const isOld = (members: MemberConfiguration | undefined, c: Constants): boolean =>
+  members?.from === c.start
+  && identical(members.voters, c.oldVoters)
+  && c.everyLive((host) => isMember(members, c.hosts.indexOf(host)));
+
+const isNew = (members: MemberConfiguration | undefined, c: Constants): boolean =>
+  members?.from === c.end
+  && identical(members.voters, c.newVoters)
+  && isMember(members, c.hosts.indexOf(c.contact));
+
+const hasRemovedLeader = (r: Replica, c: Constants): boolean =>
+  executed(r) >= c.end && !c.newVoters.includes(r.election.view.proposer);
+
+/**
+ * The old and the new voters may be disjoint, and the leader may be removed. Every new voter is an old member, because
+ * only members can be promoted. No assumption restricts `leadAnew`, or the ballots that the old and new voters elect.
+ */
+const changeCompletes: Theorem<RslLiveness> = {
+  given: {
+    contact: 'host',
+    informed: 'host',
+    start: 'number',
+    end: 'number',
+    oldVoters: 'numbers',
+    newVoters: 'numbers',
+    inherited: { seqno: 'number', proposer: 'number' },
+  },
+  assumes: {
+    'a majority of the old voters is live, and a majority of the new ones': {
+      constants: (c) => isMajority(c.oldVoters, c.isLiveAt) && isMajority(c.newVoters, c.isLiveAt),
+    },
+    'the live replicas are old members, the contact is also a new one, and no further change begins':
+      {
+        always: true,
+        constants: (c) => c.start < c.end,
+        state: (r, c) =>
+          knowsMembersOf(r, c.end, c)
+            ? isOld(r.executor.configurations?.at(-2), c) && isNew(lastConfiguration(r), c)
+            : !knowsMembersOf(r, c.start, c) || isOld(lastConfiguration(r), c),
+      },
+    'a live replica has executed the command': {
+      at: 'informed',
+      state: (r, c) => knowsMembersOf(r, c.end, c),
+    },
+    'the live replicas have joined, and have completed the previous change, including its election':
+      {
+        at: 'live',
+        state: (r, c) =>
+          lastConfiguration(r) !== undefined
+          && hasCompletedChange(r, c.start)
+          && (r.proposer.phase !== 2 || executed(r) >= c.end || havePromised(c.oldVoters, r, c)),
+      },
+    ...earlierMembers,
+    ...common,
+    ...othersStop,
+    'finally no replica begins to suspect a live leader, so no request times out under one': {
+      at: 'live',
+      step: ({ action, before }, c) =>
+        (action !== 'suspect' && action !== 'suspectEarly') || hasDeadLeader(before, c),
+    },
+    // Otherwise the old voters could keep choosing a removed leader, and the new voters a dead one.
+    'finally replicas skip the views of dead leaders, and only a removed leader hands over': {
+      at: 'live',
+      step: ({ action, before, step }, c) =>
+        (action !== 'changeView' && action !== 'nominate' && action !== 'handOver')
+        || (!hasDeadLeader(step.state, c)
+          && (action === 'changeView' || isFollower(before) || hasRemovedLeader(before, c))),
+    },
+    ...takesTurns,
+  },
+  goal: { at: 'contact', state: (r, c) => executed(r) >= c.end },
+};
+
 export const rslLiveness = (hasMembers: boolean): Liveness<RslLiveness> => ({
   fairness: {
     ...fairness,
@@ -350,6 +455,10 @@ export const rslLiveness = (hasMembers: boolean): Liveness<RslLiveness> => ({
       ...answered,
       assumes: { ...(hasMembers ? lastMembers : fixedMembers), ...answered.assumes },
     },
+    ...(hasMembers && {
+      'a change of members completes: any live member that stays, the contact, executes all operations of the old members':
+        changeCompletes,
+    }),
     ...(!hasMembers && {
       'timeouts alone end the view of a dead leader, unless the pending request is decided':
         viewEnds,

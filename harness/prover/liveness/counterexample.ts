@@ -94,8 +94,10 @@ function violationOf(
 }
 
 /** The unknowns of a small model are natural, but the last value of a falling count is negative. */
-const anyConstant = ({ name, sort }: Suspect['constants'][number]): Value =>
-  sort === 'number' ? subtract(fresh(name, sort), fresh(name, sort)) : anyOfSort(name, sort);
+const anyConstant = ({ name, sort }: Suspect['constants'][number], maxLength: number): Value =>
+  sort === 'number'
+    ? subtract(fresh(name, sort), fresh(name, sort))
+    : anyOfSort(name, sort, maxLength);
 
 async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
   const { hosts, protocol, me } = search;
@@ -105,7 +107,7 @@ async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
     range === 'every sent packet' ? fresh('dst', 'string') : me,
   );
   const live = tuple(...hosts.map(() => fresh('isLive', 'boolean')));
-  const values = tuple(...suspect.constants.map(anyConstant));
+  const values = tuple(...suspect.constants.map((each) => anyConstant(each, hosts.length)));
   const resultOf = (compute: object, ...args: readonly unknown[]): Value =>
     execute(() => inProof(() => interpret(compute, ...args))).result;
   const world = resultOf(

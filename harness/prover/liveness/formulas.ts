@@ -3,11 +3,14 @@ import type { Sort } from '../../../refinement/framework/liveness/theorem.ts';
 import { asGoal, asPremise, isTrue, locationOf, type Part } from '../layered/checks.ts';
 import { majoritiesIntersect } from '../layered/majorities.ts';
 import { srcOf } from '../layered/premises.ts';
+import { arrayOf, INTEGER } from '../layered/shorthands.ts';
 import type { AnyProof } from '../layered/subject.ts';
 import type { SymbolicSystem } from '../layered/symbolicSystem.ts';
 import { and, type Bool, cached, implies, ite, or, type Term } from '../smt/terms.ts';
 import { execute, inProof } from '../symbolic/context.ts';
+import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
+import { arbitrary } from '../symbolic/inputs.ts';
 import { fresh } from '../symbolic/unknowns.ts';
 import { RecordValue, tuple, type Value } from '../symbolic/values.ts';
 import { anyWorld, onlyHostsAreLive } from './liveHosts.ts';
@@ -20,11 +23,19 @@ export interface LivenessPart extends Part {
   readonly transition: SymbolicTransition;
 }
 
+const NUMBERS = arrayOf(INTEGER);
+
 const CITABLE = ['rules', 'lemmas', 'invariants', 'hostInvariants', 'packetInvariants'] as const;
 
-export function anyOfSort(name: string, sort: Sort): Value {
+/** Lists have any length, unless the search for a counterexample sets `maxLength`. */
+export function anyOfSort(name: string, sort: Sort, maxLength?: number): Value {
+  if (sort === 'numbers')
+    return maxLength === undefined ? havoc(NUMBERS, name) : arbitrary(NUMBERS, name, maxLength);
   if (typeof sort !== 'object') return fresh(name, sort === 'host' ? 'string' : sort);
-  const fields = Object.entries(sort).map(([field, part]) => [field, anyOfSort(field, part)]);
+  const fields = Object.entries(sort).map(([field, part]) => [
+    field,
+    anyOfSort(field, part, maxLength),
+  ]);
   return new RecordValue(Object.fromEntries(fields));
 }
 

@@ -111,6 +111,8 @@ export function hasSort(sort: Sort, value: unknown, c: Constants): boolean {
       && Object.entries(sort).every(([name, part]) => hasSort(part, (value as Constants)[name], c))
     );
   if (sort === 'host') return typeof value === 'string' && c.isLive(value);
+  if (sort === 'numbers')
+    return Array.isArray(value) && value.every((each) => Number.isInteger(each));
   return sort === 'number' ? Number.isInteger(value) : typeof value === sort;
 }
 
@@ -168,7 +170,7 @@ const RESERVED = ['live', 'setting', 'hosts', 'isLive', 'isLiveAt', 'everyLive',
 const isSort = (sort: Sort): boolean =>
   typeof sort === 'object' && sort !== null
     ? Object.values(sort).every(isSort)
-    : ['host', 'number', 'bigint', 'string'].includes(sort);
+    : ['host', 'number', 'numbers', 'bigint', 'string'].includes(sort);
 
 function withConstant(scope: Scope, [name, sort]: readonly [string, Sort]): Scope {
   if (!isSort(sort)) throw new MalformedProof(scope, `declares \`${name}\` with an unknown sort`);

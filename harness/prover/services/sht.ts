@@ -97,7 +97,7 @@ export const shtClaim = {
     'a move finishes while further shard commands keep arriving, or while the recipient of another is down or full',
     'bounds on memory and messages',
     'the contents of rejections and status replies',
-    'only administrators move keys',
+    'only administrators move keys, and their valid commands are accepted',
     'the implementation, with its disk',
   ],
 };

@@ -102,6 +102,10 @@ function constantsIn(world: World<Setting>, states: readonly Replica[]) {
     reach: 'all',
     start: 0,
     inherited: NO_BALLOT,
+    oldVoters: [],
+    newVoters: [],
+    end: 0,
+    informed: '',
     viewSeqno: 0,
     viewProposer: 0,
   };

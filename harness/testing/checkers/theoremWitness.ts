@@ -98,7 +98,7 @@ export function isWitness<T extends ServiceTypes>(
   const isGiven = ([name, sort]: [string, unknown]): boolean =>
     sort === 'host'
       ? world.isLive(`${values[name]}`)
-      : typeof values[name] === (typeof sort === 'object' ? 'object' : sort);
+      : typeof values[name] === (typeof sort === 'object' || sort === 'numbers' ? 'object' : sort);
   if (!Object.entries(given).every(isGiven)) return false;
   const c: T['constants'] = { ...values, ...world };
   const hosts = hostsOf(goal, c);

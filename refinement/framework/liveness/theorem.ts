@@ -35,8 +35,8 @@ export interface Types {
 /** The name of a constant. */
 export type Name<T extends Types> = keyof T['constants'] & string;
 
-/** A `host` is a live one, and a `number` is an integer. */
-export type Sort = 'host' | 'number' | 'bigint' | 'string' | Sorts;
+/** A `host` is a live one, a `number` is an integer, and `numbers` is a list of integers. */
+export type Sort = 'host' | 'number' | 'numbers' | 'bigint' | 'string' | Sorts;
 export type Sorts = { readonly [name: string]: Sort };
 
 export type OfStep<T extends Types> = (

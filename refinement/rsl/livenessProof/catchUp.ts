@@ -1,5 +1,5 @@
 /** # Why every live replica executes and saves the operations that one of them has executed */
-import type { Cause, Proof } from '../../framework/liveness/proof.ts';
+import type { Cause, Lines, Proof } from '../../framework/liveness/proof.ts';
 import { implies } from '../../framework/proof/facts.ts';
 import { executed, knownCheckpoint } from '../liveness.ts';
 import {
@@ -114,7 +114,7 @@ const fetching: Proof<Rsl> = {
   ...decidesAndExecutes('replica'),
 };
 
-export const catchUp: Proof<Rsl> = {
+export const saving: Proof<Rsl> = {
   'a live replica saves all operations that it has executed': {
     lemma: { replica: 'host', target: 'number' },
     premises: [{ at: 'replica', state: (r, c) => executed(r) >= c.target }],
@@ -126,9 +126,13 @@ export const catchUp: Proof<Rsl> = {
       },
     },
   },
-  'a live replica catches up with any other, its source': {
+};
+
+/** The premises must ensure that the two replicas accept each other's messages. */
+export const catchUp = (...premises: Lines<Rsl>['lemma']['premises']): Proof<Rsl> => ({
+  'a live replica catches up with a fellow member, its source': {
     lemma: { replica: 'host', source: 'host', target: 'number' },
-    premises: [{ at: 'source', state: (r, c) => executed(r) >= c.target }],
+    premises: [{ at: 'source', state: (r, c) => executed(r) >= c.target }, ...premises],
     proof: {
       'the source saves its operations in a checkpoint': {
         apply: 'saves all',
@@ -141,4 +145,4 @@ export const catchUp: Proof<Rsl> = {
       },
     },
   },
-};
+});

@@ -7,14 +7,13 @@ import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { identical, ifDefined, implies } from '../../framework/proof/facts.ts';
-import { executed, hasRequest } from '../liveness.ts';
+import { executed, hasRequest, havePromised } from '../liveness.ts';
 import { type History, votersOf } from '../proof/history.ts';
 import { replicatedStateOf } from '../survival.ts';
 import {
   AGREEMENT,
   type Constants,
   EXECUTION,
-  havePromised,
   isFixed,
   isView,
   OWN_STATE,

@@ -2,7 +2,7 @@
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import type { Cause, Proof } from '../../framework/liveness/proof.ts';
+import type { Cause, Lines, Proof } from '../../framework/liveness/proof.ts';
 import { ifType, implies } from '../../framework/proof/facts.ts';
 import { viewOf } from '../liveness.ts';
 import { atMost } from '../values.ts';
@@ -19,20 +19,26 @@ import {
 } from './terms.ts';
 
 /** The ballots that may become the view of a replica. */
-const ballotsOf = ({ election, acceptor, proposer }: Replica): readonly Ballot[] => [
+export const ballotsOf = ({ election, acceptor, proposer }: Replica): readonly Ballot[] => [
   election.view,
   acceptor.maxBallot,
   proposer.maxBallotSent1a,
 ];
 
-function ballotsIn(msg: Message): readonly Ballot[] {
+export function ballotsIn(msg: Message): readonly Ballot[] {
   if (msg.type === 'heartbeat') return [msg.view];
   return msg.type === '1a' || msg.type === '2a' ? [msg.ballot] : [];
 }
 
 const numbersOf = ({ seqno, proposer }: Ballot): readonly number[] => [seqno, proposer];
 
-const maxProposer = (c: Constants): number => Math.max(c.limit, c.hosts.length);
+export const LIMIT: NonNullable<Lines<Rsl>['invariant']['bound']> = {
+  as: 'limit',
+  state: (r) => ballotsOf(r).flatMap(numbersOf),
+  packet: ({ msg }) => ballotsIn(msg).flatMap(numbersOf),
+};
+
+export const maxProposer = (c: Constants): number => Math.max(c.limit, c.hosts.length);
 
 /** A change of view does not skip the contact, unless it nominates another live replica. */
 const isBounded = (ballot: Ballot, c: Constants): boolean =>
@@ -46,9 +52,15 @@ const maySuspect = (index: number, view: Ballot, c: Constants): boolean =>
   || (index === c.hosts.indexOf(c.contact) && index !== view.proposer);
 
 const spreading: Proof<Rsl> = {
-  'if one live replica reaches a view, so does any other': {
+  'if the contact or another live replica reaches a view, both do': {
     lemma: { replica: 'host', source: 'host', ballot: { seqno: 'number', proposer: 'number' } },
-    premises: [{ at: 'source', state: (r, c) => atMost(c.ballot, r.election.view) }],
+    premises: [
+      {
+        at: 'source',
+        constants: (c) => c.source === c.contact || c.replica === c.contact,
+        state: (r, c) => atMost(c.ballot, r.election.view),
+      },
+    ],
     proof: {
       'the first replica keeps sending heartbeats with that view or a later one': {
         at: 'source',
@@ -103,13 +115,9 @@ const viewEnds = (preparation: Proof<Rsl>, by: Cause<Rsl>): Proof<Rsl> => ({
   },
 });
 
-export const election: Proof<Rsl> = {
+export const boundedViews: Proof<Rsl> = {
   'no quorum suspects a new live leader, so the views have an upper bound': {
-    bound: {
-      as: 'limit',
-      state: (r) => ballotsOf(r).flatMap(numbersOf),
-      packet: ({ msg }) => ballotsIn(msg).flatMap(numbersOf),
-    },
+    bound: LIMIT,
     invariant: {
       state: (r, c) =>
         ballotsOf(r).every((ballot) => isBounded(ballot, c))
@@ -125,6 +133,9 @@ export const election: Proof<Rsl> = {
     },
     using: NO_STRANGERS,
   },
+};
+
+export const lastView: Proof<Rsl> = {
   'the sequence number of the contact’s view stops rising': {
     at: 'contact',
     settles: (r) => r.election.view.seqno,

@@ -14,7 +14,7 @@ import {
   type Rsl,
 } from './terms.ts';
 
-const noRivals: Proof<Rsl> = {
+export const noRivals: Proof<Rsl> = {
   'no live replica ever promises a ballot above the last view': {
     forEachLive: 'peer',
     proof: {
@@ -72,7 +72,7 @@ const noRivals: Proof<Rsl> = {
   },
 };
 
-const promises: Proof<Rsl> = {
+export const promises: Proof<Rsl> = {
   'the leader begins its ballot': {
     at: 'leader',
     eventually: (r) => r.proposer.phase !== 0,

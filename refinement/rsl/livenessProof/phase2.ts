@@ -27,7 +27,7 @@ const voting: Proof<Rsl> = {
     upTo: (c) => c.target,
     as: 'stuck',
   },
-  'that operation is one of the last members': {
+  'that operation is not one of earlier members': {
     at: 'leader',
     hence: { constants: (c) => c.stuck >= 0 && implies(!isFixed(c), c.stuck >= c.start) },
   },

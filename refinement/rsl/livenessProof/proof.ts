@@ -10,6 +10,7 @@
  * 5. `proposal.ts`: the leader proposes the request
  * 6. `duplicates.ts`: the leader does not mistake it for a duplicate
  * 7. `reply.ts`: the contact answers from its cache
+ * 8. `change.ts`: a change of members completes, for much the same reasons
  *
  * The sentences call an arbitrary live replica *the peer*. `terms.ts` has the other names.
  */
@@ -17,8 +18,9 @@ import type { Proof, Proofs } from '../../framework/liveness/proof.ts';
 import { ifDefined, implies } from '../../framework/proof/facts.ts';
 import { executed } from '../liveness.ts';
 import { below, same } from '../values.ts';
-import { catchUp } from './catchUp.ts';
-import { election, timeouts } from './election.ts';
+import { catchUp, saving } from './catchUp.ts';
+import { change } from './change.ts';
+import { boundedViews, lastView, timeouts } from './election.ts';
 import { phase1 } from './phase1.ts';
 import { phase2 } from './phase2.ts';
 import { proposal } from './proposal.ts';
@@ -63,13 +65,16 @@ const invariants: Proof<Rsl> = {
 export const rslLivenessProofs = (hasMembers: boolean): Proofs<Rsl> => ({
   'is answered': {
     ...invariants,
-    ...election,
+    ...boundedViews,
+    ...lastView,
     ...phase1,
-    ...catchUp,
+    ...saving,
+    ...catchUp(),
     ...phase2,
     ...noCachedReply,
     ...proposal(hasMembers),
     ...execution,
   },
+  'a change of members': { ...invariants, ...change },
   'timeouts alone': timeouts,
 });

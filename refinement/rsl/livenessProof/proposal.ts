@@ -79,19 +79,21 @@ const forwarding: Proof<Rsl> = {
   },
 };
 
-function isLeastCheckpointTruncatable(r: Replica, c: Constants): boolean {
+type VotersInForce = (r: Replica, c: Constants) => readonly number[] | undefined;
+
+function isLeastCheckpointTruncatable(r: Replica, c: Constants, votersOf: VotersInForce): boolean {
   const { lastCheckpointed } = r.acceptor;
   const least = Math.min(...lastCheckpointed.filter((checkpoint) => checkpoint >= c.next));
-  const last = lastConfiguration(r);
+  const voters = votersOf(r, c);
   return (
     c.next <= least
     && least <= executed(r)
-    && last !== undefined
-    && isMajority(last.voters, (voter) => (lastCheckpointed[voter] ?? -1) >= least)
+    && voters !== undefined
+    && isMajority(voters, (voter) => (lastCheckpointed[voter] ?? -1) >= least)
   );
 }
 
-const truncation: Proof<Rsl> = {
+const truncation = (votersOf: VotersInForce): Proof<Rsl> => ({
   'the leader learns that every live replica has saved all proposed operations': {
     forEachLive: 'peer',
     proof: {
@@ -119,7 +121,9 @@ const truncation: Proof<Rsl> = {
   },
   'the leader has reached the least such checkpoint, so it knows the voters of that operation': {
     at: 'leader',
-    hence: { state: (r, c) => implies(!isFixed(c), () => isLeastCheckpointTruncatable(r, c)) },
+    hence: {
+      state: (r, c) => implies(!isFixed(c), () => isLeastCheckpointTruncatable(r, c, votersOf)),
+    },
     using: ['(R17)', ...ALL_CHECKPOINTS],
   },
   'the live replicas are a quorum, so the leader keeps writing a new truncation point': {
@@ -140,7 +144,23 @@ const truncation: Proof<Rsl> = {
     repeats: 'impossible',
     by: 'delivery',
   },
-};
+});
+
+/** A leader that has a reason to propose does not stop at `next`. */
+export const proposesAgain = (votersOf: VotersInForce): Proof<Rsl> => ({
+  'the window includes the next operation': {
+    at: 'leader',
+    eventually: (r, c) => c.next < windowEnd(r),
+    otherwise: truncation(votersOf),
+  },
+  'the leader proposes again, at the latest when the batch timer expires': {
+    at: 'leader',
+    repeats: 'impossible',
+    by: { fair: 'proposes', due: (r) => r.proposer.batchDeadline ?? 0 },
+    rank: (r) => (r.proposer.batchDeadline === undefined ? 1 : 0),
+    using: ['(R16, R34)'],
+  },
+});
 
 const reelection: Proof<Rsl> = {
   'a majority of the last members has promised, or else the leader would leave the last view': {
@@ -179,18 +199,7 @@ const queueing = (hasMembers: boolean): Proof<Rsl> => ({
     with: (c) => ({ target: c.next }),
   },
   ...(hasMembers && reelection),
-  'the window includes the next operation': {
-    at: 'leader',
-    eventually: (r, c) => c.next < windowEnd(r),
-    otherwise: truncation,
-  },
-  'the leader proposes again, at the latest when the batch timer expires': {
-    at: 'leader',
-    repeats: 'impossible',
-    by: { fair: 'proposes', due: (r) => r.proposer.batchDeadline ?? 0 },
-    rank: (r) => (r.proposer.batchDeadline === undefined ? 1 : 0),
-    using: ['(R16, R34)'],
-  },
+  ...proposesAgain((r) => lastConfiguration(r)?.voters),
 });
 
 export const proposal = (hasMembers: boolean): Proof<Rsl> => ({

@@ -4,8 +4,15 @@ import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Cause, Line, Proof } from '../../framework/liveness/proof.ts';
-import { implies, isMajority } from '../../framework/proof/facts.ts';
-import { executed, hasRequest, lastConfiguration, type RslLiveness, viewOf } from '../liveness.ts';
+import { implies } from '../../framework/proof/facts.ts';
+import {
+  executed,
+  hasRequest,
+  havePromised,
+  lastConfiguration,
+  type RslLiveness,
+  viewOf,
+} from '../liveness.ts';
 import type { History } from '../proof/history.ts';
 import { atMost, same } from '../values.ts';
 
@@ -54,16 +61,6 @@ export const saved = (r: Replica): Operation =>
   r.executor.checkpoint?.operationsComplete ?? executed(r);
 
 export const isFixed = (c: Constants): boolean => c.setting.members === undefined;
-
-export const havePromised = (
-  voters: readonly number[] | undefined,
-  r: Replica,
-  c: Constants,
-): boolean =>
-  voters !== undefined
-  && isMajority(voters, (voter) =>
-    [...r.proposer.received1bs.keys()].some((src) => c.hosts.indexOf(src) === voter),
-  );
 
 export const isElectedByLastMembers = (r: Replica, c: Constants): boolean =>
   implies(!isFixed(c), () => havePromised(lastConfiguration(r)?.voters, r, c));

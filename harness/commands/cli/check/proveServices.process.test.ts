@@ -31,7 +31,10 @@ test('the lock is proved in all modes, and the verdict states its claim', async 
 });
 
 test.each([
-  ['rsl', /With fixed replicas: all \d+ actions.*With changing members: all \d+ actions/s],
+  [
+    'rsl',
+    /a change of members completes.*With fixed replicas: all \d+ actions.*With changing members: all \d+ actions/s,
+  ],
   ['sht', /all \d+ actions, and restarts/],
 ])('%s is proved', { tags: 'scaled', timeout: 1_200_000 }, async (name, scope) => {
   // The default solver takes half as long again.

@@ -1,4 +1,4 @@
-/** # Bugs of `protocol/rsl` that are safe, but stop progress. All act only at numbers that no campaign reaches. */
+/** # Bugs of `protocol/rsl` that are safe, but stop progress. Most act only at numbers that no campaign reaches. */
 import { type PlantedChange, plant } from './change.ts';
 
 const BUG = { service: 'rsl', subject: 'fixed replicas', isBug: true } as const;
@@ -143,6 +143,16 @@ const members = plant(
       'collects no promises of new members in view 6,000': [
         '!hasPromiseQuorum(r))',
         '!hasPromiseQuorum(r) && r.election.view.seqno !== 6000)',
+      ],
+      'during a change, leads anew before it has executed the operations of the old members': [
+        'r.executor.operationsComplete >= r.proposer.nextOperation,',
+        'true,',
+      ],
+    },
+    proposer: {
+      'during a change, does not fill operation 11,111 of the window': [
+        'if (isBeforeChange(r, nextOperation))',
+        'if (isBeforeChange(r, nextOperation) && nextOperation !== 11_111)',
       ],
     },
   },
