@@ -1,7 +1,7 @@
 /**
  * # What the replies of single steps contain
  *
- * The specification and the theorems of `liveness.ts` accept the length of a reply in place of its bytes. These
+ * The specification and the theorems of `liveness.ts` accept the length of a reply instead of its bytes. These
  * conditions say when a replica may send that. They are part of what is proved, and a proof cannot drop them.
  */
 import type { Message } from '../../protocol/rsl/messages.ts';

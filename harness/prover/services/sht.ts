@@ -68,7 +68,7 @@ function hasValidKeys(msg: Message): boolean {
 export const shtSubjects: readonly LayeredSubject[] = [
   {
     name: 'all modes',
-    proof: stated(shtStatement, { ...shtProof, steps: stepConditions }),
+    proof: stated({ ...shtStatement, steps: stepConditions }, shtProof),
     liveness: { ...shtLiveness, proofs: shtLivenessProofs },
     settings: SETTINGS,
     // Compatible servers compare none of their settings. The proof needs no agreement in other modes either.

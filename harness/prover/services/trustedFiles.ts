@@ -29,11 +29,18 @@ const filesOf = (service: string, ...imported: readonly string[]): readonly stri
 
 export const TRUSTED_FILES = {
   lock: filesOf('lock'),
-  rsl: filesOf('rsl', 'refinement/rsl/survival.ts', 'refinement/rsl/values.ts'),
+  rsl: filesOf(
+    'rsl',
+    'refinement/rsl/stepConditions.ts',
+    'refinement/rsl/survival.ts',
+    'refinement/rsl/values.ts',
+  ),
   sht: filesOf(
     'sht',
+    'refinement/sht/stepConditions.ts',
     'refinement/sht/definitions.ts',
     'refinement/sht/vocabulary.ts',
+    'protocol/sht/budget.ts',
     'protocol/sht/keys.ts',
     'protocol/sht/messages.ts',
   ),
@@ -48,10 +55,6 @@ const livenessFilesOf = (service: string, ...imported: readonly string[]): reado
 /** The theorems of liveness depend on these, too. */
 export const TRUSTED_FOR_LIVENESS = {
   lock: livenessFilesOf('lock'),
-  rsl: livenessFilesOf(
-    'rsl',
-    'refinement/rsl/stepConditions.ts',
-    'refinement/framework/systemRefinement.ts',
-  ),
-  sht: livenessFilesOf('sht', 'refinement/sht/stepConditions.ts', 'protocol/sht/budget.ts'),
+  rsl: livenessFilesOf('rsl', 'refinement/framework/systemRefinement.ts'),
+  sht: livenessFilesOf('sht'),
 };

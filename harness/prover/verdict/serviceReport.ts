@@ -75,7 +75,7 @@ export const formatUnread = (claim: ServiceClaim): readonly string[] =>
 /** The theorem, and the consequences that the proof states in its own terms. */
 function conditionsOf(variant: Variant): readonly string[] {
   const { theorems, steps } = variant.subject.proof;
-  return [...Object.keys({ ...theorems, ...steps }), ...sentencesOf(variant.subject)];
+  return [...new Set([...Object.keys({ ...theorems, ...steps }), ...sentencesOf(variant.subject)])];
 }
 
 function formatActions({ subject }: Variant, { actions }: LayeredProved): string {

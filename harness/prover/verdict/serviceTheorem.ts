@@ -17,7 +17,8 @@ export const INVARIANTS_HEADING =
 
 export function sentencesOf({ name, proof }: LayeredSubject): readonly string[] {
   if (!isStated(proof)) throw new TypeError(`the proof for ${name} has no statement`);
-  return [...Object.values(theoremOf(proof.statement)).flatMap(Object.keys), NO_EXCEPTION];
+  const tables = [...Object.values(theoremOf(proof.statement)), proof.statement.steps ?? {}];
+  return [...tables.flatMap(Object.keys), NO_EXCEPTION];
 }
 
 export const formatTheorem = ({ variants }: ServiceClaim): readonly string[] =>

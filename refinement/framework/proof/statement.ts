@@ -67,6 +67,8 @@ export interface Statement<T extends Types> {
   readonly guarantees?: Conditions<
     [now: Observation<T>, hosts: readonly T['host'][], sent: Sent<T>]
   >;
+  /** What holds of each step of a host. */
+  readonly steps?: Conditions<[h: unknown, step: HostStep<T['host'], T['message']>]>;
   /** What the guarantees need to know of earlier steps and states. */
   eventsOf?(step: HostStep<T['host'], T['message']>, setting: T['setting']): readonly T['event'][];
   samplesOf?(received: Observed<T>['received'], s: T['state']): readonly T['sample'][];
@@ -125,6 +127,7 @@ export const stated = <History extends Observed<T>, Ghost, T extends Types>(
   proof: ServiceProof<History, Ghost, T>,
 ): ServiceProof<History, Ghost, T> & { readonly statement: Statement<T> } => ({
   ...proof,
+  ...(statement.steps && { steps: { ...proof.steps, ...statement.steps } }),
   statement,
   record: (h, step) => ({
     ...proof.record(h, step),

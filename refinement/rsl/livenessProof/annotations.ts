@@ -1,4 +1,4 @@
-/** # The loop invariants and contracts that only liveness needs: see `../proof/annotations.ts` */
+/** # The loop invariants and contracts for liveness and `../stepConditions.ts`: see `../proof/annotations.ts` */
 import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
