@@ -4,7 +4,7 @@
  * The few constructors needed for certificates and key files. They wrap node-forge, which stores bytes in strings, and
  * use byte arrays instead.
  */
-import forge from 'node-forge';
+import { forge } from './forge.ts';
 
 export type Asn1 = forge.asn1.Asn1;
 

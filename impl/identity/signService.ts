@@ -5,10 +5,10 @@
  * for signing.
  */
 import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
-import forge from 'node-forge';
 import { UsageError } from '../commandLine/usageError.ts';
 import { fromDer, toDer } from './asn1.ts';
 import type { Credentials } from './certificate.ts';
+import { forge } from './forge.ts';
 import type { ServiceIdentity } from './identity.ts';
 import { serviceFileText } from './identityText.ts';
 import { readSigned, SIGNATURE_OPTIONS, type SignedService, signedBytes } from './signedService.ts';
