@@ -7,6 +7,8 @@
  * Follows CreateIronServiceCerts of IronFleet, except that it generates all keys before writing anything, keeps
  * existing files unless `overwrite=true`, and supports administrators.
  */
+
+import { renameSync } from 'node:fs';
 import {
   chmod,
   chown,
@@ -14,13 +16,13 @@ import {
   lstat,
   mkdtemp,
   readFile,
-  rename,
   rm,
   stat,
   writeFile,
 } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { makeFolder } from '../storage/makeFolder.ts';
 import { flushDirectory } from '../storage/nodeDisk.ts';
@@ -165,7 +167,8 @@ export async function writeFiles(directory: string, outputs: readonly OutputFile
         await writeFile(join(tempDir, name), text, { mode, flush: true });
         await copyPermissions(join(directory, name), join(tempDir, name), mode);
       }
-      for (const { name } of files) await rename(join(tempDir, name), join(directory, name));
+      for (const { name } of files)
+        retryWhileHeld(() => renameSync(join(tempDir, name), join(directory, name)));
       flushDirectory(directory);
     } finally {
       await rm(tempDir, { recursive: true, force: true });

@@ -6,6 +6,7 @@
  */
 import { unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { flushDirectory } from '../storage/nodeDisk.ts';
 
@@ -15,7 +16,7 @@ import { flushDirectory } from '../storage/nodeDisk.ts';
  */
 export function deleteKeyFile(path: string): void {
   try {
-    unlinkSync(path);
+    retryWhileHeld(() => unlinkSync(path));
     // Otherwise a power cut could undo the deletion.
     flushDirectory(dirname(path));
   } catch (error) {

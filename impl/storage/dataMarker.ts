@@ -9,6 +9,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { replaceFile, runStepsSync } from './disk.ts';
 import type { DurableStore } from './durableStore.ts';
@@ -79,7 +80,7 @@ export class DataMarker {
     if (!existsSync(this.#path)) return undefined;
     let text: string;
     try {
-      text = readFileSync(this.#path, 'utf8');
+      text = retryWhileHeld(() => readFileSync(this.#path, 'utf8'));
     } catch (error) {
       throw new TransientUsageError(`Could not read ${this.#path}: ${(error as Error).message}`);
     }

@@ -11,6 +11,7 @@ import {
   IDENTITY,
   StoreRun,
 } from '../../harness/testing/hosts/storeRuns.ts';
+import { LACKS } from '../../harness/testing/platform.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { type Disk, runStepsSync } from './disk.ts';
 import { DurableStore } from './durableStore.ts';
@@ -30,9 +31,12 @@ describe('a durable store', () => {
     }
   });
 
-  test('proceeds only after the system has completed a flush', () => {
-    for (const seed of SEEDS) expect(() => runOnDelayedFlushDisks(seed)).not.toThrow();
-  });
+  test.skipIf(LACKS.directoryFlushes)(
+    'proceeds only after the system has completed a flush',
+    () => {
+      for (const seed of SEEDS) expect(() => runOnDelayedFlushDisks(seed)).not.toThrow();
+    },
+  );
 
   test.each(DAMAGE_NAMES)('is rejected or repaired with a file %s', (damage) => {
     let rejected = 0;

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { removeFolder } from '../../harness/testing/platform.ts';
 import { FolderLock, type FolderLockOptions } from './folderLock.ts';
 import { readLease, removeLease } from './lease.ts';
 import { DiskError } from './nodeDisk.ts';
@@ -21,7 +22,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  removeFolder(folder);
 });
 
 const take = (options: FolderLockOptions = { times: TIMES }): Promise<FolderLock> =>
@@ -43,7 +44,7 @@ describe('a folder that another machine has locked', () => {
     await sleep(2 * TIMES.trustedMs);
     other.require();
     other.release();
-    expect(readdirSync(folder)).toEqual([]);
+    await expect.poll(() => readdirSync(folder)).toEqual([]);
   });
 
   test('can be locked once the lease has expired', async () => {
@@ -57,7 +58,7 @@ describe('a folder that another machine has locked', () => {
       `Waiting for up to 0.5 s to see whether a process on node7 still uses ${folder}`,
     );
     lock.release();
-    expect(readdirSync(folder)).toEqual([]);
+    await expect.poll(() => readdirSync(folder)).toEqual([]);
   });
 
   test('is no longer waited for once the signal aborts', async () => {
@@ -77,7 +78,7 @@ describe('a folder that another machine has locked', () => {
     suspended.release();
     next.require();
     next.release();
-    expect(readdirSync(folder)).toEqual([]);
+    await expect.poll(() => readdirSync(folder)).toEqual([]);
   });
 
   test('is kept by a suspended holder if no other process took it', async () => {

@@ -22,6 +22,7 @@ import {
 import { access, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { DiskError, modeOfFilesIn, withDiskError } from './nodeDisk.ts';
 
 export interface LeaseTimes {
@@ -88,7 +89,7 @@ export class Lease {
   release(): void {
     this.onLost = () => {};
     clearInterval(this.#timer);
-    rmSync(this.path, { force: true });
+    retryWhileHeld(() => rmSync(this.path, { force: true }));
   }
 
   #renew(): void {
@@ -137,7 +138,7 @@ export class Lease {
 /** Returns the contents of a lease, or `undefined` if it does not exist. */
 export function readLease(path: string): string | undefined {
   try {
-    return readFileSync(path, 'utf8');
+    return retryWhileHeld(() => readFileSync(path, 'utf8'));
   } catch (error) {
     if (isMissing(error)) return undefined;
     throw error;
@@ -180,15 +181,15 @@ export async function waitForExpiry(
 export function removeLease(path: string, lease: string): boolean {
   const movedPath = `${path}-expired`;
   try {
-    renameSync(path, movedPath);
+    retryWhileHeld(() => renameSync(path, movedPath));
   } catch (error) {
     if (isMissing(error)) return true;
     throw error;
   }
   const latest = readLease(movedPath);
   const isExpired = latest === undefined || latest === lease;
-  if (isExpired) rmSync(movedPath, { force: true });
-  else renameSync(movedPath, path);
+  if (isExpired) retryWhileHeld(() => rmSync(movedPath, { force: true }));
+  else retryWhileHeld(() => renameSync(movedPath, path));
   return isExpired;
 }
 

@@ -1,5 +1,5 @@
 /** # Creating output folders */
-import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { NodeDisk } from './nodeDisk.ts';
 
@@ -12,7 +12,7 @@ const { R_OK, W_OK, X_OK } = constants;
 export function makeFolder(path: string, access: number = R_OK | W_OK | X_OK, mode?: number): void {
   try {
     makeMissing(resolve(path), mode);
-    accessSync(`${path}/.`, access);
+    accessSync(path, access);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     throw new Error(code === 'ENOTDIR' ? 'it is not a folder' : message, { cause: error });
@@ -21,8 +21,12 @@ export function makeFolder(path: string, access: number = R_OK | W_OK | X_OK, mo
 
 /** Creates one level at a time, because a recursive `mkdirSync` hangs below /proc. */
 function makeMissing(path: string, mode?: number): void {
-  if (existsSync(path)) return;
-  makeMissing(dirname(path));
+  if (existsSync(path)) {
+    if (statSync(path).isDirectory()) return;
+    throw Object.assign(new Error(`${path} is a file`), { code: 'ENOTDIR' });
+  }
+  // On Windows the root may be missing, too: it is a drive.
+  if (dirname(path) !== path) makeMissing(dirname(path));
   try {
     mkdirSync(path, { mode });
   } catch (error) {

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { LACKS } from '../../harness/testing/platform.ts';
 import { perTestFolder } from '../../harness/testing/testFolder.ts';
 import { removeFile } from './removeFile.ts';
 
@@ -14,15 +15,18 @@ function createLarge(name: string): string {
   return path;
 }
 
-test('a large file is truncated after its removal, unless it has another name', async () => {
-  fs.linkSync(createLarge('copy'), join(folder, 'hard'));
-  fs.symlinkSync(createLarge('target'), join(folder, 'symbolic'));
-  const file = fs.openSync(createLarge('plain'), 'r');
-  onTestFinished(() => fs.closeSync(file));
+test.skipIf(LACKS.symbolicLinks)(
+  'a large file is truncated after its removal, unless it has another name',
+  async () => {
+    fs.linkSync(createLarge('copy'), join(folder, 'hard'));
+    fs.symlinkSync(createLarge('target'), join(folder, 'symbolic'));
+    const file = fs.openSync(createLarge('plain'), 'r');
+    onTestFinished(() => fs.closeSync(file));
 
-  for (const name of ['hard', 'symbolic', 'plain']) removeFile(join(folder, name));
-  expect(fs.readdirSync(folder).sort()).toEqual(['copy', 'target']);
-  await expect.poll(() => fs.fstatSync(file).size, { timeout: 20_000 }).toBe(MEBIBYTE);
-  for (const name of ['copy', 'target'])
-    expect(fs.statSync(join(folder, name)).size).toBe(5 * MEBIBYTE);
-});
+    for (const name of ['hard', 'symbolic', 'plain']) removeFile(join(folder, name));
+    expect(fs.readdirSync(folder).sort()).toEqual(['copy', 'target']);
+    await expect.poll(() => fs.fstatSync(file).size, { timeout: 20_000 }).toBe(MEBIBYTE);
+    for (const name of ['copy', 'target'])
+      expect(fs.statSync(join(folder, name)).size).toBe(5 * MEBIBYTE);
+  },
+);

@@ -11,8 +11,26 @@ const STEP_BYTES = 2 * 1024 * 1024;
 const PAUSE_MS = 50;
 /** A huge file takes larger steps, so that its space is free within seconds. */
 const STEPS_OF_HUGE_FILE = 80;
+const RETRY_MS = 1_000;
 
 export function removeFile(path: string): void {
+  if (process.platform === 'win32') removeWhenFree(path);
+  else removeInSteps(path);
+}
+
+/**
+ * On Windows an open file may keep its name, and a virus scanner may hold a large one for long. If the process exits
+ * first, the next start removes the file.
+ */
+function removeWhenFree(path: string): void {
+  try {
+    fs.rmSync(path, { force: true });
+  } catch {
+    setTimeout(removeWhenFree, RETRY_MS, path).unref();
+  }
+}
+
+function removeInSteps(path: string): void {
   const { size, nlink } = fs.lstatSync(path);
   // A file with another name, such as a copy made by `cp -l`, must keep its contents.
   const file = size > 2 * STEP_BYTES && nlink === 1 ? tryOpen(path) : undefined;

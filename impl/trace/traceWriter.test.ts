@@ -2,6 +2,7 @@ import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { withDirectory } from '../../harness/testing/hosts/traces.ts';
+import { LACKS } from '../../harness/testing/platform.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Io } from '../framework/io.ts';
 import type { DurableStore } from '../storage/durableStore.ts';
@@ -78,9 +79,12 @@ describe('recording a trace', () => {
       writer.begin(HEADER);
       writer.discard();
       expect(existsSync(path)).toBe(false);
-      TraceWriter.create('/dev/null', true).discard();
-      expect(existsSync('/dev/null')).toBe(true);
     });
+  });
+
+  test.skipIf(LACKS.specialFiles)('never removes a device', () => {
+    TraceWriter.create('/dev/null', true).discard();
+    expect(existsSync('/dev/null')).toBe(true);
   });
 
   test('passes all I/O through unchanged', () => {

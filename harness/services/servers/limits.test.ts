@@ -1,12 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { declaredKnobs, declaredProbes } from '../../../impl/framework/probes.ts';
 import { PARAMETERS } from '../../../impl/rsl/parameters.ts';
 import './limits.ts';
 import { LIMIT_OPTIONS } from './serverOptions.ts';
 
-const IMPL = new URL('../../../impl/', import.meta.url).pathname;
+const IMPL = fileURLToPath(new URL('../../../impl/', import.meta.url));
 const SOURCES = readdirSync(IMPL, { recursive: true })
+  .map(withSlashes)
   .filter((file) => /^[\w/]+\.ts$/.test(file))
   .map((file) => [file.slice(0, -3), readFileSync(IMPL + file, 'utf8')]);
 
@@ -36,7 +39,7 @@ const NOT_LOWERED = {
     network/frame:MAX_PAYLOAD network/handshake:MAX_KEY_BYTES network/hello:MAX_HELLO network/hello:MAX_HELLO_FRAME
     network/hello:MAX_INCOMPLETE resp/shtKeyspace:MAX_KEY resp/words:MAX_TOKEN_BYTES rsl/batch:MAX_BATCH_SIZE
     rsl/batch:MAX_CLIENT_BYTES rsl/client/memberLinks:MAX_INITIAL_SEQNO rsl/messages:MAX_COMPATIBLE_VOTES
-    storage/backup:MAX_HEADER_BYTES storage/folderLock:MAX_SOCKET_PATH_BYTES storage/peerStores:MAX_ID_LENGTH
+    storage/backup:MAX_HEADER_BYTES storage/folderSockets:MAX_SOCKET_PATH_BYTES storage/peerStores:MAX_ID_LENGTH
     storage/recovery:MAX_FIRST_LINE store/client/storeClient:MAX_LIST_LIMIT store/setup:MAX_TIME
     apps/messages:MAX_LIST_LENGTH apps/storeMessages:MAX_KEY_BYTES apps/storeMessages:MAX_VALUE_BYTES
     apps/storeMessages:MAX_REPLIES_BYTES sht/messages:MAX_STATUS_RANGES sht/messages:MAX_SAMPLES
