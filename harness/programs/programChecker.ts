@@ -1,6 +1,7 @@
 /** # Base class of the checkers for the steps of programs */
 
 import { stripVTControlCharacters } from 'node:util';
+import { withSlashes } from '../../impl/commandLine/slashes.ts';
 import type {
   HistoryCall,
   HistoryLimits,
@@ -63,7 +64,7 @@ const FOREIGN_FRAME =
 /** Returns a printed line without colours, or none if it would only hide the program's own messages. */
 export function logLineOf(text: string): readonly string[] {
   const line = stripVTControlCharacters(text);
-  return FOREIGN_FRAME.test(line) ? [] : [line];
+  return FOREIGN_FRAME.test(withSlashes(line)) ? [] : [line];
 }
 
 /** A non-linearizable history with at most this many calls is shown in full. */

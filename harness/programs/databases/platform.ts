@@ -35,7 +35,7 @@ export function checkPlatform(subject: string, platform = CURRENT): void {
   throw new UsageError(
     [
       `${subject}, which can be simulated only on Linux x64 or arm64 with glibc, and this is ${system}. `
-        + 'Use a stand-in, or run the campaign in a container with this Dockerfile:',
+        + `Use a stand-in, or run the campaign ${system === 'Windows' ? 'in WSL or ' : ''}in a container with this Dockerfile:`,
       ...CONTAINER,
     ].join('\n  '),
   );

@@ -1,5 +1,6 @@
 import { relative } from 'node:path';
 import { expect, test } from 'vitest';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { projectWith } from '../../testing/programs.ts';
 import type { Database } from './definitions.ts';
 import { checkPlatform } from './platform.ts';
@@ -64,7 +65,9 @@ test('migrations run in order, and down migrations are skipped', () => {
     Object.fromEntries([...expected, ...skipped].map((name) => [`sql/${name}`, ''])),
   );
   expect(
-    migrationsIn(`${folder}/sql`, ['.sql']).map((path) => relative(`${folder}/sql`, path)),
+    migrationsIn(`${folder}/sql`, ['.sql']).map((path) =>
+      withSlashes(relative(`${folder}/sql`, path)),
+    ),
   ).toEqual(expected);
 });
 

@@ -1,6 +1,6 @@
 /** # A script's access to the machines, like an operator's ssh and scp */
 
-import { dirname, join } from 'node:path';
+import { dirname, join } from 'node:path/posix';
 import type { Fault } from '../scenario.ts';
 import type { ProgramCommand, StepOutput } from '../worldMessages.ts';
 import type { ProgramResult, SimProgram, WorldMachine } from './core/simProgram.ts';

@@ -6,6 +6,7 @@
  */
 
 import { relative } from 'node:path';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import type { ProgramStep, TraceConfig, WorldConfig } from '../worldMessages.ts';
 import { asSimulator } from './core/caller.ts';
 import { originalPositionOf } from './loading/sourceMaps.ts';
@@ -110,7 +111,7 @@ export class TracedWorld extends ScenarioWorld {
   #sourceOf({ position, functionLine }: Resumption) {
     const { file, line } = originalPositionOf(position);
     return {
-      text: `${relative(this.config.folder, file)}:${line + 1}`,
+      text: `${withSlashes(relative(this.config.folder, file))}:${line + 1}`,
       stop: { event: this.events, file: position.file, line: functionLine },
     };
   }

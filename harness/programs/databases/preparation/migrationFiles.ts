@@ -1,6 +1,7 @@
 /** # Finds migration files in the layouts of common migration tools */
 import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 
 /** Numbers of this length are dates, with or without a time, and compare as text. */
 const DATE_DIGITS = 8;
@@ -20,7 +21,7 @@ const sortKey = (path: string): string =>
 
 /** Returns the up migrations in natural order of their paths (2 before 10). */
 export function migrationsIn(folder: string, extensions: readonly string[]): string[] {
-  const all = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
+  const all = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(withSlashes).sort();
   return all
     .filter((path) => extensions.includes(extname(path)) && !isDown(path, all))
     .sort((a, b) => Number(sortKey(a) > sortKey(b)) - Number(sortKey(a) < sortKey(b)))

@@ -6,7 +6,7 @@
  */
 
 import { constants } from 'node:fs';
-import { basename, dirname, join, sep } from 'node:path';
+import { basename, dirname, join, parse, sep } from 'node:path';
 import type { Random } from '../../../simulation/random.ts';
 import { HOME, RECORDS, type SavedFile, type SavedFiles } from '../../worldMessages.ts';
 import { caller } from './caller.ts';
@@ -22,7 +22,7 @@ import {
   realStat,
   TYPE_MASK,
 } from './inode.ts';
-import { SYSTEM_FILES, SYSTEM_FOLDERS } from './systemFiles.ts';
+import { SYSTEM_FILES, SYSTEM_FOLDERS, toLinuxPath } from './systemFiles.ts';
 import type { FolderEntry, UndoLog } from './undoLog.ts';
 
 const DEVICE = 0o020000;
@@ -45,6 +45,8 @@ export interface DiskChange {
 
 export class MemoryDisk {
   readonly #readable: readonly string[];
+  /** On Windows, the project's drive. Otherwise `/`. */
+  readonly #rootPath: string;
   readonly #root = new Inode(1, FOLDER | 0o755);
   #inodeCount = 1;
   /** An upper bound: files that have shrunk or were deleted count until it reaches `MAX_BYTES`. */
@@ -60,7 +62,8 @@ export class MemoryDisk {
   /** Without `undoLog`, the disk does not support power cuts and avoids the cost of logging changes. */
   constructor(readable: readonly string[], saved: SavedFiles | undefined, undoLog?: UndoLog) {
     this.#readable = readable;
-    Object.assign(this.#root, { real: sep, links: 1 });
+    this.#rootPath = parse(readable[0] ?? sep).root;
+    Object.assign(this.#root, { real: this.#rootPath, links: 1 });
     for (const folder of [HOME, RECORDS, '/tmp', '/proc/sys/kernel/random'])
       this.makeFolders(folder);
     this.get(RECORDS).isRecord = true;
@@ -118,7 +121,7 @@ export class MemoryDisk {
   cutPower(random?: Random): readonly string[] {
     const paths = new Map(this.#writtenFiles().map(([path, inode]) => [inode, path]));
     const { files = [], names = [] } = this.#undoLog?.cutPower(random) ?? {};
-    const baseNameOf = (inode: Inode): string[] => paths.get(inode)?.split(sep).slice(-1) ?? [];
+    const baseNameOf = (inode: Inode): string[] => paths.get(inode)?.split('/').slice(-1) ?? [];
     const formatLoss = (label: string, items: readonly string[]): string[] =>
       items.length === 0 ? [] : [`loses ${label} ${[...new Set(items)].sort().join(' ')}`];
     return [
@@ -143,7 +146,7 @@ export class MemoryDisk {
     if (entries === undefined) throw new Errno('ENOTDIR');
     if (entries.has(name) || real === undefined) return entries.get(name);
     const path = join(real, name);
-    const inode = this.#projectFile(path) ?? this.#systemFile(path);
+    const inode = this.#projectFile(path) ?? this.#systemFile(toLinuxPath(path));
     if (inode === undefined) return undefined;
     inode.real = path;
     folder.setEntry(name, inode);
@@ -171,7 +174,7 @@ export class MemoryDisk {
 
   /** Walks an absolute path as the kernel does. Returns undefined if a folder on the way is missing. */
   resolve(path: string, followsLink = true): ResolvedPath | undefined {
-    const pending = path.split(sep).reverse();
+    const pending = toLinuxPath(path).split('/').reverse();
     const walked: FolderEntry[] = [];
     let links = 0;
     for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
@@ -186,13 +189,13 @@ export class MemoryDisk {
       const inode = this.#child(folder, name);
       if (inode?.type === LINK && (followsLink || pending.length > 0)) {
         if (++links > MAX_LINKS) throw new Errno('ELOOP');
-        const target = Buffer.from(inode.bytes).toString();
-        if (target.startsWith(sep)) walked.length = 0;
-        pending.push(...target.split(sep).reverse());
+        const target = toLinuxPath(Buffer.from(inode.bytes).toString());
+        if (target.startsWith('/')) walked.length = 0;
+        pending.push(...target.split('/').reverse());
       } else walked.push([folder, name, inode]);
     }
     const last = walked.at(-1) ?? [this.#root, '.', this.#root];
-    return [...last, sep + walked.map(([, name]) => name).join(sep)];
+    return [...last, this.#rootPath + walked.map(([, name]) => name).join(sep)];
   }
 
   find(path: string, followsLink = true): Inode | undefined {
@@ -255,7 +258,9 @@ export class MemoryDisk {
     const names = new Set([
       ...entries.keys(),
       ...((real && realNames(real)) || []),
-      ...systemPaths.flatMap((path) => (dirname(path) === real ? [basename(path)] : [])),
+      ...systemPaths.flatMap((path) =>
+        real && dirname(path) === toLinuxPath(real) ? [basename(path)] : [],
+      ),
     ]);
     return [...names].sort().flatMap((name) => {
       const inode = this.#child(folder, name);
@@ -277,8 +282,8 @@ export class MemoryDisk {
 
   #writtenFiles(folder = this.#root, path = ''): (readonly [string, Inode])[] {
     return [...(folder.entries ?? [])].flatMap(([name, inode]) => {
-      const self = inode && inode.real === undefined ? [[path + sep + name, inode] as const] : [];
-      return inode ? [...self, ...this.#writtenFiles(inode, path + sep + name)] : [];
+      const self = inode && inode.real === undefined ? [[`${path}/${name}`, inode] as const] : [];
+      return inode ? [...self, ...this.#writtenFiles(inode, `${path}/${name}`)] : [];
     });
   }
 
@@ -293,7 +298,7 @@ export class MemoryDisk {
       } else if (inode.real !== path)
         versions.set(path, `${inode.number} ${inode.size} ${inode.modified}`);
     };
-    visit(this.#root, '');
+    visit(this.#root, this.#rootPath.slice(0, -1));
     return versions;
   }
 

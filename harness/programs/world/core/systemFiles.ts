@@ -2,8 +2,16 @@
 
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, parse, sep } from 'node:path';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { type Caller, computeOnce } from './caller.ts';
+
+/** On Windows, `node:path` gives programs drives and backslashes. A simulated machine has one disk, for all drives. */
+export function toLinuxPath(path: string): string {
+  if (sep === '/') return path;
+  const { root } = parse(path);
+  return withSlashes(root === '' ? path : sep + path.slice(root.length));
+}
 
 /** A character device. */
 export interface Device {

@@ -86,7 +86,7 @@ function processWideOverrides(program: SimProgram, loader: Loader): object {
       const parent = /^file:/.test(`${parentURL}`) ? fileURLToPath(`${parentURL}`) : '/';
       // Hooks run in this thread, so a port is passed as it is.
       const copy = transferList?.length ? data : structuredClone(data);
-      loader.register(`${specifier}`, parent.replace(/\/$/, '/index.js'), copy);
+      loader.register(`${specifier}`, parent.replace(/[/\\]$/, '$&index.js'), copy);
     },
     registerHooks: () => program.rejectUnsupported('module.registerHooks'),
     runMain: () => program.rejectUnsupported('module.runMain'),

@@ -8,6 +8,7 @@ import type { Profiler, Session } from 'node:inspector';
 import { SourceMap } from 'node:module';
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { builtIn } from '../core/seams.ts';
 
 /** The root of this package, which includes the Redis stand-in. */
@@ -95,7 +96,7 @@ export function takeCoverage(folder: string): Record<string, number> {
     for (const { functionName: name, ranges } of functions) {
       const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);
       if (!position) continue;
-      const key = `${relative(folder, file)}:${position} ${name.replace(DEFAULT_EXPORT, 'default') || '(anonymous)'}`;
+      const key = `${withSlashes(relative(folder, file))}:${position} ${name.replace(DEFAULT_EXPORT, 'default') || '(anonymous)'}`;
       counts[key] = (counts[key] ?? 0) + (ranges[0]?.count ?? 0);
     }
   }

@@ -5,6 +5,7 @@
  * its whole graph, and the loader looks the results up here. Node runs hooks in a thread; here they run in the program.
  */
 
+import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { HookResults } from '../core/simProgram.ts';
 import type { Exports } from './commonJs.ts';
@@ -44,7 +45,7 @@ const CONDITIONS = ['node', 'import'];
 const GENERATED = /^generated:(.*)\.mjs$/s;
 
 export const urlOf = (id: string): string =>
-  id.startsWith('/') ? pathToFileURL(id).href : (GENERATED.exec(id)?.[1] ?? id);
+  isAbsolute(id) ? pathToFileURL(id).href : (GENERATED.exec(id)?.[1] ?? id);
 
 const idOf = (url: string): string => (url.startsWith('file:') ? fileURLToPath(url) : url);
 
@@ -77,7 +78,7 @@ export class ImportHooks implements HookResults {
     const source = this.#loader.sourceOf(id);
     if (source !== undefined) return { format: 'module', source };
     const format = id.endsWith('.json') ? 'json' : 'commonjs';
-    return { format: id.startsWith('/') ? format : 'builtin', source: null };
+    return { format: isAbsolute(id) ? format : 'builtin', source: null };
   }
 
   /** Calls `onError` if the hooks cannot be loaded. */

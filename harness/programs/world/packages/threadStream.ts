@@ -6,11 +6,12 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Writable } from 'node:stream';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 
 export const isThreadStream = (file: string): boolean =>
-  file.endsWith('/node_modules/thread-stream/index.js');
+  withSlashes(file).endsWith('/node_modules/thread-stream/index.js');
 
 interface ThreadStreamOptions {
   /** The path or URL of a module that exports a function from `workerData` to a writable stream. */

@@ -13,6 +13,7 @@ import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { relative } from 'node:path';
 import { types } from 'node:util';
 import { promiseHooks } from 'node:v8';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import type { MaybeSite, StepTrace } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
 import { running } from '../core/seams.ts';
@@ -155,8 +156,11 @@ export class CallSites {
       lines: site.positions
         .map(originalPositionOf)
         // A bundle also contains the code of packages.
-        .filter(({ file }) => !file.includes('/node_modules/'))
-        .map(({ file, line }) => `${relative(this.#world.config.folder, file)}:${line + 1}`),
+        .filter(({ file }) => !withSlashes(file).includes('/node_modules/'))
+        .map(
+          ({ file, line }) =>
+            `${withSlashes(relative(this.#world.config.folder, file))}:${line + 1}`,
+        ),
       trigger: site.trigger,
     };
 

@@ -1,4 +1,5 @@
 /** # Finds the packages that an unsupported call comes from */
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 
 /**
  * Captures the package name in a stack frame, including pnpm and Yarn layouts. Only the simulator's frames have URLs.
@@ -7,7 +8,7 @@ const PACKAGE = /^(?!.*file:\/\/)\s+at .*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//
 
 /** Returns the packages between the innermost call and the user's own code, innermost first. */
 function packagesOf(error: Error): readonly string[] {
-  const frames = String(error.stack)
+  const frames = withSlashes(String(error.stack))
     .split('\n')
     .filter((line) => /^\s+at .*\/.*:\d+:\d+/.test(line) && !/[( ](?:node:|file:\/\/)/.test(line));
   const names = frames.map((frame) => PACKAGE.exec(frame)?.[1]);
