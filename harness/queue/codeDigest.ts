@@ -30,7 +30,8 @@ export const programDigest = (): string => {
 function addFile(file: string, hash: Hash, seen: Set<string>): void {
   if (seen.has(file)) return;
   seen.add(file);
-  const text = readFileSync(file, 'utf8');
+  // Git on Windows checks the same file out with other line endings.
+  const text = readFileSync(file, 'utf8').replaceAll('\r\n', '\n');
   hash.update(`${text.length}\n${text}`);
   for (const [, , name = ''] of text.matchAll(IMPORT)) {
     if (/^\.{0,2}\//.test(name)) {

@@ -1,4 +1,6 @@
 /** # A campaign whose batches are run by workers on other machines */
+
+import { formatCommand } from '../../impl/commandLine/shellQuote.ts';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import type { CampaignResult } from '../search/campaign/campaign.ts';
 import type { BatchRunner, BatchStopSignals } from '../search/campaign/threads/batchRunner.ts';
@@ -23,7 +25,7 @@ export async function openQueue(url: string | true, nameOrPath: string): Promise
   const subject = subjectOf(nameOrPath);
   const log = (text: string): void => void process.stderr.write(`NOTE - ${text}\n`);
   const link = await RedisLink.open(url, log);
-  log(`workers take part with: ironfleet worker --queue ${link.address}`);
+  log(`workers take part with: ${formatCommand('worker', '--queue', link.address)}`);
   let queue: BatchQueue | undefined;
   return {
     runnerFor: (stop) => {

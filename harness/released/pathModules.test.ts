@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
-import { API } from 'typescript/unstable/sync';
+import { API } from 'typescript/unstable/async';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { testFolder } from '../testing/testFolder.ts';
 import { readExportList } from './exportList.ts';
@@ -82,7 +82,7 @@ test('a path exports its released values, also renamed and moved ones, and no ot
   });
 });
 
-test('TypeScript reports released names as deprecated, and rejects other names', () => {
+test('TypeScript reports released names as deprecated, and rejects other names', async () => {
   generate();
   write(
     'user.ts',
@@ -92,13 +92,13 @@ test('TypeScript reports released names as deprecated, and rejects other names',
   write('tsconfig.json', JSON.stringify({ compilerOptions, files: ['user.ts'] }));
   const api = new API({ cwd: root });
   onTestFinished(() => api.close());
-  const snapshot = api.updateSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
+  const snapshot = await api.updateSnapshot({ openProjects: [join(root, 'tsconfig.json')] });
   const [{ program }] = snapshot.getProjects();
   const file = join(root, 'user.ts');
-  expect(program.getSuggestionDiagnostics(file).map(({ text }) => text)).toEqual(
+  expect((await program.getSuggestionDiagnostics(file)).map(({ text }) => text)).toEqual(
     expect.arrayContaining(['LIMIT', 'next', 'Task'].map((name) => `'${name}' is deprecated.`)),
   );
-  expect(program.getSemanticDiagnostics(file).map(({ text }) => text)).toEqual([
+  expect((await program.getSemanticDiagnostics(file)).map(({ text }) => text)).toEqual([
     expect.stringContaining("no exported member 'unreleased'"),
   ]);
 });

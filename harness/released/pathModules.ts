@@ -20,6 +20,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { withSlashes } from '../../impl/commandLine/slashes.ts';
 import { type ExportKind, exportedNames, parseModule } from './exportedNames.ts';
 import type { ExportList } from './exportList.ts';
 import { type MemberTable, memberModulesFor, specifier } from './memberModules.ts';
@@ -94,7 +95,9 @@ export function pathModules(
     files.set(`${path}.d.ts`, formatModule(path, all, importsOf(all, true), DEPRECATION));
   }
   for (const file of unused) {
-    problems.push(`names.json: no path in paths.json leads to ${relative(root, file)}`);
+    problems.push(
+      `names.json: no path in paths.json leads to ${withSlashes(relative(root, file))}`,
+    );
   }
   if (problems.length === 0) return files;
   throw new Error(

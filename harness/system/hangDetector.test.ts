@@ -1,6 +1,9 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
 import { Watchdog } from '../simulation/supervision/watchdog.ts';
+import { ROOT } from '../testing/pages.ts';
 import { HangDetector, userLocationIn } from './hangDetector.ts';
 
 test('a thread is hung once it stops polling its signals', () => {
@@ -26,9 +29,8 @@ test('a thread is hung once it stops polling its signals', () => {
 });
 
 test('the reported location is the innermost frame of user code', () => {
-  const internalFile = new URL(
-    '../../dist/harness/search/explorer/hosts/systemModel.js',
-    import.meta.url,
+  const internalFile = pathToFileURL(
+    join(ROOT, 'dist/harness/search/explorer/hosts/systemModel.js'),
   ).href;
   const stack = (...frames: readonly string[]) =>
     ['Error', 'at eval (eval at count (/ring.ts), <anonymous>:1:1)', ...frames].join('\n    ');

@@ -5,6 +5,7 @@
  * loop: a handler, an invariant or a guard. The debugger then finds the location; until then it costs nothing.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import type { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
 import { Watchdog } from '../simulation/supervision/watchdog.ts';
 import { ThreadDebugger } from './threadDebugger.ts';
@@ -110,10 +111,10 @@ const RUNTIME_FRAMES = /node:|<anonymous>:\d|node_modules.(?:piscina|commander|f
 export function userLocationIn(stack: string): string | undefined {
   const isInternal = (frame: string): boolean =>
     frame.includes(PACKAGE_URL)
-    || frame.includes(new URL(PACKAGE_URL).pathname)
+    || frame.includes(fileURLToPath(PACKAGE_URL))
     || RUNTIME_FRAMES.test(frame);
   const frame = stack.split('\n').find((each) => /:\d+:\d+\)?$/.test(each) && !isInternal(each));
-  const [, name, location] = /at (?:(.*) \()?.*?([^/(]+:\d+:\d+)\)?$/.exec(frame ?? '') ?? [];
+  const [, name, location] = /at (?:(.*) \()?.*?([^/\\(]+:\d+:\d+)\)?$/.exec(frame ?? '') ?? [];
   return (
     location && (name === undefined ? location : `${name.replace(/^Object\./, '')}, at ${location}`)
   );

@@ -13,7 +13,7 @@ import { text, type ValueKind } from './keyValue.ts';
 import { formatLogLine, type LogStyle } from './logLine.ts';
 import { UsageError } from './usageError.ts';
 
-const HOME = /^(?:~|\$HOME|\$\{HOME\})(?=\/|$)/;
+const HOME = /^(?:~|\$HOME|\$\{HOME\})(?=[/\\]|$)/;
 /** The home of another user or a variable, as the first part of a path. */
 const UNEXPANDED = /^(?:~[\w.-]+(?=\/)|\$(?:[A-Za-z_]\w*|\{\w+\})(?=\/|$))/;
 const VARIABLE = /\$\{\w+\}|(?<=\/)\$[A-Z_]+(?=\/|$)/;

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { LACKS } from '../../harness/testing/platform.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { NodeDisk } from '../storage/nodeDisk.ts';
 import { parseCertSettings } from './certSettings.ts';
@@ -100,7 +101,7 @@ describe('create-certs', () => {
     for (const number of [1, 2]) {
       const { pkcs12: _, ...key } = readCredentials(privateFile(number));
       expect(key).toEqual(administrators?.[number - 1]);
-      expect(statSync(privateFile(number)).mode & 0o777).toBe(0o600);
+      if (!LACKS.fileModes) expect(statSync(privateFile(number)).mode & 0o777).toBe(0o600);
       expect(() => readPrivateIdentity(privateFile(number))).toThrow(
         'This is the key of an administrator; a server needs its own',
       );
@@ -121,7 +122,8 @@ describe('create-certs', () => {
   test('creates the directory, leaves no temporary files, and restricts access to private keys', async () => {
     await create([outputDirArg('new/deep'), 'addr1=h', 'port1=1']);
     expect(readdirSync(inDirectory('new/deep')).sort()).toEqual([DEFAULT_PRIVATE, DEFAULT_SERVICE]);
-    expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
+    if (!LACKS.fileModes)
+      expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
   });
 
   test('reports progress, and lists the keys with verbose=true', async () => {
@@ -146,7 +148,7 @@ describe('create-certs', () => {
     expect(readdirSync(directory)).toEqual([DEFAULT_PRIVATE]);
     expect(readFileSync(inDirectory(DEFAULT_PRIVATE), 'utf8')).toBe('precious');
     await create([...args, 'overwrite=true']);
-    expect(statSync(inDirectory(DEFAULT_PRIVATE)).mode & 0o777).toBe(0o600);
+    if (!LACKS.fileModes) expect(statSync(inDirectory(DEFAULT_PRIVATE)).mode & 0o777).toBe(0o600);
     const service = readServiceIdentity(inDirectory(DEFAULT_SERVICE));
     ownServer(service, readPrivateIdentity(inDirectory(DEFAULT_PRIVATE)));
   });

@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { LACKS } from '../../harness/testing/platform.ts';
 import { createCerts } from './createCerts.ts';
 import { createServer, type NewServer, replaceServiceFile } from './createServer.ts';
 import {
@@ -45,7 +46,7 @@ test('a joining server gets a key and a service file that the other servers acce
     'S.IronRSLKV.server3.private.txt',
     'S.IronRSLKV.server3.service.txt',
   ]);
-  expect(statSync(created.keyFile).mode & 0o777).toBe(0o600);
+  if (!LACKS.fileModes) expect(statSync(created.keyFile).mode & 0o777).toBe(0o600);
   const loaded = readServiceIdentity(created.serviceFile);
   expect(loaded).toEqual(created.signed.service);
   expect(ownServer(loaded, readPrivateIdentity(created.keyFile))).toEqual(created.server);

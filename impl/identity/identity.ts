@@ -11,6 +11,7 @@ import { hash } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { posixQuote } from '../commandLine/shellQuote.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { hostAndPort } from './hostAddress.ts';
 import {
@@ -216,11 +217,9 @@ const NO_KEY = 'Pkcs12 must be an RSA key with its certificate under the empty p
 /** OpenSSL 1 and old versions of Windows use such encryption. */
 const oldEncryptionMessage = (path: string): string =>
   'Pkcs12 is encrypted in an old way (such as RC2) that Node no longer reads. Replace it with '
-  + `the output of: node -p 'JSON.parse(fs.readFileSync(process.argv[1])).Pkcs12' ${shellQuote(path)} `
+  + `the output of: node -p 'JSON.parse(fs.readFileSync(process.argv[1])).Pkcs12' ${posixQuote(path)} `
   + '| base64 -d | openssl pkcs12 -legacy -nodes -passin pass: -out key.pem && '
   + 'openssl pkcs12 -export -in key.pem -passout pass: | base64 -w0; rm key.pem';
-
-const shellQuote = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** Finds `me` among the service's servers. Throws a {@link UsageError} unless both key and name match. */
 export function ownServer(service: ServiceIdentity, me: PrivateIdentity): ServerIdentity {

@@ -27,6 +27,8 @@ export const raiseLimitAdvice = (platform = process.platform): string =>
 
 /** Returns this process's open file limit, or `undefined` if it is unlimited or unknown. */
 export function openFileLimit(path = '/proc/self/limits'): number | undefined {
+  // Windows has no such limit, but the shell that comes with Git would report one.
+  if (process.platform === 'win32' && !existsSync(path)) return undefined;
   try {
     const [, limit] = existsSync(path)
       ? (/^Max open files\s+(\d+)/m.exec(readFileSync(path, 'utf8')) ?? [])

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { HOME_VARIABLE, LACKS } from '../../harness/testing/platform.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { serverHelp } from '../main/rsl/serverHelp.ts';
 import { SERVER_KEYS } from '../main/rsl/serverOptions.ts';
@@ -16,7 +17,7 @@ beforeEach(() => {
   const folder = join(directory, `${count++}`);
   mkdirSync(folder);
   process.chdir(folder);
-  vi.stubEnv('HOME', HOME);
+  vi.stubEnv(HOME_VARIABLE, HOME);
 });
 
 afterEach(() => {
@@ -55,9 +56,10 @@ describe.each(Object.keys(SOURCES))('a path in %s', (source) => {
     expect(read(source, 'data', '$HOME/kv').value).toBe(`${HOME}/kv`);
   });
 
-  test.each(['~/kv', 'volume  # the second disk', '"kv" ', '~bob/kv', '$DIR/kv'])(
+  test.for(['~/kv', 'volume  # the second disk', '"kv" ', '~bob/kv', '$DIR/kv'])(
     'is used literally if an earlier release created it that way: %j',
-    (path) => {
+    (path, { skip }) => {
+      skip(LACKS.arbitraryFileNames && path.includes('"'));
       const isPlain = source === 'the command line' && !/^[~$]/.test(path);
       const existing = source === 'a file' && path.startsWith('"') ? 'kv' : path;
       mkdirSync(existing, { recursive: true });
@@ -87,9 +89,9 @@ test('a # is part of the path if such a parent folder exists', () => {
 });
 
 test('the identity files and the configuration file may be in the home folder', () => {
-  vi.stubEnv('HOME', process.cwd());
+  vi.stubEnv(HOME_VARIABLE, process.cwd());
   writeFileSync('server.conf', 'service=~/a # all have it\nprivate="~/b"\ndata=$DIR/overridden');
-  const [a, b] = ['a', 'b'].map((name) => join(process.cwd(), name));
+  const [a, b] = ['a', 'b'].map((name) => `${process.cwd()}/${name}`);
   const files = { serviceFile: a, privateKeyFile: b };
   expect(serverArguments(['config=~/server.conf', 'data=kv'], SERVER_KEYS)).toMatchObject(files);
   expect(serverArguments(['~/a', '~/b'], SERVER_KEYS)).toMatchObject(files);

@@ -42,7 +42,7 @@ export function exitOnSignals(): void {
   }
   // Node aborts, and may dump core, if its terminal is gone when it exits. This is the last event before that.
   process.on('exit', () => {
-    if (terminals.every((descriptor) => isatty(descriptor))) return;
+    if (process.platform === 'win32' || terminals.every((descriptor) => isatty(descriptor))) return;
     process.removeAllListeners('SIGHUP');
     process.kill(process.pid, 'SIGHUP');
   });
@@ -79,6 +79,7 @@ function onSignal(signal: StopSignal): void {
 /** Terminates as if there were no handler. PID 1 in a container ignores that, and must exit explicitly. */
 function terminateBy(signal: StopSignal): void {
   process.removeAllListeners(signal);
-  process.kill(process.pid, signal);
+  // On Windows that would exit with 1, which means a violation.
+  if (process.platform !== 'win32') process.kill(process.pid, signal);
   process.exit(exitCodeOf(signal));
 }

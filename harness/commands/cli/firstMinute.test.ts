@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
+import { LACKS } from '../../testing/platform.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { newProgram } from './runCommand.ts';
 
@@ -35,7 +36,7 @@ test.each(descriptions(newProgram()))(
   async (path, description) => {
     const { stdout } = await ironfleet(...path.split(' '), '--help');
     expect(stdout.replace(/\s+/g, ' ')).toContain(description);
-    expect(tooWide(stdout)).toEqual([]);
+    if (!LACKS.posixShell) expect(tooWide(stdout)).toEqual([]);
   },
 );
 

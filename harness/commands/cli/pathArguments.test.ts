@@ -1,12 +1,13 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
+import { HOME_VARIABLE, LACKS } from '../../testing/platform.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 
 const home = testFolder();
 writeFileSync(join(home, 'file'), '');
-symlinkSync('loop', join(home, 'loop'));
+if (!LACKS.symbolicLinks) symlinkSync('loop', join(home, 'loop'));
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -20,7 +21,7 @@ test.each([
   'data verify ~/file/data',
   'data verify ~/loop',
 ])('`%s` prints a one-line error with the expanded path', async (command) => {
-  vi.stubEnv('HOME', home);
+  vi.stubEnv(HOME_VARIABLE, home);
   const { code, stderr } = await ironfleet(...command.split(' '));
   expect([code, stderr]).toEqual([2, expect.stringMatching(/^ERROR - .*\n$/)]);
   expect(stderr).toContain(home);

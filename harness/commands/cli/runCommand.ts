@@ -11,6 +11,8 @@
 import { Command, CommanderError } from 'commander';
 import { environmentMessage } from '../../../impl/commandLine/environmentError.ts';
 import type { LogStyle } from '../../../impl/commandLine/logLine.ts';
+import { forThisShell } from '../../../impl/commandLine/shellQuote.ts';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { VERSION } from '../../../impl/commandLine/version.ts';
 import { errorText, serverLogStyle, usageErrorText } from '../../../impl/server/errorLines.ts';
 import { register as campaign } from './check/campaign.ts';
@@ -92,7 +94,17 @@ async function prepareCheck(args: readonly string[]): Promise<void> {
   if (!delegatesToWorker() || !CHECKING_COMMANDS.includes(name)) return;
   (await import('./compileCache.ts')).useCompileCache();
   if (args.includes('--help') || args.includes('-h')) return;
+  requireNode(name);
   (await import('./staleBuild.ts')).requireCurrentBuild();
+}
+
+/** The checkers use hooks and an inspector that other runtimes lack. */
+function requireNode(command: string): void {
+  const runtime = ['Deno', 'Bun'].find((name) => name in globalThis);
+  if (runtime === undefined) return;
+  throw new UsageError(
+    `This command needs Node, and does not run on ${runtime}; run it with: npx ironfleet ${command}`,
+  );
 }
 
 /** Servers print errors in the format of their log. */
@@ -112,8 +124,8 @@ export function newProgram(): Command {
     .version(VERSION)
     .configureHelp({ helpWidth: HELP_WIDTH })
     .configureOutput({
-      writeOut: (help) => process.stdout.write(fitHelp(help)),
-      writeErr: (help) => printError(fitHelp(help)),
+      writeOut: (help) => process.stdout.write(forThisShell(fitHelp(help))),
+      writeErr: (help) => printError(forThisShell(fitHelp(help))),
       outputError: printError,
     })
     .showHelpAfterError('(add --help to see how to use this command)')

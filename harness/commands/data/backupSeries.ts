@@ -8,6 +8,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { retryWhileHeld } from '../../../impl/commandLine/heldFile.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Backup, type BackupHeader } from '../../../impl/storage/backup.ts';
 import type { Manifest } from '../../../impl/storage/manifest.ts';
@@ -54,7 +55,7 @@ export class DatedBackup {
     let keptCount = 1;
     for (const file of this.#older) {
       if (file.endsWith('.unfinished') || (keptCount >= keep && backupOf(header, file))) {
-        rmSync(file, { force: true });
+        retryWhileHeld(() => rmSync(file, { force: true }));
         yield { file, outcome: 'deleted' };
       } else if (isIntact(backupOf(header, file))) keptCount++;
       // Another run may have deleted it meanwhile.

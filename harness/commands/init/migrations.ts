@@ -1,7 +1,7 @@
 /** # Detects how a project's tables are created */
 
 import { posix } from 'node:path';
-import { shellQuote } from '../../../impl/commandLine/shellQuote.ts';
+import { posixQuote } from '../../../impl/commandLine/shellQuote.ts';
 import type { NodeProject } from './project.ts';
 import { commandsOf } from './scripts.ts';
 
@@ -61,8 +61,8 @@ function scriptCommand(project: NodeProject): string | undefined {
       const commands = commandsOf(scripts[name] ?? '', scripts);
       const lines = commands.map(({ env, words }) =>
         [
-          ...Object.entries(env).map(([key, value]) => `${key}=${shellQuote(value)}`),
-          ...words.map(shellQuote),
+          ...Object.entries(env).map(([key, value]) => `${key}=${posixQuote(value)}`),
+          ...words.map(posixQuote),
         ].join(' '),
       );
       return {
@@ -77,7 +77,7 @@ function scriptCommand(project: NodeProject): string | undefined {
     ?? candidates.find(({ text }) => MIGRATE_COMMAND.test(text));
   if (script === undefined) return undefined;
   // The file may be missing, or override `env` with the user's own database.
-  const command = script.loadsEnvFile ? script.text : `npm run ${shellQuote(script.name)}`;
+  const command = script.loadsEnvFile ? script.text : `npm run ${posixQuote(script.name)}`;
   return /(?:node-pg|db)-migrate$/.test(script.text) ? `${command} up` : command;
 }
 

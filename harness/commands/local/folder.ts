@@ -6,6 +6,7 @@
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { retryWhileHeld } from '../../../impl/commandLine/heldFile.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { createCerts } from '../../../impl/identity/createCerts.ts';
 import {
@@ -73,7 +74,8 @@ const GENERATED_FILE = /^(?:Local\.[\w.-]+\.txt(?:\.data)?|server\d+\.(?:data|lo
 /** Removes what an earlier service has left in the folder, and nothing else. */
 export function clearFolder(path: string): void {
   for (const name of readdirSync(path)) {
-    if (GENERATED_FILE.test(name)) rmSync(join(path, name), { recursive: true });
+    if (GENERATED_FILE.test(name))
+      retryWhileHeld(() => rmSync(join(path, name), { recursive: true }));
   }
 }
 
@@ -149,8 +151,9 @@ export const canReplace = ({ service, administrator }: ServiceFolder): boolean =
 
 /** Deletes a server's key and data. */
 export function deleteDisk({ privateKey, data }: ServerFiles): void {
-  for (const file of [privateKey, `${privateKey}.data`]) rmSync(file, { force: true });
-  rmSync(data, { recursive: true, force: true });
+  for (const file of [privateKey, `${privateKey}.data`])
+    retryWhileHeld(() => rmSync(file, { force: true }));
+  retryWhileHeld(() => rmSync(data, { recursive: true, force: true }));
 }
 
 /** Overwrites any keys that a killed run left behind: they are useless without a service file. */

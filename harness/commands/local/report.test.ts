@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { LACKS } from '../../testing/platform.ts';
 import type { ServiceFolder } from './folder.ts';
 import { EventReport } from './report.ts';
 import { findService } from './services.ts';
@@ -65,7 +66,7 @@ test('prints how to use a service, which server leads, and why a server exited',
     '  kill 1     ends it',
     'Give several servers as in "kill 1 2", or "kill all".',
     'All servers are stopped. Run the same command again to resume.',
-    'Check what they did: npx ironfleet check-trace kv/*.trace',
+    'Check what they did: npx ironfleet check-trace kv',
   ]);
 });
 
@@ -75,7 +76,7 @@ test('prints that there is no leader yet', async () => {
   expect(takeLines()).toContain('  the servers elect a leader on the next client request');
 });
 
-test('quotes paths, so that examples can be pasted', async () => {
+test.skipIf(LACKS.posixShell)('quotes paths, so that examples can be pasted', async () => {
   const { report, takeLines } = await reportOf('sht', "my 'kv'");
   report.printEvent({ event: 'ready' });
   const text = takeLines().join('\n');

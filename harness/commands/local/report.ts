@@ -82,7 +82,7 @@ export class EventReport {
   }
 
   get #checkCommand(): string {
-    return `npx ironfleet check-trace ${traceArguments(this.#service, this.#folder)}/*.trace`;
+    return `npx ironfleet check-trace ${traceArguments(this.#service, this.#folder)}`;
   }
 
   #log(message: string): void {
@@ -117,7 +117,7 @@ const IN_MEMORY_NOTE =
 
 /** The arguments for checking traces: the service's module, if any, and the folder. */
 const traceArguments = ({ module }: LocalService, { path }: ServiceFolder): string =>
-  `${module === undefined ? '' : `${module} `}${shellQuote(path)}`;
+  `${module === undefined ? '' : `${shellQuote(module)} `}${shellQuote(path)}`;
 
 function usageLines(
   service: LocalService,

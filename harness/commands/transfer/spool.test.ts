@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { LACKS } from '../../testing/platform.ts';
 import { testFolder } from '../../testing/testFolder.ts';
 import type { Entry } from './entry.ts';
 import { ScratchFile } from './scratchFile.ts';
@@ -29,7 +30,7 @@ test('a spool equals a sorted map, for any sizes of blocks and runs', () => {
         expected.set(`${bytes}`, entry);
       }
     }
-    expect(readdirSync(folder)).toEqual([]);
+    if (!LACKS.replacingOpenFiles) expect(readdirSync(folder)).toEqual([]);
     expect([...spool.entries()]).toEqual(
       [...expected.values()].sort((a, b) => a.key.compare(b.key)),
     );

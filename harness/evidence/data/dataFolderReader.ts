@@ -10,7 +10,13 @@ import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { isLocked } from '../../../impl/storage/folderLock.ts';
 import { type Manifest, readManifest } from '../../../impl/storage/manifest.ts';
 import { DiskError, NodeDisk } from '../../../impl/storage/nodeDisk.ts';
-import { openManifest, recoverHost, snapshotFile } from '../../../impl/storage/recovery.ts';
+import {
+  openManifest,
+  recoverHost,
+  snapshotFile,
+  storeFiles,
+} from '../../../impl/storage/recovery.ts';
+import { pathsIn } from '../folders.ts';
 import type { StoredHost, StoredService, StoreSummary } from './storedService.ts';
 
 /** Metadata that can be read even while a server uses the folder. */
@@ -157,6 +163,16 @@ export class DataFolderReader {
   }
 }
 
+/** Replaces a folder that has no data itself by the data folders in it, including those that have lost their manifest. */
+export function expandDataFolder(path: string): readonly string[] {
+  const inner = isFolder(path) && !hasData(path) ? pathsIn(path).filter(hasData) : [];
+  return inner.length > 0 ? inner : [path];
+}
+
+const hasData = (path: string): boolean =>
+  isFolder(path)
+  && (existsSync(join(path, 'manifest')) || storeFiles(new NodeDisk(path)).length > 0);
+
 function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
@@ -179,8 +195,6 @@ function explainMissingData(path: string): string {
   const [problem, parent] = isFolder(path)
     ? ['has no data of a server', path]
     : ['is not a folder', dirname(path)];
-  const dataFolders = readdirSync(parent)
-    .map((name) => join(parent, name))
-    .filter((folder) => existsSync(join(folder, 'manifest')));
+  const dataFolders = pathsIn(parent).filter((folder) => existsSync(join(folder, 'manifest')));
   return `${problem}; give ${dataFolders.join(' ') || 'what data= was given'}`;
 }

@@ -24,12 +24,12 @@ import {
   fstatSync,
   ftruncateSync,
   openSync,
-  readFileSync,
   unlinkSync,
   writeSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { RequestError } from '../../../impl/client/errors.ts';
+import { bootId } from '../../../impl/commandLine/bootId.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
@@ -104,7 +104,7 @@ export class HistoryWriter {
       throw new UsageError(`Could not create history file ${path}: ${messageOf(error)}`);
     }
     const writer = new HistoryWriter(path, file, existed);
-    const header = { format: HISTORY_FORMAT, version: HISTORY_VERSION, service, clock: clockId() };
+    const header = { format: HISTORY_FORMAT, version: HISTORY_VERSION, service, clock: bootId() };
     writer.#appendLine(JSON.stringify(header));
     if (!existed) writer.flush();
     return writer;
@@ -214,15 +214,6 @@ const formatNs = (time: bigint): string =>
 
 const hex = ({ buffer, byteOffset, byteLength }: Uint8Array): string =>
   Buffer.from(buffer, byteOffset, byteLength).toString('hex');
-
-/** Returns the boot id, if available. It identifies the monotonic clock, which restarts at each boot. */
-function clockId(): string | undefined {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
-  } catch {
-    return undefined;
-  }
-}
 
 const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);

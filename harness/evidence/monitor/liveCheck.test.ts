@@ -20,6 +20,7 @@ import { SealChain } from '../../../impl/trace/traceFormat.ts';
 import { lockTrace } from '../../services/lock/trace.ts';
 import { RecordedLock } from '../../testing/hosts/recordedHosts.ts';
 import { linesOf, withDirectory } from '../../testing/hosts/traces.ts';
+import { LACKS } from '../../testing/platform.ts';
 import { checkTracesOf } from '../trace/checkTraces.ts';
 import type { TracedService } from '../trace/tracedService.ts';
 import { LiveCheck } from './liveCheck.ts';
@@ -203,92 +204,98 @@ describe('reports a violation while servers run', () => {
   });
 });
 
-describe('a lost trace is reported, and the others are still followed', () => {
-  test.each<[string, (path: string) => void, RegExp]>([
-    ['damaged', (path) => appendFileSync(path, 'no line\n'), /not a trace record/],
-    [
-      'replaced',
-      (path) => writeFileSync(path, `{"format":"other"}\n${'x'.repeat(5_000)}`),
-      /replaced/,
-    ],
-    ['deleted', (path) => rmSync(path), /was deleted or moved/],
-    ['cut', (path) => truncateSync(path, 900), /shorter than it was/],
-  ])('%s', (_, damage, expectedEvent) => {
+describe.skipIf(LACKS.replacingOpenFiles)(
+  'a lost trace is reported, and the others are still followed',
+  () => {
+    test.each<[string, (path: string) => void, RegExp]>([
+      ['damaged', (path) => appendFileSync(path, 'no line\n'), /not a trace record/],
+      [
+        'replaced',
+        (path) => writeFileSync(path, `{"format":"other"}\n${'x'.repeat(5_000)}`),
+        /replaced/,
+      ],
+      ['deleted', (path) => rmSync(path), /was deleted or moved/],
+      ['cut', (path) => truncateSync(path, 900), /shorter than it was/],
+    ])('%s', (_, damage, expectedEvent) => {
+      withCluster((cluster) => {
+        const live = cluster.follow();
+        cluster.run(5);
+        const { steps } = live;
+        damage(cluster.lock.paths[0] ?? '');
+        cluster.check();
+        expect(cluster.events).toEqual([expect.stringMatching(expectedEvent)]);
+        cluster.run(5);
+        expect(live.steps).toBeGreaterThanOrEqual(steps);
+        expect(live.refusal).toBe(undefined);
+      });
+    });
+
+    test('unless it is replaced by a copy', () => {
+      withCluster((cluster) => {
+        const live = cluster.follow();
+        cluster.run(5);
+        const [path = ''] = cluster.lock.paths;
+        copyFileSync(path, `${path}.copy`);
+        renameSync(`${path}.copy`, path);
+        cluster.check();
+        const { steps } = live;
+        // The host still writes to the old file.
+        cluster.lock.run(5);
+        expect([live.steps, cluster.events]).toEqual([steps, []]);
+      });
+    });
+
+    test('until nothing more can be checked', () => {
+      withCluster((cluster) => {
+        const live = cluster.follow();
+        cluster.run(5);
+        appendFileSync(cluster.lock.paths[0] ?? '', 'no line\n');
+        cluster.run(40);
+        expect(live.isOver).toBe(true);
+        expect(live.end()?.refusal).toBe(undefined);
+      });
+    });
+  },
+);
+
+test.skipIf(LACKS.specialFiles)(
+  'a trace can be a pipe, which may restart from the first line',
+  () => {
     withCluster((cluster) => {
-      const live = cluster.follow();
+      const [a = '', b = '', c = ''] = cluster.lock.paths;
+      const pipe = join(cluster.directory, 'pipe');
+      execFileSync('mkfifo', [pipe]);
+      const live = cluster.follow([a, b, pipe]);
+      const writer = openSync(pipe, constants.O_RDWR);
+      let sent = 0;
+      const forward = (): void => {
+        const contents = readFileSync(c);
+        writeSync(writer, contents.subarray(sent));
+        sent = contents.length;
+      };
       cluster.run(5);
       const { steps } = live;
-      damage(cluster.lock.paths[0] ?? '');
+      forward();
+      cluster.run(5);
+      expect(live.steps).toBeGreaterThan(steps);
+      expect(live.progress()[0]?.waitsFor).toBe('server3');
+      writeSync(writer, '{"action":"acc');
+      sent = 0;
+      forward();
       cluster.check();
-      expect(cluster.events).toEqual([expect.stringMatching(expectedEvent)]);
-      cluster.run(5);
-      expect(live.steps).toBeGreaterThanOrEqual(steps);
-      expect(live.refusal).toBe(undefined);
-    });
-  });
-
-  test('unless it is replaced by a copy', () => {
-    withCluster((cluster) => {
-      const live = cluster.follow();
-      cluster.run(5);
-      const [path = ''] = cluster.lock.paths;
-      copyFileSync(path, `${path}.copy`);
-      renameSync(`${path}.copy`, path);
+      forward();
+      cluster.lock.close();
+      forward();
       cluster.check();
-      const { steps } = live;
-      // The host still writes to the old file.
-      cluster.lock.run(5);
-      expect([live.steps, cluster.events]).toEqual([steps, []]);
-    });
-  });
-
-  test('until nothing more can be checked', () => {
-    withCluster((cluster) => {
-      const live = cluster.follow();
-      cluster.run(5);
-      appendFileSync(cluster.lock.paths[0] ?? '', 'no line\n');
-      cluster.run(40);
       expect(live.isOver).toBe(true);
-      expect(live.end()?.refusal).toBe(undefined);
+      closeSync(writer);
+      expect(live.end()).toMatchObject({
+        refusal: undefined,
+        steps: checkTracesOf({ IronLock: DURABLE }, [a, b, c]).steps,
+      });
     });
-  });
-});
-
-test('a trace can be a pipe, which may restart from the first line', () => {
-  withCluster((cluster) => {
-    const [a = '', b = '', c = ''] = cluster.lock.paths;
-    const pipe = join(cluster.directory, 'pipe');
-    execFileSync('mkfifo', [pipe]);
-    const live = cluster.follow([a, b, pipe]);
-    const writer = openSync(pipe, constants.O_RDWR);
-    let sent = 0;
-    const forward = (): void => {
-      const contents = readFileSync(c);
-      writeSync(writer, contents.subarray(sent));
-      sent = contents.length;
-    };
-    cluster.run(5);
-    const { steps } = live;
-    forward();
-    cluster.run(5);
-    expect(live.steps).toBeGreaterThan(steps);
-    expect(live.progress()[0]?.waitsFor).toBe('server3');
-    writeSync(writer, '{"action":"acc');
-    sent = 0;
-    forward();
-    cluster.check();
-    forward();
-    cluster.lock.close();
-    forward();
-    cluster.check();
-    expect(live.isOver).toBe(true);
-    closeSync(writer);
-    expect(live.end()).toMatchObject({
-      refusal: undefined,
-      steps: checkTracesOf({ IronLock: DURABLE }, [a, b, c]).steps,
-    });
-  });
-});
+  },
+);
 
 test('reports missing traces', () => {
   withCluster((cluster) => {

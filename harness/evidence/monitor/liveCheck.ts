@@ -1,13 +1,6 @@
-/**
- * # Checking servers while they run
- *
- * Reads the traces of all servers of a service as they grow, and checks each step as soon as the steps that it depends
- * on have been read. This is `check-trace` for files that are still being written.
- */
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { TraceHeader } from '../../../impl/trace/traceFormat.ts';
+import { isFolder, pathsIn } from '../folders.ts';
 import {
   type CheckedSource,
   type LocatedViolation,
@@ -172,13 +165,7 @@ export class LiveCheck {
   }
 
   #tracePaths(): readonly string[] {
-    return this.#paths.flatMap((path) =>
-      isFolder(path)
-        ? readdirSync(path)
-            .filter((name) => name.endsWith('.trace'))
-            .map((name) => join(path, name))
-        : [path],
-    );
+    return this.#paths.flatMap((path) => (isFolder(path) ? pathsIn(path, '.trace') : [path]));
   }
 
   #follow(path: string): FollowedTrace {
@@ -236,9 +223,6 @@ export class LiveCheck {
 /** Returns a server's name without the service prefix. */
 const shortName = ({ service, serviceType, hosts }: TraceHeader, index: number): string =>
   hosts[index]?.name.replace(`${service}.${serviceType}.`, '') ?? '';
-
-const isFolder = (path: string): boolean =>
-  statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 
 /** The source of a server's steps. Its trace may not exist yet. */
 class MonitoredServer implements CheckedSource {

@@ -50,7 +50,7 @@ esac
 `;
 
 const NPX = `#!/usr/bin/env bash
-exec "node_modules/.bin/$1" "\${@:2}"
+npm_lifecycle_script=$1 exec "node_modules/.bin/$1" "\${@:2}"
 `;
 
 const UNPACK = `set -e

@@ -6,6 +6,7 @@
 import { basename } from 'node:path';
 import { COLLECTOR, type ServiceClass } from '../../apps/service.ts';
 import { environmentMessage } from '../../commandLine/environmentError.ts';
+import { forThisShell } from '../../commandLine/shellQuote.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import { serverLogStyle, usageErrorText } from '../../server/errorLines.ts';
 import { isConfigured } from '../../server/optionSources.ts';
@@ -61,7 +62,7 @@ export async function defineServer(
     const usage = `Usage: ${command} <service> <private> [key=value...]`;
     const description = `One replica of the service ${serviceClass.serviceName}.`;
     const output = isHelpWanted ? process.stdout : process.stderr;
-    output.write(`${usage}\n\n${description}\n${serverHelp(command, type)}\n`);
+    output.write(`${usage}\n\n${description}\n${forThisShell(serverHelp(command, type))}\n`);
     process.exitCode = isHelpWanted ? 0 : 2;
     return;
   }

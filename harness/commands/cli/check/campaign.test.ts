@@ -27,8 +27,8 @@ describe('ironfleet campaign', () => {
     [['campaign', 'lock', '--runs', 'many'], 'It must be a whole number of at least 1.'],
     [['campaign', 'lock', '--hosts', '99'], 'It must be a whole number from 1 to 26.'],
     [
-      ['campaign', 'lock', '--junit', '/dev/null/x.xml'],
-      'could not write the JUnit file to /dev/nu',
+      ['campaign', 'lock', '--junit', 'package.json/x.xml'],
+      'could not write the JUnit file to package.json/x.xml: it is not a folder',
     ],
     [['campaign', 'lock', '--rnus', '5'], "unknown option '--rnus'"],
     [['explore'], "missing required argument 'system'"],

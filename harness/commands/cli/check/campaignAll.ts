@@ -1,6 +1,7 @@
 /** # `ironfleet campaign` without a system: runs each built-in system in turn. */
 
 import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { formatCommand } from '../../../../impl/commandLine/shellQuote.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../../impl/server/stopSignals.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
@@ -48,7 +49,7 @@ export async function campaignAll(options: CampaignCommandOptions): Promise<numb
   }
   if (!options.json) {
     printReport(
-      `\n${table(rows)}\n\nFor details such as missed goals, run one system: ironfleet campaign lock`,
+      `\n${table(rows)}\n\nFor details such as missed goals, run one system: ${formatCommand('campaign', 'lock')}`,
     );
   }
   return worstCode;

@@ -7,7 +7,7 @@
 
 import { statSync } from 'node:fs';
 import { join, parse } from 'node:path';
-import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
+import { formatCommand } from '../../../../impl/commandLine/shellQuote.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../../impl/server/stopSignals.ts';
 import {
@@ -71,7 +71,7 @@ export function saveFailure(
   writeFailureFile(path, failure, module);
   const prefix = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
   const replayHint =
-    failure.repeats === false ? '' : `; see it again with: ironfleet replay ${shellQuote(path)}`;
+    failure.repeats === false ? '' : `; see it again with: ${formatCommand('replay', path)}`;
   return `${prefix} to ${path}${replayHint}`;
 }
 

@@ -3,6 +3,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
@@ -23,7 +24,7 @@ function isBackend(folder: string): boolean {
 function rejectMonorepoRoot(project: NodeProject): void {
   if (usesDatabase(project)) return;
   const backends = project.workspaces
-    .map((folder) => join(project.folder, folder))
+    .map((folder) => withSlashes(join(project.folder, folder)))
     .filter(isBackend);
   if (backends.length === 0) return;
   const commands = backends.map((folder) => `  npx ironfleet init ${shellQuote(folder)}`);
@@ -43,10 +44,8 @@ export function init(folder: string, { force = false }: { readonly force?: boole
   const project = new NodeProject(folder);
   rejectMonorepoRoot(project);
   const existing = ['ironfleet.ts', 'ironfleet.mts'].find((name) => existsSync(join(folder, name)));
-  const file = join(
-    folder,
-    existing ?? `ironfleet.${project.manifest.type === 'module' ? 'ts' : 'mts'}`,
-  );
+  const name = existing ?? `ironfleet.${project.manifest.type === 'module' ? 'ts' : 'mts'}`;
+  const file = withSlashes(join(folder, name));
   if (existing !== undefined && !force)
     throw new UsageError(`${file} already exists; edit it, or add --force to replace it`);
   const { text, obstacles, guesses, todos } = draftOf(project);

@@ -6,13 +6,13 @@ import {
   existsSync,
   renameSync,
   rmSync,
-  statSync,
   type WriteStream,
 } from 'node:fs';
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { plural } from '../../../../impl/commandLine/counts.ts';
+import { retryWhileHeld } from '../../../../impl/commandLine/heldFile.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { BACKUP_REQUEST } from '../../../../impl/server/backupRequests.ts';
@@ -21,6 +21,7 @@ import { manifestIn } from '../../../../impl/storage/dataFolder.ts';
 import { connectToHolder } from '../../../../impl/storage/folderLock.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { isFolder } from '../../../evidence/folders.ts';
 import { DatedBackup, type PrunedFile } from '../../data/backupSeries.ts';
 
 interface Options {
@@ -121,8 +122,6 @@ function requireFolder(folder: string): void {
   }
 }
 
-const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
-
 /** A missing folder is never created, because it may be on a disk that is not mounted. */
 const missingFolderError = (folder: string): UsageError =>
   new UsageError(
@@ -138,7 +137,7 @@ async function writeAtomically(
   try {
     await write(createWriteStream(tempFile, { mode: 0o600, flush: true }));
     for (const _ of Backup.open(tempFile).chunks());
-    renameSync(tempFile, file);
+    retryWhileHeld(() => renameSync(tempFile, file));
     flushDirectory(dirname(file));
   } finally {
     rmSync(tempFile, { force: true });
@@ -148,7 +147,7 @@ async function writeAtomically(
 function requireDataFolder(data: string): void {
   try {
     accessSync(`${data}/.`, constants.R_OK | constants.X_OK);
-    return;
+    if (isFolder(data)) return;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EACCES') {
       throw new UsageError(

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { StuckError } from '../../../../impl/client/errors.ts';
 import { parseKeyValues, port, positionalsFirst } from '../../../../impl/commandLine/keyValue.ts';
+import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../../../../impl/identity/hostAddress.ts';
 import {
@@ -216,7 +217,7 @@ function printStartCommand(
   const program = SERVER_COMMANDS[serviceType] ?? 'node YOUR-SERVER.js';
   printReport(
     `Start the new server at ${hostAndPort(server)}; its files are in ${folder}:\n`
-      + `  ${[program, ...files, 'data=DIR', ...optionsFor(parameters)].join(' ')}`,
+      + `  ${[program, ...files.map(shellQuote), 'data=DIR', ...optionsFor(parameters)].join(' ')}`,
   );
 }
 

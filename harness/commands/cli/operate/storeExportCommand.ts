@@ -14,6 +14,8 @@ import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
+import { retryWhileHeld } from '../../../../impl/commandLine/heldFile.ts';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
@@ -123,7 +125,7 @@ async function writeSnapshot(
 }
 
 function requireWritable(file: string, overwrite: boolean): void {
-  if (file === '' || file.endsWith('/'))
+  if (file === '' || withSlashes(file).endsWith('/'))
     throw new UsageError(`'${file}' is not a file name; to export only some keys, use --prefix`);
   if (!existsSync(dirname(file)))
     throw new UsageError(`There is no folder ${dirname(file)} for the export; create it`);
@@ -148,7 +150,7 @@ async function save(chunks: Iterable<string>, file: string): Promise<void> {
   const fd = openSync(tempFile, 'wx', 0o600);
   try {
     await pipeline(chunks, createWriteStream(tempFile, { fd, flush: true }));
-    renameSync(tempFile, path);
+    retryWhileHeld(() => renameSync(tempFile, path));
     flushDirectory(dirname(path));
   } finally {
     rmSync(tempFile, { force: true });

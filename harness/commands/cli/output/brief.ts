@@ -1,9 +1,4 @@
-/**
- * # Brief reports
- *
- * On a terminal, a report fits on one screen and ends with its verdict. Scripts and logs get the full report.
- */
-import { shellQuote } from '../../../../impl/commandLine/shellQuote.ts';
+import { formatCommand } from '../../../../impl/commandLine/shellQuote.ts';
 
 interface OutputOptions {
   readonly verbose?: boolean;
@@ -19,5 +14,5 @@ export const isBrief = ({ verbose, json }: OutputOptions): boolean =>
 /** The last line of a refusal that has no failure file, because the command repeats it. */
 export function repeatHint({ report }: OutputOptions): string {
   const args = [...process.argv.slice(2), ...(report === undefined ? ['--report', 'report'] : [])];
-  return `See it again, with a diagram: ironfleet ${args.map(shellQuote).join(' ')}`;
+  return `See it again, with a diagram: ${formatCommand(...args)}`;
 }

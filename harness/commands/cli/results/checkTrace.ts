@@ -32,7 +32,10 @@ export function register(program: Command): void {
   program
     .command('check-trace')
     .description('check the traces of real servers at every boundary')
-    .argument('<file...>', 'one trace per server; for your own system, put its module first')
+    .argument(
+      '<file...>',
+      'one trace per server, or a folder with *.trace; for your own system, put its module first',
+    )
     .option('--allow-torn', 'ignore an incomplete last line')
     .option(...VERBOSE_OPTION)
     .option('--report <folder>', 'write an HTML report of the behaviour')
@@ -53,7 +56,9 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   );
   const { writeResults } = await import('../output/writeResults.ts');
   const { prepareViews, writeViews } = await import('../output/writeViews.ts');
-  const { systems, files } = await systemsOf(args);
+  const { expandFolders } = await import('../../../evidence/folders.ts');
+  const { systems, files: paths } = await systemsOf(args);
+  const files = expandFolders(paths, '.trace');
   prepareViews(options);
   const isRecorded = folder !== undefined || options.export !== undefined;
   const services = Object.assign({}, ...systems.map(({ traces }) => traces));

@@ -15,7 +15,8 @@ Examples:
 The exit code is 0 if checks pass, 1 if a store is damaged or the stores contradict
 the specification, and 2 for wrong usage, such as a folder without data.`;
 
-const FOLDERS_HELP = 'the data= folders of servers; for your own system, put its module first';
+const FOLDERS_HELP =
+  'the data= folders of servers, or their parent; for your own system, put its module first';
 
 interface Options {
   readonly json?: boolean;
@@ -48,8 +49,9 @@ async function inspect(args: readonly string[], { json }: Options): Promise<numb
   const { systemsOf } = await import('../../../registry/load.ts');
   const { inspectData } = await import('../../data/verify.ts');
   const { describeStores } = await import('../../data/report.ts');
+  const { expandDataFolder } = await import('../../../evidence/data/dataFolderReader.ts');
   const { systems, files } = await systemsOf(args);
-  const stores = await inspectData(systems, files);
+  const stores = await inspectData(systems, files.flatMap(expandDataFolder));
   printReport(
     json ? stores.map((store) => JSON.stringify(store)).join('\n') : describeStores(stores),
   );
@@ -60,8 +62,9 @@ async function verify(args: readonly string[], { json }: Options): Promise<numbe
   const { systemsOf } = await import('../../../registry/load.ts');
   const { verifyData } = await import('../../data/verify.ts');
   const { describeVerified } = await import('../../data/report.ts');
+  const { expandDataFolder } = await import('../../../evidence/data/dataFolderReader.ts');
   const { systems, files } = await systemsOf(args);
-  const report = await verifyData(systems, files);
+  const report = await verifyData(systems, files.flatMap(expandDataFolder));
   printReport(json ? JSON.stringify(report) : describeVerified(report));
   return report.problems.length > 0 ? 1 : 0;
 }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { LACKS } from '../../../testing/platform.ts';
 import { CLI, ServerProcess } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { TestService } from '../../../testing/servers/testService.ts';
@@ -40,7 +41,7 @@ async function expectLegal(servers: readonly ServerProcess[]): Promise<void> {
   await succeed('check-trace', ...SERVER_NUMBERS.map(trace));
 }
 
-describe('three servers over TLS, and programs that use them', () => {
+describe.skipIf(LACKS.signals)('three servers over TLS, and programs that use them', () => {
   test('pass a lock around', async () => {
     const service = await TestService.create('IronLock', directory);
     const servers = SERVER_NUMBERS.map((number) =>
