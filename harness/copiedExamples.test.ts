@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { expect, test } from 'vitest';
 import { PAGES, ROOT } from './testing/pages.ts';
@@ -37,7 +38,7 @@ test('every example is offered, except the one that imports internals', () => {
 
 test('every copy loads', () => {
   mkdirSync(join(project, 'node_modules'));
-  symlinkSync(ROOT, join(project, 'node_modules/ironfleet'));
+  symlinkSync(ROOT, join(project, 'node_modules/ironfleet'), 'junction');
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
   const copies = COPIES.flatMap((files, index) =>
     files.map((file) => ({ file, path: join(project, `${index}`, basename(file)) })),
@@ -56,7 +57,7 @@ test('every copy loads', () => {
 
   const descriptions = copies
     .filter(({ file }) => isDescription(file))
-    .map(({ path }) => path.replace(/ts$/, 'js'));
+    .map(({ path }) => pathToFileURL(path.replace(/ts$/, 'js')).href);
   writeFileSync(
     join(project, 'load.js'),
     'for (const path of process.argv.slice(2)) console.log((await import(path)).default.name);',

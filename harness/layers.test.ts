@@ -1,7 +1,9 @@
 /** The import graph of the sources. Type imports and dynamic imports count; tests, their helpers and mutants do not. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { withSlashes } from '../impl/commandLine/slashes.ts';
 
 type Edge = readonly [from: string, to: string];
 
@@ -37,7 +39,7 @@ const LAYERS = {
 
 const BUILT_IN_SERVICE = /^harness\/services\/|^\w+\/(?:lock|primaryBackup|rsl|sht|store|main)\//;
 
-const ROOT = new URL('..', import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
 const isSource = (path: string): boolean =>
   path.endsWith('.ts') && !/\.test\.ts$|\/(?:mutants|testing|node_modules)\//.test(path);
@@ -45,7 +47,7 @@ const isSource = (path: string): boolean =>
 const IMPORTS = ['spec', 'protocol', 'impl', 'refinement', 'harness']
   .flatMap((level) =>
     readdirSync(ROOT + level, { recursive: true, encoding: 'utf8' }).map(
-      (name) => `${level}/${name}`,
+      (name) => `${level}/${withSlashes(name)}`,
     ),
   )
   .filter(isSource)

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { withSlashes } from '../impl/commandLine/slashes.ts';
 import { modulesListedIn } from './docs/site/readingOrder.ts';
 import { PAGES, ROOT } from './testing/pages.ts';
 
@@ -29,7 +30,7 @@ test('every link points to an existing file and heading', () => {
     [...withoutCode(text).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)].map(
       ([, target = '', heading]) => ({
         page,
-        target: target === '' ? page : join(dirname(page), target),
+        target: target === '' ? page : withSlashes(join(dirname(page), target)),
         heading,
       }),
     ),
@@ -46,7 +47,7 @@ test('every link points to an existing file and heading', () => {
 const modulesIn = (folder: string): readonly string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(?!.*node_modules).*(?<!\.test)\.ts$/.test(name))
-    .map((name) => join(folder, name));
+    .map((name) => withSlashes(join(folder, name)));
 
 /**
  * Returns the files mentioned in a page or in a module's comments. Paths that start with `./` are the reader's files

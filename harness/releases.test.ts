@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { VERSION } from '../impl/commandLine/version.ts';
 import { currentSchemas } from './testing/formatSchemas.ts';
 import { ROOT } from './testing/pages.ts';
+import { LACKS } from './testing/platform.ts';
 import {
   currentFormats,
   FORMATS,
@@ -62,7 +63,7 @@ test("the schema of traces has each service's parameters, actions and messages",
     expect(SCHEMAS.traces).toContainEqual(expect.stringContaining(part));
 });
 
-test('every version number in the sources belongs to a listed format', () => {
+test.skipIf(LACKS.git)('every version number in the sources belongs to a listed format', () => {
   const declaring = grep('-l', VERSION_DECLARATION.source, '--', '*.ts', ':!*.test.ts');
   const listed = Object.values(FORMATS).map(({ source }) => source);
   expect(new Set(declaring), 'update FORMATS in harness/testing/releases.ts').toEqual(
@@ -75,7 +76,7 @@ test('the page on upgrades has the formats of every release', () => {
   expect(page, 'run `npm run released`').toContain(`\n${formatTable(RELEASES)}\n\n`);
 });
 
-test('installation commands and sample output have the current version', () => {
+test.skipIf(LACKS.git)('installation commands and sample output have the current version', () => {
   const mentions = grep('-n', String.raw`ironfleet-[0-9].*\.tgz|[0-9]\.[0-9][^ ]*\+…`);
   const isCurrent = (line: string) =>
     line.includes(`${VERSION}.tgz`) || line.includes(`${VERSION}+`);

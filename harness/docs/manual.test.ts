@@ -38,3 +38,13 @@ test('excerpts and diffs of the sources are current', () => {
     expect(applyHunk(lines, read(path))).not.toBe(read(path));
   }
 });
+
+test('the first pages use only syntax that sh, cmd and PowerShell 5 all have', () => {
+  const pages = [...WRITTEN_PAGES].filter(([path]) => /^README|\/start\//.test(path));
+  const commands = pages
+    .flatMap(([, text]) => parseExamples(text))
+    .flatMap(({ text }) => text ?? []);
+  expect(commands.length).toBeGreaterThan(40);
+  expect(commands.filter((text) => /^export |^\w+=|[&;$'`<~]/.test(text))).toEqual([]);
+  expect(pages.filter(([, text]) => text.includes('\\\n')).map(([path]) => path)).toEqual([]);
+});

@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { storedActionNames } from '../../impl/trace/storedActionNames.ts';
@@ -16,7 +17,9 @@ test.each(['lock', 'rsl', 'sht'])(
   async (service) => {
     const folder = new URL(`../../protocol/${service}/`, import.meta.url);
     const files = readdirSync(folder).filter((file) => !file.endsWith('.test.ts'));
-    const modules = await Promise.all(files.map((file) => import(new URL(file, folder).pathname)));
+    const modules = await Promise.all(
+      files.map((file) => import(fileURLToPath(new URL(file, folder)))),
+    );
     const campaign = await protocolCampaign(service);
     const names = fc
       .sample(campaign.shapes({}), { seed: 1, numRuns: 30 })

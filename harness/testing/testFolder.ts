@@ -1,8 +1,9 @@
 /** # Temporary folders for tests */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach } from 'vitest';
+import { removeFolder } from './platform.ts';
 import { killServers } from './serverProcess.ts';
 
 /** Creates a folder shared by the tests of a file. After the last test, kills all servers and removes it. */
@@ -17,13 +18,12 @@ export function perTestFolder(): string {
   const folder = testFolder();
   afterEach(() => {
     remove(folder);
-    mkdirSync(folder);
+    mkdirSync(folder, { recursive: true });
   });
   return folder;
 }
 
 function remove(folder: string): void {
   killServers();
-  // A server that is being killed may still write a file.
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  removeFolder(folder);
 }

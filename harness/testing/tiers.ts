@@ -43,6 +43,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/commands/crash/crash.process.test.ts': { gate: 60 },
     'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
     'harness/docs/site/site.process.test.ts': { deep: 270 },
+    'harness/platform.windows.test.ts': { deep: 200 },
     'harness/programs/serial/corpus.process.test.ts': { deep: 200 },
     'harness/prover/examples.long.test.ts': { deep: 130 },
     'harness/prover/layered/proveLayered.process.test.ts': { deep: 110 },

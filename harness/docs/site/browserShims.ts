@@ -4,6 +4,7 @@
  * A Vite plugin that replaces Node-only modules with shims. Required for bundling `step/main.ts`.
  */
 import { join } from 'node:path';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { ROOT } from './sources.ts';
 
 const STEP_FOLDER = join(ROOT, 'harness', 'docs', 'site', 'step');
@@ -14,7 +15,8 @@ export const browserShims = () => ({
   // With an older target, private fields are compiled to maps, which makes the explorer several times slower.
   config: () => ({ build: { target: 'es2022' } }),
   resolveId(id: string, importer = ''): string | undefined {
-    if (!importer.startsWith(ROOT) || importer.includes('node_modules')) return undefined;
+    if (!importer.startsWith(withSlashes(ROOT)) || importer.includes('node_modules'))
+      return undefined;
     if (id === 'ironfleet/harness') return join(STEP_FOLDER, 'describe.ts');
     return id.startsWith('node:') ? join(STEP_FOLDER, 'node.ts') : undefined;
   },

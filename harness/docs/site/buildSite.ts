@@ -1,6 +1,7 @@
 /** # Builds the site as static files */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { ROOT } from './sources.ts';
 import { writePages } from './writePages.ts';
@@ -67,7 +68,7 @@ async function loadVitePress(): Promise<VitePress> {
 
 /** Throws an error that lists every link to a missing file or anchor. */
 export function checkLinks(folder: string, base: string): void {
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(withSlashes);
   const pages = new Map(
     files
       .filter((file) => file.endsWith('.html'))

@@ -1,7 +1,8 @@
 /** # The project's files, and the pages of the site that show them */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { type ParsedModule, parseModule } from './syntax.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
@@ -19,7 +20,7 @@ export const read = (path: string): string => readFileSync(join(ROOT, path), 'ut
 export const filesIn = (folder: string, suffix: string): readonly string[] =>
   readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name.endsWith(suffix))
-    .map((entry) => posix.relative(ROOT, posix.join(entry.parentPath, entry.name)))
+    .map((entry) => withSlashes(relative(ROOT, join(entry.parentPath, entry.name))))
     .sort();
 
 /** Lists the modules in a folder, excluding tests. */

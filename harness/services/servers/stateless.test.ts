@@ -1,11 +1,13 @@
 /** Simulated processes share these modules, so state in one would survive a crash. It belongs in a `ProcessLocal`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vite';
 import { expect, test } from 'vitest';
+import { withSlashes } from '../../../impl/commandLine/slashes.ts';
 import { STATELESS_FOLDERS } from './campaign.ts';
 
-const ROOT = new URL('../../../', import.meta.url).pathname;
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** State that no behaviour can observe, by reason. */
 const HARMLESS = {
@@ -63,6 +65,7 @@ function stateIn(source) {
 function sharedModules() {
   const sourcesIn = (folder) =>
     readdirSync(ROOT + folder, { recursive: true })
+      .map(withSlashes)
       .filter((file) => /^[\w/]+\.ts$/.test(file))
       .map((file) => `${folder}/${file}`);
   const files = new Set(['impl', 'harness/services/servers/scripts'].flatMap(sourcesIn));

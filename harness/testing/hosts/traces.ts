@@ -4,11 +4,12 @@
  * Deterministic traces of lock servers, recorded without a network, and a helper that edits and reseals a trace as a
  * forger would.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SealChain } from '../../../impl/trace/traceFormat.ts';
 import { DeltaDecoder } from '../../evidence/trace/deltaDecoder.ts';
+import { removeFolder } from '../platform.ts';
 import { endPoint, RECORDED_HOSTS, RecordedLock } from './recordedHosts.ts';
 
 /** Calls `use` with a temporary directory, and removes it afterwards. */
@@ -17,7 +18,7 @@ export function withDirectory<T>(use: (directory: string) => T): T {
   try {
     return use(directory);
   } finally {
-    rmSync(directory, { recursive: true, force: true });
+    removeFolder(directory);
   }
 }
 

@@ -1,5 +1,6 @@
 /** # The package's API, as its sources declare and document it */
 import { join, relative } from 'node:path';
+import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { ENTRY_POINTS } from '../../../testing/packageExports.ts';
 import { ROOT } from '../../../testing/pages.ts';
 import { type Declared, loadModule } from '../source/modules.ts';
@@ -30,7 +31,7 @@ export interface Api {
 export function readApi(load = loadModule): Api {
   const entryPoints = [...ENTRY_POINTS]
     .map(([path, built]) => {
-      const module = load(relative(join(ROOT, 'dist'), built).replace(/js$/, 'ts'));
+      const module = load(withSlashes(relative(join(ROOT, 'dist'), built)).replace(/js$/, 'ts'));
       return { path, module, names: module.exportedNames() };
     })
     .sort((a, b) => a.names.length - b.names.length);
