@@ -27,12 +27,7 @@ import type {
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
-import {
-  type CheckSequence,
-  checksFrom,
-  inSequence,
-  untilWaived,
-} from '../../simulation/livenessChain.ts';
+import { type CheckSequence, checksFrom, inSequence } from '../../simulation/livenessChain.ts';
 import type { RslConfig } from './configuration.ts';
 import {
   catchUpBound,
@@ -56,6 +51,10 @@ const READ_RETRY_MS = 1_000;
 const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch'];
 /** A timer may wake an idle replica this often for each heartbeat or epoch. */
 const STEPS_PER_TIMER = 3;
+
+/** What replicas keep doing and holding for an orphaned vote. */
+const ORPHAN_ACTIONS = ['requestVotes', 'repeatVotes', 'requestSnapshot'];
+const ORPHAN_BACKLOG = /retry timer|unfinished vote count/;
 
 type Check = LivenessCheck<Message>;
 
@@ -107,11 +106,7 @@ class Audit {
       healed = yield this.#expectLeader(healed);
       healed = yield* this.#readAtLeader(healed);
     }
-    const hasOrphan = (): boolean =>
-      this.#members().some((index) => hasOrphanedVote(this.#state(index)));
-    return yield untilWaived(RSL_WAIVERS.orphanedVote, hasOrphan, (now) => this.#expectIdle(now))(
-      healed,
-    );
+    return yield this.#expectIdle(healed);
   }
 
   #expectCaughtUp(healed: HealedConditions): Check {
@@ -174,7 +169,8 @@ class Audit {
     const timers = (periodMs: number): number =>
       STEPS_PER_TIMER * (1 + Math.ceil(windowMs / periodMs));
     const members = this.#members();
-    return expectIdle({
+    const hasOrphan = (index: number): boolean => hasOrphanedVote(this.#state(index));
+    const check = expectIdle({
       hosts: new Map(members.map((index) => [index, this.#name(index)])),
       bound: this.#bound(healed),
       windowMs,
@@ -184,10 +180,20 @@ class Audit {
       maxSteps: states.length * timers(heartbeatPeriod) + timers(baselineViewTimeout),
       backlog: () =>
         this.#members().flatMap((index) =>
-          (healed.backlogOf?.(index) ?? []).map((item) => `${this.#name(index)}'s ${item}`),
+          (healed.backlogOf?.(index) ?? [])
+            .filter((item) => !(hasOrphan(index) && ORPHAN_BACKLOG.test(item)))
+            .map((item) => `${this.#name(index)}'s ${item}`),
         ),
       story: () => formatReplicas(states, healed),
     });
+    return {
+      ...check,
+      observe(host, action, now) {
+        const isWaived = ORPHAN_ACTIONS.includes(action) && members.some(hasOrphan);
+        if (!isWaived) check.observe(host, action, now);
+      },
+      waived: () => (members.some(hasOrphan) ? [RSL_WAIVERS.orphanedVote] : []),
+    };
   }
 
   #check(law: string, healed: HealedConditions, waitsFor: Check['waitsFor']): Check {

@@ -25,15 +25,10 @@ export const RSL_WAIVERS = {
     reason: 'A change may take effect after the silent replicas were chosen.',
   },
   orphanedVote: {
-    check: 'that replicas become idle',
+    check: 'that retries end',
     when: 'a new leader has not learned of a vote',
     reason:
-      'A replica that knows the vote keeps requesting the outcome, with its longest back-off, until the next write.',
-  },
-  silentReplica: {
-    check: 'that client libraries become idle',
-    when: 'a replica stays silent',
-    reason: 'Messages to it stay in flight.',
+      'A replica that knows the vote keeps requesting the outcome, with its longest back-off, until the next write. All else must become idle.',
   },
   unstableLeader: {
     check: 'that a leader stays',
@@ -43,7 +38,8 @@ export const RSL_WAIVERS = {
   noTheorem: {
     check: 'fairness and the duties of replicas',
     when: 'they are compatible, a change of members is incomplete, or the last voters have no live majority',
-    reason: 'No theorem of liveness covers them. Progress is still checked.',
+    reason:
+      'No theorem covers compatible replicas or a minority, and the bounds on waits hold only for settled members. Progress is still checked.',
   },
   overdueRequest: {
     check: 'that no replica suspects a live leader',

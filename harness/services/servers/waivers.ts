@@ -95,7 +95,8 @@ export const SERVER_WAIVERS = {
   ticking: {
     check: 'that idle servers exchange only heartbeats',
     when: 'a key has a time to live',
-    reason: 'The leader then submits ticks. The rates of packets and callbacks are still bounded.',
+    reason:
+      'The leader then submits ticks. Retries and elections must end, and the rates of packets and callbacks are still bounded.',
   },
   slowSnapshot: {
     check: 'the rate of callbacks in idle servers',

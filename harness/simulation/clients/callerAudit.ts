@@ -63,7 +63,7 @@ export function expectServedAgain(
 }
 
 /**
- * Expects that the libraries become idle, closed ones too. All hosts must be live. `bound` is the time to finish
+ * Expects that the libraries become idle, closed ones too. `bound` is the time to finish
  * abandoned requests, and for the library's longest timer. The timer of a call may outlast the call.
  */
 export function expectLibrariesIdle(

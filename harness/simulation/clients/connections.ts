@@ -60,6 +60,8 @@ export class SimulatedConnections implements ClientNetwork {
   protected listener: NetworkListener | undefined;
   /** The client's clock. */
   now: () => number = () => 0;
+  /** The hosts that have stopped for ever. */
+  deadHosts: readonly number[] = [];
   readonly #connections: readonly Connection[];
   readonly #hosts: readonly EndPoint[];
   /** The latest membership announced to the client. */
@@ -239,8 +241,12 @@ export class SimulatedConnections implements ClientNetwork {
     return this.#at(host).toClient;
   }
 
+  /** Messages to dead hosts do not count. */
   get hasMessagesInFlight(): boolean {
-    return this.#connections.some(({ toHost, toClient }) => toHost.length + toClient.length > 0);
+    return this.#connections.some(
+      ({ toHost, toClient }, host) =>
+        !this.deadHosts.includes(host) && toHost.length + toClient.length > 0,
+    );
   }
 
   /** Removes the oldest message to a host, once the host has received it. */

@@ -23,6 +23,8 @@ const POLL_MS = 37;
 
 /** The actions of a host that has nothing to do. */
 const IDLE_ACTIONS = /Heartbeat$|^(?:idle|startEpoch)$/;
+/** Retries, state transfers and elections. No tick needs them. */
+const RECOVERY_ACTIONS = /^(?:repeat|request|supply|suspect|startPhase)/;
 
 /** For each ordered pair of servers. Heartbeats and ticks need less than a third of this. */
 const MAX_PACKETS_PER_MS = 0.08;
@@ -107,9 +109,11 @@ export class Audit {
         if (!writesSlowly) return [`They have run ${events} callbacks in ${durationMs} ms.`];
         waive(this.#shell, 'slowSnapshot');
       }
-      return (isTicking ? [] : this.#views).flatMap(({ name, actions }) =>
+      return this.#views.flatMap(({ name, actions }) =>
         [...actions.keys()]
-          .filter((action) => !IDLE_ACTIONS.test(action))
+          .filter((action) =>
+            isTicking ? RECOVERY_ACTIONS.test(action) : !IDLE_ACTIONS.test(action),
+          )
           .map((action) => `${name} keeps taking the action ${action}.`),
       );
     });
