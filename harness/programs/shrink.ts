@@ -107,6 +107,7 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
       Object.entries(this.scenario.rareResults ?? {}),
       (rates) => ({ rareResults: Object.fromEntries(rates) }) as Partial<Scenario>,
     );
+    if (this.scenario.steadyDelays) this.try({ steadyDelays: undefined } as Partial<Scenario>);
     this.#programs.tryShortcuts?.(this);
     if (this.#programs.isMinimal?.(this.scenario)) return;
     this.#shrinkFaults();

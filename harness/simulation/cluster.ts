@@ -96,7 +96,9 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#recorder = service.historyRecorder?.(callers?.reported);
     this.monitor = new Monitor(service.refinement);
     this.seen = this.monitor.seen;
-    this.flows = this.names.map(() => new SimulatedFlow(service.stopEveryMs));
+    this.flows = this.names.map(
+      () => new SimulatedFlow(service.stopEveryMs, this.steadyDelays !== undefined),
+    );
     const durable =
       service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this, service);
     this.#durable = durable;
@@ -239,7 +241,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   create(host: number, storage: Storage): Impl & DurableHost {
-    const flow = new SimulatedFlow();
+    const flow = new SimulatedFlow(undefined, this.steadyDelays !== undefined);
     this.flows[host] = flow;
     return this.#createDurable(host, flow, storage);
   }

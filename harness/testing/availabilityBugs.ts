@@ -1,4 +1,6 @@
-/** # Deliberate bugs in flow control, readiness, redialling and forwarding, which only `campaign availability` detects */
+/** # Deliberate bugs in flow control, elections, readiness, redialling and forwarding, which `campaign availability` detects */
+
+import { LEADS_ANEW_EARLY } from '../services/rsl/mutants/impl/availability.ts';
 import type { Patch } from './mutants/mutant.ts';
 
 export const AVAILABILITY_BUGS = {
@@ -21,6 +23,7 @@ export const AVAILABILITY_BUGS = {
       replace: '#mustThrottle(sender: Sender): boolean { return false;',
     },
   ],
+  'a leader elects itself again and again while a server is added': [LEADS_ANEW_EARLY],
   'a server is ready while it catches up': [
     { file: 'impl/rsl/readiness.ts', find: 'if (r.readiness.lag.isBehind)', replace: 'if (false)' },
   ],

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/testing/mutants/patchedBuild.js';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { AVAILABILITY_BUGS } from '../../testing/availabilityBugs.ts';
+import { FEW_BALLOTS } from '../rsl/changeBounds.ts';
 import { availabilityPrograms } from './campaign.ts';
 import { GOALS } from './goals.ts';
 import { CLAUSES } from './requirements.ts';
@@ -40,6 +41,17 @@ const BURST = burst(values(16, 200_000), 16);
 const RESTART = { kind: 'restart', sizes: values(10, 200_000), staleMs: 0 };
 const FOLLOWERS = { kind: 'followers', gapMs: 20, isCutLater: false };
 const GIVE_UP = { kind: 'giveUp', how: 'timeout', isEarly: false };
+const ADD = { kind: 'members', sizes: [10], how: 'add', removesLeader: false };
+
+const THREE_REGIONS = {
+  layout: 'three regions',
+  linkMs: [
+    [1, 6, 25],
+    [6, 1, 20],
+    [25, 20, 1],
+  ],
+  diskMs: [1],
+};
 
 const goalsMetIn = (behaviour): string[] => {
   const { refusal, sometimes } = behavioursOf(availabilityPrograms(), behaviour).run({ seed: 1 });
@@ -89,6 +101,10 @@ const REPRODUCTIONS = {
   'a client with much data does not wait for its turn': [
     scenarioOf([burst(values(60, 60_000), 60)]),
     [CLAUSES.small],
+  ],
+  'a leader elects itself again and again while a server is added': [
+    { ...scenarioOf([ADD], { isScaled: true }, 25), steadyDelays: THREE_REGIONS },
+    [FEW_BALLOTS],
   ],
   'a server is ready while it catches up': [scenarioOf([RESTART]), [CLAUSES.ready]],
   'a server is ready while its flush hangs': [

@@ -10,6 +10,7 @@ import { LivenessViolation } from '../../../refinement/framework/violation.ts';
 import { formatStepTime, formatTime } from '../../programs/causes.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
 import type { Exit, ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
+import { FEW_BALLOTS, MAX_BALLOTS } from '../rsl/changeBounds.ts';
 import { OPERATOR, STATE_TRANSFER } from '../servers/deployments.ts';
 import { SERVER_ROLES } from '../servers/serverChecker.ts';
 import { SERVER_WAIVERS, WAIVED, type WaiverName } from '../servers/waivers.ts';
@@ -52,6 +53,8 @@ export class AvailabilityChecker extends ProgramChecker {
   #leader: string | undefined;
   /** When the latest handover ended. */
   #handedOverAt = 0;
+  /** How many more ballots the current change of members may take. */
+  #ballotsLeft = Number.POSITIVE_INFINITY;
   #lastCallAt = 0;
   #receivedBytes = 0;
   #allowedBytes = 0;
@@ -110,6 +113,8 @@ export class AvailabilityChecker extends ProgramChecker {
     if (this.#candidates === 'any') this.#handedOverAt = time;
     if (report.type === 'calm') this.#calmUntil = time + report.durationMs;
     else if (report.type === 'elections') this.#candidates = report.candidates;
+    else if (report.type === 'change')
+      this.#ballotsLeft = report.isOver ? Number.POSITIVE_INFINITY : MAX_BALLOTS;
     else this.#recoveredAt = Math.max(this.#recoveredAt, time + report.recoveryMs);
   }
 
@@ -167,8 +172,10 @@ export class AvailabilityChecker extends ProgramChecker {
   #checkElection(server: string): void {
     const role = server === this.#leader ? 'leader' : 'follower';
     this.#leader = server;
-    if (this.#candidates === 'any' || this.#candidates === role) return;
-    const violation = this.runtimeViolation(CLAUSES.stable, []);
+    this.#ballotsLeft--;
+    const isCandidate = this.#candidates === 'any' || this.#candidates === role;
+    if (isCandidate && this.#ballotsLeft >= 0) return;
+    const violation = this.runtimeViolation(isCandidate ? FEW_BALLOTS : CLAUSES.stable, []);
     this.addEvents(violation, server, 0, this.steps.length - 1);
     throw violation;
   }

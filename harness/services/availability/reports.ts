@@ -18,6 +18,8 @@ export type Report =
   | { readonly type: 'disruption'; readonly recoveryMs: number }
   /** For this time, nothing is wrong and the links are idle. */
   | { readonly type: 'calm'; readonly durationMs: number }
+  /** A change of members begins, or the last one is over. */
+  | { readonly type: 'change'; readonly isOver: boolean }
   | { readonly type: 'elections'; readonly candidates: Candidates };
 
 export const REPORT = 'availability';

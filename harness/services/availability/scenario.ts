@@ -8,6 +8,7 @@ import { z } from '../../../impl/zod.ts';
 import { ANY_SCENARIO } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { OPERATOR } from '../servers/deployments.ts';
+import { withSteadyDelays } from '../servers/steadyDelays.ts';
 
 const MIB = 1024 * 1024;
 
@@ -124,14 +125,18 @@ export function randomScenario(random: Random, options: ScenarioOptions): Availa
   const possible = kinds.filter(
     (kind, index) => kind !== 'members' || kinds.indexOf(kind) === index,
   );
-  return {
+  const changesMembers = kinds.includes('members');
+  // The stalls of event loops would blur the differences between shorter delays.
+  const latencies = changesMembers ? [2, 10, 10, 25] : [0.5, 2, 10, 25];
+  const base = {
     // A sequential client needs short round trips to keep a follower behind.
-    latency: hasLag ? 0.5 : random.pick([0.5, 2, 10, 25]),
+    latency: hasLag ? 0.5 : random.pick(latencies),
     healsAt: 0,
     faults: [],
     setup,
     calls: possible.map((kind) => randomEpisode(random, kind, setup)),
   };
+  return withSteadyDelays(random, base, changesMembers);
 }
 
 function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode {

@@ -13,13 +13,21 @@
  * - *Stability*: a leader that keeps working links to a majority is not replaced, unless a disk is slow.
  * - *Cost*: once there is a leader, replicas exchange bytes in proportion to what is written, however large the state is.
  *
+ * If the members can change, only voters count, and a change precedes each topology. All links work during it. It may
+ * take two ballots, and delay a client that reaches all voters by 1 s.
+ *
  * `protocol/rsl/failover.ts` explains why replicas achieve this. The check runs a sequence of random topologies, which
- * include the three scenarios of the Omni-Paxos paper, and times in which no replica reaches a majority. The members are
- * fixed, and bandwidth is unlimited. `harness/services/availability/` checks whole servers and real clients under load,
- * over thin links, and while the members change.
+ * include the three scenarios of the Omni-Paxos paper, and times in which no replica reaches a majority. Bandwidth
+ * is unlimited. `harness/services/availability/` checks whole servers and real clients under load, over thin links.
  */
 import { isBelow, isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
-import { describe, type Message } from '../../../protocol/rsl/messages.ts';
+import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/membership.ts';
+import {
+  describe,
+  type MemberConfiguration,
+  type Message,
+} from '../../../protocol/rsl/messages.ts';
+import { startPhase1 } from '../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
@@ -33,12 +41,15 @@ import type {
 } from '../../simulation/liveness.ts';
 import { checksFrom, inSequence } from '../../simulation/livenessChain.ts';
 import { Random } from '../../simulation/random.ts';
-import { formatReplicas } from './liveness.ts';
+import { FEW_BALLOTS, MAX_BALLOTS } from './changeBounds.ts';
+import { decidingConfigurations, formatReplicas } from './liveness.ts';
+import { randomChange } from './plannedChanges.ts';
 import {
   allLinksWork,
   formatTopology,
   isQuorumConnected,
   outage,
+  type Replicas,
   randomTopology,
   type Topology,
 } from './topologies.ts';
@@ -47,8 +58,12 @@ import { RSL_WAIVERS } from './waivers.ts';
 export const AVAILABLE = 'a replica that reaches a majority has a request answered in seconds';
 export const STABLE = 'a leader that reaches a majority is not replaced';
 export const PROPORTIONAL = 'replicas exchange bytes in proportion to what is written';
+export const SHORT_PAUSE = 'a change of members delays a request by at most a second';
+const ACCEPTS_CHANGE = 'a valid change of members is accepted';
+const RECOVERS = 'a connected member catches up in seconds';
 
 const BOUND_MS = 5_000;
+const PAUSE_MS = 1_000;
 /** An election and a request take this many flushes, if each has to wait for one that is in progress. */
 const SLOW_FLUSHES = 5;
 
@@ -59,6 +74,7 @@ const WRITE_OVERHEAD_BYTES = 256;
 const LARGE_VALUE_BYTES = 40 * 1024;
 
 const TOPOLOGIES = 4;
+const MEMBER_CHANGES = 3;
 const WRITES_PER_TOPOLOGY = 6;
 const WRITE_INTERVAL_MS = 200;
 /** The probability of an outage before a topology, and how often the links change during one. */
@@ -73,17 +89,23 @@ const RESEND_MS = 500;
 /** Higher than any sequence number that clients have used. */
 const FIRST_SEQNO = 1_000_000;
 
-/** Sends one request to one replica until that one answers. Without a request, it only waits. */
+interface ClientRequest {
+  readonly src: EndPoint;
+  readonly targets: readonly EndPoint[];
+  readonly msg: Message & { type: 'request' };
+}
+
+/** Sends one request until one of its targets answers. Without a request, it only waits. */
 class TimedClient implements SimulatedClient<Message> {
   readonly name: EndPoint;
   wakeAt = 0;
   isAnswered = false;
   hasWaited = false;
-  readonly #request: Packet<Message & { type: 'request' }> | undefined;
+  readonly #request: ClientRequest | undefined;
   readonly #waitMs: number;
   #startedAt: number | undefined;
 
-  constructor(name: EndPoint, waitMs: number, request?: Packet<Message & { type: 'request' }>) {
+  constructor(name: EndPoint, waitMs: number, request?: ClientRequest) {
     this.name = name;
     this.#waitMs = waitMs;
     this.#request = request;
@@ -94,12 +116,14 @@ class TimedClient implements SimulatedClient<Message> {
     const endsAt = this.#startedAt + this.#waitMs;
     this.hasWaited = now >= endsAt;
     this.wakeAt = this.hasWaited ? now + RESEND_MS : Math.min(now + RESEND_MS, endsAt);
-    return this.#request === undefined || this.isAnswered ? [] : [this.#request];
+    if (this.#request === undefined || this.isAnswered) return [];
+    const { src, targets, msg } = this.#request;
+    return targets.map((dst) => ({ src, dst, msg }));
   }
 
   hear({ src, msg }: Packet<Message>): void {
     const isReply = msg.type === 'reply' && msg.seqno === this.#request?.msg.seqno;
-    this.isAnswered ||= isReply && src === this.#request?.dst;
+    this.isAnswered ||= isReply && this.#request?.targets.includes(src) === true;
   }
 }
 
@@ -144,34 +168,111 @@ class AvailabilityRun {
   readonly #healed: HealedConditions;
   readonly #random: Random;
   #seqno = FIRST_SEQNO;
+  /** The latest configuration, unless the members are fixed. */
+  #members: MemberConfiguration | undefined;
 
   constructor(states: readonly Replica[], client: EndPoint, healed: HealedConditions) {
     this.#states = states;
     this.#client = client;
     this.#healed = healed;
     this.#random = new Random(healed.seed ?? 0);
+    this.#members = decidingConfigurations(states)?.at(-1);
   }
 
   *checks(): Generator<Check> {
-    const random = this.#random;
-    const { live } = this.#healed;
-    const count = this.#states.length;
+    const replicas = this.#replicas;
+    const healthy = allLinksWork(replicas);
     // The first topology follows the behaviour's other faults immediately, with their backlog of requests.
-    const first = randomTopology(random, count, live, this.#leaderSeenBy(live[0] ?? 0));
+    const first = randomTopology(this.#random, replicas, this.#leaderSeenBy(healthy.contact));
     yield this.#write({ ...first, slowDisk: undefined });
-    const healthy = allLinksWork(count, live);
-    yield this.#write(healthy, 'x'.repeat(LARGE_VALUE_BYTES), RECOVERY_MS);
-    let previous = healthy;
-    for (let round = 0; round < TOPOLOGIES; round++) {
+    if (this.#members === undefined) {
+      yield this.#write(healthy, 'x'.repeat(LARGE_VALUE_BYTES), RECOVERY_MS);
+      yield* this.#checksInTopologies(TOPOLOGIES);
+      return;
+    }
+    for (let round = 0; round < MEMBER_CHANGES; round++) {
+      const command = randomChange(this.#random, this.#members, this.#replicas);
+      if (command === undefined) return;
+      yield* this.#recover(RECOVERY_MS);
+      yield* this.#checksOfChange(command);
+      yield* this.#checksInTopologies(1);
+    }
+  }
+
+  get #replicas(): Replicas {
+    const voters = this.#members?.voters ?? [...this.#states.keys()];
+    return { count: this.#states.length, live: this.#healed.live, voters };
+  }
+
+  /** All links must have worked before. */
+  *#checksInTopologies(rounds: number): Generator<Check> {
+    const random = this.#random;
+    const replicas = this.#replicas;
+    let previous = allLinksWork(replicas);
+    for (let round = 0; round < rounds; round++) {
       const hasOutage = random.happens(OUTAGE_RATE);
       for (let change = 0; hasOutage && change < OUTAGE_CHANGES; change++) {
-        yield this.#endure(outage(random, count, live), random.below(MAX_MS_BETWEEN_CHANGES));
+        yield this.#endure(outage(random, replicas), random.below(MAX_MS_BETWEEN_CHANGES));
       }
-      const topology = randomTopology(random, count, live, this.#leaderSeenBy(previous.contact));
+      const topology = randomTopology(random, replicas, this.#leaderSeenBy(previous.contact));
       const isCalm = !hasOutage && (previous.slowDisk ?? topology.slowDisk) === undefined;
       yield* this.#checksIn(topology, isCalm ? previous.contact : undefined);
       previous = topology;
     }
+  }
+
+  /** A client that reaches all voters keeps writing, until the next voters have decided a write. */
+  *#checksOfChange(command: MembershipCommand): Generator<Check> {
+    const healthy = allLinksWork(this.#replicas);
+    const voters = [...new Set([...healthy.voters, ...command.voters])];
+    const intervalMs = this.#random.pick([0, WRITE_INTERVAL_MS]);
+    let ballots = 0;
+    const observe: Check['observe'] = (_, action) => {
+      if (action === startPhase1.name) ballots++;
+    };
+    const story = () => [
+      `    voters    from ${this.#formatNames(healthy.voters)} to ${this.#formatNames(command.voters)}`,
+      `    ballots   ${ballots}`,
+      ...formatReplicas(this.#states, this.#healed),
+    ];
+    const call = (request: string, src?: EndPoint): Check => ({
+      ...this.#call(healthy, this.#request(voters, request, src), intervalMs),
+      law: SHORT_PAUSE,
+      bound: PAUSE_MS,
+      observe,
+      story,
+    });
+    yield call(encodeCommand(command), this.#state(0).constants.members?.administrators[0]);
+    this.#members = decidingConfigurations(this.#states)?.at(-1);
+    const { number, from = 0 } = this.#members ?? {};
+    const latest = `the latest configuration is number ${number}`;
+    yield this.#require(healthy, ACCEPTS_CHANGE, number === command.after + 1, latest);
+    while (this.#states.every(({ executor }) => executor.operationsComplete <= from))
+      yield call(this.#setRequest(''));
+    for (const check of this.#recover(0)) yield { ...check, observe };
+    const result = this.#require(
+      healthy,
+      FEW_BALLOTS,
+      ballots <= MAX_BALLOTS,
+      `it took ${ballots}`,
+    );
+    yield { ...result, story };
+  }
+
+  /** All links work for at least `minMs`. Every live member must catch up. */
+  *#recover(minMs: number): Generator<Check> {
+    const healthy = allLinksWork(this.#replicas);
+    yield this.#write(healthy, '', minMs);
+    const executed = (index: number): number => this.#state(index).executor.operationsComplete;
+    const target = executed(healthy.contact);
+    const members = [...healthy.voters, ...(this.#members?.learners ?? [])];
+    yield {
+      ...this.#checkIn(healthy, RECOVERS, new TimedClient(this.#client, 0)),
+      waitsFor: () =>
+        members
+          .filter((index) => healthy.live.includes(index) && executed(index) < target)
+          .map((index) => this.#nameOf(index)),
+    };
   }
 
   /** `witness` is a replica that has just answered, so that its view has a working leader. */
@@ -201,18 +302,27 @@ class AvailabilityRun {
 
   /** A write that must be answered in time. The check lasts at least `minMs`. */
   #write(topology: Topology, value = '', minMs = 0): Check {
-    const request = this.#packet(topology, value);
-    const client = new TimedClient(this.#client, minMs, request);
+    return this.#call(topology, this.#request([topology.contact], this.#setRequest(value)), minMs);
+  }
+
+  #call(topology: Topology, request: ClientRequest, minMs = 0): Check {
+    const client = new TimedClient(request.src, minMs, request);
     return {
       ...this.#checkIn(topology, AVAILABLE, client),
       waitsFor: () =>
-        client.isAnswered && client.hasWaited ? [] : [`the reply of ${request.dst}`],
+        client.isAnswered && client.hasWaited
+          ? []
+          : [`the reply of ${request.targets.join(' or ')}`],
     };
   }
 
   /** A time in which a request is pending, and need not be answered. */
   #endure(topology: Topology, durationMs: number): Check {
-    const client = new TimedClient(this.#client, durationMs, this.#packet(topology, ''));
+    const client = new TimedClient(
+      this.#client,
+      durationMs,
+      this.#request([topology.contact], this.#setRequest('')),
+    );
     return {
       ...this.#checkIn(topology, 'time passes', client),
       waitsFor: () => (client.hasWaited ? [] : ['the end of the outage']),
@@ -243,13 +353,9 @@ class AvailabilityRun {
     };
   }
 
-  #packet({ contact }: Topology, value: string): Packet<Message & { type: 'request' }> {
-    const msg = {
-      type: 'request',
-      seqno: this.#seqno++,
-      request: this.#setRequest(value),
-    } as const;
-    return { src: this.#client, dst: this.#state(contact).constants.me, msg };
+  #request(replicas: readonly number[], request: string, src = this.#client): ClientRequest {
+    const msg = { type: 'request', seqno: this.#seqno++, request } as const;
+    return { src, targets: replicas.map((index) => this.#nameOf(index)), msg };
   }
 
   #setRequest(value: string): string {
@@ -258,6 +364,14 @@ class AvailabilityRun {
 
   #leaderSeenBy(replica: number): number {
     return this.#state(replica).election.view.proposer;
+  }
+
+  #formatNames(replicas: readonly number[]): string {
+    return replicas.map((index) => this.#nameOf(index)).join(' ');
+  }
+
+  #nameOf(replica: number): EndPoint {
+    return this.#state(replica).constants.me;
   }
 
   #state(replica: number): Replica {

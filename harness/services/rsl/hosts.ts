@@ -137,8 +137,11 @@ function checksOf(
   config: RslConfig,
   isImpl: boolean,
   clientName: (index: number) => EndPoint,
-): Pick<RslSystem, 'boundaries' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock'> {
-  const { application, availability, audit, quietPhases, parameters } = config;
+): Pick<
+  RslSystem,
+  'boundaries' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock' | 'steadyDelays'
+> {
+  const { application, availability, audit, quietPhases, steadyDelays, parameters } = config;
   const boundaries: readonly Boundary[] = executesOnce(config) ? ['B6', 'B7'] : ['B6'];
   const waived = isImpl && !executesOnce(config) ? [RSL_WAIVERS.repeatedRequests] : [];
   if (parameters.maxInteger < Number.MAX_SAFE_INTEGER)
@@ -147,6 +150,7 @@ function checksOf(
     boundaries: [...boundaries, 'liveness'],
     waived: isImpl && parameters.compatible ? [...waived, RSL_WAIVERS.compatibleReplicas] : waived,
     quietPhases,
+    steadyDelays,
     ...(audit && { watchLivelock: watchViews }),
     expect: (states, _clock, monitor) => {
       const reply = expectReply(application, clientName(1), states, isImpl ? IMPL_TIMING : {});
@@ -210,7 +214,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
     clients: (random) => [
       ...(clientLibrary ? [] : clientsOf(config, clientName, replicas, random)),
-      ...(founders === undefined
+      ...(founders === undefined || config.availability
         ? []
         : administratorsOf(administrators, replicas, founders, random)),
     ],

@@ -8,28 +8,41 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { LastingFaults } from '../../simulation/liveness.ts';
 import type { Random } from '../../simulation/random.ts';
 
-export interface Topology extends LastingFaults {
-  readonly name: string;
-  /** The only replica that the client reaches. */
-  readonly contact: number;
+export interface Replicas {
   /** The number of replicas, and those that have not stopped for ever. */
   readonly count: number;
   readonly live: readonly number[];
+  readonly voters: readonly number[];
+}
+
+export interface Topology extends Replicas, LastingFaults {
+  readonly name: string;
+  /** The only replica that the client reaches. */
+  readonly contact: number;
 }
 
 const SLOW_DISK_RATE = 0.25;
 const SLOW_FLUSH_MS = 600;
+/** The probability that all replicas that do not vote are cut off. */
+const ONLY_VOTERS_RATE = 0.5;
 
-export function isQuorumConnected({ count, live, isCut }: Topology, replica: number): boolean {
+export const liveVoters = ({
+  live,
+  voters,
+}: Pick<Replicas, 'live' | 'voters'>): readonly number[] =>
+  live.filter((index) => voters.includes(index));
+
+export function isQuorumConnected(topology: Topology, replica: number): boolean {
+  const { voters, isCut } = topology;
+  const live = liveVoters(topology);
   const linked = live.filter((other) => !isCut(replica, other) && !isCut(other, replica));
-  return live.includes(replica) && linked.length >= quorumOf(count);
+  return live.includes(replica) && linked.length >= quorumOf(voters.length);
 }
 
-export const allLinksWork = (count: number, live: readonly number[]): Topology => ({
+export const allLinksWork = (replicas: Replicas): Topology => ({
+  ...replicas,
   name: 'all links work',
-  contact: live[0] ?? 0,
-  count,
-  live,
+  contact: liveVoters(replicas)[0] ?? 0,
   isCut: () => false,
 });
 
@@ -64,12 +77,10 @@ const SCENARIOS: Readonly<
 };
 
 /** A topology in which the contact is quorum-connected. If the live replicas are a bare majority, few links can be cut. */
-export function randomTopology(
-  random: Random,
-  count: number,
-  live: readonly number[],
-  leader: number,
-): Topology {
+export function randomTopology(random: Random, replicas: Replicas, leader: number): Topology {
+  const { count, live, voters } = replicas;
+  const hasOnlyVoters = voters.length < count && random.happens(ONLY_VOTERS_RATE);
+  const isCutOff = (replica: number): boolean => hasOnlyVoters && !voters.includes(replica);
   const slowDisk = random.happens(SLOW_DISK_RATE)
     ? { host: random.pick([leader, ...live]), flushMs: SLOW_FLUSH_MS }
     : undefined;
@@ -77,27 +88,31 @@ export function randomTopology(
     const [name, scenario] = random.pick(Object.entries(SCENARIOS));
     const contact = random.pick(live);
     const cuts = scenario(random, count, leader, contact);
-    const isCut: Cuts = (from, to) => from !== to && cuts(from, to);
-    const topology = { name, contact, count, live, isCut, slowDisk };
+    const isCut: Cuts = (from, to) =>
+      from !== to && (cuts(from, to) || isCutOff(from) || isCutOff(to));
+    const topology = { ...replicas, name, contact, isCut, slowDisk };
     if (isQuorumConnected(topology, contact)) return topology;
   }
 }
 
 /** A topology in which most links are cut, so that elections fail or do not last. */
-export function outage(random: Random, count: number, live: readonly number[]): Topology {
-  const cuts = randomCuts(random, count, 1 / 2);
+export function outage(random: Random, replicas: Replicas): Topology {
+  const cuts = randomCuts(random, replicas.count, 1 / 2);
   const isCut: Cuts = (from, to) => from !== to && cuts(from, to);
-  return { name: 'an outage', contact: random.pick(live), count, live, isCut };
+  return { ...replicas, name: 'an outage', contact: random.pick(liveVoters(replicas)), isCut };
 }
 
 /** Describes a topology in the lines of a report. */
 export function formatTopology(topology: Topology, names: readonly EndPoint[]): readonly string[] {
-  const { name, contact, live, isCut, slowDisk } = topology;
+  const { name, contact, count, live, voters, isCut, slowDisk } = topology;
   const cuts = live.flatMap((from) =>
     live.filter((to) => isCut(from, to)).map((to) => `${names[from]}→${names[to]}`),
   );
   return [
     `    faults    ${name}; the client reaches only ${names[contact]}`,
+    ...(voters.length < count
+      ? [`    voters    ${voters.map((index) => names[index]).join(' ')}`]
+      : []),
     ...(cuts.length > 0 ? [`    cut       ${cuts.join(' ')}`] : []),
     ...(slowDisk
       ? [`    disk      ${names[slowDisk.host]} flushes in ${slowDisk.flushMs} ms`]

@@ -24,7 +24,7 @@ const INFREQUENT_CALLS = ['close', 'rename', 'unlink'] as const;
 /** How long before and after another fault the calls fail. */
 const MARGINS_MS = [20, 300, 1_000];
 
-/** Call this last, so that the rest of the scenario does not depend on its random numbers. */
+/** Call this after the workload is drawn, so that it does not depend on its random numbers. */
 export function withCallResults(
   random: Random,
   base: ServerScenario,

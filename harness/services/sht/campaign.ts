@@ -32,6 +32,7 @@ import {
   type SettingsOf,
   settingsFor,
 } from '../../search/campaign/generation/settings.ts';
+import { withSteadyDelays } from '../../search/campaign/generation/steadyDelays.ts';
 import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
 import {
   MAX_CLIENTS,
@@ -301,6 +302,7 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withLessIdling(options))
       .map(withWorkload)
       .map(withDisks)
+      .map((testCase) => withSteadyDelays(testCase, testCase.config.hosts))
       .map(withOneTightClientLimit)
       .map((testCase) => (fixesNothing(options) ? withQuietPhases(testCase) : testCase)),
   config: shtHostConfig,

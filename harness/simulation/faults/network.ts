@@ -9,6 +9,7 @@ import type { ChannelGuarantees } from '../../../protocol/framework/described/ne
 import type { Random } from '../random.ts';
 import type { SimPacket } from '../worldEvent.ts';
 import type { FaultCounts, FaultPlan } from './faults.ts';
+import { diskDelay, linkDelay, type SteadyDelays } from './steadyDelays.ts';
 
 /** A straggler takes up to this many times as long as other packets. */
 const STRAGGLER_FACTOR = 100;
@@ -57,6 +58,11 @@ export class FaultyNetwork<P extends SimPacket<unknown>> {
         ? 0
         : Math.min(plan.loss * random.pick(LOSS_FACTORS), MAX_LOSS),
     );
+  }
+
+  /** Returns the index of a packet's source, or `undefined` if it is not a host. */
+  sourceOf({ src }: P): number | undefined {
+    return this.#indexOf.get(src);
   }
 
   /** Returns the index of a packet's destination, or `undefined` if it is not a host. */
@@ -182,24 +188,38 @@ const SLOW_LATENCY_MS = 100;
 /** The share of healed networks that are slow. */
 const SLOW_NETWORK_RATE = 0.2;
 
+const ceilingOf = (delays: readonly number[]): number => Math.ceil(Math.max(...delays));
+
 /**
  * A network that loses nothing and delivers in time. In a slow one, every packet has the maximum latency, which tests
- * the worst case more reliably than random latencies do.
+ * the worst case more reliably than random latencies do. Steady delays replace both kinds.
  */
 export class HealedNetwork {
   /** The exclusive upper bound on latency, in milliseconds. */
   readonly bound: number;
+  /** The longest time of a disk operation. */
+  readonly maxDiskMs: number;
   readonly #random: Random;
+  readonly #steady: SteadyDelays | undefined;
 
-  constructor(random: Random) {
-    this.bound = random.happens(SLOW_NETWORK_RATE) ? SLOW_LATENCY_MS : LATENCY_MS;
+  constructor(random: Random, steady?: SteadyDelays) {
+    const bound = random.happens(SLOW_NETWORK_RATE) ? SLOW_LATENCY_MS : LATENCY_MS;
+    this.bound = steady ? ceilingOf(steady.linkMs.map(ceilingOf)) + 1 : bound;
+    this.maxDiskMs = steady ? ceilingOf(steady.diskMs) : 1;
+    this.#steady = steady;
     this.#random = random;
   }
 
   /** Samples a latency. It is never 0, so that a storm of messages cannot make time stand still. */
-  latency(): number {
+  latency(from?: number, to?: number): number {
+    if (this.#steady) return Math.ceil(linkDelay(this.#steady, from, to, this.#random.fraction()));
     return this.bound === SLOW_LATENCY_MS
       ? SLOW_LATENCY_MS - 1
       : 1 + this.#random.below(LATENCY_MS - 1);
+  }
+
+  /** Samples the time of a disk operation. */
+  diskLatency(host: number): number {
+    return this.#steady ? Math.ceil(diskDelay(this.#steady, host, this.#random.fraction())) : 1;
   }
 }

@@ -48,8 +48,11 @@ export class SimulatedFlow implements FlowControl {
   #clock = 0;
   #isHealed = false;
   readonly #stopEveryMs: number;
+  readonly #isSteady: boolean;
 
-  constructor(stopEveryMs = STOP_EVERY_MS) {
+  /** If `isSteady`, peers stop changing their release once the network has healed. Such a change may end a livelock. */
+  constructor(stopEveryMs = STOP_EVERY_MS, isSteady = false) {
+    this.#isSteady = isSteady;
     this.#stopEveryMs = stopEveryMs;
   }
 
@@ -79,6 +82,7 @@ export class SimulatedFlow implements FlowControl {
 
   /** False during the periods in which peers appear to run an earlier release. */
   takesChosen(): boolean {
+    if (this.#isSteady && this.#isHealed) return true;
     return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
   }
 

@@ -8,9 +8,11 @@
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
+import { diskDelay } from '../../../simulation/faults/steadyDelays.ts';
 import type { RareResult } from '../../rareResults.ts';
 import { type FailingCall, HANGS } from '../../scenario.ts';
 import type { MemoryDisk } from '../core/disk.ts';
+import { hashOf } from '../core/hash.ts';
 import {
   Errno,
   FILE,
@@ -103,9 +105,17 @@ function transferLength(kind: RareResult, { inode, path }: OpenFile, length: num
   return random ? shorterLength(random, length) : length;
 }
 
+function healthyFlushMs(): number {
+  const { world, machine } = currentProgram();
+  const { steadyDelays, seed } = world.config;
+  if (steadyDelays === undefined) return FLUSH_MS;
+  const sample = hashOf(`${machine.config.name} ${world.time}`, seed) / 2 ** 32;
+  return diskDelay(steadyDelays, machine.index, sample);
+}
+
 function flushMs(): number {
   const fault = faultOf('slowDisk');
-  if (fault?.by !== HANGS) return fault?.by ?? FLUSH_MS;
+  if (fault?.by !== HANGS) return fault?.by ?? healthyFlushMs();
   return fault.at + fault.for - currentProgram().world.time + FLUSH_MS;
 }
 

@@ -6,6 +6,7 @@
  */
 
 import { setImmediate } from 'node:timers';
+import { linkDelay } from '../../../simulation/faults/steadyDelays.ts';
 import type { Fault } from '../../scenario.ts';
 import type { PacketSummary } from '../../worldMessages.ts';
 import { hashOf } from '../core/hash.ts';
@@ -58,13 +59,16 @@ const STRAGGLER_FACTOR = 16;
  */
 export function latencyOf(world: ProgramWorld, from: WorldMachine, to: WorldMachine): number {
   if (from === to) return 0.1 + (from.program?.loop.sampleDelay(MAX_STALL_MS) ?? 0);
-  const { seed, latency, stragglers = 0 } = world.config;
+  const { seed, latency, steadyDelays, stragglers = 0 } = world.config;
   const sample = (salt: string): number =>
     hashOf(`${salt}${from.config.name} ${to.config.name} ${world.time}`, seed) / 2 ** 32;
   const factor = stragglers > 0 && sample('late ') < stragglers ? STRAGGLER_FACTOR : 1;
   const fault =
     world.faults.findActive(['delay'], from, to) ?? world.faults.findActive(['lag'], to, from);
-  return factor * latency * (0.25 + 0.75 * sample('')) + (fault?.by ?? 0);
+  const delay = steadyDelays
+    ? linkDelay(steadyDelays, from.index, to.index, sample(''))
+    : latency * (0.25 + 0.75 * sample(''));
+  return factor * delay + (fault?.by ?? 0);
 }
 
 /** Returns the fault that currently blocks packets, if any: the link is cut, or the destination has no power. */

@@ -97,15 +97,20 @@ export async function members(
   const writer = await clients.start(WEB_SERVER);
   const bytes = snapshotBytes(context);
   reporter.report({ type: 'elections', candidates: 'leader' });
-  if (episode.how === 'add') await reporter.task('add a server', () => cluster.join('add'), bytes);
+  const change = (text: string, work: () => Promise<void>, copiedBytes = 0) => {
+    reporter.report({ type: 'change', isOver: false });
+    return reporter.task(text, work, copiedBytes);
+  };
+  if (episode.how === 'add') await change('add a server', () => cluster.join('add'), bytes);
   const remove = async (): Promise<void> => {
     await (episode.how === 'add'
-      ? reporter.task(`remove ${old}`, () => cluster.administer(['rsl-admin', 'remove'], old))
-      : reporter.task(`replace ${old}`, () => cluster.join('replace', old), bytes));
+      ? change(`remove ${old}`, () => cluster.administer(['rsl-admin', 'remove'], old))
+      : change(`replace ${old}`, () => cluster.join('replace', old), bytes));
     await cluster.retire(old);
   };
   await (old === leader ? endTerm(context, remove) : remove());
   reporter.report({ type: 'elections', candidates: 'none' });
+  reporter.report({ type: 'change', isOver: true });
   reporter.meet('joined');
   await clients.stop(writer);
 }

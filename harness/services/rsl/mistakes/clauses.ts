@@ -123,6 +123,11 @@ const SURVIVORS: readonly Exemption<RslConfig>[] = [
     action: 'leadAnew',
     because: 'members change long before there is no next view',
   },
+  {
+    clause: 'it has executed all earlier operations',
+    action: 'leadAnew',
+    because: 'random delays end the livelock; its mutant of both levels runs with steady ones',
+  },
   ...['proposeVoted', 'fillGap'].map((action) => ({
     clause: 'the operation is in the window',
     action,

@@ -1,9 +1,18 @@
 /** # Mutants that are live, but unavailable while the network half works */
 import { killedBy, patch, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
-import { AVAILABLE, PROPORTIONAL, STABLE } from '../../availability.ts';
-import { CATCH_UP, FAILOVER, FORWARDING } from './sourcePaths.ts';
+import { AVAILABLE, PROPORTIONAL, SHORT_PAUSE, STABLE } from '../../availability.ts';
+import { FEW_BALLOTS } from '../../changeBounds.ts';
+import { CATCH_UP, ELECTION, FAILOVER, FORWARDING } from './sourcePaths.ts';
 
 const OPTIONS = { hosts: 5, settings: { availability: true } } as const;
+const CHANGING_MEMBERS = { hosts: 3, settings: { availability: true, members: true } } as const;
+
+/** Each ballot then discards the last proposal to the old members, who elect the leader again. */
+export const LEADS_ANEW_EARLY = patch(
+  ELECTION,
+  '&& executor.operationsComplete >= proposer.nextOperation',
+  '',
+);
 
 /** Only a pending request raises suspicion, at the end of an epoch. */
 export const IGNORES_SILENCE = patch(
@@ -44,6 +53,29 @@ export const availability: readonly ServiceMutant[] = [
     name: 'never withdraws a suspicion, so that links that flap in turn depose a leader',
     patches: [patch(FAILOVER, 'if (suspectors.size === 0 ||', 'if (suspectors.size >= 0 ||')],
     ...killedBy([STABLE], { ...OPTIONS, hosts: 3 }),
+  },
+  {
+    name: "both levels: leads anew before it has executed the old members' operations",
+    patches: [
+      LEADS_ANEW_EARLY,
+      patch(
+        'protocol/rsl/election.ts',
+        'r.executor.operationsComplete >= r.proposer.nextOperation',
+        'true',
+      ),
+    ],
+    ...killedBy([SHORT_PAUSE, FEW_BALLOTS], CHANGING_MEMBERS),
+  },
+  {
+    name: 'counts learners among the majority that a leader must reach',
+    patches: [
+      patch(
+        FAILOVER,
+        'membership.isQuorum(executor.operationsComplete, linked)',
+        '2 * [...linked].filter((each) => membership.members.has(each)).length > membership.members.size',
+      ),
+    ],
+    ...killedBy([AVAILABLE, STABLE], CHANGING_MEMBERS),
   },
   {
     name: 'forwards requests only over its own link to the leader',
