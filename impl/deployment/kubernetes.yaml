@@ -100,8 +100,9 @@ spec:
             initialDelaySeconds: 45
             periodSeconds: 5
           resources:
-            requests: { cpu: 500m, memory: 1Gi }
-            limits: { memory: 1Gi }
+            # At the first start, this limit gives the store its default of 256 MiB. A volume keeps the budget that it has.
+            requests: { cpu: 500m, memory: 2Gi }
+            limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -27,12 +27,16 @@ describe('the budget of a state', () => {
     ['256 MiB with typical memory', { heap: 4096 * MiB, total: 8 * GiB }, 256],
     ['256 MiB where that just fits', { heap: 544 * MiB, total: 2 * GiB }, 256],
     ['half of it where the heap is too small', { heap: 543 * MiB, total: 2 * GiB }, 128],
-    ['half of it where the machine is too small', { heap: 544 * MiB, total: 2 * GiB - 1 }, 128],
+    ['half of it where the machine is too small', { heap: 544 * MiB, total: 1.5 * GiB }, 128],
+    ['256 MiB on a machine of 2 GiB, which reports less', { heap: 900 * MiB, total: 1_800 * MiB }, 256],
     ['less with a small heap', SMALL_HEAP, 32],
     ['at least 1 MiB', { heap: 16 * MiB, total: 16 * MiB }, 1],
   ])('defaults to %s', (_, memory, expected) => {
     expect(defaultStateBytes(memory)).toBe(expected * MiB);
-    expect(warningFor(expected * MiB, memory)).toBeUndefined();
+    expect(warningFor(expected * MiB, memory)).toEqual(
+      expected < 256 ? expect.stringContaining(`gets storebytes=${expected}MiB`) : undefined,
+    );
+    checkStateBytes(expected * MiB, expect.unreachable, memory, expected * MiB);
   });
 
   test('may be as large as the heap can hold', () => {
@@ -55,7 +59,7 @@ describe('the budget of a state', () => {
     const memory = { heap: 4 * GiB, total: 4 * GiB };
     expect(warningFor(512 * MiB, memory)).toBeUndefined();
     expect(warningFor(GiB, memory)).toMatch(
-      /^storebytes=1073741824 may need up to 8192MiB .* there are 4096MiB; .*storebytes=512MiB or/,
+      /^storebytes=1073741824 may need up to 8192MiB .* there are 4096MiB; .*storebytes=602MiB or/,
     );
   });
 

@@ -23,8 +23,11 @@ const MEBIBYTE = 2 ** 20;
 const STATES_IN_HEAP = 2;
 const HEAP_OVERHEAD_BYTES = 32 * MEBIBYTE;
 
-/** The worst-case memory use of the process, as a multiple of the state's size. */
+/** The worst-case memory use of the process, as a multiple of the state's size, in nominal memory. */
 const STATES_IN_MEMORY = 8;
+
+/** A machine reports at least this share of its nominal memory. Its firmware and kernel reserve the rest. */
+const REPORTED_SHARE = 0.85;
 
 /** The memory available to a process, in bytes. */
 export interface MemoryLimits {
@@ -83,7 +86,7 @@ export function storedStateBytes(folder: string | undefined): number | undefined
 /**
  * Checks a budget against the available memory. Throws a {@link UsageError} if the heap cannot hold the state, and
  * warns if a state transfer may exhaust the machine's memory. The `stored` budget cannot be changed, so it only causes
- * warnings.
+ * warnings. A default that was lowered causes one at the first start.
  */
 export function checkStateBytes(
   bytes: number,
@@ -91,9 +94,18 @@ export function checkStateBytes(
   memory = memoryOfProcess(),
   stored?: number,
 ): void {
-  if (bytes <= defaultStateBytes(memory)) return;
+  const defaultBytes = defaultStateBytes(memory);
+  if (stored === undefined && bytes === defaultBytes && bytes < DEFAULT_STATE_BYTES) {
+    warn(
+      `The store gets storebytes=${formatMiB(bytes)}, which cannot be raised later. The usual `
+        + `${formatMiB(DEFAULT_STATE_BYTES)} need ${formatMiB(STATES_IN_MEMORY * DEFAULT_STATE_BYTES)} of memory and `
+        + `a heap of ${formatMiB(heapFor(DEFAULT_STATE_BYTES))}; this process has ${formatMiB(memory.total)} and `
+        + formatMiB(memory.heap),
+    );
+  }
+  if (bytes <= defaultBytes) return;
   if (bytes > maxBudgetForHeap(memory)) {
-    const heap = Math.ceil((STATES_IN_HEAP * bytes + HEAP_OVERHEAD_BYTES) / MEBIBYTE);
+    const heap = Math.ceil(heapFor(bytes) / MEBIBYTE);
     const problem =
       `storebytes=${bytes} does not fit into the heap of this process, which would crash when the `
       + `store is full: start Node with --max-old-space-size=${heap}, which can be set in NODE_OPTIONS`;
@@ -112,10 +124,12 @@ export function checkStateBytes(
   }
 }
 
+const heapFor = (bytes: number): number => STATES_IN_HEAP * bytes + HEAP_OVERHEAD_BYTES;
+
 const maxBudgetForHeap = ({ heap }: MemoryLimits): number =>
   (heap - HEAP_OVERHEAD_BYTES) / STATES_IN_HEAP;
 
-const maxBudgetForMemory = ({ total }: MemoryLimits): number => total / STATES_IN_MEMORY;
+const maxBudgetForMemory = ({ total }: MemoryLimits): number => total / REPORTED_SHARE / STATES_IN_MEMORY;
 
 /** Formats a size in the syntax of options. */
 const formatMiB = (bytes: number): string => `${Math.max(1, Math.floor(bytes / MEBIBYTE))}MiB`;
