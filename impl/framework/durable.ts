@@ -44,6 +44,8 @@ export interface Storage {
   readonly isQuiet: boolean;
   /** True if the log since the latest snapshot is long enough that a new snapshot is due. */
   readonly isLong: boolean;
+  /** Keeps releases without this format from opening the data. If it returns false, retry after the pending snapshot. */
+  requireFormat?(format: number): boolean;
   /** Reports requests that a recovery from the current log would execute again. They make a snapshot due sooner. */
   addReplayWork?(requests: number): void;
   /**

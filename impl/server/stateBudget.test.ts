@@ -28,7 +28,11 @@ describe('the budget of a state', () => {
     ['256 MiB where that just fits', { heap: 544 * MiB, total: 2 * GiB }, 256],
     ['half of it where the heap is too small', { heap: 543 * MiB, total: 2 * GiB }, 128],
     ['half of it where the machine is too small', { heap: 544 * MiB, total: 1.5 * GiB }, 128],
-    ['256 MiB on a machine of 2 GiB, which reports less', { heap: 900 * MiB, total: 1_800 * MiB }, 256],
+    [
+      '256 MiB on a machine of 2 GiB, which reports less',
+      { heap: 900 * MiB, total: 1_800 * MiB },
+      256,
+    ],
     ['less with a small heap', SMALL_HEAP, 32],
     ['at least 1 MiB', { heap: 16 * MiB, total: 16 * MiB }, 1],
   ])('defaults to %s', (_, memory, expected) => {

@@ -129,7 +129,8 @@ const heapFor = (bytes: number): number => STATES_IN_HEAP * bytes + HEAP_OVERHEA
 const maxBudgetForHeap = ({ heap }: MemoryLimits): number =>
   (heap - HEAP_OVERHEAD_BYTES) / STATES_IN_HEAP;
 
-const maxBudgetForMemory = ({ total }: MemoryLimits): number => total / REPORTED_SHARE / STATES_IN_MEMORY;
+const maxBudgetForMemory = ({ total }: MemoryLimits): number =>
+  total / REPORTED_SHARE / STATES_IN_MEMORY;
 
 /** Formats a size in the syntax of options. */
 const formatMiB = (bytes: number): string => `${Math.max(1, Math.floor(bytes / MEBIBYTE))}MiB`;

@@ -2,8 +2,8 @@
  * # The SHT host
  *
  * A host of the sharded hash table, and its scheduler. In order of priority, a step processes the accepted message,
- * receives the packet that woke the host, delegates the next chunk of a moving range, or resends unacknowledged
- * messages. With nothing to do, the host sleeps.
+ * receives the packet that woke the host, forgets clients that exceed their budget, delegates the next chunk of a moving
+ * range, or resends unacknowledged messages. With nothing to do, the host sleeps.
  *
  * With a storage the host is durable: it writes the log records described in journal.ts, and periodically a snapshot.
  * After a restart, an accepted message is processed immediately, which needs no further record.
@@ -13,13 +13,23 @@
  * chunks.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { clientBudget } from '../../spec/sht/parameters.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import type { Io, ReceivedPacket, WakeReason } from '../framework/io.ts';
+import { ClientAnswers } from './clientAnswers.ts';
 import { type Configuration, Constants } from './configuration.ts';
 import { DelegationMap } from './delegationMap.ts';
+import { clientBytes, forgetClients } from './forgetting.ts';
 import type { PendingMessage, ShtHostState } from './hostState.ts';
 import { type HostSummary, summarize } from './hostState.ts';
-import { recordOf, recordOfDelegation, redo, replayIo } from './journal.ts';
+import {
+  FORGETTING_FORMAT,
+  recordOf,
+  recordOfDelegation,
+  recordOfForgetting,
+  redo,
+  replayIo,
+} from './journal.ts';
 import { type Content, type Key, type ShardCommand, type Value, valueBytes } from './messages.ts';
 import { delegate, mayDelegate, nextCommandIndex } from './moving.ts';
 import type { Parameters } from './parameters.ts';
@@ -73,6 +83,9 @@ const PAUSE_MS = 8;
 /** From this size on, the values dominate the time that an answer takes. */
 export const LONG_ANSWER_BYTES = 512 * 1024;
 
+/** A running host exceeds the budget for clients by one batch of packets at most. Recovery keeps this multiple of it. */
+const RECOVERED_BUDGETS = 1.5;
+
 export class ShtHost implements DurableHost, ShtHostState {
   readonly constants: Constants;
   observer: ShtHostObserver;
@@ -83,6 +96,7 @@ export class ShtHost implements DurableHost, ShtHostState {
   delegationMap: DelegationMap;
   readonly table = new Table();
   peers = new Map<EndPoint, Peer>();
+  readonly answers = new ClientAnswers();
   forgotten = 0;
   received: PendingMessage | undefined = undefined;
   orders: readonly ShardCommand[] = [];
@@ -92,6 +106,10 @@ export class ShtHost implements DurableHost, ShtHostState {
   readonly declinedOrders = new WeakSet<Uint8Array>();
   /** The peers of the snapshot that is being saved. */
   #peersSnapshot: PeersSnapshot | undefined;
+  /** Infinite if the host cannot forget clients. */
+  #clientBudget: number;
+  /** True if the storage can raise its format only after the pending snapshot. */
+  #awaitsSnapshot = false;
   /** When the host last checked whether the recipients of its shard commands are connected. */
   #linksCheckedAt = Number.NEGATIVE_INFINITY;
   /** True if a client was answered since the last chunk was delegated. The next chunk is then followed by a pause. */
@@ -114,6 +132,8 @@ export class ShtHost implements DurableHost, ShtHostState {
     this.observer = observer;
     this.constants = new Constants(me, configuration, parameters);
     this.delegationMap = DelegationMap.allTo(configuration.hosts[0] ?? me);
+    const mayForget = parameters.forgetsClients && !parameters.compatible;
+    this.#clientBudget = mayForget ? clientBudget(parameters) : Number.POSITIVE_INFINITY;
   }
 
   /** An accepted message must be processed before the next one is received. */
@@ -127,6 +147,7 @@ export class ShtHost implements DurableHost, ShtHostState {
   }
 
   step(io: Io, wake: WakeReason): string {
+    this.answers.maxKeptBytes = Number.POSITIVE_INFINITY; // Recovery is over, or there was none.
     const action = this.#runAction(io, wake);
     if (this.storage?.isLong) this.#save(this.storage);
     return action;
@@ -134,6 +155,9 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   #runAction(io: Io, wake: WakeReason): string {
     if (this.received !== undefined && this.isBusy) return processPending(this, io, this.received);
+    // A packet could make the host resend placeholders.
+    const mayForgetNow = wake === 'deadline' || this.answers.placeholders > 0;
+    if (mayForgetNow && this.#isForgettingDue) return this.#forgetClients();
     if (wake === 'packet') return receive(this, io);
     const index = this.#nextCommandIndex;
     if (index !== undefined) {
@@ -150,10 +174,27 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   nextDeadline(): number {
     if (this.isBusy) return Number.NEGATIVE_INFINITY;
+    if (this.#isForgettingDue) return Number.NEGATIVE_INFINITY;
     if (this.#nextCommandIndex !== undefined) return this.#resumesAt;
     const { resendPeriod } = this.constants.parameters;
     if (this.#isWaitingForRecipient) return this.#linksCheckedAt + resendPeriod;
     return hasUnacknowledged(this) ? this.resentAt + resendPeriod : Number.POSITIVE_INFINITY;
+  }
+
+  /** Like a delegation, it waits until every logged packet has been received. */
+  get #isForgettingDue(): boolean {
+    if (this.answers.placeholders === 0 && clientBytes(this) <= this.#clientBudget) return false;
+    return this.received === undefined && this.storage?.isQuiet !== false && !this.#awaitsSnapshot;
+  }
+
+  #forgetClients(): string {
+    // The format rises only now, so that most folders can be rolled back.
+    this.#awaitsSnapshot = this.storage?.requireFormat?.(FORGETTING_FORMAT) === false;
+    if (this.#awaitsSnapshot) return 'idle';
+    this.storage?.write(recordOfForgetting());
+    const hasSeqnosLeft = forgetClients(this, Number.POSITIVE_INFINITY);
+    if (!hasSeqnosLeft) this.#clientBudget = Number.POSITIVE_INFINITY;
+    return 'forgetClients';
   }
 
   /** Leaves time for clients between two chunks. */
@@ -181,8 +222,10 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   #save(storage: Storage): void {
     if (!storage.isQuiet || this.isBusy) return;
+    if (this.answers.placeholders > 0) return;
     storage.save(snapshotOf(this), () => {
       this.#peersSnapshot = undefined;
+      this.#awaitsSnapshot = false;
     });
   }
 
@@ -193,6 +236,11 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   recordOf(packet: ReceivedPacket): RecordParts | undefined {
     return recordOf(this, packet);
+  }
+
+  /** Call before recovery, unless the host is only inspected. See `clientAnswers.ts`. */
+  limitRecovery(): void {
+    this.answers.maxKeptBytes = RECOVERED_BUDGETS * this.#clientBudget;
   }
 
   restore(chunks: Iterable<Uint8Array>): void {
@@ -227,6 +275,7 @@ export class ShtHost implements DurableHost, ShtHostState {
       storeBytes: this.table.bytes,
       ranges,
       peersKnown: peers,
+      clientBytes: clientBytes(this),
       messagesUnacknowledged: unacked,
     };
   }
@@ -274,7 +323,7 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   /** Returns the initial state for an unknown peer, without storing it. */
   stranger(id: EndPoint): Peer {
-    return new Peer(this.constants.hosts.has(id) ? 0 : this.forgotten);
+    return this.constants.hosts.has(id) ? new Peer() : new Peer(this.forgotten, this.answers);
   }
 
   turnAway(client: EndPoint): void {

@@ -6,12 +6,14 @@
  * the same code. A shard command may be declined because of the recipient's options, which are known only from the
  * connection. That decision is made when the command arrives, and is stored in its record.
  *
- * When the host delegates a chunk, it logs which command the chunk belongs to. Retransmissions need no record.
+ * When the host delegates a chunk, it logs which command the chunk belongs to. It also logs when it forgets clients
+ * because of their budget. Retransmissions need no record.
  */
 import type { RecordParts } from '../framework/durable.ts';
 import { endPoint } from '../framework/endPoints.ts';
 import type { Io, ReceivedPacket } from '../framework/io.ts';
 import { marshal, type ReadCursor, taggedUnion, u64 } from '../framework/marshal.ts';
+import { forgetClients } from './forgetting.ts';
 import { parse, peekSeqnos } from './messages.ts';
 import { delegate, type MovingHost } from './moving.ts';
 import type { ProcessingHost } from './processing.ts';
@@ -22,6 +24,7 @@ const HEADER = taggedUnion({
   packet: { src: endPoint },
   declinedOrder: { src: endPoint },
   delegation: { index: u64 },
+  forgetting: {},
 });
 
 /** The part of a host that is needed to log packets. */
@@ -68,6 +71,11 @@ export const recordOfDelegation = (index: number): RecordParts => [
   marshal(HEADER, { type: 'delegation', index }),
 ];
 
+/** The first format of data folders that has the record of forgetting. */
+export const FORGETTING_FORMAT = 5;
+
+export const recordOfForgetting = (): RecordParts => [marshal(HEADER, { type: 'forgetting' })];
+
 /** Replays the step of a record. Throws a RangeError if the record is invalid. */
 export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
   const input: ReadCursor = { bytes: record, at: 0 };
@@ -75,6 +83,11 @@ export function redo(h: ReceivingHost & MovingHost, record: Uint8Array): void {
   const unparsable = (): RangeError =>
     new RangeError(`a record of ${record.length} bytes cannot be parsed as a hash table record`);
   if (header === undefined) throw unparsable();
+  if (header.type === 'forgetting') {
+    if (input.at < record.length) throw unparsable();
+    forgetClients(h, Number.POSITIVE_INFINITY);
+    return;
+  }
   if (header.type === 'delegation') {
     if (input.at < record.length) throw unparsable();
     if (header.index >= h.orders.length)

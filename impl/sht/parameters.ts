@@ -19,7 +19,7 @@ export const withMinimumPeers = (parameters: Parameters, hostCount: number): Par
  * releases can be continued, and checked together with new ones.
  */
 export function tracedParameters(parameters: Parameters): Partial<Parameters> {
-  const { resendsAll, ...others } = parameters;
+  const { resendsAll, maxClientBytes: _onlyForTests, ...others } = parameters;
   const hasEffect = resendsAll && others.maxDelegationsUnderWay > others.maxResent;
-  return hasEffect ? parameters : others;
+  return hasEffect ? { ...others, resendsAll } : others;
 }

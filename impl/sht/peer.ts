@@ -8,6 +8,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
+import type { ClientAnswers } from './clientAnswers.ts';
 import { type Content, marshal, type SingleMessage, valueBytes } from './messages.ts';
 
 export class Peer {
@@ -19,9 +20,12 @@ export class Peer {
   unacked: SingleMessage[] = [];
   /** The total size of the values in `unacked`. */
   unackedBytes = 0;
+  /** Only for a client. */
+  readonly #answers: ClientAnswers | undefined;
 
   /** Sequence numbers in both directions start after `last`. */
-  constructor(last = 0) {
+  constructor(last = 0, answers?: ClientAnswers) {
+    this.#answers = answers;
     this.accepted = last;
     this.acked = last;
   }
@@ -34,9 +38,14 @@ export class Peer {
   /** Appends a message with the next sequence number to `unacked`, without sending it. */
   enqueue(dst: EndPoint, content: Content): SingleMessage {
     const msg: SingleMessage = { type: 'single', seqno: this.lastSent + 1, dst, content };
-    this.unacked.push(msg);
-    this.unackedBytes += valueBytes(content);
+    this.append(msg);
     return msg;
+  }
+
+  /** Appends a message that already has its sequence number. */
+  append(msg: SingleMessage): void {
+    this.unacked.push(this.#answers?.add(msg) ?? msg);
+    this.unackedBytes += valueBytes(msg.content);
   }
 
   /** Sends a new message and keeps it until it is acknowledged. */
@@ -58,7 +67,9 @@ export class Peer {
     const count = Math.min(seqno - this.acked, this.unacked.length);
     this.acked = seqno;
     for (let index = 0; index < count; index++) {
-      this.unackedBytes -= valueBytes((this.unacked[index] as SingleMessage).content);
+      const msg = this.unacked[index] as SingleMessage;
+      this.unackedBytes -= valueBytes(msg.content);
+      this.#answers?.remove(msg);
     }
     if (count === this.unacked.length) this.unacked.length = 0;
     else if (count === 1) this.unacked.shift();

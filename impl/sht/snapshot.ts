@@ -22,8 +22,8 @@ import { Limit } from '../framework/probes.ts';
 import { inGroups } from '../framework/snapshotChunks.ts';
 import { DelegationMap } from './delegationMap.ts';
 import type { PeerState, PendingMessage } from './hostState.ts';
-import { CONTENT, KEY_INF, MESSAGE, type ShardCommand, valueBytes } from './messages.ts';
-import { Peer } from './peer.ts';
+import { CONTENT, KEY_INF, MESSAGE, type ShardCommand } from './messages.ts';
+import type { Peer } from './peer.ts';
 import type { Table } from './table.ts';
 
 /** The part of a host that is saved and restored. */
@@ -138,7 +138,10 @@ const ownersOf = ({ delegationMap: { ranges } }: DurableShtState): readonly Shar
   }));
 
 /** Restores a snapshot into a new host. Throws a RangeError if the chunks are invalid. */
-export function restoreSnapshot(h: DurableShtState, chunks: Iterable<Uint8Array>): void {
+export function restoreSnapshot(
+  h: DurableShtState & { stranger(id: EndPoint): Peer },
+  chunks: Iterable<Uint8Array>,
+): void {
   const owners: ShardCommand[] = [];
   for (const bytes of chunks) {
     const chunk = parse(CHUNK, bytes);
@@ -158,8 +161,8 @@ export function restoreSnapshot(h: DurableShtState, chunks: Iterable<Uint8Array>
         break;
       case 'peers':
         for (const { id, accepted, acked, unacked } of chunk.peers) {
-          const peer = Object.assign(new Peer(), { accepted, acked, unacked: [...unacked] });
-          for (const { content } of peer.unacked) peer.unackedBytes += valueBytes(content);
+          const peer = Object.assign(h.stranger(id), { accepted, acked });
+          for (const msg of unacked) peer.append(msg);
           h.peers.set(id, peer);
         }
         break;

@@ -190,11 +190,17 @@ export class DurableStore implements Storage {
 
   /** Raises `requestsVersion` on disk. Returns false on failure, or while the manifest is being replaced. */
   requireRequests(requestsVersion: number): boolean {
-    if (this.#isReplacing || this.#failure !== undefined) return false;
     const format = Math.max(this.#manifest.format, VERSIONED_FORMAT);
-    this.#attempt(() =>
-      runStepsSync(this.#replaceManifest({ ...this.#manifest, format, requestsVersion })),
-    );
+    return this.#amendManifest({ format, requestsVersion });
+  }
+
+  requireFormat(format: number): boolean {
+    return this.#manifest.format >= format || this.#amendManifest({ format });
+  }
+
+  #amendManifest(changes: Partial<Manifest>): boolean {
+    if (this.#isReplacing || this.#failure !== undefined) return false;
+    this.#attempt(() => runStepsSync(this.#replaceManifest({ ...this.#manifest, ...changes })));
     return this.#failure === undefined;
   }
 

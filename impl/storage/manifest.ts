@@ -54,9 +54,10 @@ export interface Manifest extends StoreIdentity {
  *
  * - 2: changes of members;
  * - 3: several requests in one message, and proposals that announce what is chosen;
- * - 4: a version of requests in the manifest.
+ * - 4: a version of requests in the manifest;
+ * - 5: a host of the hash table forgets clients that exceed their budget.
  */
-export const LATEST_FORMAT = 4;
+export const LATEST_FORMAT = 5;
 
 /** The first format that has {@link Manifest.requestsVersion}. */
 export const VERSIONED_FORMAT = 4;

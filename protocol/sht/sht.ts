@@ -40,6 +40,7 @@ import {
   parametersOf,
   type ShtConfiguration,
 } from './configuration.ts';
+import { forgetClients } from './forgetting.ts';
 import { clearPending, type Host, initHost, mayDelegate } from './host.ts';
 import { describe, type Message } from './messages.ts';
 import { adopt, delegate, shard } from './moving.ts';
@@ -108,6 +109,7 @@ const ACTIONS: readonly Action<Host, Message>[] = [
   decline,
   refuse,
   serve,
+  forgetClients,
 ];
 
 /**

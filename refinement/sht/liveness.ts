@@ -215,11 +215,13 @@ export const shtLiveness: Liveness<ShtLiveness> = {
           at: 'host',
           state: (host, c) => host.peers.has(c.client) || hasFreeSlot(host),
         },
-        'reaching `maxPeers` does not make the host forget this session': {
-          at: 'host',
-          always: true,
-          step: ({ before, step }, c) => hasFreeSlot(before) || step.state.forgotten < c.seqno,
-        },
+        'reaching `maxPeers` or the budget for clients does not make the host forget this session':
+          {
+            at: 'host',
+            always: true,
+            step: ({ action, before, step }, c) =>
+              (hasFreeSlot(before) && action !== 'forgetClients') || step.state.forgotten < c.seqno,
+          },
       },
       goal: {
         at: 'host',

@@ -21,6 +21,11 @@ import {
 
 const MEBIBYTE = 1024 * 1024;
 
+/** The bytes that each remembered client and each unacknowledged answer count, in addition to values. */
+export const CLIENT_COST = { client: 384, answer: 160 } as const;
+
+const MIN_CLIENT_BUDGET = 16 * MEBIBYTE;
+
 export const PARAMETERS = {
   maxValueBytes: bytes('bytes of a value, at most', MEBIBYTE, {
     name: 'valueBytes',
@@ -112,8 +117,20 @@ export interface Parameters extends NumericParameters {
    * up to 0.4 do, and the others never reach a full host. Compatible hosts ignore it, since they acknowledge everything.
    */
   readonly resendsAll: boolean;
+  /** Lowers the budget for clients. Only tests and campaigns set it. */
+  readonly maxClientBytes: number;
   /** Restricts hosts to IronFleet's behaviour. */
   readonly compatible: boolean;
+}
+
+/** How many bytes a host keeps for all its clients before it may forget them. */
+export function clientBudget({
+  maxStoreBytes,
+  maxUnackedBytes,
+  maxClientBytes,
+}: Parameters): number {
+  const bytes = Math.max(Math.floor(maxStoreBytes / 2), 2 * maxUnackedBytes, MIN_CLIENT_BUDGET);
+  return maxClientBytes < bytes ? maxClientBytes : bytes;
 }
 
 /** For services that include IronFleet's hosts. */
@@ -121,6 +138,7 @@ export const COMPATIBLE: Parameters = {
   ...originalsOf(PARAMETERS),
   forgetsClients: false,
   resendsAll: false,
+  maxClientBytes: NO_LIMIT,
   compatible: true,
 };
 
@@ -129,5 +147,6 @@ export const DEFAULT: Parameters = {
   ...defaultsOf(PARAMETERS),
   forgetsClients: true,
   resendsAll: true,
+  maxClientBytes: NO_LIMIT,
   compatible: false,
 };

@@ -11,7 +11,6 @@ import { DelegationMap } from '../../../impl/sht/delegationMap.ts';
 import type { HostLinks } from '../../../impl/sht/host.ts';
 import type * as impl from '../../../impl/sht/messages.ts';
 import { PacedHost } from '../../../impl/sht/pacedHost.ts';
-import { Peer } from '../../../impl/sht/peer.ts';
 import type { Constants, ShtConfiguration } from '../../../protocol/sht/configuration.ts';
 import {
   assign,
@@ -241,10 +240,9 @@ export function hostFromState(
   });
   h.delegationMap = new DelegationMap(state.delegationMap);
   for (const [key, value] of state.table) h.table.set(key, value);
-  for (const [id, { accepted, acked, unacked, unackedBytes }] of state.peers) {
-    const peer = new Peer();
-    Object.assign(peer, { accepted, acked, unacked: unacked.map(toImplMessage), unackedBytes });
-    h.peers.set(id, peer);
+  for (const [id, { accepted, acked, unacked }] of state.peers) {
+    const peer = Object.assign(h.peerOf(id), { accepted, acked });
+    for (const msg of unacked) peer.append(toImplMessage(msg));
   }
   h.forgotten = state.forgotten;
   const { received } = state;

@@ -34,7 +34,9 @@ import {
 } from '../../search/campaign/generation/settings.ts';
 import { withSteadyDelays } from '../../search/campaign/generation/steadyDelays.ts';
 import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
+import { Random } from '../../simulation/random.ts';
 import {
+  forgetsClients,
   MAX_CLIENTS,
   MISCONFIGURABLE,
   type Misconfiguration,
@@ -113,6 +115,7 @@ function parametersWith(fixed: Partial<Parameters>): fc.Arbitrary<Parameters> {
       ...parameters,
       forgetsClients: !parameters.compatible,
       resendsAll: !parameters.compatible,
+      maxClientBytes: DEFAULT.maxClientBytes,
     }),
   );
 }
@@ -161,6 +164,16 @@ const withFullRecipient =
     const lastHost = { ...limits, maxStoreBytes: 80 };
     return { config: { ...config, hosts: 2, clients: 4, keys: 24, parameters, lastHost }, plan };
   };
+
+/** Enough for two or three clients. */
+const SMALL_CLIENT_BUDGET = 1_500;
+
+/** Lowers the budget in half of the behaviours whose checks allow for forgotten clients. */
+function withClientBudget({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> {
+  if (!forgetsClients(config) || new Random(plan.seed).happens(0.5)) return { config, plan };
+  const parameters = { ...config.parameters, maxClientBytes: SMALL_CLIENT_BUDGET };
+  return { config: { ...config, parameters }, plan };
+}
 
 /** Raises `maxPeers` as a server does. */
 const withServersPeerLimit = ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => ({
@@ -211,6 +224,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withExtremeParameters(PARAMETERS, fixed))
       .map(withFullRecipient(options))
       .map(withServersPeerLimit)
+      .map(withClientBudget)
       .map(withWorkload);
   },
   behaviours: (config) => protocolBehavioursOf(shtProtocol(config)),
@@ -230,7 +244,7 @@ const withForgetting =
     const isPossible = !config.parameters.compatible && options.settings?.peers === undefined;
     if (config.clientLibrary === undefined || !isChosen || !isPossible) return { config, plan };
     const parameters = { ...config.parameters, maxPeers: config.hosts + 1 };
-    return { config: { ...config, parameters }, plan };
+    return withClientBudget({ config: { ...config, parameters }, plan });
   };
 
 /** One in this many behaviours has answers that span several messages. Their steps are slow, so they are short. */

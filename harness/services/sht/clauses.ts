@@ -120,6 +120,7 @@ const EXTENSION_ACTIONS: readonly string[] = [
   'decline',
   'refuse',
   'serve',
+  'forgetClients',
 ];
 
 /** The clauses that can disable an action in a configuration. */

@@ -149,6 +149,9 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     // The second host lacks the capacity for all keys: it accepts some without acknowledging them, and the rest wait.
     await administrator.order(0, { low: 8n, high: 24n }, 1);
     await until(() => runningHosts<ShtHost>().some(({ isBeyondBudget }) => isBeyondBudget));
+    // Answers that really exceed the budget for clients would make the files too large.
+    for (const { answers } of runningHosts<ShtHost>()) answers.bytes = Number.MAX_SAFE_INTEGER;
+    for (const key of [0, 23, 0, 23]) await client.set(key, value(key));
     client.close();
     administrator.close();
   },

@@ -94,6 +94,7 @@ export async function runShtServer(
       createHost: (_, flow, storage) => {
         const args = [me.endPoint, configuration, parameters, flow, storage] as const;
         const host = new PacedHost(...args);
+        host.limitRecovery();
         SHT_HOST_CREATED.emit(host, args);
         return host;
       },

@@ -116,7 +116,7 @@ export const loops = {
     hasServed(variables, seen.length) && hasExecuted(variables, history),
 
   /** No client so far has used a number above `highest`. */
-  evictClientsIfFull: ({ h, highest }: Eviction, seen: readonly (readonly [EndPoint, Peer])[]) =>
+  evictClients: ({ h, highest }: Eviction, seen: readonly (readonly [EndPoint, Peer])[]) =>
     highest >= h.forgotten
     && seen.every(([id, peer]) =>
       implies(

@@ -30,6 +30,7 @@ export function shtPart(
       'the size of the table': host.table.bytes,
       'the sequence numbers and unacknowledged messages': host.peers,
       'the last sequence number of forgotten clients': host.forgotten,
+      'the size of the answers to clients': host.answers.bytes,
       'the shard commands': host.orders,
       'the number of delegations': host.numDelegations,
     }),
@@ -37,7 +38,8 @@ export function shtPart(
     beginStep(wake) {
       const { orders, isBusy } = original;
       return (action): Replay<PacedHost> | undefined => {
-        if (isBusy || wake === 'packet') return (copy, io) => copy.step(io, wake);
+        if (isBusy || wake === 'packet' || action === 'forgetClients')
+          return (copy, io) => copy.step(io, wake);
         if (action !== 'delegate') return undefined;
         const index = orders.findIndex((order, each) => order !== original.orders[each]);
         return (copy, io) => delegate(copy, io, index);

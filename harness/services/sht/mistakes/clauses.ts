@@ -44,6 +44,7 @@ const NEEDED_FOR: Readonly<Record<string, ExpectedShtViolation>> = {
   'it is not the next message from its sender': { ...STUCK, options: FEW_PEERS },
   'the acknowledgement is new': killedBy('S17'),
   'the acknowledged message was sent': killedBy(['S16', ...PROGRESS], FEW_PEERS),
+  'no request is pending': killedBy([], FEW_PEERS),
   'a resend period has passed': STUCK,
   'this host owns the key': killedBy(['S5', SPEC_STEP]),
   'this host does not own the key': killedBy('S21 S28'),
@@ -88,6 +89,9 @@ const NOT_NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'its sender is not told where to begin': LOST,
     'it is no request for numbers': LOST,
     'serve does not take the message': LOST,
+  },
+  forgetClients: {
+    'the clients exceed their budget': 'clients recover whenever they are forgotten',
   },
   resend: { 'a message to a host is unacknowledged': 'then there is nothing to send' },
   redirect: { 'the value is not too long': 'the owner of the key rejects the value' },

@@ -1,0 +1,53 @@
+/**
+ * # The unacknowledged answers to all clients of a host
+ *
+ * Counts them against the budget for clients.
+ *
+ * A data folder of release 0.5.0 or earlier may hold more answers than fit into memory. Its log must be replayed with all
+ * clients, but replay depends only on the number and the lengths of their answers. So recovery replaces the excess by
+ * placeholders, and the host then forgets its clients.
+ */
+import { CLIENT_COST } from '../../spec/sht/parameters.ts';
+import { type SingleMessage, valueBytes } from './messages.ts';
+
+/** No answer has this number, so a client would drop a placeholder as a duplicate. */
+const PLACEHOLDER_SEQNO = 0;
+
+export class ClientAnswers {
+  bytes = 0;
+  /** How many of the answers are placeholders. */
+  placeholders = 0;
+  /** Beyond this size, new answers are replaced. Finite only during recovery. */
+  maxKeptBytes = Number.POSITIVE_INFINITY;
+  readonly #placeholderByLength = new Map<number, SingleMessage>();
+
+  /** Returns the message to keep. */
+  add(answer: SingleMessage): SingleMessage {
+    const length = valueBytes(answer.content);
+    this.bytes += CLIENT_COST.answer + length;
+    if (this.bytes <= this.maxKeptBytes) return answer;
+    this.placeholders++;
+    const placeholder = this.#placeholderByLength.get(length) ?? placeholderOf(length);
+    this.#placeholderByLength.set(length, placeholder);
+    return placeholder;
+  }
+
+  remove({ seqno, content }: SingleMessage): void {
+    this.bytes -= CLIENT_COST.answer + valueBytes(content);
+    if (seqno === PLACEHOLDER_SEQNO) this.placeholders--;
+  }
+
+  clear(): void {
+    this.bytes = 0;
+    this.placeholders = 0;
+    this.#placeholderByLength.clear();
+  }
+}
+
+/** V8 keeps a repeated string as a small tree until its characters are read. */
+const placeholderOf = (length: number): SingleMessage => ({
+  type: 'single',
+  seqno: PLACEHOLDER_SEQNO,
+  dst: '',
+  content: { type: 'reply', key: 0n, value: '?'.repeat(length) },
+});
