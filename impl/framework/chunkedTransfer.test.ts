@@ -154,34 +154,20 @@ describe('a chunked message', () => {
     expect(events).toEqual(['prepares 12 bytes']);
   });
 
-  test('gets a larger window as long as throughput increases', () => {
-    /** Runs a transfer in which each frame adds `frameMs` to the round trip. */
-    const peakFramesInFlight = (frameMs: number): number => {
-      let now = 0;
-      const turns: (() => void)[] = [];
-      const link = new FakeChannel();
-      const sender = new ChunkSender(
-        () => link,
-        (turn) => turns.push(turn),
-        () => now,
-      );
-      const receiver = new ChunkReceiver(1e9);
-      sender.send(new FakeMessage(Array.from({ length: 2000 }, () => 65_536)));
-      let peak = 0;
-      for (let trips = 0; trips < 10; trips++) {
-        while (turns.length > 0) turns.shift()?.();
-        const frames = link.frames.splice(0);
-        peak = Math.max(peak, frames.length);
-        now += 20 + frameMs * frames.length;
-        for (const frame of frames)
-          sender.onReply(decode(receiver.receive('a', decode(frame)) ?? frame));
-      }
-      sender.end();
-      receiver.discard();
-      return peak;
-    };
-    expect(peakFramesInFlight(0)).toBe(256);
-    expect(peakFramesInFlight(60)).toBe(16);
+  test.for([
+    [undefined, 8],
+    [32 * 1024, 8],
+    [4 * 1024 * 1024, 80],
+  ])('fills a send window of %s bytes with %d frames', ([windowBytes, frames]) => {
+    const link = Object.assign(new FakeChannel(), { windowBytes });
+    const sender = new ChunkSender(
+      () => link,
+      (write) => write(),
+      () => 0,
+    );
+    sender.send(new FakeMessage(Array.from({ length: 100 }, () => 65_536)));
+    sender.end();
+    expect(link.frames.length).toBe(frames);
   });
 
   test('is cancelled by the sender if it has no header', async () => {

@@ -145,6 +145,13 @@ test.for([
   },
 );
 
+test('a long and fast link carries 50 MB within ten round trips', () => {
+  const link = new Link(1_000_000, 150);
+  link.connect().queue.push(bulk(100));
+  link.run();
+  expect(link.now).toBeLessThan(10 * 150);
+});
+
 test('a window that a fast link has opened starts again after a pause', () => {
   const link = new Link(100_000, 1);
   const { queue } = link.connect();

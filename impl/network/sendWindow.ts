@@ -24,6 +24,12 @@ const PINGS_PER_WINDOW = 4;
 /** The queueing delay to aim for, unless half the round-trip time is longer. */
 const TARGET_DELAY_MS = 50;
 
+/**
+ * On a long link, the window grows by this factor in each round trip, while the queueing delay stays below this share of
+ * the round trip. Each round trip is costly there, and a queue shows well before the link is full, as in TCP's HyStart.
+ */
+const FAST_START = { factor: 4, maxDelayShare: 1 / 4, minRoundTripMs: 40 };
+
 /** If the window has hardly been used for this long, the measurements are stale and it starts again. */
 const IDLE_MS = 1000;
 
@@ -39,6 +45,8 @@ interface Ping {
 
 export class SendWindow {
   #size = MIN_WINDOW_BYTES.value;
+  /** True until a full window has first exceeded the targeted delay. */
+  #isStarting = true;
   #written = 0;
   #acknowledged = 0;
   /** The bytes written before the latest ping. */
@@ -89,7 +97,9 @@ export class SendWindow {
 
   /** Call before the size matters. */
   restartIfIdle(now: number): void {
-    if (now - this.#usedAt > IDLE_MS) this.#size = MIN_WINDOW_BYTES.value;
+    if (now - this.#usedAt <= IDLE_MS) return;
+    this.#size = MIN_WINDOW_BYTES.value;
+    this.#isStarting = true;
   }
 
   /** Records a ping, and returns its value. */
@@ -128,15 +138,23 @@ export class SendWindow {
     if (isLoaded && !isStarved) this.#remeasureAt = now + IDLE_MS;
   }
 
+  #isFarFromFull(roundTripMs: number): boolean {
+    const minMs = this.#minRoundTripMs;
+    const isLong = minMs >= FAST_START.minRoundTripMs;
+    return this.#isStarting && isLong && roundTripMs - minMs < FAST_START.maxDelayShare * minMs;
+  }
+
   #adapt(inFlight: number, roundTripMs: number): void {
     const { value: minBytes } = MIN_WINDOW_BYTES;
     const targetMs = this.#minRoundTripMs + Math.max(TARGET_DELAY_MS, this.#minRoundTripMs / 2);
+    if (roundTripMs > targetMs && 2 * inFlight >= this.#size) this.#isStarting = false;
     // The constant term makes connections that share a link converge to equal shares.
     const target = (inFlight * targetMs) / roundTripMs + minBytes / PINGS_PER_WINDOW;
+    const grown = this.#isFarFromFull(roundTripMs)
+      ? FAST_START.factor * inFlight
+      : Math.min(target, 2 * inFlight);
     const size =
-      roundTripMs > targetMs
-        ? Math.min(this.#size, target)
-        : Math.max(this.#size, Math.min(target, 2 * inFlight));
+      roundTripMs > targetMs ? Math.min(this.#size, target) : Math.max(this.#size, grown);
     this.#size = Math.floor(Math.min(Math.max(size, minBytes), MAX_WINDOW_BYTES));
   }
 }
