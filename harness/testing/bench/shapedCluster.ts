@@ -20,6 +20,8 @@ export interface ShapedCluster {
   elections(): Promise<number>;
   /** Each server's position in the log, or 0 if it does not respond. */
   positions(): Promise<readonly number[]>;
+  /** Since the server's start. */
+  snapshotsReceived(index: number): Promise<number>;
   isReady(index: number): Promise<boolean>;
   /** Stops a server gracefully, and waits until it has exited. */
   stop(index: number): Promise<unknown>;
@@ -40,6 +42,14 @@ export const fetchText = (url: string): Promise<string | undefined> =>
       return response.ok ? text : undefined;
     })
     .catch(() => undefined);
+
+/** Returns the sum of the samples whose lines contain `text`, or 0 if the server does not respond. */
+export async function fetchMetric(origin: string, text: string): Promise<number> {
+  const lines = (await fetchText(`${origin}/metrics`))?.split('\n') ?? [];
+  return lines
+    .filter((line) => !line.startsWith('#') && line.includes(text))
+    .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+}
 
 const POLL_MS = 100;
 

@@ -2,12 +2,15 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachConcurrently } from '../../load/program.ts';
+import { FaultyProxy } from '../servers/faultyProxy.ts';
+import type { ServerLinkTable } from '../servers/wiredService.ts';
 import { etcdStatus, etcdTerm, isEtcdLeader, startEtcdCluster } from './etcd.ts';
 import { connectToEtcd, type EtcdClient } from './etcdClient.ts';
 import { withRetries } from './leaderLoss.ts';
 import { newFolder } from './machine.ts';
 import {
   type ClusterClient,
+  fetchMetric,
   fetchText,
   LOCK_TTL_MS,
   type ShapedCluster,
@@ -72,9 +75,18 @@ async function holdLease(send: Send, url: string): Promise<() => Promise<boolean
   };
 }
 
-export async function startShapedEtcd(hosts: readonly NetworkHost[]): Promise<ShapedCluster> {
+/** With `links`, the members reach each other through proxies, which apply its delay. */
+export async function startShapedEtcd(
+  hosts: readonly NetworkHost[],
+  links?: ServerLinkTable,
+): Promise<ShapedCluster> {
   const flags = [`--snapshot-count=${SNAPSHOT_COUNT}`];
-  const { members } = await startEtcdCluster(newFolder(), { hosts, flags });
+  const advertise = async (port: number): Promise<number> => {
+    if (links === undefined) return port;
+    const conditions = { isCut: () => false, delayMs: () => links.delayMs };
+    return (await FaultyProxy.open({ host: '127.0.0.1', port }, () => conditions)).port;
+  };
+  const { members } = await startEtcdCluster(newFolder(), { hosts, flags, advertise });
   const urls = members.map(({ url }) => url);
   const statuses = () => Promise.all(urls.map(etcdStatus));
   const leader = () => pollLeader(async () => (await statuses()).findIndex(isEtcdLeader));
@@ -92,6 +104,7 @@ export async function startShapedEtcd(hosts: readonly NetworkHost[]): Promise<Sh
     elections: () => etcdTerm(urls),
     positions: async () =>
       (await statuses()).map((status) => Number(status?.raftAppliedIndex ?? 0)),
+    snapshotsReceived: (index) => fetchMetric(urls[index] ?? '', 'snapshot_receive_success'),
     isReady: async (index) => (await fetchText(`${urls[index]}/health`)) !== undefined,
     async stop(index) {
       const child = members[index]?.child;

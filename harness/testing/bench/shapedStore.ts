@@ -5,9 +5,11 @@ import { privateFileText, serviceFileText } from '../../../impl/identity/identit
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { killServers } from '../serverProcess.ts';
 import type { TestService } from '../servers/testService.ts';
+import { type ServerLinkTable, wire } from '../servers/wiredService.ts';
 import { startService } from './services.ts';
 import {
   type ClusterClient,
+  fetchMetric,
   fetchText,
   LOCK_TTL_MS,
   type ShapedCluster,
@@ -45,10 +47,12 @@ async function connect(serviceFile: string): Promise<ClusterClient> {
   };
 }
 
+/** With `links`, the servers reach each other through proxies. */
 export async function startShapedStore(
   hosts: readonly NetworkHost[],
+  links?: ServerLinkTable,
 ): Promise<ShapedCluster & { readonly ports: readonly number[] }> {
-  const httpOf = (index: number): string => `${hosts[index]?.address}:${HTTP_PORT}`;
+  const httpOf = (index: number): string => `${hosts[index]?.address}:${HTTP_PORT + index}`;
   const { service, start } = await startService('IronRSLStore', {
     started: 0,
     administrators: 1,
@@ -58,12 +62,11 @@ export async function startShapedStore(
     optionsOf: (number) => [`http=${httpOf(number - 1)}`],
   });
   moveToHosts(service, hosts);
-  const servers = await Promise.all(hosts.map((_, index) => start(index + 1)));
-  const metric = async (index: number, name: string): Promise<number> => {
-    const lines = (await fetchText(`http://${httpOf(index)}/metrics`))?.split('\n');
-    const line = lines?.find((each) => !each.startsWith('#') && each.includes(`${name} `));
-    return Number(line?.split(' ').at(-1) ?? 0);
-  };
+  const serviceFiles = links && (await wire(service, links)).serviceFiles;
+  const startAt = (index: number) => start(index + 1, serviceFiles?.[index]);
+  const servers = await Promise.all(hosts.map((_, index) => startAt(index)));
+  const metric = (index: number, name: string) =>
+    fetchMetric(`http://${httpOf(index)}`, `${name} `);
   const metrics = (name: string) => Promise.all(hosts.map((_, index) => metric(index, name)));
   return {
     ports: service.identity.servers.map(({ port }) => port),
@@ -72,10 +75,11 @@ export async function startShapedStore(
     elections: async () =>
       (await metrics('action="startPhase1"}')).reduce((sum, count) => sum + count),
     positions: () => metrics('ironfleet_operation'),
+    snapshotsReceived: (index) => metric(index, 'action="adoptState"}'),
     isReady: async (index) => (await fetchText(`http://${httpOf(index)}/readyz`)) !== undefined,
     stop: async (index) => servers[index]?.stop(),
     async start(index) {
-      servers[index] = await start(index + 1);
+      servers[index] = await startAt(index);
     },
     async truncateLog() {
       const { set } = await connect(service.serviceFile);

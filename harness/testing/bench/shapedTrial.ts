@@ -1,6 +1,8 @@
 /** # The process of one trial on a shaped network; see `shapedTrials.ts` */
+import { ServerLinkTable } from '../servers/wiredService.ts';
 import { measureBurst } from './burst.ts';
 import { measureDeadConnection } from './deadConnection.ts';
+import { LOOPBACK_HOSTS, measureDistantFollower } from './distantFollower.ts';
 import { measureRollingRestart } from './rollingRestart.ts';
 import { type ShapedCluster, untilTrue } from './shapedCluster.ts';
 import { startShapedEtcd } from './shapedEtcd.ts';
@@ -24,6 +26,12 @@ const start = settings.system === 'store' ? startStore : startEtcd;
 export const TRIALS = {
   burst: async () => measureBurst(await start(), network, settings),
   rollingRestart: async () => measureRollingRestart(await start(), network, settings),
+  async distantFollower() {
+    const links = new ServerLinkTable();
+    const startWired = settings.system === 'store' ? startShapedStore : startShapedEtcd;
+    const cluster = await whenReady(await startWired(LOOPBACK_HOSTS, links));
+    return measureDistantFollower(cluster, links, settings);
+  },
   deadConnection: async () => measureDeadConnection(await startStore(), network, settings),
 };
 

@@ -24,9 +24,8 @@ export class ServerLinkTable {
 }
 
 /** Opens the proxies. Returns the service file to start each server with, by index. */
-export async function wire(service: TestService) {
+export async function wire(service: TestService, links = new ServerLinkTable()) {
   const { identity } = service;
-  const links = new ServerLinkTable();
   const proxies: FaultyProxy[] = [];
   const serviceFiles: string[] = [];
   for (const index of identity.servers.keys()) {
