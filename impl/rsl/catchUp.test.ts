@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import { isSupply } from './stateTransfer.ts';
 
 /** The size of a decision with one increment. */
 const SIZE = CATCH_UP_COST.decision + CATCH_UP_COST.request + 8;
@@ -33,6 +34,34 @@ test.for([
 ])('with room for 600 decisions, missing %d takes %d snapshots', ([count, snapshots]) => {
   const cluster = afterMissing(count, { maxCatchUpBytes: 600 * SIZE });
   expect(cluster.count('adoptState')).toBe(snapshots);
+});
+
+test.for([
+  [40, 1],
+  [41, 2],
+])('with room for 10 decisions, %d during a transfer take %d snapshots', ([count, snapshots]) => {
+  const cluster = new PartitionedReplicas(3, { maxCatchUpBytes: 10 * SIZE, maxLogLength: 2 });
+  const write = (times) => Array.from({ length: times }, () => cluster.write(0));
+  cluster.isolate(2);
+  write(20);
+  cluster.heal();
+  const { isLost } = cluster;
+  const inTransit = [];
+  cluster.isLost = (packet) => isSupply(packet.bytes) && inTransit.push(packet) > 0;
+  while (inTransit.length === 0) cluster.advance(10);
+  write(count);
+  cluster.advance(200);
+  cluster.isLost = isLost;
+  const [{ src, dst, bytes }] = inTransit;
+  cluster.post(src, dst, bytes);
+  cluster.advance(5_000);
+  expect(cluster.hosts[2].executor.operationsComplete).toBe(20 + count);
+  expect(cluster.count('adoptState')).toBe(snapshots);
+
+  cluster.isolate(2);
+  write(160);
+  cluster.advance(200);
+  expect(cluster.hosts.slice(0, 2).map(({ catchUp }) => catchUp.log.length)).toEqual([10, 10]);
 });
 
 test('the log keeps only what a member may lack', () => {

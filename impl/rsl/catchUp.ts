@@ -7,7 +7,7 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import { CATCH_UP_COST, SNAPSHOT_GRACE } from '../../spec/rsl/parameters.ts';
 import type { FlowControl, Io } from '../framework/io.ts';
 import { Probe } from '../framework/probes.ts';
 import type { Acceptor } from './acceptor.ts';
@@ -55,6 +55,10 @@ export class CatchUp {
   notBefore = Number.NEGATIVE_INFINITY;
   /** The highest operation whose proposal has arrived at a durable replica. It may still wait for the disk. */
   highestLogged = -1;
+  /** The log has a higher limit until this many more bytes are executed, because a snapshot was sent. */
+  graceBytes = 0;
+  /** The sender of the adopted snapshot, until this replica has caught up. Only it keeps all that follows. */
+  supplier: number | undefined;
   readonly #parameters: Parameters;
   /** The log is `#entries` from `#start` on. Its operations are consecutive. */
   #entries: (LogEntry | undefined)[] = [];
@@ -86,8 +90,11 @@ export class CatchUp {
     const size = sizeOf(batch);
     entries.push({ ballot, operation, batch, size });
     this.#bytes += size;
+    this.graceBytes = Math.max(0, this.graceBytes - size);
+    const factor = this.graceBytes > 0 ? SNAPSHOT_GRACE.limit : 1;
     for (let oldest = entries[this.#start]; oldest !== undefined; oldest = entries[this.#start]) {
-      if (oldest.operation >= needed && this.#bytes <= this.#parameters.maxCatchUpBytes) break;
+      if (oldest.operation >= needed && this.#bytes <= factor * this.#parameters.maxCatchUpBytes)
+        break;
       NEEDED_DROPPED.hitIf(oldest.operation >= needed);
       this.#bytes -= oldest.size;
       entries[this.#start++] = undefined;
@@ -121,11 +128,23 @@ export class CatchUp {
     this.isFetching = true;
   }
 
+  onStateSupplied(): void {
+    const { compatible, maxCatchUpBytes } = this.#parameters;
+    if (!compatible) this.graceBytes = SNAPSHOT_GRACE.duration * maxCatchUpBytes;
+  }
+
+  /** Fetches what the sender of a snapshot has executed since. */
+  follow(supplier: number | undefined): void {
+    this.supplier = supplier;
+    this.isFetching = true;
+  }
+
   /** Called when a snapshot is adopted. */
   clear(): void {
     this.#entries = [];
     this.#start = 0;
     this.#bytes = 0;
+    this.graceBytes = 0;
     this.#fetched = [];
     this.notBefore = Number.NEGATIVE_INFINITY;
   }
@@ -194,12 +213,13 @@ const checkpointOf = ({ acceptor }: CatchUpContext, replica: number): number =>
 
 /**
  * The neighbour with the latest checkpoint, among those that keep a log. Ties go to one with a link to the leader. A leader
- * whose link is busy with proposals ranks only above those that are not ahead.
+ * whose link is busy with proposals ranks only above those that are not ahead. The sender of a snapshot ranks first.
  */
 function bestSource(r: CatchUpContext): number | undefined {
   const { links, transfers, executor } = r;
   const { proposer: leader } = r.election.view;
   const rank = (replica: number): number => {
+    if (replica === r.catchUp.supplier && isAhead(r, replica)) return Number.POSITIVE_INFINITY;
     const isBusy = replica === leader && transfers.of(leader).isReceiving && isAhead(r, leader);
     if (isBusy) return 2 * (executor.operationsComplete + 1);
     return 2 * checkpointOf(r, replica) + Number(links.linksOf(replica)?.has(leader));
@@ -228,6 +248,8 @@ export function fetchTime(r: CatchUpContext): number {
   const isPolling = isCutOff && r.forwarding.forwarded.size > 0;
   if (source === undefined || !(isPolling || isAhead(r, source))) {
     catchUp.isFetching = false;
+    // Without any source, the links are down, and the replica may still lag.
+    if (source !== undefined) catchUp.supplier = undefined;
     return Number.POSITIVE_INFINITY;
   }
   // The answer would be a snapshot, or one is arriving. Retries take care of those, unless data in transit delays them.

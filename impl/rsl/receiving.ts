@@ -138,8 +138,11 @@ function handleReplicaMessage(
       return supplyDecisions(r, io, src, msg) ?? supplyState(r, io, src, msg);
     case 'decisions':
       return receiveDecisions(r, msg);
-    case 'appStateSupply':
-      return adoptState(r, msg, r.preparedStates.get(packet.bytes));
+    case 'appStateSupply': {
+      const action = adoptState(r, msg, r.preparedStates.get(packet.bytes));
+      if (action === 'adoptState') r.catchUp.follow(r.membership.indices.get(src));
+      return action;
+    }
     case 'voteRequest':
       return repeatVotes(r, io, src, msg.operation);
     case 'passedRequest':

@@ -89,7 +89,11 @@ export interface ReplicaState {
         }
       | undefined;
   };
-  readonly catchUp: { readonly log: readonly Decision[]; readonly fetched: readonly Decision[] };
+  readonly catchUp: {
+    readonly log: readonly Decision[];
+    readonly fetched: readonly Decision[];
+    readonly graceBytes: number;
+  };
   /** The operation of the checkpoint that is being written. */
   readonly pendingCheckpoint: number | undefined;
   readonly forwarded: ReadonlyMap<EndPoint, number>;

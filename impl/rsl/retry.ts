@@ -26,6 +26,8 @@ export const MAX_DOUBLINGS = 5;
 export const MAX_MISSED_HEARTBEATS = 5;
 /** Minimum number of retry periods between two snapshot requests. */
 export const PERIODS_BETWEEN_STATES = 10;
+/** For this many retries, requests go to the sender of the last snapshot. Another replica might send a new one. */
+const SUPPLIER_TRIES = 4;
 
 export class Retry {
   time = 0;
@@ -106,6 +108,7 @@ interface RetryContext extends RoleContext {
   readonly learner: Learner;
   readonly links: Links;
   readonly transfers: Transfers;
+  readonly catchUp: { readonly supplier: number | undefined };
   readonly flow: FlowControl;
 }
 
@@ -251,7 +254,10 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
     (other) => state.isAlive(indexOf(other), now) && links.works(indexOf(other)),
   );
   const ahead = reachable.filter((other) => isAhead(r, indexOf(other)));
-  const candidates = [ahead, reachable].find(({ length }) => length > 0) ?? others;
+  const supplier = ahead.filter(
+    (other) => indexOf(other) === r.catchUp.supplier && state.tries <= SUPPLIER_TRIES,
+  );
+  const candidates = [supplier, ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });

@@ -70,6 +70,7 @@ export function supplyState(
   const { operationsComplete, maxBallotReflected } = r.executor;
   if (isBelow(ballot, maxBallotReflected) || operationsComplete < operation) return 'ignore';
   sendChunked(io, src, () => new ChunkedSnapshot(r));
+  r.catchUp.onStateSupplied();
   return 'supplyState';
 }
 

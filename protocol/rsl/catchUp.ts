@@ -6,6 +6,7 @@
  * *decisions* that it has executed and some member may still lack. It may answer a request for its state with them.
  *
  * The log is in memory and has a size limit. A replica that is further behind gets a snapshot: see `stateTransfer.ts`.
+ * It then needs all that was executed during the transfer, so the sender's limit is higher for a *grace period*.
  *
  * **Why a decision can be trusted.** Its sender has executed it, so it is chosen, and no other batch is ever chosen for
  * that operation (R24, `refinement/rsl/invariants/executors.ts`).
@@ -16,7 +17,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
-import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import { CATCH_UP_COST, SNAPSHOT_GRACE } from '../../spec/rsl/parameters.ts';
 import { type Ballot, isBelow } from './ballot.ts';
 import {
   acceptsFrom,
@@ -37,6 +38,8 @@ export interface CatchUp {
   readonly log: readonly Decision[];
   /** Decisions that another replica has sent, and this one has yet to execute, in order. */
   readonly fetched: readonly Decision[];
+  /** The rest of the grace period, in bytes of decisions to execute. */
+  readonly graceBytes: number;
 }
 
 /** The part of a replica that catches up, or helps another one to. */
@@ -47,7 +50,7 @@ export interface CatchUpContext extends MembershipContext {
   readonly executor: MembershipContext['executor'] & { readonly maxBallotReflected: Ballot };
 }
 
-export const initCatchUp = (): CatchUp => ({ log: [], fetched: [] });
+export const initCatchUp = (): CatchUp => ({ log: [], fetched: [], graceBytes: 0 });
 
 const sizeOf = ({ batch }: Decision): number =>
   bytesOf(batch) + batch.length * CATCH_UP_COST.request + CATCH_UP_COST.decision;
@@ -85,10 +88,21 @@ export function afterExecuting(r: CatchUpContext, decision: Decision): CatchUp {
   const { compatible, maxCatchUpBytes } = r.constants.parameters;
   if (compatible) return r.catchUp;
   const needed = [...r.catchUp.log, decision].filter(({ operation }) => isNeeded(r, operation));
+  const graceBytes = Math.max(0, r.catchUp.graceBytes - sizeOf(decision));
+  const maxBytes = graceBytes > 0 ? SNAPSHOT_GRACE.limit * maxCatchUpBytes : maxCatchUpBytes;
   return {
-    log: needed.slice(countBeyond(needed, maxCatchUpBytes)),
+    log: needed.slice(countBeyond(needed, maxBytes)),
     fetched: r.catchUp.fetched.slice(1),
+    graceBytes,
   };
+}
+
+/** Begins the grace period. */
+export function afterSupplyingState({ catchUp, constants }: CatchUpContext): CatchUp {
+  const { compatible, maxCatchUpBytes } = constants.parameters;
+  return compatible
+    ? catchUp
+    : { ...catchUp, graceBytes: SNAPSHOT_GRACE.duration * maxCatchUpBytes };
 }
 
 /** The replica from which to request decisions or a snapshot. */

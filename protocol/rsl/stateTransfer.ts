@@ -15,7 +15,7 @@
  */
 import { clause } from '../../spec/framework/verdict.ts';
 import { type Ballot, isBelow } from './ballot.ts';
-import { initCatchUp } from './catchUp.ts';
+import { afterSupplyingState, initCatchUp } from './catchUp.ts';
 import { removeSettled } from './election.ts';
 import type { Executor } from './executor.ts';
 import { forgetBefore } from './learner.ts';
@@ -66,7 +66,7 @@ export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest',
       replyCache: r.constants.parameters.compatible ? undefined : [...replyCache],
       ...(configurations && { configurations }),
     });
-    return { state: r, sends: [supply] };
+    return { state: { ...r, catchUp: afterSupplyingState(r) }, sends: [supply] };
   },
 });
 

@@ -243,7 +243,7 @@ function catchUpComparison(
     batch: compareBatch,
   });
   const compareDecisions = listComparison(memoise(compareDecision));
-  return compareFields({ log: compareDecisions, fetched: compareDecisions });
+  return compareFields({ log: compareDecisions, fetched: compareDecisions, graceBytes: same });
 }
 
 const promiseComparison = (

@@ -28,6 +28,12 @@ export const MAX_BATCH_ON_WIRE = 100;
  */
 export const CATCH_UP_COST = { decision: 256, request: 64, messagesPerLog: 8 } as const;
 
+/**
+ * After a replica has sent a snapshot, its catch-up log may grow to `limit`, until it has executed `duration` more bytes.
+ * Both are multiples of `maxCatchUpBytes`.
+ */
+export const SNAPSHOT_GRACE = { limit: 4, duration: 16 } as const;
+
 export const PARAMETERS = {
   /** The window: how many operations may be proposed beyond those that a quorum has durably executed. */
   maxLogLength: count('maximum number of operations in flight', 256, {
@@ -71,7 +77,7 @@ export const PARAMETERS = {
     isTunable: true,
   }),
   maxCatchUpBytes: bytes(
-    'bytes of executed operations kept for replicas that lag;\none that has missed more gets a snapshot',
+    'bytes of executed operations kept for replicas that lag;\none that has missed more gets a snapshot, whose sender\nthen keeps four times as many',
     32 * 1024 * 1024,
     {
       name: 'catchUpBytes',

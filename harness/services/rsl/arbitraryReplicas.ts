@@ -342,6 +342,7 @@ function loadCatchUp(
     if (decision.operation === first + offset) c.onExecuted(toImpl(decision), 0);
   }
   c.onFetched(catchUp.fetched.map(toImpl));
+  c.graceBytes = catchUp.graceBytes;
   for (const [client, seqno] of forwarded) forwarding.forwarded.set(client, seqno);
 }
 

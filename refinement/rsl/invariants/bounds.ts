@@ -13,7 +13,7 @@
  */
 import type { Request } from '../../../protocol/rsl/messages.ts';
 import { clause, forAll } from '../../../spec/framework/verdict.ts';
-import { CATCH_UP_COST } from '../../../spec/rsl/parameters.ts';
+import { CATCH_UP_COST, SNAPSHOT_GRACE } from '../../../spec/rsl/parameters.ts';
 import {
   every,
   everyMessage,
@@ -48,16 +48,17 @@ export const bounds: RslInvariants = {
         votes.size <= parameters.maxLogLength,
       ),
     ),
-    every('catchUp', ({ log }, { setting: { parameters } }) =>
+    every('catchUp', ({ log, graceBytes }, { setting: { parameters } }) =>
       clause(
-        'the catch-up log has at most maxCatchUpBytes bytes',
+        'the catch-up log has at most maxCatchUpBytes bytes, or its limit after a snapshot',
         sum(
           log.map(
             ({ batch }) =>
               CATCH_UP_COST.decision
               + sum(batch.map(({ request }) => CATCH_UP_COST.request + request.length)),
           ),
-        ) <= parameters.maxCatchUpBytes,
+        )
+          <= (graceBytes > 0 ? SNAPSHOT_GRACE.limit : 1) * parameters.maxCatchUpBytes,
       ),
     ),
     everyValue(
