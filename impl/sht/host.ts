@@ -16,20 +16,14 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clientBudget } from '../../spec/sht/parameters.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import type { Io, ReceivedPacket, WakeReason } from '../framework/io.ts';
+import { FORGETTING_FORMAT } from '../storage/manifest.ts';
 import { ClientAnswers } from './clientAnswers.ts';
 import { type Configuration, Constants } from './configuration.ts';
 import { DelegationMap } from './delegationMap.ts';
 import { clientBytes, forgetClients } from './forgetting.ts';
 import type { PendingMessage, ShtHostState } from './hostState.ts';
 import { type HostSummary, summarize } from './hostState.ts';
-import {
-  FORGETTING_FORMAT,
-  recordOf,
-  recordOfDelegation,
-  recordOfForgetting,
-  redo,
-  replayIo,
-} from './journal.ts';
+import { recordOf, recordOfDelegation, recordOfForgetting, redo, replayIo } from './journal.ts';
 import { type Content, type Key, type ShardCommand, type Value, valueBytes } from './messages.ts';
 import { delegate, mayDelegate, nextCommandIndex } from './moving.ts';
 import type { Parameters } from './parameters.ts';

@@ -71,9 +71,6 @@ export const recordOfDelegation = (index: number): RecordParts => [
   marshal(HEADER, { type: 'delegation', index }),
 ];
 
-/** The first format of data folders that has the record of forgetting. */
-export const FORGETTING_FORMAT = 5;
-
 export const recordOfForgetting = (): RecordParts => [marshal(HEADER, { type: 'forgetting' })];
 
 /** Replays the step of a record. Throws a RangeError if the record is invalid. */

@@ -62,6 +62,9 @@ export const LATEST_FORMAT = 5;
 /** The first format that has {@link Manifest.requestsVersion}. */
 export const VERSIONED_FORMAT = 4;
 
+/** The first format that has the hash table's record of forgetting. */
+export const FORGETTING_FORMAT = 5;
+
 const MANIFEST = 'manifest';
 
 /** Returns `undefined` if there is no manifest. Throws a {@link UsageError} if it is unusable. */

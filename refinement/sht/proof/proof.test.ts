@@ -44,7 +44,11 @@ function checkBehaviour(config: ShtConfig, seed: number): readonly string[] {
 }
 
 test('the conditions hold on real steps, and the history is the state of the specification', () => {
-  const actions = SERVICES.flatMap((config, seed) =>
+  const forgetful = SERVICES.slice(0, 3).map((config) => ({
+    ...config,
+    parameters: { ...config.parameters, maxClientBytes: 1 },
+  }));
+  const actions = [...SERVICES, ...forgetful].flatMap((config, seed) =>
     checkBehaviour({ ...config, durable: true }, seed),
   );
   const all = sht({ hosts: ['a'] }, DEFAULT).actions.map(({ name }) => name);

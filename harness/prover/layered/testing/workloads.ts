@@ -85,7 +85,13 @@ export const MEMBERS_WORKLOAD: Workload = {
   },
 };
 
-const SHT_LIMITS = { maxDelegationKeys: 1, maxPeers: 3, maxValueBytes: 2, resendPeriod: 20 };
+const SHT_LIMITS = {
+  maxDelegationKeys: 1,
+  maxPeers: 3,
+  maxClientBytes: 1_000,
+  maxValueBytes: 2,
+  resendPeriod: 20,
+};
 
 export const SHT_WORKLOAD: Workload = {
   settings: [shtParameters.DEFAULT, shtParameters.COMPATIBLE].flatMap((mode) =>

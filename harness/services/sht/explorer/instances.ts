@@ -164,7 +164,7 @@ export const INSTANCES: readonly ShtInstance[] = [
     name: 'forgotten',
     about: 'clients are forgotten, their old messages arrive again, and one client returns',
     hosts: 2,
-    parameters: { maxPeers: 2, maxSeqno: Number.MAX_SAFE_INTEGER },
+    parameters: { maxPeers: 2, maxClientBytes: 1_200, maxSeqno: Number.MAX_SAFE_INTEGER },
     said: [
       ...session('client1', 'a', set(0n, 'x'), set(0n)),
       batch('client2', 'a', 1, 0, set(0n, 'y')),

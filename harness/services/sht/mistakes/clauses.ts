@@ -44,7 +44,7 @@ const NEEDED_FOR: Readonly<Record<string, ExpectedShtViolation>> = {
   'it is not the next message from its sender': { ...STUCK, options: FEW_PEERS },
   'the acknowledgement is new': killedBy('S17'),
   'the acknowledged message was sent': killedBy(['S16', ...PROGRESS], FEW_PEERS),
-  'no request is pending': killedBy([], FEW_PEERS),
+  'no request is pending': killedBy('S7', FEW_PEERS),
   'a resend period has passed': STUCK,
   'this host owns the key': killedBy(['S5', SPEC_STEP]),
   'this host does not own the key': killedBy('S21 S28'),
