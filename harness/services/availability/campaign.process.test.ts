@@ -41,7 +41,7 @@ const BURST = burst(values(16, 200_000), 16);
 const RESTART = { kind: 'restart', sizes: values(10, 200_000), staleMs: 0 };
 const FOLLOWERS = { kind: 'followers', gapMs: 20, isCutLater: false };
 const GIVE_UP = { kind: 'giveUp', how: 'timeout', isEarly: false };
-const ADD = { kind: 'members', sizes: [10], how: 'add', removesLeader: false };
+const ADD = { kind: 'members', sizes: RESTART.sizes, how: 'add', removesLeader: false };
 
 const THREE_REGIONS = {
   layout: 'three regions',
