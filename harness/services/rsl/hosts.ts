@@ -157,7 +157,7 @@ function checksOf(
       const progress = availability ? withAvailability(reply, clientName(2), states) : reply;
       const audited =
         audit && monitor ? withAudit(progress, { config, states, monitor }) : progress;
-      return withRejoining(audited, states);
+      return withRejoining(audited, config, states);
     },
   };
 }

@@ -85,7 +85,7 @@ import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 
 /** The client's retry period (A), in milliseconds. */
-const CLIENT_PERIOD = 50;
+export const CLIENT_PERIOD = 50;
 /** Higher than any sequence number that clients have used. */
 const FRESH_SEQNO = 1_000_000;
 

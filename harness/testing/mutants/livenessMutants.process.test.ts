@@ -25,6 +25,8 @@ const OUTSIDE: Readonly<Record<string, string>> = {
   'resend lacks the clause "a resend period has passed"': FLOODS,
   'tells its news again and again': FLOODS,
   'always has news': FLOODS,
+  'members: ignores the replicas that joined while it was away':
+    'the theorems assume that the live replicas have completed earlier changes',
   'proposes only what it is asked while it leads, not what has waited':
     'the client of the theorem keeps sending its request, so the leader queues it again',
   'tells only the leader of a request that waits too long': DETECTOR,

@@ -161,6 +161,8 @@ export const bothLevels = mutantsOfBothLevels(MUTATIONS, {
   ),
   'tells only the leader of a request that waits too long': ONLY_THE_LEADER,
   'members: ignores the replicas that joined while it was away': [
+    // `ignore` evaluates the original guards.
+    patch(MEMBERSHIP, 'return index >= 0 && !isRemoved(r, index);', 'return acceptsFrom(r, id);'),
     patch('impl/rsl/receiving.ts', 'membership.admitForCatchUp(', 'membership.sources.get('),
   ],
 });
