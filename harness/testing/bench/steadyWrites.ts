@@ -16,7 +16,7 @@ export class SteadyWrites {
   #pendingSince: number | undefined;
 
   /** Starts writing, until the process exits. `intervalMs` is the time from a response to the next request. */
-  constructor(client: ClusterClient, intervalMs: number) {
+  constructor(client: Pick<ClusterClient, 'set'>, intervalMs: number) {
     void this.#run(client, intervalMs);
   }
 
@@ -26,7 +26,7 @@ export class SteadyWrites {
     return Math.max(pendingMs, ...this.completed.map(({ latencyMs }) => latencyMs));
   }
 
-  async #run(client: ClusterClient, intervalMs: number): Promise<void> {
+  async #run(client: Pick<ClusterClient, 'set'>, intervalMs: number): Promise<void> {
     for (; ; await sleep(intervalMs)) {
       const startedAt = performance.now();
       this.#pendingSince = startedAt;
