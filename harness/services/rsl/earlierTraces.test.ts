@@ -3,12 +3,19 @@ import { CounterService } from '../../../impl/apps/counter.ts';
 import { DEFAULT } from '../../../impl/rsl/parameters.ts';
 import { suspect } from '../../../protocol/rsl/election.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
+import { repeat1a } from '../../../protocol/rsl/retry.ts';
 import { ignore } from '../../../protocol/rsl/rsl.ts';
 import { summaryRefinement } from '../../../refinement/rsl/summary.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { NOW, sentFrom } from '../../testing/checkers/singleSteps.ts';
-import { REPLICAS, replica, request } from '../../testing/rsl/rslReplicas.ts';
+import {
+  configuration,
+  member,
+  REPLICAS,
+  replica,
+  request,
+} from '../../testing/rsl/rslReplicas.ts';
 import { allowEarlierReleases } from './trace.ts';
 
 const replicated = { service: CounterService, application: counter };
@@ -55,4 +62,15 @@ test('in a trace, an acceptor may ignore a new member, but not a founder', () =>
       now: NOW,
     });
   expect([mayIgnore('c', 2), mayIgnore('a', 0)]).toEqual([true, false]);
+});
+
+test('in a trace, a leader that lags may repeat its 1a instead of catching up', () => {
+  const lagging = member([configuration(0, 0, [0, 1, 2])], {
+    proposer: { phase: 1 },
+    acceptor: { lastCheckpointed: [9, 0, 0, 0, 0] },
+    retry: { view: before.election.view, tries: 1 },
+  });
+  const relaxed = protocol.actions.find(({ name }) => name === repeat1a.name);
+  expect(repeat1a.guard(lagging, { now: 0 })).toBeDefined();
+  expect(relaxed.guard(lagging, { now: 0 })).toBeUndefined();
 });

@@ -1,3 +1,6 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { encodeCommand } from '../../../impl/rsl/configuration.ts';
@@ -7,6 +10,7 @@ import { INCREMENT } from '../../../spec/apps/counter.ts';
 import { checkTraces } from '../../released/builtIn.ts';
 import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
 import { withDirectory } from '../../testing/hosts/traces.ts';
+import { ROOT } from '../../testing/pages.ts';
 
 const [CLIENT, ADMINISTRATOR] = [endPoint('1'), endPoint('9')];
 const MEMBERS = { founders: 3, administrators: [ADMINISTRATOR] };
@@ -46,5 +50,20 @@ test('the traces of all servers pass the check after a member is replaced', () =
     expect(specSteps).toBe(30);
     // Without the new server's trace, its index is unknown.
     expect(checkTraces(replicas.paths.slice(0, 3)).refusal).toBeDefined();
+  });
+});
+
+// The leader begins its second ballot before it has executed its proposals, and server3 ignores the new server.
+test('the traces that 0.5.0 wrote during a replacement pass the check', () => {
+  const stored = join(ROOT, 'harness', 'testing', 'stored', 'traces-0.5.0');
+  withDirectory((directory) => {
+    const paths = readdirSync(stored).map((name) => {
+      const path = join(directory, basename(name, '.gz'));
+      writeFileSync(path, gunzipSync(readFileSync(join(stored, name))));
+      return path;
+    });
+    const { refusal, actions, specSteps } = checkTraces(paths);
+    expect(refusal).toBeUndefined();
+    expect([actions['leadAnew'], specSteps]).toEqual([1, 1]);
   });
 });
