@@ -34,7 +34,7 @@ import { clientProtocolFor } from './requests.ts';
 
 export const REJOINS = 'a member that has missed changes catches up from any one member in time';
 
-const JOINS = 'a replica joins in time while a minority of the members is cut off';
+export const JOINS = 'a replica joins in time while a minority of the members is cut off';
 
 /** Higher than any sequence number that administrators have used, also in other checks. */
 const COMMAND_SEQNO = 2_000_000;

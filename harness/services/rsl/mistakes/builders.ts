@@ -5,6 +5,7 @@ import { type Mutation, mutations } from '../../../search/campaign/generation/mu
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
 import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
 import { AVAILABLE } from '../availability.ts';
+import { JOINS, REJOINS } from '../rejoining.ts';
 
 export type RslMutation = Mutation<Replica, Message>;
 export type RslChange = ProtocolChange<Replica, Message>;
@@ -47,7 +48,14 @@ export const QUIESCENT =
   'once nobody asks for more, nothing waits anywhere and views end no more, in time';
 
 /** Which of them applies depends on the configuration. */
-export const PROGRESS: readonly string[] = [ANSWERED, CAUGHT_UP, ANSWERED_VIA_ANY, AVAILABLE];
+export const PROGRESS: readonly string[] = [
+  ANSWERED,
+  CAUGHT_UP,
+  ANSWERED_VIA_ANY,
+  AVAILABLE,
+  JOINS,
+  REJOINS,
+];
 
 /** The violation of a protocol that makes no progress. */
 export const STUCK = { refusedBy: 'liveness', clauses: [...PROGRESS, QUIESCENT] } as const;
