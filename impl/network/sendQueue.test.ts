@@ -152,6 +152,21 @@ test('a long and fast link carries 50 MB within ten round trips', () => {
   expect(link.now).toBeLessThan(10 * 150);
 });
 
+test('on a long link, one late round trip leaves the window open, and two do not', () => {
+  const { window } = new Link(1, 150).connect().queue;
+  let now = 0;
+  const sizeAfter = (roundTripMs) => {
+    window.onWritten(window.size);
+    const ping = window.onPing(now);
+    now += roundTripMs;
+    window.onPong(ping, now);
+    return window.size;
+  };
+  const open = sizeAfter(150);
+  expect(sizeAfter(400)).toBe(open);
+  expect(sizeAfter(400)).toBeLessThan(open);
+});
+
 test('a window that a fast link has opened starts again after a pause', () => {
   const link = new Link(100_000, 1);
   const { queue } = link.connect();

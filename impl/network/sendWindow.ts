@@ -28,7 +28,10 @@ const TARGET_DELAY_MS = 50;
  * On a long link, the window grows by this factor in each round trip, while the queueing delay stays below this share of
  * the round trip. Each round trip is costly there, and a queue shows well before the link is full, as in TCP's HyStart.
  */
-const FAST_START = { factor: 4, maxDelayShare: 1 / 4, minRoundTripMs: 40 };
+const FAST_START = { factor: 4, maxDelayShare: 1 / 4 };
+
+/** A link is long from this round-trip time on. */
+const LONG_LINK_MS = 40;
 
 /** If the window has hardly been used for this long, the measurements are stale and it starts again. */
 const IDLE_MS = 1000;
@@ -47,6 +50,8 @@ export class SendWindow {
   #size = MIN_WINDOW_BYTES.value;
   /** True until a full window has first exceeded the targeted delay. */
   #isStarting = true;
+  /** Since when all pongs have exceeded it. */
+  #lateSince: number | undefined;
   #written = 0;
   #acknowledged = 0;
   /** The bytes written before the latest ping. */
@@ -120,7 +125,7 @@ export class SendWindow {
     this.#acknowledged = ping.written;
     if (ping.inFlight >= this.pingInterval) this.#usedAt = now;
     this.#measure(ping, now);
-    this.#adapt(ping.inFlight, now - ping.sentAt);
+    this.#adapt(ping, now);
     return true;
   }
 
@@ -140,13 +145,18 @@ export class SendWindow {
 
   #isFarFromFull(roundTripMs: number): boolean {
     const minMs = this.#minRoundTripMs;
-    const isLong = minMs >= FAST_START.minRoundTripMs;
+    const isLong = minMs >= LONG_LINK_MS;
     return this.#isStarting && isLong && roundTripMs - minMs < FAST_START.maxDelayShare * minMs;
   }
 
-  #adapt(inFlight: number, roundTripMs: number): void {
+  #adapt({ inFlight, sentAt }: Ping, now: number): void {
+    const roundTripMs = now - sentAt;
     const { value: minBytes } = MIN_WINDOW_BYTES;
     const targetMs = this.#minRoundTripMs + Math.max(TARGET_DELAY_MS, this.#minRoundTripMs / 2);
+    this.#lateSince = roundTripMs > targetMs ? (this.#lateSince ?? now) : undefined;
+    // A pause of either process delays all pings in flight, but only a queue also delays later ones. A long link waits for
+    // those, because it would take seconds to open the window again.
+    if (this.#minRoundTripMs >= LONG_LINK_MS && sentAt < (this.#lateSince ?? sentAt)) return;
     if (roundTripMs > targetMs && 2 * inFlight >= this.#size) this.#isStarting = false;
     // The constant term makes connections that share a link converge to equal shares.
     const target = (inFlight * targetMs) / roundTripMs + minBytes / PINGS_PER_WINDOW;

@@ -1,5 +1,6 @@
 /** # A follower that fetches a snapshot over a long link */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachConcurrently } from '../../load/program.ts';
 import type { ServerLinkTable } from '../servers/wiredService.ts';
 import { type Benchmark, beside, type Table } from './benchmark.ts';
@@ -13,6 +14,8 @@ const VALUES = 500;
 const VALUE_BYTES = 100_000;
 const IN_FLIGHT = 10;
 const WRITE_MEGABYTES = [0, 2];
+/** Lets the running servers measure the new round trip. */
+const SETTLE_MS = 2_000;
 const LIMIT_MS = 70_000;
 
 /** Not every kernel has `netem`, so proxies on loopback delay the links. */
@@ -35,6 +38,7 @@ export async function measureDistantFollower(
   await forEachConcurrently(quick ? 2 : VALUES, IN_FLIGHT, write);
   await cluster.truncateLog();
   links.delayMs = ROUND_TRIP_MS / 2;
+  await sleep(SETTLE_MS);
   const bytesPerMs = (megabits * 1_000) / 8;
   if (bytesPerMs > 0) setInterval(() => void write(0), VALUE_BYTES / bytesPerMs);
   const rejoin = async (): Promise<void> => {
