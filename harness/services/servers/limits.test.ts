@@ -61,6 +61,7 @@ const NOT_LOWERED = {
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=
     sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
+  'needs more names than a world has': 'network/sharedLookups:MAX_NAMES',
   'needs a slow link': `
     network/connectionFlow:MAX_SIGNAL_BACKLOG_BYTES network/sendWindow:MAX_WINDOW_BYTES
     network/socketWriter:MAX_SLICE_BYTES sht/moving:MAX_BYTES_IN_FLIGHT sht/host:LONG_ANSWER_BYTES`,
