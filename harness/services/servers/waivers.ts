@@ -96,7 +96,7 @@ export const SERVER_WAIVERS = {
     check: 'that idle servers exchange only heartbeats',
     when: 'a key has a time to live',
     reason:
-      'The leader then submits ticks. Retries and elections must end, and the rates of packets and callbacks are still bounded.',
+      'The leader then submits ticks. Elections, state transfers and its own retries must end, and the rates of packets and callbacks are still bounded.',
   },
   slowSnapshot: {
     check: 'the rate of callbacks in idle servers',

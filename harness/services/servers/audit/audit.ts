@@ -23,8 +23,11 @@ const POLL_MS = 37;
 
 /** The actions of a host that has nothing to do. */
 const IDLE_ACTIONS = /Heartbeat$|^(?:idle|startEpoch)$/;
-/** Retries, state transfers and elections. No tick needs them. */
-const RECOVERY_ACTIONS = /^(?:repeat|request|supply|suspect|startPhase)/;
+/**
+ * Retries, state transfers and elections. No tick needs them, except for a request for votes: the leader announces a lone
+ * decision with its next heartbeat, which may come after a follower's retry.
+ */
+const RECOVERY_ACTIONS = /^(?:repeat|request|supply|suspect|startPhase)(?!Votes)/;
 
 /** For each ordered pair of servers. Heartbeats and ticks need less than a third of this. */
 const MAX_PACKETS_PER_MS = 0.08;
