@@ -15,6 +15,7 @@ class MockResolver {
   readonly #lookups = new SharedLookups();
   dead: readonly string[] = [];
   address = 'old';
+  hints = 0;
   readonly started: string[] = [];
   #pending = 0;
   /** For how long the application had no slot. */
@@ -47,7 +48,7 @@ class MockResolver {
     const results: Record<string, string | undefined> = {};
     for (let second = 0; second < seconds; second++) {
       for (const host of hosts) {
-        this.#lookups.lookUp(host, 0, {
+        this.#lookups.lookUp(host, this.hints, {
           acceptsStale,
           callback: (error, [first]) => (results[host] = error?.message ?? first?.address),
         });
@@ -85,6 +86,15 @@ test('one dead name does not hide the others from a new process', async () => {
   const resolver = new MockResolver();
   resolver.dead = ['a'];
   expect(await resolver.dial(['a', 'b', 'c'])).toEqual({ b: 'old', c: 'old' });
+});
+
+test('a dead name takes one slot, even if its callers have different hints', async () => {
+  const resolver = new MockResolver();
+  resolver.dead = ['a'];
+  await resolver.dial(['a', 'b']);
+  resolver.hints = dns.ADDRCONFIG;
+  expect(await resolver.dial(['a', 'b'])).toEqual({ b: 'old' });
+  expect(resolver.started).toEqual(['a', 'b']);
 });
 
 test('callers share a look-up, and then its failure during the back-off', async () => {

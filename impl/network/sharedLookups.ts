@@ -43,7 +43,8 @@ interface Result {
 
 interface Name {
   readonly host: string;
-  readonly hints: number;
+  /** Those of the latest caller. They only filter address families, so callers share a look-up despite them. */
+  hints: number;
   callers: Caller[];
   last?: Result;
 }
@@ -78,13 +79,13 @@ export class SharedLookups {
   }
 
   #nameOf(host: string, hints: number): Name {
-    const key = `${hints} ${host}`;
-    const name = this.#names.get(key) ?? { host, hints, callers: [] };
-    for (const [oldKey, old] of this.#names) {
+    const name = this.#names.get(host) ?? { host, hints, callers: [] };
+    name.hints = hints;
+    for (const old of this.#names.values()) {
       if (this.#names.size <= MAX_NAMES) break;
-      if (!this.#queued.has(old) && !this.#pending.has(old)) this.#names.delete(oldKey);
+      if (!this.#queued.has(old) && !this.#pending.has(old)) this.#names.delete(old.host);
     }
-    this.#names.set(key, name);
+    this.#names.set(host, name);
     return name;
   }
 
