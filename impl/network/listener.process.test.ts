@@ -115,6 +115,15 @@ describe('a host name that resolves', () => {
     await listener.close();
   });
 
+  test('needs no further look-up if only one of its addresses is unavailable', async () => {
+    const options = optionsFor('127.0.0.1');
+    const resolve = vi.fn((options.routes as Routes).resolve);
+    const routes = { resolve, from: async () => '192.0.2.1' };
+    const listener = await TcpListener.open({ ...options, routes }, DEFAULT_LIMITS, owner);
+    await listener.close();
+    expect(resolve.mock.calls).toEqual([['me'], ['other']]);
+  });
+
   test('to a non-local address is an error that suggests a local one', async () => {
     await expect(TcpListener.open(optionsFor('192.0.2.1'), DEFAULT_LIMITS, owner)).rejects.toThrow(
       'Cannot listen on me:0: the name leads to 192.0.2.1, which is not an address of this machine; '

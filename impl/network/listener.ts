@@ -45,6 +45,11 @@ export interface ListenerOwner extends HandshakeListener {
   exhausted(error: Error): void;
 }
 
+interface ListenFailure {
+  readonly error: NodeJS.ErrnoException;
+  readonly address: string;
+}
+
 export class TcpListener {
   /** Listening sockets, by address. */
   readonly #servers = new Map<string, Server>();
@@ -113,28 +118,28 @@ export class TcpListener {
   async #listen(): Promise<void> {
     const { host, others, routes } = this.#options;
     const { addresses, warning, mayGrow } = await listenAddresses(host, others, routes);
-    let problem: Error | undefined;
+    let failure: ListenFailure | undefined;
     for (const address of addresses) {
       if (this.#servers.has(address)) continue;
       try {
         await this.#listenOn(address);
       } catch (error) {
-        const { code } = error as NodeJS.ErrnoException;
-        const reason = await explainListenError(
-          error as NodeJS.ErrnoException,
-          this.#options,
-          address,
-        );
-        const text = `Cannot listen on ${hostAndPort(this.#options)}: ${reason}`;
-        problem = isTransientListenError(code)
-          ? new TransientUsageError(text)
-          : new UsageError(text);
-        if (!isAddressUnavailable(code)) throw problem;
+        failure = { error: error as NodeJS.ErrnoException, address };
+        if (!isAddressUnavailable(failure.error.code)) throw await this.#errorFor(failure);
       }
     }
-    if (this.#servers.size === 0 && problem !== undefined) throw problem;
+    if (this.#servers.size === 0 && failure !== undefined) throw await this.#errorFor(failure);
     if (warning !== undefined) this.#warnOnce(warning);
-    if ((problem !== undefined || mayGrow) && !this.#closing) this.#scheduleRetry();
+    if ((failure !== undefined || mayGrow) && !this.#closing) this.#scheduleRetry();
+  }
+
+  /** May wait for look-ups of the other servers, so call it only for a failure that is reported. */
+  async #errorFor({ error, address }: ListenFailure): Promise<Error> {
+    const reason = await explainListenError(error, this.#options, address);
+    const text = `Cannot listen on ${hostAndPort(this.#options)}: ${reason}`;
+    return isTransientListenError(error.code)
+      ? new TransientUsageError(text)
+      : new UsageError(text);
   }
 
   #scheduleRetry(): void {
