@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { createCerts } from '../../../../impl/identity/createCerts.ts';
-import { add, lead, remove, replace } from './rslAdminCommand.ts';
+import { add, describeChange, lead, remove, replace } from './rslAdminCommand.ts';
 
 let outputdir: string;
 let service: object;
@@ -33,3 +33,19 @@ test.each([
   expect(run).toThrow(UsageError);
   expect(run).toThrow(message);
 });
+
+test.each([
+  [9, 'leave it on'],
+  [10, 'may be switched off permanently'],
+])(
+  'if the new voters have saved %i of 10 old operations, the advice is "%s"',
+  (checkpoint, advice) => {
+    const server = { server: { friendlyName: 'server2' }, status: { checkpoint } };
+    const cluster = {
+      service: { friendlyName: 'Kv', serviceType: 'IronRSLKV' },
+      members: { number: 1, voters: [1], from: 10 },
+      servers: new Map([[1, server]]),
+    };
+    expect(describeChange(cluster, cluster, { leaving: 0 })).toContain(advice);
+  },
+);

@@ -24,7 +24,11 @@ import {
   requireMembers,
   type ServerAddress,
 } from '../../../../impl/rsl/client/joiningServer.ts';
-import { confirmedLeader, type MemberSurvey } from '../../../../impl/rsl/client/memberStatus.ts';
+import {
+  confirmedLeader,
+  type MemberSurvey,
+  maySwitchOff,
+} from '../../../../impl/rsl/client/memberStatus.ts';
 import { ImpossibleMembersError, nameOf } from '../../../../impl/rsl/client/memberSteps.ts';
 import { printReport } from '../output/printReport.ts';
 import { type ProgressDisplay, showProgress } from '../output/progress.ts';
@@ -253,7 +257,7 @@ async function changeWithProgress(
   }
 }
 
-function describeChange(
+export function describeChange(
   before: MemberSurvey,
   after: MemberSurvey,
   { leaving }: MemberChange,
@@ -268,7 +272,12 @@ function describeChange(
   ];
   if (leaving !== undefined) {
     const name = nameOf(before, leaving);
-    lines.push(`${name} is no longer a member, and may be switched off permanently`);
+    // The change does not wait for a server that is unreachable from here, although the others may still need it.
+    lines.push(
+      maySwitchOff(after)
+        ? `${name} is no longer a member, and may be switched off permanently`
+        : `${name} is no longer a member. If it still runs, leave it on until \`rsl-admin show\` reports that it may stop`,
+    );
   }
   return lines.join('\n');
 }
