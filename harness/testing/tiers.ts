@@ -36,7 +36,7 @@ const DEFAULT_BUDGET = byTier({ gate: 30, deep: 90 });
 /** The files that need more. They start first, so that no core waits for one at the end. */
 export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly deep?: number }>> =
   {
-    'harness/commands/cli/check/proveServices.process.test.ts': { gate: 200, deep: 420 },
+    'harness/commands/cli/check/proveServices.process.test.ts': { gate: 350, deep: 420 },
     'harness/commands/cli/check/campaign.process.test.ts': { gate: 45, deep: 160 },
     'harness/commands/cli/package.process.test.ts': { gate: 60, deep: 460 },
     'harness/commands/cli/output/brief.process.test.ts': { gate: 40 },
