@@ -124,6 +124,18 @@ test('`local` creates keys, and stops a server cleanly', async () => {
   await run('check-trace ironfleet-counter');
 });
 
+test('a file is created again although another thread holds the removed one for a moment', async () => {
+  const program = `const { NodeDisk } = await import('./node_modules/ironfleet/dist/impl/storage/nodeDisk.js');
+    const hold = "fs = require('fs'); setTimeout(fs.closeSync, 1000, fs.openSync('f', 'w'));"
+      + "require('worker_threads').parentPort.postMessage('held')";
+    await events.once(new worker_threads.Worker(hold, { eval: true, execArgv: [] }), 'message');
+    const disk = new NodeDisk('.');
+    disk.remove('f');
+    disk.create('f').append([Buffer.from('new')]);`;
+  await outputOf(windows.node('--input-type=module', '-e', program));
+  expect(readFileSync(join(project, 'f'), 'utf8')).toBe('new');
+});
+
 describe('a data folder', () => {
   const FILES = filesOf('IronRSLStore');
   const start = (machine = windows, ...options: string[]) =>

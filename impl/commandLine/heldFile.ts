@@ -9,18 +9,20 @@
 const TIMEOUT_MS = 4_000;
 const RETRY_MS = 20;
 
+const HELD_CODES = ['EPERM', 'EBUSY'];
+
 /** Only calls that take a path: one that fails on a descriptor may have had an effect. */
-const isHeld = ({ code, path }: NodeJS.ErrnoException): boolean =>
-  process.platform === 'win32' && path !== undefined && (code === 'EPERM' || code === 'EBUSY');
+const isHeld = ({ code = '', path }: NodeJS.ErrnoException, codes: readonly string[]): boolean =>
+  process.platform === 'win32' && path !== undefined && codes.includes(code);
 
 /** Runs a file operation. On Windows, blocks and repeats it for a few seconds while the file is held. */
-export function retryWhileHeld<T>(operation: () => T): T {
+export function retryWhileHeld<T>(operation: () => T, codes: readonly string[] = HELD_CODES): T {
   let deadline: number | undefined;
   for (;;) {
     try {
       return operation();
     } catch (error) {
-      if (!isHeld(error as NodeJS.ErrnoException)) throw error;
+      if (!isHeld(error as NodeJS.ErrnoException, codes)) throw error;
       deadline ??= performance.now() + TIMEOUT_MS;
       if (performance.now() > deadline) throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
