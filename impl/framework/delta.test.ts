@@ -41,6 +41,8 @@ describe('a delta', () => {
     ['is removed from the front of a list', log, log.slice(1)],
     ['is dequeued and another enqueued', log, [...log.slice(1), { id: 1_000 }]],
     ['changes in a list', log, log.with(500, { id: 7 })],
+    ['changes at each end of a list', log, [0, ...log.slice(1), 1]],
+    ['is added to a set of records', new Set(log), new Set([...log, { id: 7 }])],
     ['changes in a map', new Map(log.entries()), new Map(log.with(500, { id: 7 }).entries())],
     ['is removed from a set', new Set(log.keys()), new Set([...log.keys()].slice(0, -1))],
     ['changes deep inside', { a: new Map([['b', log]]) }, { a: new Map([['b', [...log, 1]]]) }],
@@ -54,7 +56,6 @@ describe('a delta', () => {
     const items = [1, 2, 3].map((id) => Object.freeze({ id }));
     const before = [{ id: 1 }, { id: 2 }, { id: 3 }];
     expect(computeDelta(before, items)).toBeUndefined();
-    expect(before[1]).toBe(items[1]);
     expect(computeDelta(before, items.with(1, Object.freeze({ id: 7 })))).toEqual({
       in: [[1, { in: [['id', { is: 7 }]] }]],
     });

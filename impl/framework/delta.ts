@@ -6,7 +6,7 @@
  *
  * - `{ is: value }` replaces the value.
  * - `{ edits: [[7, 2, [value, …]], …] }` splices a list: the values replace two items from index 7.
- * - `{ in: [[index, delta], …] }` changes single items of a list.
+ * - `{ in: [[index, delta], …] }` changes single items of a list, before any `edits`.
  * - `{ without: [key, …], in: [[key, delta], …] }` changes a record or a map.
  * - `{ without: [element, …], add: [element, …] }` changes a set.
  *
@@ -15,9 +15,22 @@
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
+import { KeyMatcher } from './keyMatcher.ts';
+import {
+  Copy,
+  countUnchanged,
+  isObject,
+  isUnchanged,
+  recordedValue,
+  type Shadow,
+  shadowOf,
+  shallowCopy,
+  valueOrCopy,
+} from './shadow.ts';
 import { inGroups } from './snapshotChunks.ts';
 
 type List = readonly unknown[];
+type PlainRecord = Record<string, unknown>;
 type Entries = ReadonlyMap<unknown, unknown>;
 type Elements = ReadonlySet<unknown>;
 
@@ -36,118 +49,165 @@ export interface Delta {
  * Returns the delta from `before` to `after`, or `undefined` if they are equal. Throws a TypeError if `after` is not
  * plain data.
  */
-export function computeDelta(before: unknown, after: unknown): Delta | undefined {
-  if (Object.is(before, after)) return undefined;
-  const kind = kindOf(after);
-  if (kind === kindOf(before)) {
-    switch (kind) {
-      case 'array':
-        return diffLists(before as List, after as List);
-      case 'record':
-        return diffEntries(entriesOf(before), entriesOf(after));
-      case 'map':
-        if (!hasPrimitiveKeys(before as Entries) || !hasPrimitiveKeys(after as Entries)) break;
-        return diffEntries(before as Entries, after as Entries);
-      case 'set':
-        if (!hasPrimitiveKeys(before as Elements) || !hasPrimitiveKeys(after as Elements)) break;
-        return diffSets(before as Elements, after as Elements);
-    }
-    if (equal(before, after)) return undefined;
+export const computeDelta = (before: unknown, after: unknown): Delta | undefined =>
+  compare(shadowOf(before), after).delta;
+
+export interface Comparison {
+  readonly delta: Delta | undefined;
+  /** The shadow of the new value. */
+  readonly shadow: Shadow;
+}
+
+/** Compares a value with the shadow of an earlier one. Throws a TypeError if it is not plain data. */
+export function compare(shadow: Shadow, value: unknown): Comparison {
+  if (Object.is(shadow, value)) return { delta: undefined, shadow };
+  const before = shadow instanceof Copy ? shadow : shallowCopy(shadow);
+  const after = shallowCopy(value);
+  if (after !== undefined && before?.kind === after.kind) {
+    // Both functions replace the parts of `after` with their shadows.
+    const delta =
+      after.kind === 'array' ? diffLists(before.items, after.items) : diffEntries(before, after);
+    if (delta !== 'replace') return { delta, shadow: valueOrCopy(value as object, after) };
   }
-  return { is: toJson(after) };
+  if (isUnchanged(shadow, value)) return { delta: undefined, shadow };
+  return equal(recordedValue(shadow), value)
+    ? { delta: undefined, shadow: shadowOf(value) }
+    : replacement(value);
 }
 
-const entriesOf = (record: unknown): Entries => new Map(Object.entries(record as object));
+export const replacement = (value: unknown): Comparison => ({
+  delta: { is: toJson(value) },
+  shadow: shadowOf(value),
+});
 
-/** Maps and sets look up only primitive keys by value. Objects are compared by identity. */
-function hasPrimitiveKeys(collection: Entries | Elements): boolean {
-  for (const key of collection.keys()) if (typeof key === 'object' && key !== null) return false;
-  return true;
-}
-
-function diffLists(before: List, after: List): Delta | undefined {
-  const shorter = Math.min(before.length, after.length);
-  const sharesItems = isDeeplyFrozen(after[0]) && !Object.isFrozen(before);
+function diffLists(before: List, after: unknown[]): Delta | undefined {
+  const nested: [number, Delta][] = [];
+  const edits: Edit[] = [];
   let from = 0;
-  while (from < shorter && areEqualAt(before, after, from, sharesItems)) from++;
-  if (from === before.length && from === after.length) return undefined;
-  let suffixLength = 0;
-  while (
-    suffixLength < shorter - from
-    && equal(before.at(-1 - suffixLength), after.at(-1 - suffixLength))
-  )
-    suffixLength++;
-  const drop = before.length - from - suffixLength;
-  const add = after.slice(from, after.length - suffixLength);
-  const delta = drop === 1 && add.length === 1 ? computeDelta(before[from], add[0]) : undefined;
-  if (delta !== undefined) return { in: [[from, delta]] };
-  const dequeued = drop > 1 && add.length > 0 ? countDequeued(before, after, from) : 0;
-  if (dequeued === 0) return { edits: [[from, drop, add.map((item) => toJson(item))]] };
-  const remaining = before.length - dequeued;
-  const enqueued = after.slice(remaining).map((item) => toJson(item));
-  return {
-    edits: [
-      [from, dequeued, []],
-      [remaining, 0, enqueued],
-    ],
-  };
-}
-
-/**
- * Compares two lists at `index`. With `sharesItems`, an immutable item of `after` replaces its equal copy in `before`,
- * so that later comparisons succeed by identity. Otherwise long lists are slow to compare.
- */
-function areEqualAt(before: List, after: List, index: number, sharesItems: boolean): boolean {
-  const item = after[index];
-  if (Object.is(before[index], item)) return true;
-  if (!equal(before[index], item)) return false;
-  if (sharesItems && isDeeplyFrozen(item)) (before as unknown[])[index] = item;
-  return true;
-}
-
-function isDeeplyFrozen(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return true;
-  const kind = kindOf(value);
-  if ((kind !== 'record' && kind !== 'array') || !Object.isFrozen(value)) return false;
-  return Object.values(value).every(isDeeplyFrozen);
-}
-
-/**
- * If the list changed like a queue, with removals at `from` and additions at the end, returns the number removed.
- * Otherwise returns 0.
- */
-function countDequeued(before: List, after: List, from: number): number {
-  const next = before.findIndex((item, index) => index > from && equal(item, after[from]));
-  const dequeued = next - from;
-  const isQueue =
-    next > 0
-    && before.length - dequeued <= after.length
-    && before.every((item, index) => index < next || equal(item, after[index - dequeued]));
-  return isQueue ? dequeued : 0;
-}
-
-function diffEntries(before: Entries, after: Entries): Delta | undefined {
-  const nested: [unknown, Delta][] = [];
-  for (const [key, value] of after) {
-    const delta = before.has(key) ? computeDelta(before.get(key), value) : { is: toJson(value) };
-    if (delta !== undefined) nested.push([toJson(key), delta]);
+  let to = 0;
+  while (from < before.length || to < after.length) {
+    const unchanged = countUnchanged(before, from, after, to);
+    copyItems(before, from, after, to, unchanged);
+    from += unchanged;
+    to += unchanged;
+    const [removed, added] = changedLengths(before, from, after, to);
+    const paired = Math.min(removed, added);
+    for (let offset = 0; offset < paired; offset++) {
+      const { delta, shadow } = compare(before[from + offset], after[to + offset]);
+      if (delta !== undefined) nested.push([from + offset, delta]);
+      after[to + offset] = shadow;
+    }
+    if (removed !== added) {
+      const inserted = after.slice(to + paired, to + added);
+      edits.push([to + paired, removed - paired, inserted.map(toJson)]);
+      copyItems(inserted.map(shadowOf), 0, after, to + paired, inserted.length);
+    }
+    from += removed;
+    to += added;
   }
-  const without = missingKeys(before, after);
-  if (nested.length === 0 && without.length === 0) return undefined;
-  return { ...(without.length > 0 && { without }), in: nested };
+  if (edits.length === 0) return nested.length === 0 ? undefined : { in: nested };
+  // Edits can cancel out, since `isUnchanged` is false for some equal items.
+  if (haveEqualItems(before, after)) return undefined;
+  return { ...(nested.length > 0 && { in: nested }), edits };
 }
 
-function diffSets(before: Elements, after: Elements): Delta | undefined {
-  const without = missingKeys(before, after);
-  const add = missingKeys(after, before);
-  return without.length === 0 && add.length === 0 ? undefined : { without, add };
+const haveEqualItems = (shadows: List, others: List): boolean =>
+  shadows.length === others.length
+  && shadows.every(
+    (shadow, index) =>
+      Object.is(shadow, others[index])
+      || equal(recordedValue(shadow), recordedValue(others[index])),
+  );
+
+function copyItems(source: List, from: number, target: unknown[], to: number, count: number): void {
+  for (let offset = 0; offset < count; offset++) target[to + offset] = source[from + offset];
 }
 
-/** The keys of one collection that another does not have. */
-function missingKeys(collection: Entries | Elements, others: Entries | Elements): List {
-  const keys: unknown[] = [];
-  for (const key of collection.keys()) if (!others.has(key)) keys.push(toJson(key));
-  return keys;
+/** Two lists are aligned again after this many unchanged items. Fewer might match by chance. */
+const ALIGNED_ITEMS = 8;
+
+/** The numbers of changed items that are looked for beside an insertion or a removal. */
+const NEARBY_CHANGES = [0, 1, 2];
+
+/**
+ * Returns how many items of each list to skip until the lists are aligned again. Any answer gives a correct delta, so
+ * this tries only the usual cases, in linear time.
+ */
+function changedLengths(
+  before: List,
+  from: number,
+  after: List,
+  to: number,
+): readonly [removed: number, added: number] {
+  const restBefore = before.length - from;
+  const restAfter = after.length - to;
+  const aligns = (removed: number, added: number): boolean => {
+    const needed = Math.min(ALIGNED_ITEMS, restBefore - removed, restAfter - added);
+    return (
+      needed > 0 && countUnchanged(before, from + removed, after, to + added, needed) === needed
+    );
+  };
+  for (let count = 1; count < Math.max(restBefore, restAfter); count++) {
+    if (aligns(count, count)) return [count, count];
+    for (const changed of NEARBY_CHANGES) {
+      if (aligns(count + changed, changed)) return [count + changed, changed];
+      if (aligns(changed, count + changed)) return [changed, count + changed];
+    }
+    const added = count + restAfter - restBefore;
+    if (added > 0 && aligns(count, added)) return [count, added];
+  }
+  return [restBefore, restAfter];
+}
+
+/** Among so few entries, one may hold most of the data. Testing it for a change first would visit it twice. */
+const FEW_ENTRIES = 8;
+
+/** Compares records, maps or sets. Returns `'replace'` if the delta would have to name an existing key that is an object. */
+function diffEntries(before: Copy, after: Copy): Delta | 'replace' | undefined {
+  const { kind, keys, items } = after;
+  const oldKeys = new KeyMatcher(before.keys);
+  const nested: [unknown, Delta][] = [];
+  const add: unknown[] = [];
+  for (let to = 0; to < keys.length; to++) {
+    if (keys.length > FEW_ENTRIES) to += takeUnchanged(before, oldKeys, after, to);
+    if (to === keys.length) break;
+    const key = keys[to];
+    const from = oldKeys.take(key);
+    keys[to] = from === undefined ? shadowOf(key) : before.keys[from];
+    if (kind === 'set') {
+      if (from === undefined) add.push(toJson(key));
+      continue;
+    }
+    const { delta, shadow } =
+      from === undefined ? replacement(items[to]) : compare(before.items[from], items[to]);
+    items[to] = shadow;
+    if (delta === undefined) continue;
+    if (from !== undefined && isObject(key)) return 'replace';
+    nested.push([toJson(key), delta]);
+  }
+  const removed = oldKeys.remaining();
+  if (removed.some(isObject)) return 'replace';
+  if (removed.length + nested.length + add.length === 0) return undefined;
+  const without = removed.map(toJson);
+  return kind === 'set' ? { without, add } : { ...(without.length > 0 && { without }), in: nested };
+}
+
+/** Gives the consecutive unchanged entries from `to` on their old shadows, and returns their number. */
+function takeUnchanged(
+  before: Copy,
+  oldKeys: KeyMatcher,
+  { kind, keys, items }: Copy,
+  to: number,
+): number {
+  const hasItems = kind !== 'set';
+  let index = to;
+  for (; index < keys.length && oldKeys.isNext(keys[index]); index++) {
+    if (hasItems && !isUnchanged(before.items[oldKeys.next], items[index])) break;
+    const from = oldKeys.takeNext();
+    keys[index] = before.keys[from];
+    if (hasItems) items[index] = before.items[from];
+  }
+  return index - to;
 }
 
 /**
@@ -160,7 +220,7 @@ export function applyDelta(before: unknown, delta: Delta, preserveInput = true):
     case 'array':
       return applyToList(before as List, delta, preserveInput);
     case 'record':
-      return Object.fromEntries(applyToEntries(entriesOf(before), delta, preserveInput));
+      return applyToRecord(before as PlainRecord, delta, preserveInput);
     case 'map':
       return applyToEntries(before as Entries, delta, preserveInput);
     case 'set':
@@ -182,6 +242,25 @@ function applyToList(before: List, delta: Delta, preserveInput: boolean): List {
     const rest = after.splice(from);
     for (const item of add) after.push(fromJson(item));
     for (const item of rest.slice(drop)) after.push(item);
+  }
+  return after;
+}
+
+function applyToRecord(before: PlainRecord, delta: Delta, preserveInput: boolean): PlainRecord {
+  if (delta.in === undefined) throw invalidDeltaError(before, delta);
+  const after = preserveInput || Object.isFrozen(before) ? { ...before } : before;
+  for (const key of delta.without ?? []) delete after[String(key)];
+  for (const [encodedKey, itemDelta] of delta.in) {
+    const key = String(encodedKey);
+    const item = Object.hasOwn(after, key) ? after[key] : undefined;
+    const value = applyDelta(item, itemDelta, preserveInput);
+    // An assignment to `__proto__` would set the prototype.
+    Object.defineProperty(after, key, {
+      value,
+      writable: true,
+      enumerable: true,
+      configurable: true,
+    });
   }
   return after;
 }
@@ -213,6 +292,10 @@ function invalidDeltaError(before: unknown, delta: Delta): UnreadableError {
   const problem = before === undefined ? 'no earlier record has' : 'is of another kind';
   return new UnreadableError(`changes a part of a value that ${problem}`);
 }
+
+/** Maps and sets look up only primitive keys by value. Objects are compared by identity. */
+const hasPrimitiveKeys = (collection: Entries | Elements): boolean =>
+  ![...collection.keys()].some(isObject);
 
 const ITEMS_PER_CHUNK = 256;
 

@@ -33,7 +33,8 @@ export function toJson(value: unknown): unknown {
     case 'bytes':
       return { $bytes: Buffer.from(value as Uint8Array).toString('hex') };
     case 'array':
-      return (value as readonly unknown[]).map(toJson);
+      // Spreading fills holes with `undefined`. JSON would turn them into `null`.
+      return [...(value as readonly unknown[])].map(toJson);
     case 'map':
       return { $map: [...(value as ReadonlyMap<unknown, unknown>)].map(toJson) };
     case 'orderedMap':

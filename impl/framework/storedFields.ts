@@ -6,21 +6,27 @@
  */
 import { tooDeepError } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { applyDelta, chunkedDeltas, computeDelta, type Delta } from './delta.ts';
+import {
+  applyDelta,
+  type Comparison,
+  chunkedDeltas,
+  compare,
+  type Delta,
+  replacement,
+} from './delta.ts';
 import type { Storage } from './durable.ts';
 import { fromJson, toJson, UnknownKindError } from './json.ts';
+import { recordedValue } from './shadow.ts';
 
 export type StateFields = Readonly<Record<string, unknown>>;
 
-const NO_FIELDS: StateFields = {};
+const NO_FIELDS: StateFields = Object.freeze({});
 
 export class StoredFields {
   readonly #names: readonly string[];
   readonly #storage: Storage;
-  /** The values on disk. */
+  /** The shadow of each value on disk. A recovered value is its own shadow, because the host gets a copy. */
   #fields = NO_FIELDS;
-  /** True while a snapshot is being saved. `#fields` must not be mutated then. */
-  #isSaving = false;
 
   constructor(names: readonly string[], storage: Storage) {
     this.#names = names;
@@ -31,37 +37,37 @@ export class StoredFields {
   get copy(): StateFields | undefined {
     if (this.#fields === NO_FIELDS) return undefined;
     const stored = this.#names.filter((name) => Object.hasOwn(this.#fields, name));
-    return Object.fromEntries(stored.map((name) => [name, fromJson(toJson(this.#fields[name]))]));
+    return Object.fromEntries(
+      stored.map((name) => [name, fromJson(toJson(recordedValue(this.#fields[name])))]),
+    );
   }
 
   /** Returns the name of a field whose value in `state` differs from the one on disk, if any. */
   findChangedField(state: StateFields): string | undefined {
-    return Object.keys(this.copy ?? NO_FIELDS).find((name) => this.#deltaOf(name, state[name]));
+    return Object.keys(this.copy ?? NO_FIELDS).find(
+      (name) => this.#compare(name, state[name]).delta,
+    );
   }
 
   /** Blocks until the durable fields of `state` are on disk. Throws if the write fails or a field cannot be encoded. */
   write(state: StateFields): void {
     const deltas: [string, Delta][] = [];
+    let fields = this.#fields;
     for (const name of this.#names) {
-      const delta = this.#deltaOf(name, state[name]);
+      const { delta, shadow } = this.#compare(name, state[name]);
       if (delta !== undefined) deltas.push([name, delta]);
+      fields = { ...fields, [name]: shadow };
     }
-    if (deltas.length === 0) return;
-    const record = encodeDelta({ in: deltas });
-    this.#storage.write([record]);
-    // Apply the record as recovery would, so that an encoding bug shows in the next step.
-    this.redo(record);
-    if (!this.#storage.isLong) return;
-    this.#isSaving = true;
-    this.#storage.save(snapshotChunks(this.#fields), () => {
-      this.#isSaving = false;
-    });
+    if (deltas.length > 0) this.#storage.write([encodeDelta({ in: deltas })]);
+    this.#fields = fields;
+    if (deltas.length > 0 && this.#storage.isLong) this.#storage.save(snapshotChunks(fields));
   }
 
-  #deltaOf(name: string, value: unknown): Delta | undefined {
+  #compare(name: string, value: unknown): Comparison {
     try {
-      if (!Object.hasOwn(this.#fields, name)) return { is: toJson(value) };
-      return computeDelta(this.#fields[name], value);
+      return Object.hasOwn(this.#fields, name)
+        ? compare(this.#fields[name], value)
+        : replacement(value);
     } catch (error) {
       const reason = error instanceof RangeError ? tooDeepError() : (error as Error);
       throw new TypeError(`the durable field \`${name}\` cannot be stored: ${reason.message}`);
@@ -69,14 +75,14 @@ export class StoredFields {
   }
 
   /**
-   * Applies a record. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does not fit the
-   * stored values.
+   * Applies a record during recovery. Throws a {@link UsageError} if its kind is unknown, and a RangeError if it does
+   * not fit the stored values.
    */
   redo(record: Uint8Array): void {
     let delta: Delta | undefined;
     try {
       delta = JSON.parse(Buffer.from(record).toString()) as Delta;
-      this.#fields = applyDelta(this.#fields, delta, this.#isSaving) as StateFields;
+      this.#fields = applyDelta(this.#fields, delta, false) as StateFields;
     } catch (error) {
       const { message } = error as Error;
       if (error instanceof UnknownKindError) {
@@ -92,8 +98,9 @@ export class StoredFields {
 }
 
 function* snapshotChunks(fields: StateFields): Generator<Uint8Array> {
-  for (const [name, value] of Object.entries(fields)) {
-    for (const delta of chunkedDeltas(value)) yield encodeDelta({ in: [[name, delta]] });
+  for (const [name, shadow] of Object.entries(fields)) {
+    for (const delta of chunkedDeltas(recordedValue(shadow)))
+      yield encodeDelta({ in: [[name, delta]] });
   }
 }
 
