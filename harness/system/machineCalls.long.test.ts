@@ -80,3 +80,19 @@ test.each([
   expect(check).toThrow(expected);
   expect(check).toThrow(UsageError);
 });
+
+test.each([
+  ['stale', { invoked: 1_200, count: 17 }, [17, 600]],
+  ['a concurrent duplicate', { invoked: 1_196, count: 598 }, [598, 600]],
+  ['invented', { invoked: 1_200, count: -1 }, [600]],
+])('a long history names the conflicting calls if a reply is %s', (_, last, rows) => {
+  const handle = (count) => ({ state: count + 1, reply: { count } });
+  const clients = { machine: { initial: 0, handle }, answers: () => true };
+  const history = new CallHistory(machineCalls('counter', clients, JSON.parse));
+  for (let id = 0; id <= 600; id++) {
+    const { invoked, count } = id < 600 ? { invoked: 2 * id, count: id } : last;
+    const messages = { request: JSON.stringify({ id }), reply: JSON.stringify({ count }) };
+    history.add({ client: `${id}`, invoked, completed: 2 * id + 1, ...messages });
+  }
+  expect(history.check().refusal.calls.unexplained).toEqual(rows);
+});

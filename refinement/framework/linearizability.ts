@@ -22,6 +22,7 @@ import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
 import { firstIndex } from './firstIndex.ts';
 import { anonymise } from './linearizing/anonymise.ts';
+import { findConflictingReply } from './linearizing/conflictingReply.ts';
 import {
   type Contradiction,
   findContradiction,
@@ -594,6 +595,10 @@ export function earliestViolation(
   const position = replies[index] as number;
   const hasNoOrder = (part: CallTable, budget: WorkBudget): boolean =>
     typeof directCheck(part, budget) === 'object';
-  const cause = findContradiction(table, timeline, machine, position, { isRefused: hasNoOrder });
+  const cause =
+    findContradiction(table, timeline, machine, position, { isRefused: hasNoOrder })
+    ?? (reported.rows.length === 0
+      ? findConflictingReply(table, timeline, machine, position)
+      : undefined);
   return { law: first.law, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
 }

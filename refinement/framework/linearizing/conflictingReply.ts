@@ -1,0 +1,94 @@
+/**
+ * # The reply that a failing reply conflicts with
+ *
+ * If a machine is a black box, no call can be dropped from a long history, and `contradiction.ts` finds nothing. This
+ * keeps all calls, and looks for the earlier reply from which on the failing one was impossible.
+ */
+import { firstIndex } from '../firstIndex.ts';
+import type { Contradiction } from './contradiction.ts';
+import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
+import { prefixTable } from './shortestFailingPrefix.ts';
+import { sweep } from './sweep.ts';
+import { type CallTable, Timeline } from './timeline.ts';
+
+const MAX_CONFIGURATIONS = 10_000;
+
+/** The budget for all sweeps, in visits to calls. */
+const MAX_VISITS = 20_000_000;
+
+/** Each dropped reply multiplies the number of orders. */
+const MAX_DROPPED_REPLIES = 6;
+
+/** Returns the call with the first failing reply, at `position`, and the call that it conflicts with, if one is found. */
+export function findConflictingReply(
+  history: CallTable,
+  timeline: Timeline,
+  machine: SequentialMachine,
+  position: number,
+): Contradiction {
+  const table = prefixTable(timeline, history, machine, position);
+  const { invoked, completed, op } = table;
+  const failing = table.rows.indexOf(timeline.rowOfReply(position));
+  const completionOf = (row: number): number => completed[row] as number;
+  const latestFirst = [...completed.keys()]
+    .filter((row) => row !== failing && completionOf(row) < Infinity)
+    .sort((a, b) => completionOf(b) - completionOf(a));
+  const probing = withProbe(machine, op[failing] as number);
+  let looks = MAX_VISITS;
+  const hasOrder = (changes: Partial<CallTable>): boolean => {
+    const limits = { configurations: MAX_CONFIGURATIONS, looks };
+    const result = sweep(new Timeline({ ...table, ...changes }), probing, limits);
+    // After an undecided sweep, the search would name the wrong call.
+    looks = result.verdict === 'unsure' ? -1 : looks - result.looks;
+    return result.verdict === 'order';
+  };
+  const wasPossibleSince = (time: number): boolean =>
+    hasOrder({ invoked: invoked.with(failing, time), op: op.with(failing, PROBE) });
+
+  /** For a stale reply: the last reply before which it was correct. */
+  const findOutdating = (): number | undefined => {
+    const invocation = invoked[failing] as number;
+    if (wasPossibleSince(invocation)) return undefined;
+    const earlier = latestFirst.filter((row) => completionOf(row) < invocation);
+    return earlier[
+      firstIndex(earlier.length, (index) =>
+        wasPossibleSince(completionOf(earlier[index] as number)),
+      )
+    ];
+  };
+
+  /** For any other: the last reply without which, and without the later ones, there is an order. */
+  const findRecent = (): number | undefined => {
+    const weakened = { completed: [...completed], op: [...op] };
+    return latestFirst.slice(0, MAX_DROPPED_REPLIES).find((row) => {
+      weakened.completed[row] = Infinity;
+      weakened.op[row] = machine.forget(op[row] as number);
+      return hasOrder(weakened);
+    });
+  };
+
+  const other = findOutdating() ?? findRecent();
+  const rows = other === undefined || looks < 0 ? [failing] : [other, failing];
+  return {
+    rows: rows.sort((a, b) => a - b).map((row) => table.rows[row] as number),
+    whatever: ['given the other calls up to then'],
+  };
+}
+
+const PROBE = Number.MAX_SAFE_INTEGER;
+
+/** Adds the operation {@link PROBE}, which is legal where `probed` is, and changes nothing. */
+const withProbe = (machine: SequentialMachine, probed: number): SequentialMachine => ({
+  initial: machine.initial,
+  others: [],
+  step(state, op) {
+    if (op !== PROBE) return machine.step(state, op);
+    return machine.step(state, probed) === ILLEGAL ? ILLEGAL : state;
+  },
+  observes: (op) => op === PROBE,
+  enables: () => true,
+  wants: () => NO_STATE,
+  gives: () => NO_STATE,
+  forget: (op) => machine.forget(op),
+  anonymous: (op) => op,
+});
