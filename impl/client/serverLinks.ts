@@ -57,7 +57,8 @@ export class ServerLinks implements ClientNetwork {
       wantsRelay,
       proof,
       isServerClient,
-    }: Pick<Hello, 'wantsRelay' | 'proof' | 'isServerClient'> = {},
+      messages,
+    }: Pick<Hello, 'wantsRelay' | 'proof' | 'isServerClient' | 'messages'> = {},
   ) {
     this.#makeLink = makeLink;
     this.#known = new KnownService(service);
@@ -74,6 +75,7 @@ export class ServerLinks implements ClientNetwork {
         ...(wantsRelay && { wantsRelay }),
         ...(proof && { proof }),
         isServerClient,
+        messages,
       },
       failed: () => {
         if (this.isRefused) listener.refused?.();

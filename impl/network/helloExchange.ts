@@ -18,6 +18,7 @@ import {
   REQUESTS_VERSION,
 } from './hello.ts';
 import type { KnownService } from './knownService.ts';
+import { firstDifference, layoutConflict, type TableLayout } from './messageLayout.ts';
 import type { TransportLimits } from './transportLimits.ts';
 
 /** Information about the host that is included in hellos. */
@@ -46,6 +47,9 @@ const HEALTH_CACHE_MS = 100;
 /** Minimum interval between identical warnings about one server. */
 const WARNING_INTERVAL_MS = 60_000;
 
+/** Clients share one entry among the last warnings, because their number is unbounded. */
+const ANY_CLIENT = 'client';
+
 export class HelloExchange {
   host: HostInfo = {};
   versions: RequestVersions | undefined;
@@ -58,13 +62,16 @@ export class HelloExchange {
   readonly initiates: boolean;
   readonly #parameters: NamedParameters;
   readonly #tunable: readonly string[];
+  readonly #messages: TableLayout | undefined;
+  /** Why each server with a conflicting message table is rejected, for as long as it can be dialled. */
+  readonly tableConflicts = new Map<EndPoint, string>();
   readonly #log: RateLimitedLog;
   readonly #limits: TransportLimits;
   readonly #known: KnownService;
   #stores: PeerStores | undefined;
   /** Store ids received before this server opened its own store. Peers do not send them again. */
   readonly #pendingStoreIds = new Map<EndPoint, StoreIds>();
-  /** The last warning about each rejected server. */
+  /** The last warning about each server, and about any client. */
   readonly #lastWarnings = new Map<
     EndPoint,
     { readonly line: string; readonly loggedAt: number }
@@ -79,7 +86,9 @@ export class HelloExchange {
     known: KnownService,
     warn: (line: string) => void,
     tunable: readonly string[] = [],
+    messages?: TableLayout,
   ) {
+    this.#messages = messages;
     this.#tunable = tunable;
     this.initiates = parameters['compatible'] !== true;
     this.#parameters = parameters;
@@ -108,6 +117,7 @@ export class HelloExchange {
       takesLong: true,
       takesChosen: true,
       takesQuestions: true,
+      messages: this.#messages,
     };
     this.#toServers = this.#encode({ ...capabilities, ...stores }, this.#limits.payloadBytes);
     this.#refreshForClients();
@@ -192,6 +202,12 @@ export class HelloExchange {
   checkHello(server: ServerIdentity, hello: Hello): string | undefined {
     clearTimeout(this.#missingHelloTimers.get(server.endPoint));
     this.#missingHelloTimers.delete(server.endPoint);
+    const conflict = this.#checkTable(server.endPoint, describe(server), hello);
+    if (conflict !== undefined) {
+      this.tableConflicts.set(server.endPoint, `${describe(server)} ${conflict}`);
+      return conflict;
+    }
+    this.tableConflicts.delete(server.endPoint);
     const versionMismatch = this.#checkVersion(hello);
     const mismatch =
       versionMismatch
@@ -204,14 +220,38 @@ export class HelloExchange {
         : versionMismatch === undefined
           ? 'all servers of a service must be given the same'
           : 'upgrade the earlier one';
-    const line = `Refused ${describe(server)}: it ${rejection}; ${advice}`;
-    const now = performance.now();
-    const last = this.#lastWarnings.get(server.endPoint);
-    if (last?.line !== line || now - last.loggedAt >= WARNING_INTERVAL_MS) {
-      this.#lastWarnings.set(server.endPoint, { line, loggedAt: now });
-      this.#log.line(line);
-    }
+    this.#warnAbout(server.endPoint, `Refused ${describe(server)}: it ${rejection}; ${advice}`);
     return rejection;
+  }
+
+  /** Returns the reason for rejecting a client with this hello, or `undefined` to accept it. */
+  checkClientHello(hello: Hello): string | undefined {
+    const conflict = this.#checkTable(ANY_CLIENT, 'a client', hello);
+    return conflict && `the client ${conflict}`;
+  }
+
+  /** Logs any difference between the message tables. Returns it if messages would be misread. */
+  #checkTable(peer: EndPoint, name: string, { messages }: Hello): string | undefined {
+    if (this.#messages === undefined || messages === undefined) return undefined;
+    const difference = firstDifference(this.#messages, messages);
+    if (difference === undefined) return undefined;
+    const conflict = layoutConflict(this.#messages, messages);
+    this.#warnAbout(
+      peer,
+      conflict === undefined
+        ? `WARNING - The message table of ${name} differs from this server's at \`${difference}\`: `
+            + 'a message that only one of them allows is dropped'
+        : `Refused ${name}: it ${conflict}; keep existing messages as they are, and add new ones at the end`,
+    );
+    return conflict;
+  }
+
+  #warnAbout(peer: EndPoint, line: string): void {
+    const now = performance.now();
+    const last = this.#lastWarnings.get(peer);
+    if (last?.line === line && now - last.loggedAt < WARNING_INTERVAL_MS) return;
+    this.#lastWarnings.set(peer, { line, loggedAt: now });
+    this.#log.line(line);
   }
 
   #checkVersion({ knowsRequests = 1, parameters }: Hello): string | undefined {

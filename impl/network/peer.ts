@@ -482,12 +482,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (helloExchange === undefined) return;
     if (hello.members !== undefined) this.#context.hearMembers(this, hello.members);
     if (this.#closed) return; // The new service file changed this peer's role.
-    const gateRejection = this.server
-      ? undefined
-      : this.#context.gate?.objectionTo(this.endPoint, hello);
-    if (gateRejection !== undefined) {
-      counters.refused.unknownKey++;
-      connection.reject(limits, encodeHello({ refusal: gateRejection }));
+    const refusal = this.server ? undefined : this.#clientRefusal(hello);
+    if (refusal !== undefined) {
+      connection.reject(limits, encodeHello({ refusal }));
       return;
     }
     const rejection = this.server && helloExchange.checkHello(this.server, hello);
@@ -504,6 +501,19 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#transfers.end();
     counters.refused.otherParameters++;
     counters.droppedRefused += connection.reject(limits);
+  }
+
+  /** Returns and counts the reason for rejecting a client, if there is one. */
+  #clientRefusal(hello: Hello): string | undefined {
+    const { gate, greeter: helloExchange, counters } = this.#context;
+    const gateRejection = gate?.objectionTo(this.endPoint, hello);
+    if (gateRejection !== undefined) {
+      counters.refused.unknownKey++;
+      return gateRejection;
+    }
+    const conflict = helloExchange?.checkClientHello(hello);
+    if (conflict !== undefined) counters.refused.otherParameters++;
+    return conflict;
   }
 
   omittedGreeting(): void {
@@ -547,6 +557,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   dialFailed(failure: HandshakeFailure, isRepeat: boolean): void {
     this.#context.counters.dialsFailed++;
+    this.#context.greeter?.tableConflicts.delete(this.endPoint);
     this.#context.dialFailed(failure, isRepeat);
     if (failure.isRefused && this.#wasConnected && !this.isConnected && !this.#isGone) {
       this.#isGone = true;

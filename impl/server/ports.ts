@@ -46,6 +46,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
       ...(requestsVersion > 1 && { [REQUESTS_VERSION]: requestsVersion }),
     },
     tunable: settings.tunableOptions,
+    messages: settings.messages,
     warn: log,
   };
   const { transport, listen } = Transport.prepare({

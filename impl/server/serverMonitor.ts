@@ -97,6 +97,7 @@ export class ServerMonitor {
   #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return STARTING;
+    if (this.#transport.tableConflict !== undefined) return this.#transport.tableConflict;
     const stallSeconds = this.#disk?.stallSeconds ?? 0;
     if (stallSeconds > 0) return describeStall(stallSeconds);
     const reach = this.#reached();

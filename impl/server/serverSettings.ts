@@ -8,6 +8,7 @@ import type { Storage } from '../framework/durable.ts';
 import type { FlowControl, Host } from '../framework/io.ts';
 import type { PrivateIdentity, ServiceIdentity } from '../identity/identity.ts';
 import type { NamedParameters } from '../network/hello.ts';
+import type { TableLayout } from '../network/messageLayout.ts';
 import type { Transport } from '../network/transport.ts';
 import type { ForgottenEvents } from '../resp/keyspace.ts';
 import type { RespSettings } from '../resp/options.ts';
@@ -39,6 +40,8 @@ export interface ServerSettings extends CommonOptions {
   readonly sharedOptions?: NamedParameters;
   /** Those among them in which servers may differ after all, and which a restart may change. */
   readonly tunableOptions?: readonly string[];
+  /** The message table of a described system. Peers that would misread it are rejected. */
+  readonly messages?: TableLayout | undefined;
   /** See {@link ServiceClass.requestsVersion}. */
   readonly requestsVersion?: number | undefined;
   /** The value that {@link ServerExtension.minCachedReplies} reaches once all servers are upgraded. */

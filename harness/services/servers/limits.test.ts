@@ -44,7 +44,7 @@ const NOT_LOWERED = {
     apps/messages:MAX_LIST_LENGTH apps/storeMessages:MAX_KEY_BYTES apps/storeMessages:MAX_VALUE_BYTES
     apps/storeMessages:MAX_REPLIES_BYTES sht/messages:MAX_STATUS_RANGES sht/messages:MAX_SAMPLES
     sht/messages:MAX_BATCH_REQUESTS sht/messages:MAX_END_POINT_BYTES sht/batchedRequests:MAX_ANSWER_BYTES
-    apps/messages:MAX_ELEMENTS sht/client/client:MAX_KEY`,
+    apps/messages:MAX_ELEMENTS sht/client/client:MAX_KEY network/messageLayout:MAX_LAYOUT_BYTES`,
   'rejects or disconnects a client, whose calls must succeed in a campaign': `
     network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
     resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS

@@ -99,7 +99,8 @@ export const TOPICS: readonly Topic[] = [
     title: 'Models and their implementations',
     names: [
       ...['defineSystem', 'defineMessages', 'MessageOf', 'encode', 'decode'],
-      ...['RunningHost', 'World', 'Place', 'System'],
+      ...['RunningHost', 'World', 'Place', 'Turn', 'Delivery', 'System'],
+      ...['SystemClient', 'SystemClientOptions'],
       ...['prove', 'ProveOptions'],
     ],
   },
