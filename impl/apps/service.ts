@@ -29,6 +29,12 @@ export interface Service {
    */
   snapshot?(): Iterator<Uint8Array>;
   /**
+   * Computes an unsigned 32-bit checksum of the current state, by which replicas detect that they have diverged. The
+   * first step is taken immediately and the others later, between requests, which must not affect the result. The
+   * default is the CRC-32 of the snapshot, so you need this method only if equal states can have different snapshots.
+   */
+  checksumInSteps?(): Iterator<unknown, number>;
+  /**
    * Executes a request of arbitrary bytes and returns the reply, which may be at most 128 MiB.
    *
    * It must never throw: all replicas execute the request, so all would crash. `request` is part of a message that was
@@ -61,10 +67,10 @@ export interface ServiceClass<S extends Service = Service> {
   /** The service type is `IronRSL` followed by this name. It may have letters, digits, dots, `_` and `-`. */
   readonly serviceName: string;
   /**
-   * The version of the set of supported requests. Defaults to 1; increment it in each release that adds requests.
-   * Servers with different versions reject each other, since only some of them would execute a new request. Clients
-   * specify the version that a new request needs; see {@link SubmitOptions}. Existing requests must keep their behaviour,
-   * because a restarted server replays its log.
+   * The version of the set of supported requests. Defaults to 1; increment it in each release that adds requests or
+   * changes the format of the state. Servers with different versions reject each other, since only some of them would
+   * execute a new request. Once a server has logged a request or a state, code with a lower version refuses its data
+   * folder. Clients specify the version that a new request needs; see {@link SubmitOptions}.
    */
   readonly requestsVersion?: number;
   /** Returns the service in its initial state. */

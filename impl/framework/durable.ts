@@ -46,6 +46,10 @@ export interface Storage {
   readonly isLong: boolean;
   /** Keeps releases without this format from opening the data. If it returns false, retry after the pending snapshot. */
   requireFormat?(format: number): boolean;
+  /** The version of the application's requests that code needs to open the data. */
+  readonly requestsVersion?: number;
+  /** Raises that version, as `requireFormat` raises the format. */
+  requireRequests?(version: number): boolean;
   /** Reports requests that a recovery from the current log would execute again. They make a snapshot due sooner. */
   addReplayWork?(requests: number): void;
   /**
@@ -69,6 +73,8 @@ export interface DurableHost extends Host {
   restore(chunks: Iterable<Uint8Array>): void;
   /** Recovery: replays a record, without sending any messages. */
   redo(record: Uint8Array): void;
+  /** Recovery: called after the last record, before anything is written. Throws if the host must not start. */
+  checkRecovered?(): void;
   /** Recovery is complete: the host's state is the protocol's state after a restart. */
   restarted(): void;
 }

@@ -197,6 +197,10 @@ class HostRunner {
         this.#runDueSteps();
         this.#recorder?.flush();
         this.#network.flush();
+        if (host.lastStep !== undefined) {
+          this.#takeStep(host.lastStep);
+          this.#recorder?.flush();
+        }
       } catch (error) {
         this.#fail(error);
         return;

@@ -201,6 +201,8 @@ export interface Host {
    * detect the failure. Absent if there is no such action.
    */
   leave?(io: Io): string;
+  /** A step after `leave`, when all packets are sent. No other follows, so it may block on the disk. */
+  readonly lastStep?: (() => string) | undefined;
   /** Counters other than action counts, by name, since the host started. */
   readonly counters?: Readonly<Record<string, number>>;
   /** Gauges of current sizes and progress, by name. */

@@ -33,6 +33,7 @@ export interface FlowOwner {
   /** A message has arrived in parts. */
   onMessage(message: Uint8Array): void;
   onAbandoned(below: number): void;
+  onComparison(message: Uint8Array): void;
   onInvalid(reason: string): void;
 }
 
@@ -153,6 +154,7 @@ export class ConnectionFlow {
     else if (signal?.kind === 'pong') this.#queue?.onPong(signal.value);
     else if (signal?.kind === 'part' && isFromServer) this.#onPart(signal);
     else if (signal?.kind === 'abandon' && !isFromServer) this.#owner.onAbandoned(signal.value);
+    else if (signal?.kind === 'compare') this.#owner.onComparison(signal.payload);
   }
 
   /** A pong also answers all earlier pings. */

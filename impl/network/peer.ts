@@ -76,6 +76,8 @@ export interface PeerContext {
   delayed?(): void;
   /** A client no longer waits for its requests below this sequence number. */
   requestsAbandoned?(client: EndPoint, below: number): void;
+  /** A member has sent a `compare` signal. */
+  onComparison?(server: EndPoint, message: Uint8Array): void;
   /** A server's reachability may have changed. */
   reachChanged(): void;
 }
@@ -466,6 +468,15 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   abandoned(below: number): void {
     this.#context.requestsAbandoned?.(this.endPoint, below);
+  }
+
+  onComparison(message: Uint8Array): void {
+    if (this.isMember) this.#context.onComparison?.(this.endPoint, message);
+  }
+
+  /** Writes a signal ahead of all queued messages. Drops it if the peer does not respond. */
+  signal(frame: Uint8Array): void {
+    if (this.isReached) this.#writableConnection()?.flow.signal(frame);
   }
 
   /** Checks whether a connected server still responds. */

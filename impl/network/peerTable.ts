@@ -58,6 +58,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   > = {};
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
+  onComparison: (server: EndPoint, message: Uint8Array) => void = () => {};
   onServersChanged: () => void = () => {};
   onLimit: ((text: string) => void) | undefined;
   clientLimit = (): ClientLimit => this.limits;

@@ -1,7 +1,7 @@
 /**
  * # Signals
  *
- * Frames for flow control and liveness, which the host never sees. A peer is sent them only if its hello has
+ * Frames for flow control and monitoring, which the host never sees. A peer is sent them only if its hello has
  * `takesSignals`. Like hellos, they start with magic bytes that no message starts with:
  *
  *     magic (7 bytes), kind (1), value (8), payload
@@ -13,10 +13,13 @@
  * | `part` | a server | the payload continues a message whose length is the value |
  * | `busy` | a server | the client's requests wait for data in transit, so resending them would not help |
  * | `abandon` | a client | it no longer waits for requests whose sequence numbers are below the value |
+ * | `compare` | a replica | the payload is a message of `impl/rsl/comparison.ts` |
+ *
+ * A signal of an unknown kind is ignored.
  */
 import { allocatePadded } from '../framework/allocate.ts';
 
-const KINDS = ['ping', 'pong', 'part', 'busy', 'abandon'] as const;
+const KINDS = ['ping', 'pong', 'part', 'busy', 'abandon', 'compare'] as const;
 export type SignalKind = (typeof KINDS)[number];
 
 export interface Signal {

@@ -8,10 +8,15 @@
  * A checkpoint holds no application state, only the operation up to which everything is executed. Recovery replays
  * these operations on top of the latest snapshot. The executed batch is almost always the one that the replica last
  * voted for, which is already on disk. Otherwise the checkpoint includes the batch.
+ *
+ * For a service whose code may change, checkpoints hold more; see `replayCheck.ts`.
  */
+
+import { extendChecksum } from '../apps/checksum.ts';
 import type { RecordParts, SnapshotChunk, Storage } from '../framework/durable.ts';
 import {
   array,
+  byteArray,
   type CodecValue,
   lengthPrefixed,
   marshal,
@@ -21,6 +26,7 @@ import {
   u64,
 } from '../framework/marshal.ts';
 import { Probe } from '../framework/probes.ts';
+import { lengthOf } from '../storage/longRecords.ts';
 import { isBelow } from './ballot.ts';
 import { BATCH, type Batch } from './batch.ts';
 import { BALLOT, type Ballot, type Vote } from './messages.ts';
@@ -33,13 +39,30 @@ const ADOPTS_BEFORE_SAVING = new Probe(
 
 const EXECUTED_BATCH = tuple({ operation: u64, batch: lengthPrefixed(BATCH) });
 
+const CHECKPOINT = { operation: u64, ballot: BALLOT, otherBatches: array(EXECUTED_BATCH) };
+
+/** `checksum` covers the replies from the operation `from` up to the checkpoint. */
+const CHECKED_CHECKPOINT = { ...CHECKPOINT, from: u64, checksum: u64 };
+
 const LOCAL_RECORD = taggedUnion({
   startPhase1: { ballot: BALLOT },
   truncateLog: { from: u64 },
-  checkpoint: { operation: u64, ballot: BALLOT, otherBatches: array(EXECUTED_BATCH) },
+  checkpoint: CHECKPOINT,
+  checkedCheckpoint: CHECKED_CHECKPOINT,
+  savedState: {
+    ...CHECKED_CHECKPOINT,
+    /** {@link ReplayCheck.correctedAt} in the recovery before this was written. */
+    correctedAt: u64,
+    /** The value of `acceptreplay=` in that recovery, if there was one. */
+    accepted: array(u64),
+    /** The executor's part of a snapshot. */
+    chunks: array(byteArray(Number.POSITIVE_INFINITY)),
+  },
 });
 
 export type LocalRecord = CodecValue<typeof LOCAL_RECORD>;
+
+export type SavedState = Extract<LocalRecord, { type: 'savedState' }>;
 
 /** Prefix of local records. No message starts with this byte. */
 const LOCAL_MARKER = Uint8Array.of(0xff);
@@ -53,6 +76,20 @@ export const encodeLocalRecord = (record: LocalRecord): RecordParts => [
   marshal(LOCAL_RECORD, record),
 ];
 
+/** Like {@link encodeLocalRecord}, but does not copy the chunks. */
+function encodeSavedState(
+  record: Omit<SavedState, 'chunks'>,
+  chunks: readonly SnapshotChunk[],
+): RecordParts {
+  const count = marshal(u64, chunks.length);
+  const header = marshal(LOCAL_RECORD, { ...record, chunks: [] }).subarray(0, -count.length);
+  const body = chunks.flatMap((chunk) => {
+    const parts = chunk instanceof Uint8Array ? [chunk] : chunk;
+    return [marshal(u64, lengthOf(parts)), ...parts];
+  });
+  return [LOCAL_MARKER, header, count, ...body];
+}
+
 /** The progress of a packet that the replica sends to itself in order to have a record written. */
 export type BackgroundWrite = 'unsent' | 'sent' | 'logged';
 
@@ -62,12 +99,23 @@ export interface PendingCheckpoint {
   readonly reflected: Ballot;
   /** The batches that were executed since the checkpoint before. */
   readonly executed: ReadonlyMap<number, Batch>;
+  /** The checksum of the replies to each of them. */
+  readonly checksums: readonly number[];
   write: BackgroundWrite;
+}
+
+export interface JournalOptions {
+  /** Whether checkpoints have the checksum of the replies, and a clean stop saves the state. */
+  readonly hasChecksums?: boolean;
+  /** The version that code needs in order to read the requests and states that are logged from now on. */
+  readonly requestsVersion?: number | undefined;
 }
 
 /** Writes local records to storage, and tracks which batches are already on disk. */
 export class Journal {
   readonly storage: Storage;
+  readonly hasChecksums: boolean;
+  readonly #requestsVersion: number;
   readonly #window: number;
   /**
    * The batch last voted for, for each operation since the latest checkpoint. Separate from the acceptor's votes, which
@@ -76,6 +124,8 @@ export class Journal {
   readonly voted = new Map<number, Batch>();
   /** The batches that were executed since the latest checkpoint began. */
   #executed = new Map<number, Batch>();
+  /** The checksum of the replies to each of them. */
+  #checksums: number[] = [];
   /** The highest operation of a proposal that has a record, even if the replica has yet to receive it. */
   #highestLogged = -1;
   pendingCheckpoint: PendingCheckpoint | undefined;
@@ -87,8 +137,10 @@ export class Journal {
   /** True while a snapshot is being saved. */
   #isSaving = false;
 
-  constructor(storage: Storage, { maxLogLength }: Parameters) {
+  constructor(storage: Storage, { maxLogLength }: Parameters, options: JournalOptions = {}) {
     this.storage = storage;
+    this.hasChecksums = options.hasChecksums ?? false;
+    this.#requestsVersion = options.requestsVersion ?? 1;
     this.#window = maxLogLength;
   }
 
@@ -102,17 +154,27 @@ export class Journal {
   }
 
   onProposalLogged(operation: number): void {
+    this.#requireVersion();
     if (operation > this.#highestLogged) this.#highestLogged = operation;
   }
 
-  onExecuted(operation: number, batch: Batch): void {
+  /** Not at the start: until a new version has logged a request or a state, it can be rolled back. */
+  #requireVersion(): void {
+    const { storage } = this;
+    if ((storage.requestsVersion ?? 1) < this.#requestsVersion)
+      storage.requireRequests?.(this.#requestsVersion);
+  }
+
+  onExecuted(operation: number, batch: Batch, checksum = 0): void {
     this.#executed.set(operation, batch);
+    this.#checksums.push(checksum);
   }
 
   /** The adopted snapshot is on disk, and covers all batches executed so far. */
   onStateAdopted(): void {
     ADOPTS_BEFORE_SAVING.hitIf(this.captured !== undefined);
     this.#executed.clear();
+    this.#checksums = [];
     // A snapshot of an earlier state would replace the record of this one.
     this.captured?.return?.();
     this.captured = undefined;
@@ -124,28 +186,62 @@ export class Journal {
 
   /** Begins a checkpoint at which all operations before `operation` are executed. */
   beginCheckpoint(operation: number, reflected: Ballot): PendingCheckpoint {
-    this.pendingCheckpoint = { operation, reflected, executed: this.#executed, write: 'unsent' };
+    this.pendingCheckpoint = {
+      operation,
+      reflected,
+      executed: this.#executed,
+      checksums: this.#checksums,
+      write: 'unsent',
+    };
     this.#executed = new Map();
+    this.#checksums = [];
+    this.#requireVersion();
     this.announcedStaleCheckpoint = false;
     return this.pendingCheckpoint;
   }
 
+  checkpointRecord(pending: PendingCheckpoint, promised: Ballot): RecordParts {
+    const type = this.hasChecksums ? 'checkedCheckpoint' : 'checkpoint';
+    return encodeLocalRecord({ type, ...this.#checkpointFields(pending, promised) });
+  }
+
   /**
-   * The record of a checkpoint. It follows those of proposals that the replica has yet to receive, and recovery applies
+   * A checkpoint's record follows those of proposals that the replica has yet to receive, and recovery applies
    * these first. They may evict old votes. And unless the replica has promised the ballot in which the operations were
    * decided, they may replace a vote with one for another batch.
    */
-  checkpointRecord(
-    { operation, reflected: ballot, executed }: PendingCheckpoint,
+  #checkpointFields(
+    { operation, reflected: ballot, executed, checksums }: PendingCheckpoint,
     promised: Ballot,
-  ): RecordParts {
+  ) {
     const firstKept = isBelow(promised, ballot)
       ? Number.POSITIVE_INFINITY
       : this.#highestLogged - 2 * this.#window;
     const otherBatches = [...executed]
       .filter(([each, batch]) => each < firstKept || !isSameBatch(batch, this.voted.get(each)))
       .map(([each, batch]) => ({ operation: each, batch }));
-    return encodeLocalRecord({ type: 'checkpoint', operation, ballot, otherBatches });
+    const from = operation - checksums.length;
+    return { operation, ballot, otherBatches, from, checksum: checksums.reduce(extendChecksum, 0) };
+  }
+
+  /** Writes a checkpoint with the state itself, and blocks until it is on disk. It replaces a pending checkpoint. */
+  writeSavedState(
+    state: Pick<SavedState, 'operation' | 'ballot' | 'correctedAt' | 'accepted'>,
+    chunks: readonly SnapshotChunk[],
+    promised: Ballot,
+  ): void {
+    const pending = this.pendingCheckpoint;
+    // The pending one may never reach the disk. Its batches are needed, unless a snapshot was adopted since.
+    if (pending?.operation === state.operation - this.#executed.size) {
+      this.#executed = new Map([...pending.executed, ...this.#executed]);
+      this.#checksums = [...pending.checksums, ...this.#checksums];
+    }
+    const fields = this.#checkpointFields(
+      this.beginCheckpoint(state.operation, state.ballot),
+      promised,
+    );
+    this.storage.write(encodeSavedState({ type: 'savedState', ...fields, ...state }, chunks));
+    this.completeCheckpoint(state.operation);
   }
 
   /** @deprecated Blocks until the record is on disk; use {@link beginCheckpoint}. */
@@ -180,6 +276,7 @@ export class Journal {
     for (const operation of this.voted.keys()) {
       if (!votes.has(operation)) this.voted.delete(operation);
     }
+    this.#requireVersion();
     this.#isSaving = true;
     this.storage.save(chunks, () => {
       this.#isSaving = false;

@@ -68,7 +68,7 @@ import {
   sendHeartbeat,
   updateLinks,
 } from './heartbeat.ts';
-import { Journal } from './journal.ts';
+import { Journal, type JournalOptions } from './journal.ts';
 import type { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
 import { Links } from './links.ts';
@@ -95,6 +95,7 @@ import { notReadyReason, Readiness } from './readiness.ts';
 import { giveUpReads, nextReadAction, Reads, roundDeadline } from './reads.ts';
 import { parsePacket, type ReceiveContext, receive, senderIndex } from './receiving.ts';
 import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
+import { ReplayCheck, type ReplayOptions } from './replayCheck.ts';
 import type { ReplicaState } from './replicaState.ts';
 import { Retry, retry, retryTime } from './retry.ts';
 import type { ReplicaAction } from './roleContext.ts';
@@ -135,6 +136,8 @@ export interface ReplicaOptions {
   readonly storage?: Storage | undefined;
   /** Enables dynamic membership. By default, membership is fixed. */
   readonly members?: MembershipOptions | undefined;
+  /** For a durable service whose code may change between starts. By default, its log is replayed unchecked. */
+  readonly replay?: (ReplayOptions & JournalOptions) | undefined;
 }
 
 /** Events since the replica started, other than its actions. */
@@ -185,6 +188,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly unwritten = new WeakSet<Uint8Array>();
   readonly journal: Journal | undefined;
   readonly #batchLinger = new BatchLinger();
+  readonly replayCheck: ReplayCheck | undefined;
   #recovery: Recovery | undefined;
   /** The running time of the latest truncation. */
   #truncatedAt = 0;
@@ -197,7 +201,7 @@ export class Replica implements DurableHost, ReplicaState {
     service: ServiceClass,
     options: ReplicaOptions = {},
   ) {
-    const { flow = NO_FLOW_CONTROL, observer = {}, storage, members } = options;
+    const { flow = NO_FLOW_CONTROL, observer = {}, storage, members, replay } = options;
     const constants = constantsOf(me, replicas, parameters);
     if (storage !== undefined && parameters.compatible) {
       throw new RangeError('a replica in compatible mode cannot be durable');
@@ -224,7 +228,8 @@ export class Replica implements DurableHost, ReplicaState {
     this.proposer = new Proposer(constants);
     this.election = new Election(constants, this.backPressure);
     this.acceptor = new Acceptor(constants, this.membership);
-    this.journal = storage && new Journal(storage, parameters);
+    this.journal = storage && new Journal(storage, parameters, replay);
+    this.replayCheck = storage && replay && new ReplayCheck(this, replay);
   }
 
   step(io: Io, wake: WakeReason): string {
@@ -254,6 +259,12 @@ export class Replica implements DurableHost, ReplicaState {
   leave(io: Io): string {
     return handOver(this, io);
   }
+
+  get lastStep(): (() => string) | undefined {
+    return this.journal?.hasChecksums ? this.#saveState : undefined;
+  }
+
+  readonly #saveState = (): string => this.replayCheck?.saveState() ?? 'idle';
 
   transferLeadership(successor: EndPoint): string | undefined {
     const index = this.membership.indices.get(successor) ?? -1;
@@ -380,13 +391,18 @@ export class Replica implements DurableHost, ReplicaState {
   }
 
   restore(chunks: Iterable<Uint8Array>): void {
-    restoreSnapshot(this, chunks);
+    if (this.replayCheck === undefined) restoreSnapshot(this, chunks);
+    else this.replayCheck.restore(chunks);
   }
 
   redo(record: Uint8Array): void {
     if (this.journal === undefined) throw new RangeError('only a durable replica has records');
-    this.#recovery ??= new Recovery(this, this.journal);
+    this.#recovery ??= new Recovery(this, this.journal, this.replayCheck);
     this.#recovery.redo(record);
+  }
+
+  checkRecovered(): void {
+    this.replayCheck?.finish();
   }
 
   restarted(): void {
@@ -421,6 +437,7 @@ export class Replica implements DurableHost, ReplicaState {
 
   /** Returns the highest-priority action that is due immediately, if any. */
   #urgentAction(): ReplicaAction<Replica> | undefined {
+    if (this.replayCheck?.hasUnsavedAcceptance) return this.#saveState;
     if (staleSuspector(this) !== undefined) return withdrawSuspicion;
     if (mayChangeView(this)) return changeView;
     if (mayFollowPromise(this)) return followPromise;

@@ -6,7 +6,7 @@
  * follow.
  */
 
-import type { ServiceClass } from '../apps/service.ts';
+import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
 import type { Scratch, SnapshotChunk } from '../framework/durable.ts';
@@ -126,8 +126,12 @@ function encodeChunk(chunk: Chunk): SnapshotChunk {
   return [start.subarray(0, -length.length - EMPTY_BATCH.bytes.length), length, bytes];
 }
 
-/** Restores the replica from a snapshot's chunks. Throws if they are malformed. */
-export function restoreSnapshot(r: RestoreContext, chunks: Iterable<Uint8Array>): void {
+/** Restores the replica from a snapshot's chunks. `load` reads those of the service. Throws if they are malformed. */
+export function restoreSnapshot(
+  r: RestoreContext,
+  chunks: Iterable<Uint8Array>,
+  load = (state: Iterable<Uint8Array>): Service => restoreFrom(r.service, state),
+): void {
   const { acceptor, proposer, executor, journal } = r;
   const rest = chunks[Symbol.iterator]();
   const replyCache = new ReplyCache();
@@ -158,7 +162,7 @@ export function restoreSnapshot(r: RestoreContext, chunks: Iterable<Uint8Array>)
         configurations = chunk.configurations;
         break;
       case 'executed':
-        executor.app = restoreFrom(r.service, { [Symbol.iterator]: () => rest });
+        executor.app = load({ [Symbol.iterator]: () => rest });
         executor.replyCache = replyCache;
         executor.operationsComplete = chunk.operationsComplete;
         executor.maxBallotReflected = chunk.maxBallotReflected;

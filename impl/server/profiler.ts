@@ -96,6 +96,10 @@ export class ProfiledHost implements Host {
     return this.#host.leave?.(io) ?? 'idle';
   }
 
+  get lastStep(): Host['lastStep'] {
+    return this.#host.lastStep;
+  }
+
   get counters(): Readonly<Record<string, number>> {
     return this.#host.counters ?? {};
   }

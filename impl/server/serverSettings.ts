@@ -75,6 +75,17 @@ export interface ServerSettings extends CommonOptions {
   ): Host;
   /** Creates the server's extension, before any client can connect. */
   createExtension?: ((transport: Transport) => ServerExtension) | undefined;
+  /** Starts to watch the host, after its recovery. */
+  watchHost?:
+    | ((host: Host, transport: Transport, log: (line: string) => void) => HostWatch)
+    | undefined;
+}
+
+/** Looks for problems of a running host. */
+interface HostWatch {
+  /** Further health figures. */
+  readonly health: Readonly<Record<string, number>>;
+  close(): void;
 }
 
 /** Hooks for work that a server does outside its host. */

@@ -55,15 +55,19 @@ export interface Manifest extends StoreIdentity {
  * - 2: changes of members;
  * - 3: several requests in one message, and proposals that announce what is chosen;
  * - 4: a version of requests in the manifest;
- * - 5: a host of the hash table forgets clients that exceed their budget.
+ * - 5: a host of the hash table forgets clients that exceed their budget;
+ * - 6: checkpoints of a user's service have checksums, and a clean stop saves its state in the log.
  */
-export const LATEST_FORMAT = 5;
+export const LATEST_FORMAT = 6;
 
 /** The first format that has {@link Manifest.requestsVersion}. */
 export const VERSIONED_FORMAT = 4;
 
 /** The first format that has the hash table's record of forgetting. */
 export const FORGETTING_FORMAT = 5;
+
+/** The first format that has the records of `impl/rsl/replayCheck.ts`. */
+export const CHECKSUMS_FORMAT = 6;
 
 const MANIFEST = 'manifest';
 

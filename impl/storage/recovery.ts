@@ -107,7 +107,7 @@ export class LogReplay {
 export function recoverHost(
   disk: Disk,
   manifest: Manifest,
-  host: Pick<DurableHost, 'restore' | 'redo'>,
+  host: Pick<DurableHost, 'restore' | 'redo' | 'checkRecovered'>,
   progress: (read: number) => void = () => {},
 ): LogReplay {
   const existing = disk.list();
@@ -137,6 +137,7 @@ export function recoverHost(
         + `service's own code has changed, start the version that wrote the store; if not, the server is lost: ${REPLACEMENT_ADVICE}`,
     );
   }
+  host.checkRecovered?.();
   return replay;
 }
 

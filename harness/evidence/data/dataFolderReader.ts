@@ -157,6 +157,7 @@ export class DataFolderReader {
         records++;
         host?.redo(record);
       },
+      checkRecovered: () => host?.checkRecovered?.(),
     });
     host?.restarted();
     return { last, records };

@@ -1,4 +1,5 @@
 /** # The simulated replicated service, at the protocol and implementation levels */
+
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
@@ -183,10 +184,12 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const forgeryContext = isImpl
     ? { clients: [hexClientName(1), hexClientName(2), ...HEX_STRANGERS], inBytes: true }
     : {};
+  // Some behaviours keep the log of a user's service. The code never changes, so recovery must accept it.
+  const replay = config.steadyDelays ? { hasChecksums: true, warn() {} } : undefined;
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class remembers its first violation, so each replica gets its own.
     const checked = checkedService(service, application);
-    return new Replica(me, replicas, parameters, checked, { flow, storage, members });
+    return new Replica(me, replicas, parameters, checked, { flow, storage, members, replay });
   };
   const setting = { replicas, parameters, members, application };
   const refinement = replicaRefinement(replicated, replicas, parameters, members);

@@ -53,6 +53,7 @@ export class MemoryStorage implements Storage {
     const { state } = this;
     if (state !== undefined) host.restore(state);
     for (const record of this.records.slice()) host.redo(record);
+    host.checkRecovered?.();
     host.restarted();
   }
 }

@@ -76,6 +76,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     }
     await until(areCheckpointed);
   },
+  own: (serviceFile) => WORKLOADS.counter(serviceFile),
   async kv(serviceFile) {
     const client = await KvClient.connect(serviceFile);
     for (let key = 0; key < 20; key++) await client.set(`key${key % 12}`, `value ${key}`);

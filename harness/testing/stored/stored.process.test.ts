@@ -30,12 +30,13 @@ test('lock servers resume passing the lock', () =>
     until(() => servers.printed.every((text) => text.includes('I hold the lock!'))),
   ));
 
-test('a counter resumes from its stored value', () =>
-  withServers('counter', async ({ serviceFile }) => {
+test.each(['counter', 'own'])('the service %s resumes from its stored value', (name) =>
+  withServers(name, async ({ serviceFile }) => {
     const client = await CounterClient.connect(serviceFile);
     expect(await client.increment()).toBe(28n);
     client.close();
-  }));
+  }),
+);
 
 test('a key-value store recovers its values', () =>
   withServers('kv', async ({ serviceFile }) => {

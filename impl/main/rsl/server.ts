@@ -21,13 +21,14 @@ import {
 } from '../../identity/identity.ts';
 import { deleteKeyFile } from '../../identity/keyFile.ts';
 import { respSettings } from '../../resp/options.ts';
+import { ReplicaComparison } from '../../rsl/comparison.ts';
 import type { MembershipOptions } from '../../rsl/membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
 import { REPLICA_CREATED, Replica, type ReplicaObserver } from '../../rsl/replica.ts';
 import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
-import type { RequestObserver } from '../../server/serverSettings.ts';
+import type { RequestObserver, ServerSettings } from '../../server/serverSettings.ts';
 import { asOptions, tunableOptions } from '../../server/sharedOptions.ts';
 import { announceStart, commonSettings, waitForFiles } from '../../server/start.ts';
 import {
@@ -36,7 +37,9 @@ import {
   memoryOfProcess,
   storedStateBytes,
 } from '../../server/stateBudget.ts';
+import { CHECKSUMS_FORMAT } from '../../storage/manifest.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
+import { isOwnService, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';
 import { storeExtension } from './storeExtension.ts';
 
@@ -91,7 +94,13 @@ export async function runRslServer(
   const limitedClass = withBudget(serviceClass, parsed.parameters, storedBudget, warn);
   const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
-  const { parameters, progress = false, safeguard = true } = parsed;
+  const { parameters, progress = false, safeguard = true, checksums = true } = parsed;
+  const isOwn = isOwnService(serviceClass);
+  const checksReplay = isOwn && checksums && data !== undefined;
+  if (parsed.acceptreplay !== undefined && !checksReplay)
+    throw new UsageError(
+      'acceptreplay= is only for your own service, with data= and checksums=true',
+    );
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
@@ -109,7 +118,7 @@ export async function runRslServer(
       acceptClients: true,
       longestMessage,
       longestRequest: MAX_CLIENT_MESSAGE_BYTES,
-      dataFormat: 3,
+      dataFormat: checksReplay ? CHECKSUMS_FORMAT : 3,
       parameters: data === undefined ? parameters : { ...parameters, durable: true },
       members,
       sharedOptions: { ...asOptions(parameters, PARAMETERS), ...(restored && { restored }) },
@@ -118,6 +127,7 @@ export async function runRslServer(
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
+      watchHost: checksums && !parameters.compatible ? compareReplicas : undefined,
       minCachedReplies: extension && REPLY_CACHE.clients,
       beforeReady: (print) => {
         // A replica that is stopped before it has served may keep its key.
@@ -130,12 +140,15 @@ export async function runRslServer(
         const leads = (): void => announce(LEADER_LINE);
         const logger = progress ? progressLogger(service, announce) : undefined;
         const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
+        const replay = isOwn
+          ? storage && replayOptions(serviceClass, storage, parsed, warn)
+          : undefined;
         const args = [
           me.endPoint,
           replicas,
           parameters,
           initial.serviceClass,
-          { flow, observer, longestMessage, members, ...(storage && { storage }) },
+          { flow, observer, longestMessage, members, replay, ...(storage && { storage }) },
         ] as const;
         const replica = new Replica(...args);
         REPLICA_CREATED.emit(replica, args, service.friendlyName);
@@ -145,6 +158,9 @@ export async function runRslServer(
     surroundings,
   );
 }
+
+const compareReplicas: ServerSettings['watchHost'] = (host, transport, log) =>
+  new ReplicaComparison(host as Replica, transport, (warning) => log(`WARNING - ${warning}`));
 
 function warnOfLargeState(print: (line: string) => void): (reason: string) => void {
   const warnings = new RateLimitedLog(print);

@@ -3,7 +3,7 @@
  *
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
-import { flag, parseKeyValues, text } from '../../commandLine/keyValue.ts';
+import { flag, parseKeyValues, text, wholeNumber } from '../../commandLine/keyValue.ts';
 import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
@@ -41,6 +41,21 @@ export const OTHERS = {
     'FILE',
     'start a new service from this backup, on all of its replicas;\n'
       + 'see `ironfleet backup --help`',
+  ),
+  checksums: option(
+    flag,
+    'BOOL',
+    'compare replies and states with the other replicas; for your\n'
+      + 'own service with data=, also check the log at each start, and\n'
+      + 'save the state at a clean stop',
+    'true',
+  ),
+  acceptreplay: option(
+    wholeNumber(0, Number.MAX_SAFE_INTEGER),
+    'N',
+    'accept, once, what the current code of your own service makes\n'
+      + 'of the log from operation N on, even if clients have received\n'
+      + 'other results; a refused start names N',
   ),
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,

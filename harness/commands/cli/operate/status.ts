@@ -11,7 +11,8 @@ Examples:
   $ ironfleet status My.IronRSLKV.service.txt
   $ ironfleet status My.IronSHT.service.txt --watch
 
-The exit code is 0 if all servers answer, 1 if one does not, and 2 for wrong usage.`;
+The exit code is 0 if all servers answer, 1 if one does not or has diverged from the others,
+and 2 for wrong usage.`;
 
 export function register(program: Command): void {
   const timeout = optionValue(seconds(1, 3_600));

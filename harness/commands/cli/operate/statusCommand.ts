@@ -38,7 +38,11 @@ export function showStatus(path: string, { watch, json, timeout }: StatusFlags):
         servers = await health.poll(timeout * 1000);
         show(servers);
       }
-      return servers.every(({ trouble: error }) => error === undefined) ? 0 : 1;
+      return servers.every(
+        ({ trouble: error, told: hello }) => error === undefined && !hasDiverged(hello),
+      )
+        ? 0
+        : 1;
     },
     expected: [],
   });
@@ -83,11 +87,14 @@ function showStoreUsage(bytes: number, { storeBudgetBytes: budget }: Health): st
   return budget === undefined ? showBytes(bytes) : `${showBytes(bytes)} of ${showBytes(budget)}`;
 }
 
+const hasDiverged = (hello: ServerHealth['told']): boolean => hello?.health?.['diverged'] === 1;
+
 /** The problems that a server reports itself. */
 function describeProblems(hello: ServerHealth['told']): string {
   const stallSeconds = hello?.health?.['diskStallSeconds'] ?? 0;
   const names = hello?.unreachable ?? [];
   return [
+    ...(hasDiverged(hello) ? ['has diverged from other replicas; see its log'] : []),
     ...(stallSeconds > 0 ? [`disk stalled for ${showTime(stallSeconds)}`] : []),
     ...(names.length > 0 ? [`cannot reach ${names.join(', ')}`] : []),
   ].join('; ');

@@ -5,11 +5,14 @@
  * It reads the servers' memory until each condition holds, or the time for recovery is over.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { chunksChecksum } from '../../../../impl/apps/checksum.ts';
 import type { StoreStateMachine } from '../../../../impl/apps/store.ts';
+import { ROUND_INTERVAL_MS } from '../../../../impl/rsl/comparison.ts';
 import type { SimProgram } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { RECOVERY_MS } from '../deployments.ts';
+import { pick } from '../scripts/script.ts';
 import { leakedHandles, resetHalfOpen } from './handles.ts';
 import { type ServerView, unobserved, viewsOf } from './serverView.ts';
 import { backlogs, differingReplicas, laggingReplicas, unfinishedMoves } from './states.ts';
@@ -63,6 +66,7 @@ export class Audit {
     await this.checkConvergence();
     await this.checkRelease();
     await this.#checkIdleness(idleMs, limits);
+    if (idleMs >= ROUND_INTERVAL_MS) await this.#checkPlantedDivergence();
   }
 
   /** Call when no client writes. Needs replicas or hosts of the hash table. */
@@ -90,6 +94,25 @@ export class Audit {
         const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
         return [...backlogs(this.#views), ...leaks];
       },
+    );
+  }
+
+  /** Adds a byte to the state that one member compares. Its real state stays, because the data is checked later. */
+  async #checkPlantedDivergence(): Promise<void> {
+    // A server of an earlier release compares nothing.
+    const views = this.#views.filter(({ replica }) => replica?.observer.executed !== undefined);
+    const replica = pick(views)?.replica;
+    if (replica === undefined) return;
+    const othersAreMajority = views.length - 1 > (replica.membership.others.length + 1) / 2;
+    if (!othersAreMajority) return;
+    for (const view of views)
+      view.plantedDivergence = { replica: replica.constants.me, isReported: false };
+    const { app } = replica.executor;
+    app.checksumInSteps = () => chunksChecksum([app.serialize(), Uint8Array.of(1)].values());
+    await this.#eventually('every member names a replica that has diverged', () =>
+      views
+        .filter(({ plantedDivergence }) => !plantedDivergence?.isReported)
+        .map(({ name }) => `${name} has not reported it.`),
     );
   }
 

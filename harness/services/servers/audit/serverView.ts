@@ -27,6 +27,9 @@ export class ServerView {
   /** The replica's state when a backup was last requested. */
   backedUp: BackedUpState | undefined;
 
+  /** The replica whose state the audit has falsified, and whether this server has reported it. */
+  plantedDivergence: { readonly replica: string; isReported: boolean } | undefined;
+
   constructor(name: string, unobserved: TwinContext['unobserved']) {
     this.name = name;
     this.unobserved = unobserved;

@@ -10,6 +10,7 @@ import {
   type ProbeListener,
   type Tap,
 } from '../../../../impl/framework/probes.ts';
+import { DIVERGENCE_FOUND } from '../../../../impl/rsl/divergence.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
@@ -17,6 +18,7 @@ import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
+import { refuseIfAny } from '../audit/verdicts.ts';
 import { STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
@@ -64,6 +66,11 @@ class Listener implements ProbeListener {
       shell.addOutput({ type: 'observed', name: TICK, value: { from, to } }),
     );
     this.#on(GAUGES, (read) => this.view.gauges.push(read));
+    this.#on(DIVERGENCE_FOUND, (replicas, warning) => {
+      const planted = this.view.plantedDivergence;
+      if (planted?.replica === replicas.join()) planted.isReported = true;
+      else refuseIfAny(shell, 'no server reports that replicas have diverged', [warning]);
+    });
     this.#observeHosts(twins);
     if (reportsChanges) this.#reportChanges();
   }

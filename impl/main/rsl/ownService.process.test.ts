@@ -1,0 +1,135 @@
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { removeFolder } from '../../../harness/testing/platform.ts';
+import { CLI, ironfleet, killServers } from '../../../harness/testing/serverProcess.ts';
+import { TestService } from '../../../harness/testing/servers/testService.ts';
+import { RslClient } from '../../rsl/client/client.ts';
+import { manifestIn } from '../../storage/dataFolder.ts';
+
+afterEach(killServers);
+
+const built = (path: string) => JSON.stringify(new URL(path, pathToFileURL(CLI)));
+
+async function deploy(count: number) {
+  const folder = mkdtempSync(join(tmpdir(), 'own-service-'));
+  onTestFinished(() => removeFolder(folder));
+  const program = join(folder, 'bank.mjs');
+  writeFileSync(
+    program,
+    `import { defineServer } from ${built('../impl/index.js')};
+     import { bankService } from ${built('testing/rsl/bank.js')};
+     await defineServer(bankService(JSON.parse(process.env.BANK_CODE ?? '{}')));`,
+  );
+  const service = await TestService.create('IronRSLCounter', folder, { count, program: [program] });
+  const data = (number: number) => join(folder, `data${number}`);
+  const launch = (number: number, code: object, ...options: string[]) =>
+    service.start(number, [`data=${data(number)}`, ...options], {
+      env: { BANK_CODE: JSON.stringify(code) },
+    });
+  let client: RslClient | undefined;
+  onTestFinished(() => client?.close());
+  return {
+    service,
+    program,
+    data,
+    launch,
+    async start(...args: Parameters<typeof launch>) {
+      const server = launch(...args);
+      await server.printed('[[READY]]');
+      return server;
+    },
+    async deposit(amount: number) {
+      client ??= await RslClient.connect(service.serviceFile, { timeout: 60_000 });
+      return Number(Buffer.from(await client.submit(Buffer.from(`${amount}`))).toString());
+    },
+  };
+}
+
+const contentsOf = (folder: string) =>
+  readdirSync(folder)
+    .filter((name) => !/^(lock|lease)-/.test(name))
+    .map((name) => [name, readFileSync(join(folder, name), 'base64')]);
+
+test('a refused start changes no file, and the way out keeps the balance', async () => {
+  const { start, launch, deposit, data } = await deploy(1);
+  const strict = { limit: 500, requestsVersion: 2 };
+  let server = await start(1, {}, 'window=4');
+  // The small window forces checkpoints.
+  for (const amount of [900, ...Array(10).fill(15)]) await deposit(amount);
+  await server.stop('SIGKILL');
+  const before = contentsOf(data(1));
+  const refusal = (text: string) => ({ code: 2, stderr: expect.stringContaining(text) });
+  expect(await launch(1, strict, 'window=4').ended).toMatchObject(refusal('acceptreplay=0'));
+  expect(contentsOf(data(1))).toEqual(before);
+
+  server = await start(1, {}, 'window=4');
+  await deposit(0);
+  await server.stop();
+  server = await start(1, strict, 'window=4');
+  expect(await deposit(900)).toBe(1050);
+  await server.stop();
+  expect(await launch(1, {}, 'window=4').ended).toMatchObject(refusal('a state of version 2'));
+});
+
+test('the format and the version are raised only when they are needed', {
+  tags: ['deep'],
+}, async () => {
+  const { start, data } = await deploy(3);
+  await (await start(1, {}, 'checksums=false')).stop();
+  expect(manifestIn(data(1)).format).toBe(3);
+  await (await start(1, { requestsVersion: 2 })).stop();
+  expect(manifestIn(data(1))).toMatchObject({ format: 6 });
+  expect(manifestIn(data(1))).not.toHaveProperty('requestsVersion');
+});
+
+test('status names a replica that has diverged, and the service goes on', {
+  tags: ['deep'],
+}, async () => {
+  const { start, deposit, service } = await deploy(3);
+  const servers = await Promise.all([start(1, {}), start(2, {}), start(3, { limit: 500 })]);
+  await deposit(900);
+  for (const server of servers)
+    await expect
+      .poll(() => server.stderr, { timeout: 60_000 })
+      .toMatch(/majority disagrees with \S+server3\./);
+  const { code, stdout } = await ironfleet('status', service.serviceFile);
+  expect([code, stdout.match(/server\d(?=.*has diverged)/g)]).toEqual([1, ['server3']]);
+  expect([1, 901]).toContain(await deposit(1));
+});
+
+test('restarts under load raise no alarm, and leave legal traces and data', {
+  tags: ['deep'],
+}, async () => {
+  const { start, deposit, service, program, data } = await deploy(3);
+  const run = (number: number) =>
+    start(number, {}, 'window=8', `trace=${service.traceFile(number)}`);
+  const servers = await Promise.all([1, 2, 3].map(run));
+  let balance = await deposit(1);
+  let isLoaded = true;
+  const load = (async () => {
+    for (; isLoaded; await sleep(balance % 5 === 0 ? 50 : 0))
+      expect(await deposit(1)).toBe(++balance);
+  })();
+  const results = [];
+  for (const signal of ['SIGTERM', 'SIGKILL', 'SIGTERM']) {
+    for (const index of servers.keys()) {
+      results.push(await servers[index].stop(signal));
+      servers[index] = await run(index + 1);
+      await expect.poll(() => balance, { timeout: 60_000 }).toBeGreaterThan(balance + 20);
+    }
+  }
+  isLoaded = false;
+  await load;
+  for (const server of servers) results.push(await server.stop());
+  expect(results.map(({ stderr }) => stderr).join()).not.toMatch(/diverged|saved state|ERROR/);
+  expect(results.map(({ stdout }) => stdout).join()).toContain('takeCheckpoint');
+  const legal = { code: 0, stdout: expect.stringContaining('LEGAL'), stderr: expect.any(String) };
+  expect(await ironfleet('check-trace', program, ...service.traceFiles)).toEqual(legal);
+  expect(await ironfleet('data', 'verify', program, ...[1, 2, 3].map(data))).toMatchObject({
+    code: 0,
+  });
+});

@@ -1,0 +1,35 @@
+/**
+ * # The durable state of a user's service
+ *
+ * Its code may change between any two starts, so its log is checked; see `impl/rsl/replayCheck.ts`. The built-in services
+ * execute old requests in the same way in every release. They keep the records that earlier releases can read.
+ */
+import { CounterService } from '../../apps/counter.ts';
+import { KeyValueService } from '../../apps/keyValue.ts';
+import type { ServiceClass } from '../../apps/service.ts';
+import { StoreService } from '../../apps/store.ts';
+import { UsageError } from '../../commandLine/usageError.ts';
+import type { Storage } from '../../framework/durable.ts';
+import type { ReplicaOptions } from '../../rsl/replica.ts';
+
+/** A user's service may have the name of a built-in one. */
+export const isOwnService = ({ initialize }: ServiceClass): boolean =>
+  [CounterService, KeyValueService, StoreService].every((each) => each.initialize !== initialize);
+
+/** Throws a {@link UsageError} if a later version of the service has written the data. */
+export function replayOptions(
+  { serviceName, requestsVersion = 1 }: ServiceClass,
+  { requestsVersion: storedVersion = 1 }: Storage,
+  { checksums = true, acceptreplay }: { checksums?: boolean; acceptreplay?: number },
+  warn: (warning: string) => void,
+): ReplicaOptions['replay'] {
+  if (storedVersion > requestsVersion) {
+    throw new UsageError(
+      `The data of ${serviceName} has requests or a state of version ${storedVersion}, and this code has requestsVersion `
+        + `${requestsVersion}, so it could undo results that clients have received. The data folder is unchanged. Start `
+        + 'the newer code. To roll back, stop that cleanly, and deploy the old rules with requestsVersion '
+        + `${storedVersion} and a deserialize that reads the newer state`,
+    );
+  }
+  return { hasChecksums: checksums, requestsVersion, acceptFrom: acceptreplay, warn };
+}

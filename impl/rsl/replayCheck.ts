@@ -1,0 +1,269 @@
+/**
+ * # A restart must not change the past
+ *
+ * Recovery replays the log with today's code. If that has changed, or is not deterministic, the result may contradict
+ * replies that clients have received. So the log of a user's service has two more things:
+ *
+ * - Each checkpoint has the *checksum* of the replies since the previous one.
+ * - A clean stop appends a checkpoint with the *saved state*.
+ *
+ * After a wrong checksum or an exception, the replayed state is invalid, until a later state in the log replaces it. If
+ * none does, the server refuses to start.
+ *
+ * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
+ * lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=`.
+ */
+import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
+import type { Service, ServiceClass } from '../apps/service.ts';
+import { restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
+import { UsageError } from '../commandLine/usageError.ts';
+import { DamagedStore } from '../storage/manifest.ts';
+import { messageOf } from '../trace/traceFile.ts';
+import type { Batch } from './batch.ts';
+import { replayBatch } from './executor.ts';
+import type { SavedState } from './journal.ts';
+import { type Message } from './messages.ts';
+import { captureExecutor, restoreSnapshot, type SnapshotContext } from './snapshot.ts';
+import { adoptState, type StateTransferContext } from './stateTransfer.ts';
+
+export interface ReplayOptions {
+  /** The value of `acceptreplay=`: from this operation on, the replay prevails over checksums and saved states. */
+  readonly acceptFrom?: number | undefined;
+  warn(warning: string): void;
+}
+
+type ReplayContext = StateTransferContext & SnapshotContext;
+
+/** The operations from `from` up to `to`, which is not included. */
+export interface OperationRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+export const formatRange = ({ from, to }: OperationRange): string =>
+  to - from === 1 ? `operation ${from}` : `operations ${from} to ${to - 1}`;
+
+/** Takes the place of the service while the replayed state is invalid. */
+class InvalidState implements Service {
+  /** The message if the server refuses to start. */
+  readonly reason: string;
+
+  constructor(problem: string, advice: string) {
+    this.reason = `${problem}. The data folder is unchanged. ${advice}`;
+  }
+
+  serialize(): Uint8Array {
+    return new Uint8Array(0);
+  }
+
+  handleRequest(): Uint8Array {
+    return new Uint8Array(0);
+  }
+}
+
+const CLEAN_STOP_ADVICE =
+  'If the code has changed, start the previous code, wait until it is ready, and stop it with SIGTERM or Ctrl-C: '
+  + 'the new code then starts from the saved state';
+
+/** A later state in the log may make this one unnecessary, so an error of the service is not thrown. */
+function loadOrInvalidate(service: ServiceClass, load: () => Service): Service {
+  try {
+    return load();
+  } catch (error) {
+    if (error instanceof DamagedStore) throw error;
+    return new InvalidState(
+      `The service ${service.serviceName} cannot read a state in its data: ${messageOf(error)}`,
+      'If the code has changed, its deserialize must also read what the previous code wrote',
+    );
+  }
+}
+
+const haveSameResult = (a: Iterator<unknown, number>, b: Iterator<unknown, number>): boolean =>
+  runToCompletion(a) === runToCompletion(b);
+
+export class ReplayCheck {
+  readonly #replica: ReplayContext;
+  readonly #options: ReplayOptions;
+  /** Cleared when the log shows that an earlier start has used it. */
+  #acceptFrom: number | undefined;
+  /** The operation of the latest state on disk. */
+  #savedAt = 0;
+  /** The operation of the latest state that has replaced a wrong replay, or 0. Only after it, the replay is the past. */
+  correctedAt = 0;
+  /** The operations whose replay was discarded for saved states, unless an earlier start has reported that. */
+  #discarded: OperationRange | undefined;
+  /** The operations since the latest state that have no checksum in the log. */
+  #unchecked: OperationRange | undefined;
+  #votesAtCleanStop = 0;
+  /** The checksum of each operation that was replayed since the latest state. */
+  #checksums: number[] = [];
+
+  constructor(replica: ReplayContext, options: ReplayOptions) {
+    this.#replica = replica;
+    this.#options = options;
+    this.#acceptFrom = options.acceptFrom;
+  }
+
+  /** True until an accepted replay is on disk. */
+  get hasUnsavedAcceptance(): boolean {
+    return this.#acceptFrom !== undefined;
+  }
+
+  restore(chunks: Iterable<Uint8Array>): void {
+    restoreSnapshot(this.#replica, chunks, (state) => this.#load(state));
+    this.#onStateLoaded();
+    if (this.#acceptsBefore(this.#savedAt)) this.#acceptFrom = undefined;
+  }
+
+  /** Adopts a snapshot that another replica has sent. */
+  adopt(supply: Message & { type: 'appStateSupply' }): void {
+    const { service, executor } = this.#replica;
+    if (supply.operation <= executor.operationsComplete) return;
+    const wasInvalid = executor.app instanceof InvalidState;
+    const app = loadOrInvalidate(service, () => service.deserialize(supply.app));
+    if (adoptState(this.#replica, supply, app) === 'ignore') return;
+    if (wasInvalid) this.correctedAt = supply.operation;
+    this.#onStateLoaded();
+  }
+
+  replay(batch: Batch): void {
+    const { executor } = this.#replica;
+    try {
+      this.#checksums.push(replayBatch(this.#replica, batch));
+    } catch (error) {
+      const problem = `Operation ${executor.operationsComplete} of the log cannot be replayed: ${messageOf(error)}`;
+      executor.app = new InvalidState(problem, CLEAN_STOP_ADVICE);
+      replayBatch(this.#replica, batch);
+    }
+  }
+
+  /** Call after replaying up to a checkpoint without a checksum. */
+  onUnchecked(): void {
+    const to = this.#replica.executor.operationsComplete;
+    if (this.#savedAt < to) this.#unchecked = { from: this.#savedAt, to };
+  }
+
+  /** Call after replaying up to a checkpoint with a checksum. */
+  checkReplies({
+    from,
+    operation: to,
+    checksum,
+  }: Pick<SavedState, 'from' | 'operation' | 'checksum'>): void {
+    const { executor, service } = this.#replica;
+    if (executor.app instanceof InvalidState || this.#acceptsBefore(to)) return;
+    // A checkpoint's record may be repeated after the snapshot that covers it.
+    if (to <= this.#savedAt) return;
+    const replayed = this.#checksums.slice(from - this.#savedAt, to - this.#savedAt);
+    if (replayed.reduce(extendChecksum, 0) === checksum) return;
+    executor.app = new InvalidState(
+      `The service ${service.serviceName} now replies differently in ${formatRange({ from, to })} of its log, `
+        + 'so starting would change results that clients have received',
+      `${CLEAN_STOP_ADVICE}. If not, the service is not deterministic, or its snapshot lacks some state: `
+        + `\`ironfleet campaign\` with its file finds out which. To accept the new results, start once with acceptreplay=${from}`,
+    );
+  }
+
+  /** Call after replaying up to a saved state. */
+  onSavedState(record: SavedState): void {
+    const { operation, correctedAt, accepted, chunks } = record;
+    if (accepted[0] === this.#acceptFrom) this.#acceptFrom = undefined;
+    this.checkReplies(record);
+    if (correctedAt >= this.correctedAt) this.#discarded = undefined;
+    const { executor } = this.#replica;
+    const replayed = executor.app;
+    if (replayed instanceof InvalidState || !this.#acceptsBefore(operation))
+      restoreSnapshot(this.#replica, chunks, (state) =>
+        this.#loadUnlessEqual([...state], replayed),
+      );
+    if (executor.app !== replayed) {
+      this.#discarded = { from: this.#discarded?.from ?? this.#savedAt, to: operation };
+      this.correctedAt = operation;
+    }
+    this.#votesAtCleanStop = this.#pendingVotes;
+    this.#onStateLoaded();
+  }
+
+  /** Call after the last record. Throws a {@link UsageError} if the server must not start. */
+  finish(): void {
+    const { app, operationsComplete: end } = this.#replica.executor;
+    if (this.#acceptFrom !== undefined && this.#acceptFrom >= end) {
+      throw new UsageError(
+        `acceptreplay=${this.#acceptFrom} is not an operation in the log of this server; start it without that option`,
+      );
+    }
+    if (app instanceof InvalidState) throw new UsageError(app.reason);
+    for (const warning of this.#warnings(end)) this.#options.warn(warning);
+    this.#checksums = [];
+  }
+
+  /** A step that appends the current state to the log, unless it is there already. Returns the name of the action. */
+  saveState(): string {
+    const { executor, acceptor, journal } = this.#replica;
+    const { operationsComplete: operation, maxBallotReflected: ballot, checkpoint } = executor;
+    if (operation === this.#savedAt && !this.hasUnsavedAcceptance) return 'idle';
+    const accepted = this.#acceptFrom === undefined ? [] : [this.#acceptFrom];
+    const chunks = Array.from({ [Symbol.iterator]: () => captureExecutor(executor) });
+    const state = { operation, ballot, correctedAt: this.correctedAt, accepted };
+    journal?.writeSavedState(state, chunks, acceptor.maxBallot);
+    this.#acceptFrom = undefined;
+    this.#savedAt = operation;
+    executor.checkpoint = operation;
+    return operation === checkpoint ? 'idle' : 'takeCheckpoint';
+  }
+
+  #onStateLoaded(): void {
+    this.#savedAt = this.#replica.executor.operationsComplete;
+    this.#unchecked = undefined;
+    this.#checksums = [];
+  }
+
+  /** The votes for operations after the checkpoint. The replica may have executed and answered them before a crash. */
+  get #pendingVotes(): number {
+    const { journal, executor } = this.#replica;
+    return [...(journal?.voted.keys() ?? [])].filter((each) => each >= executor.operationsComplete)
+      .length;
+  }
+
+  #acceptsBefore(operation: number): boolean {
+    return this.#acceptFrom !== undefined && this.#acceptFrom < operation;
+  }
+
+  #load(state: Iterable<Uint8Array>): Service {
+    const { service } = this.#replica;
+    return loadOrInvalidate(service, () => restoreFrom(service, state));
+  }
+
+  #loadUnlessEqual(state: readonly Uint8Array[], replayed: Service): Service {
+    if (replayed instanceof InvalidState) return this.#load(state);
+    if (haveSameResult(chunksChecksum(state.values()), chunksChecksum(snapshotOf(replayed))))
+      return replayed;
+    // The state may be the same in a new format.
+    const saved = this.#load(state);
+    if (saved instanceof InvalidState) return saved;
+    return haveSameResult(stateChecksum(saved), stateChecksum(replayed)) ? replayed : saved;
+  }
+
+  *#warnings(end: number): Generator<string> {
+    const { acceptFrom } = this.#options;
+    if (this.#acceptFrom !== undefined) {
+      yield `The results of ${formatRange({ from: this.#acceptFrom, to: end })} are now those of the current code, `
+        + 'whatever clients have received';
+      return;
+    }
+    if (acceptFrom !== undefined) {
+      yield `acceptreplay=${acceptFrom} has no effect: it was used before, or the log begins later. Remove it`;
+    }
+    if (this.#discarded !== undefined) {
+      yield `The service continues from its saved state, because replaying ${formatRange(this.#discarded)} has another `
+        + 'result. This is expected after a change of its rules. Any field that its snapshot lacks has been reset; '
+        + `acceptreplay=${this.#discarded.from} would use the replay instead`;
+    }
+    if (this.#unchecked !== undefined) {
+      yield `The replay of ${formatRange(this.#unchecked)} is not checked, because the log has no checksums there. `
+        + 'If the code of the service has changed, so may results that clients have received';
+    } else if (this.#savedAt < end || this.#pendingVotes > this.#votesAtCleanStop) {
+      yield `The log does not end with a clean stop. Its replies before operation ${end} are confirmed, but not the state `
+        + 'or any later reply. This matters only if the code of the service has changed';
+    }
+  }
+}
