@@ -65,21 +65,21 @@ export class ServerClient {
     this.#isReplyTo = isReplyTo;
     const onChange = (): void => this.#firstConnections.notifyChange();
     // A server may send before it has compared the tables. Its hello shows that it has.
-    const greeted = new Set<number>();
+    const accepting = new Set<number>();
     const listener: NetworkListener = {
       connected: onChange,
       refused: onChange,
       drained() {},
       greeted: (server) => {
-        if (this.#network.greeting(server)?.refusal === undefined) greeted.add(server);
+        if (this.#network.greeting(server)?.refusal === undefined) accepting.add(server);
       },
       disconnected(server) {
-        greeted.delete(server);
+        accepting.delete(server);
         onChange();
       },
       isWaitingFor: (server) => server === this.#server && this.#pending.size > 0,
       received: (server, reply) => {
-        if (messages === undefined || greeted.has(server)) this.#receive(server, reply);
+        if (messages === undefined || accepting.has(server)) this.#receive(server, reply);
       },
     };
     this.#network = new ServerLinks(service, me, systemTimers, listener, log, undefined, {
@@ -184,7 +184,7 @@ export class ServerClient {
     if (pending === undefined) return;
     const network = this.#network;
     const server = this.#nextConnected();
-    const error = pending.contacted.size === 0 && this.#objection(pending, server);
+    const error = pending.contacted.size === 0 && this.#fatalError(pending, server);
     if (error) {
       pending.reject(error);
       return;
@@ -208,7 +208,7 @@ export class ServerClient {
   }
 
   /** Returns an error if waiting would not help. */
-  #objection({ request }: PendingRequest, server = this.#server): Error | undefined {
+  #fatalError({ request }: PendingRequest, server = this.#server): Error | undefined {
     if (this.#network.isRefused) return new ClientRefusedError(connectionErrors(this.#network));
     const limit = this.#network.greeting(server)?.longestRequest ?? Infinity;
     return request.length > limit ? new RequestTooLongError(request.length, limit) : undefined;

@@ -130,8 +130,8 @@ const ALIGNED_ITEMS = 8;
 const NEARBY_CHANGES = [0, 1, 2];
 
 /**
- * Returns how many items of each list to skip until the lists are aligned again. Any answer gives a correct delta, so
- * this tries only the usual cases, in linear time.
+ * Returns how many items of each list to skip until the lists are aligned again. Any result yields a correct delta, so
+ * this tries only the common cases, in linear time.
  */
 function changedLengths(
   before: List,
