@@ -22,6 +22,7 @@ import * as history from '../evidence/history/reader.ts';
 import * as trace from '../evidence/trace/reader.ts';
 import { failureSchema } from '../search/campaign/behaviour/failure.ts';
 import { behaviourFile } from '../search/campaign/corpus.ts';
+import { classFailureSchema } from '../services/apps/userClass/failureFile.ts';
 import { system as lock } from '../services/lock/system.ts';
 import { system as rsl } from '../services/rsl/system.ts';
 import { system as sht } from '../services/sht/system.ts';
@@ -149,6 +150,7 @@ export function currentSchemas(): Readonly<Record<string, Schema>> {
       end: history.endSchema,
     }),
     failures: zodLines({ failure: failureSchema }),
+    classFailures: zodLines({ failure: classFailureSchema }),
     corpus: zodLines({ behaviour: behaviourFile }),
   };
   return Object.fromEntries(

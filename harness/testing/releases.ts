@@ -44,6 +44,10 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   traces: { title: 'traces', source: 'impl/trace/traceFormat.ts' },
   histories: { title: 'histories', source: 'harness/evidence/history/writer.ts' },
   failures: { title: 'failure files', source: 'harness/search/campaign/behaviour/failure.ts' },
+  classFailures: {
+    title: 'failure files of service classes',
+    source: 'harness/services/apps/userClass/failureFile.ts',
+  },
   corpus: { title: 'corpus files', source: 'harness/search/campaign/corpus.ts' },
   world: {
     title: 'the simulated world',

@@ -22,7 +22,7 @@ const DECODERS = { request: 'decodeRequest', reply: 'decodeReply', state: 'deser
 /** Values of at most this many characters are shown in full. */
 const MAX_SHOWN_LENGTH = 110;
 
-function asTextOrBytes(bytes: Bytes): string | Uint8Array {
+export function asTextOrBytes(bytes: Bytes): string | Uint8Array {
   const text = toUtf8(bytes);
   return isBinary(bytes) || ofUtf8(text) !== bytes ? ofBytes(bytes) : text;
 }

@@ -66,6 +66,8 @@ export interface TracedService {
     isRecorded?: boolean,
     members?: TracedMembers,
   ): TraceChecker;
+  /** Returns the violation to report instead, if the user's code rather than the protocol caused this error. */
+  blame?(error: unknown, step: number): BoundaryViolation | undefined;
   /** Returns a copy that checks traces against a changed protocol. */
   changed?(change: AnyProtocolChange): TracedService;
 }

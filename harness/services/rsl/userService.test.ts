@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Service } from '../../../impl/apps/service.ts';
 import { DEFAULT } from '../../../impl/rsl/parameters.ts';
@@ -7,6 +8,8 @@ import { application } from '../../../spec/apps/application.ts';
 import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
 import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
 import { withDirectory } from '../../testing/hosts/traces.ts';
+import { type JsonOptions, jsonService } from '../../testing/jsonService.ts';
+import { RULES } from '../apps/userClass/rules.ts';
 import { userService } from './userService.ts';
 
 /** Replies with all requests so far, concatenated. */
@@ -53,7 +56,29 @@ test('traces are checked against the given application, or else the class itself
     const check = (system = userService(Diary)) =>
       checkTracesOf(system.traces ?? {}, replicas.paths);
     expect(check()).toMatchObject({ refusal: undefined, specSteps: 5 });
-    expect(check(userService(Diary, forgetful)).refusal).toBeDefined();
+    expect(check(userService(Diary, forgetful)).refusal?.cause).toMatchObject({ boundary: 'B6' });
+  });
+});
+
+const throwAfterRestart: JsonOptions['handle'] = (state) => state.items.push('a');
+
+test.each<[string, JsonOptions, RegExp]>([
+  ['a random reply', { handle: () => randomUUID() }, /randomUUID.*userService\.test\.ts:\d+/s],
+  ['a random state', { handle: (state) => state.items.push(randomUUID()) }, /randomUUID/],
+  ['a missing field', { handle: (state) => ++state.count, save: () => ({}) }, /expected +"1"/],
+  ['a throw', { handle: throwAfterRestart, save: () => ({ items: null }) }, /TypeError/],
+])('the trace check blames the service for %s', (_, options, detail) => {
+  withDirectory((directory) => {
+    const service = jsonService(options);
+    const replicas = new RecordedReplicas(directory, service, DEFAULT);
+    for (let seqno = 1; seqno <= 3; seqno++) {
+      replicas.request(endPoint('1'), seqno, ofBytes('"add"'));
+      replicas.advance(40);
+    }
+    replicas.close();
+    const { refusal } = checkTracesOf(userService(service).traces ?? {}, replicas.paths);
+    expect(refusal?.cause).toMatchObject({ boundary: 'B6', clause: RULES.trace.clause });
+    expect(refusal?.cause.message).toMatch(detail);
   });
 });
 

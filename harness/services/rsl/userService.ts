@@ -9,31 +9,39 @@ import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { serviceTypeOf } from '../../../impl/main/rsl/server.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { decoded } from '../../../refinement/apps/decoded.ts';
-import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
-import { type Application, application } from '../../../spec/apps/application.ts';
+import type { Application } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { ClientWorkload } from '../../system/clientsProgram.ts';
 import { machineCalls } from '../../system/machineCalls.ts';
 import type { RequestGenerator, System } from '../../system/system.ts';
+import { blameDeviation, ClassAsSpecification } from './classAsSpecification.ts';
 import { replicaStores } from './stores.ts';
 import { replicaTrace } from './trace.ts';
 
 export function userService(
   service: ServiceClass,
-  spec = asApplication(service),
+  application?: Application,
   request?: RequestGenerator,
 ): System {
+  const ownSpec = new ClassAsSpecification(service);
+  // Creating it calls the class, which a campaign must do under its checks.
+  const spec = () => application ?? ownSpec.application();
   const name = service.serviceName;
   const serviceType = serviceTypeOf(service);
-  const histories = (): CallModel => callModelOf(spec);
+  const histories = (): CallModel => callModelOf(spec());
   return {
     name,
     about: 'a replicated service',
     campaigns: [],
+    userClass: { service, application, request },
     clients: request && clientsFor(request),
-    traces: { [serviceType]: replicaTrace({ service, application: spec }) },
+    get traces() {
+      const traced = replicaTrace({ service, application: spec() });
+      const blame = application ? blameDeviation : ownSpec.blame.bind(ownSpec);
+      return { [serviceType]: { ...traced, blame } };
+    },
     histories: { [name]: histories, [serviceType]: histories },
     stores: { [serviceType]: replicaStores(service) },
   };
@@ -66,25 +74,3 @@ const callModelOf = (spec: Application): CallModel =>
     toMessage,
     (message, kind) => message && decoded(spec, kind, String(message['bytes'])),
   );
-
-const asApplication = (service: ServiceClass): Application =>
-  application<Bytes>({
-    name: service.serviceName,
-    initial: toBytes(service.initialize().serialize()),
-    handle(state, request) {
-      const instance = service.deserialize(ofBytes(state));
-      const reply = toBytes(instance.handleRequest(ofBytes(request)));
-      return { state: toBytes(instance.serialize()), reply };
-    },
-    serialize: (state) => state,
-    deserialize(bytes) {
-      try {
-        return toBytes(service.deserialize(ofBytes(bytes)).serialize());
-      } catch {
-        return undefined;
-      }
-    },
-    ...(service.limitedTo && {
-      limitedTo: (bytes: number) => asApplication(service.limitedTo?.(bytes) ?? service),
-    }),
-  });

@@ -60,9 +60,22 @@ const PROMISE_MESSAGE =
   'it makes a promise, or calls something `async`; a handler returns nothing, not even a promise, and does all its work '
   + 'synchronously: to act later, set a timer with `set`';
 
+/** A forbidden call, whose location is in the stack. */
+export class OutsideCallError extends HandlerError {
+  /** The function's name, or `undefined` if the host made a promise. */
+  readonly callee: string | undefined;
+  readonly kind: 'clock' | 'random' | 'async';
+
+  constructor(callee?: string, hint?: string) {
+    super(callee === undefined ? PROMISE_MESSAGE : `it must not call \`${callee}\`: ${hint}`);
+    this.callee = callee;
+    this.kind = hint === CLOCK_HINT ? 'clock' : hint === RANDOM_HINT ? 'random' : 'async';
+  }
+}
+
 let isInHost = false;
 /** The first forbidden call of the current host. Recorded because the host may catch the error. */
-let violation: string | undefined;
+let violation: OutsideCallError | undefined;
 let promises: Promise<unknown>[] = [];
 let restoreAll: (() => void) | undefined;
 
@@ -75,11 +88,11 @@ export const outsideCalls: CallObserver = {
   end() {
     isInHost = false;
     if (violation === undefined && promises.length === 0) return;
-    const message = violation ?? PROMISE_MESSAGE;
+    const error = violation ?? new OutsideCallError();
     // Avoids unhandled rejections: the step has failed already.
     for (const promise of promises) promise.catch(() => {});
     reset();
-    throw new HandlerError(message);
+    throw error;
   },
 };
 
@@ -118,8 +131,8 @@ function replace(owner: object, name: string, prefix: string, hint: string): () 
   if (typeof real !== 'function') return () => {};
   const throwIfInHost = (): void => {
     if (!isInHost || isCalledByNode(new Error().stack)) return;
-    violation ??= `it must not call \`${prefix}${name}\`: ${hint}`;
-    throw new HandlerError(violation);
+    violation ??= new OutsideCallError(prefix + name, hint);
+    throw violation;
   };
   const guarded = new Proxy(real, {
     apply(target, self, args) {

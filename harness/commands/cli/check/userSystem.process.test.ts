@@ -122,7 +122,7 @@ await defineServer(Echo);
   expect(checked).toMatchObject({ code: 0, stderr: '' });
   expect(checked.stdout).toContain('LINEARIZABLE: what clients of Echo saw');
   const campaign = await ironfleet('campaign', './echo.ts');
-  expect(campaign.stderr).toContain('Echo has nothing that a campaign can run');
+  expect(campaign.stderr).toContain('echo.ts exports no generator of requests');
 });
 
 test.each([
@@ -203,5 +203,53 @@ describe.concurrent('a module without a usable system is rejected in one line', 
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
     expect(stderr).toContain(message);
     expect(stderr.trim().split('\n')).toHaveLength(1);
+  });
+});
+
+describe('a campaign of a service class', () => {
+  const tally = (reply: string) => `import { defineServer } from 'ironfleet';
+const YEAR = new Date().getFullYear();
+const create = (count) => ({
+  serialize: () => Buffer.from(String(count)),
+  handleRequest() { console.log(++count); return Buffer.from(String(${reply})); },
+});
+export const request = () => Buffer.from('add');
+await defineServer({
+  serviceName: 'Tally',
+  initialize: () => create(0),
+  deserialize: (bytes) => create(Number(Buffer.from(bytes))),
+});`;
+  const campaign = async (reply: string, ...args: readonly string[]) => {
+    write('tally.mjs', tally(reply));
+    const { code, stdout } = await ironfleet(
+      'campaign',
+      './tally.mjs',
+      '--runs=20',
+      '--seed=1',
+      '--json',
+      ...args,
+    );
+    return { code, ...JSON.parse(stdout) };
+  };
+
+  test('finds a date that the module read when it was loaded', async () => {
+    const findings = [{ check: 'process', source: 'tally.mjs:5', events: [{ request: 'add' }] }];
+    expect(await campaign('YEAR')).toMatchObject({ code: 1, verdict: 'refused', findings });
+  });
+
+  test('saves a changed rule for replay', { tags: 'deep' }, async () => {
+    write('old.mjs', tally('count'));
+    expect(await campaign('-count', '--previous=./old.mjs')).toMatchObject({
+      code: 1,
+      findings: [{ check: 'replies' }],
+    });
+    expect((await ironfleet('replay', 'tally.failure.json')).code).toBe(1);
+    expect(await campaign('count', '--previous=./old.mjs')).toMatchObject({ code: 0 });
+    expect((await ironfleet('replay', 'tally.failure.json')).code).toBe(0);
+  });
+
+  test('reports a loop that never ends', { tags: 'deep' }, async () => {
+    const { findings } = await campaign('(() => { for (;;); })()');
+    expect(findings).toMatchObject([{ clause: 'each method of the service returns' }]);
   });
 });

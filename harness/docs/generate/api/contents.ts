@@ -62,7 +62,12 @@ export const TOPICS: readonly Topic[] = [
       'ServiceClass',
       'Application',
       'checkService',
-      ...inModule('harness/services/apps/checkService', 'ServiceTrial', 'ServiceFinding'),
+      ...inModule(
+        'harness/services/apps/checkService',
+        'ClassTrial',
+        'ServiceTrial',
+        'ServiceFinding',
+      ),
       'RequestGenerator',
     ],
   },

@@ -1,0 +1,45 @@
+/**
+ * # Running a service class as another machine would
+ *
+ * The process has another date, time zone and locale, and loads the module anew. That exposes inputs which are constant
+ * within one process, such as a random number that the module draws when it is loaded.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { deserialize, serialize } from 'node:v8';
+import { UsageError } from '../../impl/commandLine/usageError.ts';
+import type { Sequence, Transcript } from '../services/apps/userClass/transcript.ts';
+
+const TIMEOUT_MS = 300_000;
+
+export function transcriptsInOtherProcess(
+  module: string,
+  sequences: readonly Sequence[],
+): readonly Transcript[] {
+  const program = fileURLToPath(new URL('./otherProcessMain.js', import.meta.url));
+  const { locale, timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  const env = {
+    ...process.env,
+    TZ: timeZone === 'Pacific/Marquesas' ? 'UTC' : 'Pacific/Marquesas',
+    LC_ALL: locale.startsWith('de') ? 'en_US.UTF-8' : 'de_DE.UTF-8',
+  };
+  const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
+  try {
+    const file = join(folder, 'exchange');
+    writeFileSync(file, serialize(sequences));
+    const args = [program, module, file];
+    const { status, signal, error } = spawnSync(process.execPath, args, {
+      env,
+      stdio: 'ignore',
+      timeout: TIMEOUT_MS,
+    });
+    if (status === 0) return deserialize(readFileSync(file));
+    const reason = error?.message ?? signal ?? `exit code ${status}`;
+    throw new UsageError(`could not run ${module} in a second process: ${reason}`);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

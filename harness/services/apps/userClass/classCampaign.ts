@@ -1,0 +1,225 @@
+/** # A campaign of a service class: against itself, its specification, another process and its previous version */
+import { DEFAULT_STATE_BYTES } from '../../../../impl/apps/service.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { checkedService } from '../../../../refinement/apps/checkedService.ts';
+import { Random } from '../../../simulation/random.ts';
+import type { UserClass } from '../../../system/system.ts';
+import { runEvents } from '../checkService.ts';
+import { attempt, type Check, type Counterexample, shrunk } from './counterexample.ts';
+import { GuardedClass } from './guardedClass.ts';
+import { checkReplicas } from './replicaChecks.ts';
+import { RULES } from './rules.ts';
+import { hasMalformedRequests, type RequestSource, randomSequence } from './sequences.ts';
+import {
+  firstMismatch,
+  repliesIn,
+  requireSame,
+  type Sequence,
+  stateIn,
+  type Transcript,
+  transcriptOf,
+} from './transcript.ts';
+import {
+  type Deployment,
+  deploymentsGiven,
+  EXPLAINED_BY,
+  newRequestChecks,
+  oldRequestChecks,
+  type VersionCheck,
+  versionOf,
+} from './versionChecks.ts';
+
+export interface Finding extends Counterexample {
+  readonly check: string;
+}
+
+export interface Version extends UserClass {
+  readonly requests: RequestSource;
+}
+
+/** Returns the transcripts of these sequences in a new process. */
+export type OtherProcess = (sequences: readonly Sequence[]) => readonly Transcript[];
+
+/** The class as a server runs it by default. */
+export const asDeployed = ({ service }: UserClass): GuardedClass =>
+  new GuardedClass(service.limitedTo?.(DEFAULT_STATE_BYTES) ?? service);
+
+const SEQUENCES_IN_OTHER_PROCESS = 200;
+
+/** Versions are compared only in every n-th run, because a comparison costs several times as much. */
+const COMPARISON_INTERVAL = 4;
+
+export class ClassCampaign {
+  readonly tally = { sequences: 0, requests: 0, malformed: 0, restarts: 0, comparisons: 0 };
+  /** Up to two different states, and as many replies. One alone suggests that the service rejects all requests. */
+  readonly seen = { states: new Set<string>(), replies: new Set<string>() };
+  /** A new request that the previous version executes, too, with another reply. */
+  ambiguousRequest: Uint8Array | undefined;
+  readonly current: Version;
+  readonly previous: Version | undefined;
+  readonly #subjects: readonly [current: GuardedClass, previous: GuardedClass];
+  readonly #otherProcess: OtherProcess;
+  readonly #findings = new Map<string, Finding>();
+  readonly #samples: Sequence[] = [];
+
+  constructor(current: Version, previous: Version | undefined, otherProcess: OtherProcess) {
+    this.current = current;
+    this.previous = previous;
+    this.#subjects = [asDeployed(current), asDeployed(previous ?? current)];
+    this.#otherProcess = otherProcess;
+  }
+
+  /** A mistake in the current version alone, which makes a comparison pointless. */
+  get #ownFinding(): Finding | undefined {
+    return this.#findings.get('class') ?? this.#findings.get('process');
+  }
+
+  get findings(): readonly Finding[] {
+    if (this.#ownFinding) return [this.#ownFinding];
+    return [...this.#findings.values()].filter(
+      ({ check }) => !EXPLAINED_BY[check as VersionCheck]?.some((each) => this.#findings.has(each)),
+    );
+  }
+
+  /** New requests normally add state that old code lacks. That alone is no failure, if servers refuse the old code. */
+  get hasFailed(): boolean {
+    return this.findings.some(({ check }) => check !== 'lateRollback' || !this.#isVersionRaised);
+  }
+
+  get #isVersionRaised(): boolean {
+    const [current, previous] = this.#subjects;
+    return versionOf(current) > versionOf(previous);
+  }
+
+  get deployments(): readonly Deployment[] {
+    if (this.previous === undefined || this.#ownFinding) return [];
+    const failed = this.findings.map(({ check }) => check);
+    return deploymentsGiven(failed, this.#isVersionRaised);
+  }
+
+  /** Yields after each sequence. */
+  *run(seed: number, runs: number, maxLength: number): Generator<void> {
+    const random = new Random(seed);
+    for (let run = 0; run < runs && !this.#ownFinding; run++) {
+      const hasMalformed = hasMalformedRequests(run, runs);
+      const events = randomSequence(this.current.requests, random, maxLength, hasMalformed);
+      this.#count(events);
+      if (this.#samples.length < SEQUENCES_IN_OTHER_PROCESS) this.#samples.push(events);
+      this.#try('class', this.#checkClass, events);
+      if (this.previous && !this.#ownFinding && run % COMPARISON_INTERVAL === 0)
+        this.#compareVersions(this.previous, random, maxLength);
+      yield;
+    }
+  }
+
+  /** Repeats some sequences in a process whose module state is fresh. The shortest go first. */
+  compareProcesses(): void {
+    if (this.#ownFinding) return;
+    const found = this.#differenceBetweenProcesses(this.#samples);
+    if (found === undefined) return;
+    // Starting a process is slow, so all shorter candidates are tried in one.
+    const { events } = found;
+    const last = events.slice(-1);
+    const candidates = [[], last, ...events.slice(0, -1).map((event) => [event, ...last])];
+    const shorter = events.length > 1 ? this.#differenceBetweenProcesses(candidates) : undefined;
+    this.#findings.set('process', { ...(shorter ?? found), check: 'process' });
+  }
+
+  replay(name: string, events: Sequence): Finding | undefined {
+    const [current, previous] = this.#subjects;
+    const checks = new Map<string, Check>(
+      Object.entries({
+        class: this.#checkClass,
+        ...oldRequestChecks(previous, current),
+        ...newRequestChecks(previous, current),
+      }),
+    );
+    const check = checks.get(name);
+    if (!check && name !== 'process') throw new UsageError(`There is no check "${name}"`);
+    const found = check
+      ? attempt(this.#subjects, check, events)
+      : this.#differenceBetweenProcesses([events]);
+    return found && { ...found, check: name };
+  }
+
+  readonly #checkClass: Check = (events) => {
+    const transcript = checkReplicas(this.#subjects[0], events);
+    const { service, application } = this.current;
+    if (application) runEvents(checkedService(service, application, { every: 1 }), events);
+    if (events.some((event) => event.type === 'ask' && event.isMalformed)) return;
+    const { states, replies } = this.seen;
+    if (states.size < 2) states.add(stateIn(transcript));
+    for (const { bytes } of repliesIn(transcript)) if (replies.size < 2) replies.add(bytes);
+  };
+
+  #count(events: Sequence): void {
+    this.tally.sequences++;
+    for (const event of events) {
+      if (event.type === 'restore') this.tally.restarts++;
+      else {
+        this.tally.requests++;
+        if (event.isMalformed) this.tally.malformed++;
+      }
+    }
+  }
+
+  /** Keeps the first counterexample of each check. */
+  #try(name: string, check: Check, sequence: Sequence): void {
+    if (this.#findings.has(name)) return;
+    const found = shrunk(sequence, (events) => attempt(this.#subjects, check, events));
+    if (found !== undefined) this.#findings.set(name, { ...found, check: name });
+  }
+
+  #compareVersions({ requests }: Version, random: Random, maxLength: number): void {
+    const [current, previous] = this.#subjects;
+    const before = randomSequence(requests, random, maxLength).filter(({ type }) => type === 'ask');
+    const continuedWith = (source: RequestSource): Sequence => [
+      ...before,
+      { type: 'restore' },
+      ...randomSequence((id) => source(before.length + id, random), random, maxLength),
+    ];
+    const oldEvents = continuedWith(requests);
+    const newEvents = continuedWith(this.current.requests);
+    const { previous: checkPrevious, ...oldChecks } = oldRequestChecks(previous, current);
+    this.#try('class', this.#checkClass, oldEvents);
+    if (this.#ownFinding) return;
+    this.#try('previous', checkPrevious, oldEvents);
+    const mistake = this.#findings.get('previous')?.refusal;
+    // A sequence on which the previous version fails cannot be compared.
+    if (mistake?.clause === RULES.hangs.clause) return;
+    if (mistake && attempt(this.#subjects, checkPrevious, oldEvents)) return;
+    this.tally.comparisons++;
+    for (const [name, check] of Object.entries(oldChecks)) this.#try(name, check, oldEvents);
+    for (const [name, check] of Object.entries(newRequestChecks(previous, current)))
+      this.#try(name, check, newEvents);
+    if (this.ambiguousRequest) return;
+    const found = attempt(this.#subjects, this.#findAmbiguousRequest, newEvents);
+    if (found?.refusal.clause === RULES.hangs.clause)
+      this.#findings.set('previous', { ...found, check: 'previous' });
+  }
+
+  /** Such a request is a changed rule if old clients send it, although their generator does not. */
+  readonly #findAmbiguousRequest: Check = (events) => {
+    const [current, previous] = this.#subjects;
+    const replies = repliesIn(transcriptOf(previous, events));
+    const { step = 0 } = firstMismatch(replies, transcriptOf(current, events)) ?? {};
+    const event = events[step - 1];
+    const stateAt = (end: number) => stateIn(transcriptOf(previous, events.slice(0, end)));
+    if (event?.type === 'ask' && stateAt(step - 1) !== stateAt(step))
+      this.ambiguousRequest = event.request;
+  };
+
+  /** Returns the shortest prefix of a sequence that has different outputs. */
+  #differenceBetweenProcesses(sequences: readonly Sequence[]): Counterexample | undefined {
+    const [subject] = this.#subjects;
+    const sorted = sequences.toSorted((a, b) => a.length - b.length);
+    const found = this.#otherProcess(sorted).flatMap((actual, index) => {
+      const check: Check = (events) =>
+        requireSame(subject, RULES.otherProcess, transcriptOf(subject, events), actual);
+      return attempt([subject], check, sorted[index] ?? []) ?? [];
+    });
+    return found
+      .map(({ refusal, events }) => ({ refusal, events: events.slice(0, refusal.place.step) }))
+      .sort((a, b) => a.events.length - b.events.length)[0];
+  }
+}

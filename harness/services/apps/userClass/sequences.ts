@@ -1,0 +1,92 @@
+/** # Random sequences of events for a service class */
+import { types } from 'node:util';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import type { Random } from '../../../simulation/random.ts';
+import { OutsideCallError } from '../../../simulation/supervision/outsideCalls.ts';
+import type { RequestGenerator } from '../../../system/system.ts';
+import { sourceOf, withoutOutsideInput } from './guardedClass.ts';
+import type { ClassEvent, Sequence } from './transcript.ts';
+
+export const DEFAULT_RUNS = 1_000;
+export const DEFAULT_LENGTH = 200;
+
+/** Returns a valid request. `id` is unique in its sequence. */
+export type RequestSource = (id: number, random: Random) => Uint8Array;
+
+/** The source throws a UsageError if the generator fails, which is no mistake of the service. */
+export const requestsOf =
+  (generator: RequestGenerator): RequestSource =>
+  (id, random) => {
+    try {
+      const request: unknown = withoutOutsideInput(() =>
+        generator({ id, choose: (options) => random.pick(options) }),
+      );
+      if (types.isUint8Array(request)) return new Uint8Array(request);
+    } catch (error) {
+      const problem =
+        error instanceof OutsideCallError
+          ? `uses ${error.callee ?? 'a promise'}; use only \`id\` and \`choose\`, so that a seed repeats its requests`
+          : `throws ${error}`;
+      const source = sourceOf(error);
+      throw new UsageError(
+        `The generator of requests${source ? `, at ${source},` : ''} ${problem}`,
+      );
+    }
+    throw new UsageError('The generator of requests must return a Uint8Array');
+  };
+
+/** Frequent restarts expose short-lived state. Rare ones leave a wrongly restored instance time to show it. */
+const RESTORE_RATES = [0.03, 0.1, 0.4];
+const MALFORMED_RATE = 0.2;
+
+/** Most sequences are much shorter than `maxLength`. */
+export function randomSequence(
+  requests: RequestSource,
+  random: Random,
+  maxLength: number,
+  hasMalformed = false,
+): Sequence {
+  const length = 1 + Math.floor(maxLength * random.fraction() ** 5);
+  const restoreRate = random.pick(RESTORE_RATES);
+  let id = 0;
+  return Array.from({ length }, (): ClassEvent => {
+    if (random.happens(restoreRate)) return { type: 'restore' };
+    const request = requests(++id, random);
+    if (!hasMalformed || !random.happens(MALFORMED_RATE)) return { type: 'ask', request };
+    const malformed = random.pick([truncated, withOtherByte, withOtherJson])(request, random);
+    return { type: 'ask', request: malformed, isMalformed: true };
+  });
+}
+
+const VALID_RUNS = 100;
+
+/** The first sequences are valid, so that a mistake which ordinary clients would meet is reported first. */
+export const hasMalformedRequests = (run: number, runs: number): boolean =>
+  run >= Math.min(VALID_RUNS, runs / 2) && run % 2 === 1;
+
+const truncated = (request: Uint8Array, random: Random): Uint8Array =>
+  request.slice(0, random.below(request.length));
+
+function withOtherByte(request: Uint8Array, random: Random): Uint8Array {
+  const bytes = [...request];
+  bytes[random.below(bytes.length + 1)] = random.below(256);
+  return Uint8Array.from(bytes);
+}
+
+const JSON_VALUES = [undefined, null, true, -1, 0.5, '', 'text', [], {}];
+
+/** Replaces or removes one value. Damaged bytes rarely get past a JSON parser. */
+function withOtherJson(request: Uint8Array, random: Random): Uint8Array {
+  const replace = (value: unknown): unknown => {
+    const entries = typeof value === 'object' ? Object.entries(value ?? {}) : [];
+    if (entries.length === 0 || random.happens(0.2)) return random.pick(JSON_VALUES);
+    const [key, field] = random.pick(entries);
+    return Object.assign(Object(value), { [key]: replace(field) });
+  };
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(request));
+    return new TextEncoder().encode(JSON.stringify(replace(value)));
+  } catch {
+    return Uint8Array.from({ length: random.below(40) }, () => random.below(256));
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * # A service class as its own specification
+ *
+ * Runs the class on its serialised state. If the class breaks a rule, the trace checker sees a replica that deviates from
+ * the protocol. Such a violation is reported as the service's if it concerns a reply or the service's state, or if a
+ * recent request has another result when it is executed again.
+ */
+import type { ServiceClass } from '../../../impl/apps/service.ts';
+import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
+import {
+  ApplicationViolation,
+  BoundaryViolation,
+} from '../../../refinement/framework/violation.ts';
+import {
+  type Application,
+  application,
+  type HandleResult,
+} from '../../../spec/apps/application.ts';
+import type { Bytes } from '../../../spec/framework/bytes.ts';
+import { equal } from '../../../spec/framework/equal.ts';
+import { ClassViolation, GuardedClass } from '../apps/userClass/guardedClass.ts';
+import { RULES } from '../apps/userClass/rules.ts';
+
+interface Execution {
+  readonly service: ServiceClass;
+  readonly state: Bytes;
+  readonly request: Bytes;
+  /** Absent if the class threw. */
+  result?: HandleResult<Bytes>;
+}
+
+const RECENT_EXECUTIONS = 32;
+
+export class ClassAsSpecification {
+  readonly #service: ServiceClass;
+  readonly #recent: Execution[] = [];
+
+  constructor(service: ServiceClass) {
+    this.#service = service;
+  }
+
+  application(service = this.#service): Application {
+    const initial = service.initialize();
+    return application<Bytes>({
+      name: service.serviceName,
+      initial: toBytes(initial.serialize()),
+      handle: (state, request) => {
+        const execution: Execution = { service, state, request };
+        if (this.#recent.push(execution) > RECENT_EXECUTIONS) this.#recent.shift();
+        execution.result = execute(execution);
+        return execution.result;
+      },
+      serialize: (state) => state,
+      deserialize(bytes) {
+        try {
+          return toBytes(service.deserialize(ofBytes(bytes)).serialize());
+        } catch {
+          return undefined;
+        }
+      },
+      ...(initial.reads && {
+        reads: (request: Bytes) => initial.reads?.(ofBytes(request)) === true,
+      }),
+      ...(service.limitedTo && {
+        limitedTo: (bytes: number) => this.application(service.limitedTo?.(bytes)),
+      }),
+    });
+  }
+
+  blame(error: unknown, step: number): BoundaryViolation | undefined {
+    const violation = error instanceof BoundaryViolation ? error : undefined;
+    const suspects = this.#recent.filter((each) => !each.result || (violation && !repeats(each)));
+    if (suspects.length === 0 && !concernsService(error)) return undefined;
+    const broken = [...suspects, ...this.#recent].map(brokenRule).find(Boolean);
+    const subject = new GuardedClass(this.#service);
+    subject.step = violation?.place.step ?? step;
+    const difference = concernsService(error) ? error.difference : undefined;
+    const blamed = subject.violation(RULES.trace, { ...broken?.evidence, difference });
+    blamed.place = violation?.place ?? blamed.place;
+    return blamed;
+  }
+}
+
+/** The counterpart of `blame` for a class that has a separate specification. */
+export function blameDeviation(error: unknown): BoundaryViolation | undefined {
+  if (!concernsService(error)) return undefined;
+  const failed = 'the service has the replies and states of its `application`';
+  const violation = new ApplicationViolation(error.place, { failed }, error.difference);
+  return violation.withDetails([`    ${RULES.trace.advice}`]);
+}
+
+const concernsService = (error: unknown): error is BoundaryViolation =>
+  error instanceof BoundaryViolation && /\.(?:reply|app)\b/.test(error.difference?.path ?? '');
+
+function execute({ service, state, request }: Execution): HandleResult<Bytes> {
+  const instance = service.deserialize(ofBytes(state));
+  const reply = toBytes(instance.handleRequest(ofBytes(request)));
+  return { state: toBytes(instance.serialize()), reply };
+}
+
+function repeats(execution: Execution): boolean {
+  try {
+    return equal(execute(execution), execution.result);
+  } catch {
+    return false;
+  }
+}
+
+/** Executes the request again, to locate a throw, a clock or random numbers. */
+function brokenRule({ service, state, request }: Execution): ClassViolation | undefined {
+  const subject = new GuardedClass(service);
+  try {
+    subject.initialize();
+    const instance = subject.restore('deserialize', [state]);
+    subject.handle(instance, ofBytes(request));
+    subject.serialize(instance);
+    return undefined;
+  } catch (error) {
+    if (error instanceof ClassViolation) return error;
+    throw error;
+  }
+}
