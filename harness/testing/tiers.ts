@@ -54,6 +54,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/testing/mutants/livenessMutants.process.test.ts': { deep: 600 },
     'harness/testing/mutants/wrongProofs.process.test.ts': { deep: 150 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },
+    'impl/resp/redisClients.process.test.ts': { gate: 50 },
   };
 
 export const budgetOf = (file: string): number =>

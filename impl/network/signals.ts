@@ -13,7 +13,7 @@
  * | `part` | a server | the payload continues a message whose length is the value |
  * | `busy` | a server | the client's requests wait for data in transit, so resending them would not help |
  * | `abandon` | a client | it no longer waits for requests whose sequence numbers are below the value |
- * | `compare` | a replica | the payload is a message of `impl/rsl/comparison.ts` |
+ * | `compare` | a replica | the payload is a message of `impl/server/comparison.ts` |
  *
  * A signal of an unknown kind is ignored.
  */

@@ -22,7 +22,7 @@ import { messageOf } from '../trace/traceFile.ts';
 import type { Batch } from './batch.ts';
 import { replayBatch } from './executor.ts';
 import type { SavedState } from './journal.ts';
-import { type Message } from './messages.ts';
+import type { Message } from './messages.ts';
 import { captureExecutor, restoreSnapshot, type SnapshotContext } from './snapshot.ts';
 import { adoptState, type StateTransferContext } from './stateTransfer.ts';
 

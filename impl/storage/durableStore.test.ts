@@ -86,9 +86,9 @@ describe('a durable store', () => {
     const disk = new SimulatedDisk();
     DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());
     const manifest = readManifest(disk) as Manifest;
-    runStepsSync(writeManifest(disk, { ...manifest, format: 6 }));
+    runStepsSync(writeManifest(disk, { ...manifest, format: 7 }));
     expect(tryRecover(disk)).toMatch(
-      /has format 6, and this release reads 1 to 5; start the server/,
+      /has format 7, and this release reads 1 to 6; start the server/,
     );
   });
 

@@ -60,6 +60,9 @@ export interface Manifest extends StoreIdentity {
  */
 export const LATEST_FORMAT = 6;
 
+/** The first format that has several requests in one message. Every replica needs it. */
+export const BATCHED_FORMAT = 3;
+
 /** The first format that has {@link Manifest.requestsVersion}. */
 export const VERSIONED_FORMAT = 4;
 

@@ -1,3 +1,4 @@
+// @module-tag deep
 /** # Proofs of false statements that exploit a difference between a value and its formula */
 import { afterAll, expect, test } from 'vitest';
 import { added, has, identical, withFacts } from '../../../refinement/framework/proof/facts.ts';

@@ -168,6 +168,15 @@ export const hasPendingRequest = ({ election }: ProtocolReplica, name: EndPoint)
     ({ client }) => client === name,
   );
 
+/** Some behaviours keep the log of a user's service. The code never changes, so recovery must accept it. */
+const CHECKED_REPLAY = { hasChecksums: true, warn() {} };
+
+/** Forged messages of the implementation are bytes, and name these clients. */
+const IMPL_FORGERIES = {
+  clients: [hexClientName(1), hexClientName(2), ...HEX_STRANGERS],
+  inBytes: true,
+};
+
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
@@ -181,11 +190,8 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const clientName = isImpl ? hexClientName : (index: number) => `client${index}`;
   const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
-  const forgeryContext = isImpl
-    ? { clients: [hexClientName(1), hexClientName(2), ...HEX_STRANGERS], inBytes: true }
-    : {};
-  // Some behaviours keep the log of a user's service. The code never changes, so recovery must accept it.
-  const replay = config.steadyDelays ? { hasChecksums: true, warn() {} } : undefined;
+  const forgeryContext = isImpl ? IMPL_FORGERIES : {};
+  const replay = config.steadyDelays ? CHECKED_REPLAY : undefined;
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class remembers its first violation, so each replica gets its own.
     const checked = checkedService(service, application);

@@ -67,6 +67,8 @@ test('clients use every request and condition of the store; add a new one to ses
 });
 
 const UNUSED_OPTIONS = {
+  acceptreplay: "it is only for a user's service",
+  checksums: 'it only turns off a check that the audit relies on',
   compatible: 'it excludes data=; host campaigns have --compatible',
   overwrite: 'it would discard a trace that the checker needs',
 };
@@ -89,5 +91,7 @@ test.for([
   // All servers share the code of the Redis port.
   const shared = STORE.flatMap(optionsOf).filter((key) => key.startsWith('resp'));
   const used = [...shared, ...(name === 'store' ? STORE : scenariosOf(name)).flatMap(optionsOf)];
-  expect(unused(keys, used).sort()).toEqual(Object.keys(UNUSED_OPTIONS));
+  expect(unused(keys, used).sort()).toEqual(
+    Object.keys(UNUSED_OPTIONS).filter((key) => keys.includes(key)),
+  );
 });

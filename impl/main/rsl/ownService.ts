@@ -11,18 +11,37 @@ import { StoreService } from '../../apps/store.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import type { Storage } from '../../framework/durable.ts';
 import type { ReplicaOptions } from '../../rsl/replica.ts';
+import { BATCHED_FORMAT, CHECKSUMS_FORMAT } from '../../storage/manifest.ts';
 
 /** A user's service may have the name of a built-in one. */
 export const isOwnService = ({ initialize }: ServiceClass): boolean =>
   [CounterService, KeyValueService, StoreService].every((each) => each.initialize !== initialize);
 
+interface Options {
+  readonly data?: string;
+  readonly checksums?: boolean;
+  readonly acceptreplay?: number;
+}
+
+/** Throws a {@link UsageError} if `acceptreplay=` could not be recorded in that format. */
+export function dataFormatOf(
+  service: ServiceClass,
+  { data, checksums = true, acceptreplay }: Options,
+): number {
+  if (isOwnService(service) && checksums && data !== undefined) return CHECKSUMS_FORMAT;
+  if (acceptreplay === undefined) return BATCHED_FORMAT;
+  throw new UsageError('acceptreplay= is only for your own service, with data= and checksums=true');
+}
+
 /** Throws a {@link UsageError} if a later version of the service has written the data. */
 export function replayOptions(
-  { serviceName, requestsVersion = 1 }: ServiceClass,
+  service: ServiceClass,
   { requestsVersion: storedVersion = 1 }: Storage,
-  { checksums = true, acceptreplay }: { checksums?: boolean; acceptreplay?: number },
+  { checksums = true, acceptreplay }: Options,
   warn: (warning: string) => void,
 ): ReplicaOptions['replay'] {
+  if (!isOwnService(service)) return undefined;
+  const { serviceName, requestsVersion = 1 } = service;
   if (storedVersion > requestsVersion) {
     throw new UsageError(
       `The data of ${serviceName} has requests or a state of version ${storedVersion}, and this code has requestsVersion `

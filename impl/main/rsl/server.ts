@@ -21,11 +21,11 @@ import {
 } from '../../identity/identity.ts';
 import { deleteKeyFile } from '../../identity/keyFile.ts';
 import { respSettings } from '../../resp/options.ts';
-import { ReplicaComparison } from '../../rsl/comparison.ts';
 import type { MembershipOptions } from '../../rsl/membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
 import { REPLICA_CREATED, Replica, type ReplicaObserver } from '../../rsl/replica.ts';
 import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
+import { ReplicaComparison } from '../../server/comparison.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
 import type { RequestObserver, ServerSettings } from '../../server/serverSettings.ts';
@@ -37,9 +37,8 @@ import {
   memoryOfProcess,
   storedStateBytes,
 } from '../../server/stateBudget.ts';
-import { CHECKSUMS_FORMAT } from '../../storage/manifest.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
-import { isOwnService, replayOptions } from './ownService.ts';
+import { dataFormatOf, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';
 import { storeExtension } from './storeExtension.ts';
 
@@ -95,12 +94,6 @@ export async function runRslServer(
   const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
   const { parameters, progress = false, safeguard = true, checksums = true } = parsed;
-  const isOwn = isOwnService(serviceClass);
-  const checksReplay = isOwn && checksums && data !== undefined;
-  if (parsed.acceptreplay !== undefined && !checksReplay)
-    throw new UsageError(
-      'acceptreplay= is only for your own service, with data= and checksums=true',
-    );
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
@@ -118,7 +111,7 @@ export async function runRslServer(
       acceptClients: true,
       longestMessage,
       longestRequest: MAX_CLIENT_MESSAGE_BYTES,
-      dataFormat: checksReplay ? CHECKSUMS_FORMAT : 3,
+      dataFormat: dataFormatOf(serviceClass, parsed),
       parameters: data === undefined ? parameters : { ...parameters, durable: true },
       members,
       sharedOptions: { ...asOptions(parameters, PARAMETERS), ...(restored && { restored }) },
@@ -136,20 +129,11 @@ export async function runRslServer(
         (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
       },
       createHost: (announce, flow, storage, requests) => {
-        const stateTooLarge = warnOfLargeState(announce);
-        const leads = (): void => announce(LEADER_LINE);
         const logger = progress ? progressLogger(service, announce) : undefined;
-        const observer = { ...combineObservers(logger, requests), stateTooLarge, leads };
-        const replay = isOwn
-          ? storage && replayOptions(serviceClass, storage, parsed, warn)
-          : undefined;
-        const args = [
-          me.endPoint,
-          replicas,
-          parameters,
-          initial.serviceClass,
-          { flow, observer, longestMessage, members, replay, ...(storage && { storage }) },
-        ] as const;
+        const observer = { ...combineObservers(logger, requests), ...eventLogger(announce) };
+        const replay = storage && replayOptions(serviceClass, storage, parsed, warn);
+        const context = { flow, observer, longestMessage, members, replay, storage };
+        const args = [me.endPoint, replicas, parameters, initial.serviceClass, context] as const;
         const replica = new Replica(...args);
         REPLICA_CREATED.emit(replica, args, service.friendlyName);
         return replica;
@@ -162,13 +146,17 @@ export async function runRslServer(
 const compareReplicas: ServerSettings['watchHost'] = (host, transport, log) =>
   new ReplicaComparison(host as Replica, transport, (warning) => log(`WARNING - ${warning}`));
 
-function warnOfLargeState(print: (line: string) => void): (reason: string) => void {
+/** Prints the rare events of a replica. */
+function eventLogger(print: (line: string) => void): ReplicaObserver {
   const warnings = new RateLimitedLog(print);
-  return (reason) =>
-    warnings.line(
-      'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
-        + `service is too large to be handed over: ${reason}`,
-    );
+  return {
+    leads: () => print(LEADER_LINE),
+    stateTooLarge: (reason) =>
+      warnings.line(
+        'WARNING - A replica has fallen behind and cannot catch up, because the state of the '
+          + `service is too large to be handed over: ${reason}`,
+      ),
+  };
 }
 
 /** Printed when a replica becomes the leader. */

@@ -6,6 +6,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
+import { stateChecksum } from '../../../../impl/apps/checksum.ts';
 import type { Service, ServiceClass } from '../../../../impl/apps/service.ts';
 import {
   deserializeInSteps,
@@ -97,6 +98,14 @@ export class GuardedClass {
     const chunks = { [Symbol.iterator]: () => iterator };
     return () =>
       this.#call(method, () => Array.from(chunks, (chunk) => toBytes(this.#requireBytes(chunk))));
+  }
+
+  /** Starts the checksum that replicas compare. Returns a function that completes it. */
+  checksum(service: Service): () => number {
+    const method = service.checksumInSteps ? 'checksumInSteps' : 'snapshot';
+    const steps = this.#call(method, () => stateChecksum(service));
+    const first = this.#call(method, () => steps.next());
+    return () => (first.done ? first.value : this.#call(method, () => runToCompletion(steps)));
   }
 
   restore(method: RestoreMethod, chunks: readonly Bytes[]): Service {

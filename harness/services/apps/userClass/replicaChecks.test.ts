@@ -45,6 +45,16 @@ test.each<[string, keyof typeof RULES, number, JsonOptions]>([
       },
     },
   ],
+  [
+    'a varying snapshot',
+    'checksum',
+    1,
+    {
+      members: (state) => ({
+        snapshot: () => [toJson(state), Buffer.alloc(shared.count++ % 2, ' ')].values(),
+      }),
+    },
+  ],
   ['a wrong snapshot', 'restoreMethods', 2, { members: () => ({ snapshot: () => [].values() }) }],
   [
     'a lazy snapshot',

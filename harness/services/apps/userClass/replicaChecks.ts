@@ -53,6 +53,13 @@ export function checkReplicas(
     if (subject.serviceClass[method])
       compare({ ...RULES.restoreMethods, method }, restarting(subject, method, 'snapshot'));
   }
+  if (initial.snapshot ?? initial.checksumInSteps) {
+    const checks: (() => void)[] = [];
+    compare(RULES.checksum, {
+      restart: after((service) => checks.push(openChecksum(subject, service))),
+    });
+    for (const check of checks) check();
+  }
   return expected;
 }
 
@@ -104,5 +111,15 @@ function openSnapshot(subject: GuardedClass, service: Service): () => void {
   return () => {
     const actual = subject.serialize(subject.restore('deserialize', readChunks()));
     requireSameBytes(subject, RULES.snapshotIsolated, expected, actual);
+  };
+}
+
+/** Starts a checksum. Returns a function that completes it, and compares it with that of a restored copy. */
+function openChecksum(subject: GuardedClass, service: Service): () => void {
+  const copy = subject.restore('deserialize', [subject.serialize(service)]);
+  const expected = subject.checksum(copy)();
+  const complete = subject.checksum(service);
+  return () => {
+    if (complete() !== expected) throw subject.violation(RULES.checksum);
   };
 }

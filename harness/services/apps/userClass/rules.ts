@@ -64,6 +64,11 @@ export const RULES = {
     advice: 'Replicas take snapshots at different times. Look for a sort in place.',
     method: 'serialize',
   },
+  checksum: {
+    clause: 'equal states have equal checksums',
+    advice:
+      'Replicas would report that they differ. Give `snapshot` a fixed order, or let `checksumInSteps` ignore it.',
+  },
   readWrites: {
     clause: 'a read-only request does not change the service',
     advice: 'Only the leader executes it. Remove the write, or return false from `reads`.',

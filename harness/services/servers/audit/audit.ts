@@ -4,15 +4,16 @@
  * A request repairs much: it wakes a lagging replica, starts an election, or flushes a queue. So the audit sends none.
  * It reads the servers' memory until each condition holds, or the time for recovery is over.
  */
+
+import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chunksChecksum } from '../../../../impl/apps/checksum.ts';
 import type { StoreStateMachine } from '../../../../impl/apps/store.ts';
-import { ROUND_INTERVAL_MS } from '../../../../impl/rsl/comparison.ts';
+import { ROUND_INTERVAL_MS } from '../../../../impl/server/comparison.ts';
 import type { SimProgram } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { RECOVERY_MS } from '../deployments.ts';
-import { pick } from '../scripts/script.ts';
 import { leakedHandles, resetHalfOpen } from './handles.ts';
 import { type ServerView, unobserved, viewsOf } from './serverView.ts';
 import { backlogs, differingReplicas, laggingReplicas, unfinishedMoves } from './states.ts';
@@ -101,7 +102,7 @@ export class Audit {
   async #checkPlantedDivergence(): Promise<void> {
     // A server of an earlier release compares nothing.
     const views = this.#views.filter(({ replica }) => replica?.observer.executed !== undefined);
-    const replica = pick(views)?.replica;
+    const replica = views[randomInt(Math.max(1, views.length))]?.replica;
     if (replica === undefined) return;
     const othersAreMajority = views.length - 1 > (replica.membership.others.length + 1) / 2;
     if (!othersAreMajority) return;

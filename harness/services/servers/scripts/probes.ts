@@ -10,9 +10,9 @@ import {
   type ProbeListener,
   type Tap,
 } from '../../../../impl/framework/probes.ts';
-import { DIVERGENCE_FOUND } from '../../../../impl/rsl/divergence.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
+import { DIVERGENCE_FOUND } from '../../../../impl/server/divergence.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
 import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
 import type { Shell } from '../../../programs/world/shell.ts';

@@ -10,7 +10,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { Tap } from '../framework/probes.ts';
 import type { Transport } from '../network/transport.ts';
-import { formatRange, type OperationRange } from './replayCheck.ts';
+import { formatRange, type OperationRange } from '../rsl/replayCheck.ts';
 
 export const DIVERGENCE_FOUND = new Tap<[replicas: readonly EndPoint[], warning: string]>(
   'divergenceFound',

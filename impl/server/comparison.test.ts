@@ -3,8 +3,8 @@ import { fc, test } from '@fast-check/vitest';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
 import { type BankCode, bankService } from '../../harness/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { DEFAULT } from '../rsl/parameters.ts';
 import { ReplicaComparison } from './comparison.ts';
-import { DEFAULT } from './parameters.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
