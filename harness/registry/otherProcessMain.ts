@@ -42,7 +42,7 @@ const { userClass } = await importSystem(module);
 if (userClass === undefined) process.exit(2);
 const subject = asDeployed(userClass);
 
-/** A violation takes the place of the reply, so that the transcripts differ there. */
+/** A violation replaces the reply, so that the transcripts differ there. */
 function transcriptOrViolation(events: Sequence): Transcript {
   try {
     return transcriptOf(subject, events);

@@ -43,7 +43,7 @@ export interface OperationRange {
 export const formatRange = ({ from, to }: OperationRange): string =>
   to - from === 1 ? `operation ${from}` : `operations ${from} to ${to - 1}`;
 
-/** Takes the place of the service while the replayed state is invalid. */
+/** Replaces the service while the replayed state is invalid. */
 class InvalidState implements Service {
   /** The message if the server refuses to start. */
   readonly reason: string;

@@ -1,7 +1,7 @@
 /**
  * # Running replicas compare their replies and states
  *
- * Paxos gives all replicas the same log. They diverge all the same if the service is not deterministic, if its code
+ * All replicas execute the same log. They still diverge if the service is not deterministic, if its code
  * differs between them, or if memory is corrupted.
  *
  * So once a second the leader announces a *round* at the next operation that it will propose. The announcement overtakes
