@@ -9,6 +9,7 @@
 import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
 import { createCerts } from '../../../impl/identity/createCerts.ts';
@@ -76,7 +77,11 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     }
     await until(areCheckpointed);
   },
-  own: (serviceFile) => WORKLOADS.counter(serviceFile),
+  async own(serviceFile) {
+    await WORKLOADS.counter(serviceFile);
+    // A truncation that is on disk at the stop, but not yet in memory, would be missing from the expected state.
+    await sleep(1_000);
+  },
   async kv(serviceFile) {
     const client = await KvClient.connect(serviceFile);
     for (let key = 0; key < 20; key++) await client.set(`key${key % 12}`, `value ${key}`);
