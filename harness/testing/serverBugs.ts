@@ -33,9 +33,12 @@ export const SERVER_BUGS = {
   },
   'a Redis command is submitted again when its reply is late': {
     file: 'impl/resp/storeKeyspace.ts',
-    find: 'client.request(encodeRequest(request), settlement, {',
-    replace: `const again = () => queueMicrotask(() => client.request(encodeRequest(request), settlement));
-      client.request(encodeRequest(request), { ...settlement, reject: again }, { timeout: 1000,`,
+    find: `reject: (error) => settle(errorFromException(error)),
+      },
+      {`,
+    replace: `reject: () => queueMicrotask(() => { this.#inFlight--; this.#submit({ request, reads, done }); }),
+      },
+      { timeout: 1000,`,
   },
   'each attempt to connect has a look-up of its own': {
     file: 'impl/network/sharedLookups.ts',

@@ -52,6 +52,8 @@ export interface Service {
   readonly usedBytes?: number;
   /** The number of requests rejected so far for exceeding the budget. Servers report it to operators. */
   readonly requestsRefused?: number;
+  /** The number of operations executed so far, if a request may have many. Snapshots then bound their replay. */
+  readonly operationsExecuted?: number;
   /** Overrides a smaller `cachedreplies=`. It must depend only on the state, and never decrease. */
   readonly minCachedReplies?: number;
 }

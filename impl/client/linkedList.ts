@@ -49,6 +49,16 @@ export class LinkedList<Item> {
     return node;
   }
 
+  addFirst(item: Item): ListNode<Item> {
+    const node = new ListNode(item, undefined);
+    node.after = this.#first;
+    if (this.#first === undefined) this.#last = node;
+    else this.#first.before = node;
+    this.#first = node;
+    this.#length++;
+    return node;
+  }
+
   /** Has no effect if the node was already deleted. */
   delete(node: ListNode<Item> | undefined): void {
     if (!node?.isListed) return;

@@ -48,6 +48,12 @@ export function atEndOfTurn(timers: Timers, callback: () => void): void {
   else timers.soon(callback);
 }
 
+/** Like {@link atEndOfTurn}, but also after the promises that are settled outside of a microtask. */
+export function afterPromises(timers: Timers, callback: () => void): void {
+  if (timers.soon === undefined) void Promise.resolve().then(() => process.nextTick(callback));
+  else timers.soon(callback);
+}
+
 /**
  * Like `AbortSignal.timeout`, but supports delays of months, which that would abort immediately. Does not keep the
  * process alive.

@@ -18,8 +18,8 @@ const TOO_LONG = new ErrorReply(
 export class KeyValueKeyspace extends StoreKeyspace {
   override readonly hasTransactions = false;
 
-  override connect(): Keyspace {
-    const store = super.connect();
+  override connect(signal?: AbortSignal): Keyspace {
+    const store = super.connect(signal);
     return {
       execute(request, onReply) {
         const done: typeof onReply = (reply) =>

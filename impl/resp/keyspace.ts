@@ -30,8 +30,8 @@ export interface Keyspace {
 /** A service, shared by all connections. */
 export interface KeyspaceOwner {
   readonly store?: StoreFeatures | undefined;
-  /** Returns the keyspace for a new connection. */
-  connect(): Keyspace;
+  /** Returns the keyspace for a new connection. `signal` withdraws its requests. */
+  connect(signal?: AbortSignal): Keyspace;
   /** Fails all requests in flight. */
   close(): void;
 }

@@ -69,9 +69,15 @@ export class RequestReader {
     return this.#partial.length + (this.#missing > 0 ? this.#cost - (this.#length ?? 0) : 0);
   }
 
-  /** Supplies the next chunk. Call only after {@link next} has returned `undefined`. */
+  /** The number of bytes that were fed, and that {@link next} has not reached. */
+  get unreadBytes(): number {
+    return this.#chunk.length - this.#offset;
+  }
+
+  /** Supplies the next chunk. */
   feed(chunk: Buffer): void {
-    this.#chunk = chunk;
+    this.#chunk =
+      this.unreadBytes > 0 ? Buffer.concat([this.#chunk.subarray(this.#offset), chunk]) : chunk;
     this.#offset = 0;
   }
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { memoryRedisPort } from '../../harness/testing/servers/memoryRedisPort.ts';
 import { FAILURES } from '../apps/storeMessages.ts';
-import { ClientClosedError } from '../client/errors.ts';
+import { ClientClosedError, RequestAbortedError } from '../client/errors.ts';
 import { errorFromException } from './keyspace.ts';
 import { respSettings } from './options.ts';
 import { WORD_COST } from './requestReader.ts';
@@ -24,10 +24,13 @@ async function serve(settings) {
   const close = vi.fn(() => {
     for (const done of held.splice(0)) done(errorFromException(new ClientClosedError(true)));
   });
-  const port = await memoryRedisPort(
-    { connect: () => ({ execute: (_, done) => held.push(done) }), close },
-    settings,
-  );
+  const connect = (signal) => {
+    signal.addEventListener('abort', () =>
+      answer(errorFromException(new RequestAbortedError(true))),
+    );
+    return { execute: (_, done) => held.push(done) };
+  };
+  const port = await memoryRedisPort({ connect, close }, settings);
   return { ...port, held, answer, close, client: port.dial() };
 }
 
@@ -41,6 +44,21 @@ test('replies keep their order and share a write, also after the client has half
   await answer();
   expect([await client.send(), write.mock.calls.length]).toEqual(['$-1 +PONG $1 x', 1]);
   expect(client).toMatchObject({ destroyed: true, hasDelay: false });
+});
+
+test.each([
+  ['half-closed', (client) => client.push(null)],
+  ['reset', (client) => client.destroy()],
+])('the commands of a %s connection are withdrawn after 3 s without a reply', async (_, leave) => {
+  const { client, held } = await serve();
+  await client.send(repeat(20, 'SET a b'));
+  await client.send('SET a c');
+  await vi.advanceTimersByTimeAsync(10_000);
+  leave(client);
+  await vi.advanceTimersByTimeAsync(2_900);
+  expect(held).toHaveLength(16);
+  await vi.advanceTimersByTimeAsync(200);
+  expect([held.length, client.destroyed]).toEqual([0, true]);
 });
 
 test('the window of a pipeline starts small, and follows the size of the replies', async () => {
@@ -254,7 +272,7 @@ test('requests that were waiting are not executed after the connection breaks', 
 
 test('a paused connection that closes reads on, so that the client gets its last replies', async () => {
   const { client, answer } = await serve();
-  await client.send('WATCH a; QUIT');
+  await client.send(`WATCH a; QUIT; ECHO ${'x'.repeat(40_000)}`);
   expect(client.isPaused()).toBe(true);
   await answer({ type: 'status', revision: 1 });
   expect([await client.send(), client.isPaused()]).toEqual(['+OK +OK', false]);

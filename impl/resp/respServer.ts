@@ -207,11 +207,13 @@ export class RespServer implements ConnectionOwner {
   }
 
   #accept(socket: Socket): void {
+    const withdrawal = new AbortController();
     const connection = new RespConnection(
       socket,
       ++this.counters.connections,
       this,
-      this.#keys.connect(),
+      this.#keys.connect(withdrawal.signal),
+      () => withdrawal.abort(),
     );
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));

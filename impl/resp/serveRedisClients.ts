@@ -11,7 +11,7 @@ import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { Knob, Limit } from '../framework/probes.ts';
-import { systemTimers } from '../framework/timers.ts';
+import { systemTimers, type Timers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { createProof } from '../identity/proof.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
@@ -37,8 +37,11 @@ const MAX_IN_FLIGHT = new Knob(1024, {
   small: [1, 2],
 });
 
-/** The number of write transactions that may be in flight concurrently. */
+/** With the writer, one more request that writes may be in flight. */
 const TRANSACTION_CLIENTS = 2;
+
+/** Commands are merged after the input of all connections has been read. */
+const MERGING_TIMERS: Timers = { ...systemTimers, soon: (callback) => void setImmediate(callback) };
 
 /** How long subscribers wait for this server's replica to catch up with the leader, and how often they check; in milliseconds. */
 const CATCH_UP_MS = new Limit(10_000, {
@@ -71,7 +74,7 @@ const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
 
 async function storeClients(connect: () => Promise<NetworkFactory>): Promise<StoreClients> {
   const client = async (): Promise<RslClient> =>
-    RslClient.over(await connect(), systemTimers, { inFlight: MAX_IN_FLIGHT.value });
+    RslClient.over(await connect(), MERGING_TIMERS, { inFlight: MAX_IN_FLIGHT.value });
   const singles = Array.from({ length: TRANSACTION_CLIENTS }, client);
   const [reader, writer, ...others] = await Promise.all([client(), client(), ...singles]);
   return { reader, writer, singles: others };

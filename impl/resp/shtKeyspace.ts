@@ -25,8 +25,8 @@ export class ShtKeyspace implements KeyspaceOwner {
     this.#client = client;
   }
 
-  connect(): Keyspace {
-    return new TableConnection(this.#client);
+  connect(signal?: AbortSignal): Keyspace {
+    return new TableConnection(this.#client, signal);
   }
 
   close(): void {
@@ -39,8 +39,10 @@ class TableConnection implements Keyspace {
   readonly #client: ShtClient;
   /** The keys with a request in flight, each with its queue of waiting requests. */
   readonly #busy = new Map<bigint, (() => void)[]>();
+  readonly #signal: AbortSignal | undefined;
 
-  constructor(client: ShtClient) {
+  constructor(client: ShtClient, signal: AbortSignal | undefined) {
+    this.#signal = signal;
     this.#client = client;
   }
 
@@ -95,7 +97,12 @@ class TableConnection implements Keyspace {
     done: ReplyCallback,
     onValue: (value: Uint8Array | undefined) => void,
   ): void {
-    this.#client.requestValue(request, onValue, (error) => done(errorFromException(error)));
+    this.#client.requestValue(
+      request,
+      onValue,
+      (error) => done(errorFromException(error)),
+      this.#signal,
+    );
   }
 }
 

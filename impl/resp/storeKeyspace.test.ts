@@ -13,7 +13,8 @@ import {
 } from '../apps/storeMessages.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import type { Keyspace } from './keyspace.ts';
-import { ErrorReply } from './replies.ts';
+import { KeyValueKeyspace } from './keyValueKeyspace.ts';
+import type { ErrorReply } from './replies.ts';
 import { StoreKeyspace } from './storeKeyspace.ts';
 
 /** A store backed by the specification. */
@@ -32,11 +33,11 @@ class ModelStore {
   }
 }
 
-function setUp({ answer } = new ModelStore()) {
+function setUp({ answer } = new ModelStore(), Owner = StoreKeyspace) {
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
   const client = RslClient.over(replicas.network, timers);
-  const keys = new StoreKeyspace({ reader: client, singles: [client], writer: client });
+  const keys = new Owner({ reader: client, singles: [client], writer: client });
   replicas.connect(0);
   /** Flushes pending requests and advances the clock. */
   const pass = async (ms: number): Promise<void> => {
@@ -106,7 +107,9 @@ test('concurrent connections get the same replies as each would alone', async ()
 });
 
 test('concurrent requests are merged into one request to the service', async () => {
-  const { replicas, keys, pass } = setUp();
+  const model = new ModelStore();
+  model.answer(encodeManagement({ type: 'upgrade', version: 2 }));
+  const { replicas, keys, pass } = setUp(model);
   const replies: unknown[] = [];
   for (let client = 0; client < 50; client++) {
     submit(keys.connect(), [{ type: 'add', key: 'n', amount: 1n }], replies);
@@ -147,33 +150,46 @@ test('concurrent requests each run with the rights of their own user', async () 
   );
 });
 
-test('reads with lost replies are retried, but writes are not', async () => {
-  const { replicas, keys, pass } = setUp();
-  const replies: unknown[][] = [[], [], []];
-  const requests: readonly (readonly StoreRequest[])[] = [
-    [
-      { type: 'get', key: 'a' },
-      { type: 'length', key: 'b' },
-    ],
-    [{ type: 'add', key: 'n', amount: 1n }],
-    [{ type: 'get', key: 'n' }],
+const GET = { type: 'get', key: 'k' };
+const SET = { type: 'set', key: 'k', value: 'abc' };
+
+test('a connection changes its client only while it has no command in flight', async () => {
+  const sent = [];
+  const [reader, single, writer] = ['reader', 'single', 'writer'].map((name) => ({
+    inFlight: 0,
+    request: (_, { resolve }) => sent.push({ name, resolve }),
+  }));
+  const keys = new StoreKeyspace({ reader, singles: [single], writer });
+  const connection = keys.connect();
+  const clientsFor = async (requests, target = connection) => {
+    const before = sent.length;
+    submit(target, requests, []);
+    await turn();
+    return sent.slice(before).map(({ name }) => name);
+  };
+  expect(await clientsFor([GET])).toEqual(['reader']);
+  expect(await clientsFor([SET, GET])).toEqual([]);
+  sent[0].resolve(Buffer.of());
+  expect(await clientsFor([])).toEqual(['single', 'single']);
+  single.inFlight = 1;
+  expect(await clientsFor([GET])).toEqual(['single']);
+  expect(await clientsFor([SET], keys.connect())).toEqual(['writer']);
+});
+
+test('the key-value service gets only single operations on text', async () => {
+  const { replicas, keys, pass } = setUp(undefined, KeyValueKeyspace);
+  const length = { type: 'length', key: Buffer.from('k') };
+  const binary = Buffer.of(0xff);
+  const rejected = [
+    { type: 'persist', key: 'k' },
+    { ...GET, key: binary },
+    { ...SET, value: binary },
   ];
-  replicas.pause(0, true);
-  for (const [client, batch] of requests.entries()) {
-    submit(keys.connect(), batch, replies[client] ?? []);
-    await pass(10);
-  }
-  replicas.pause(0, false);
-  // All requests have been executed, and the replies are in flight.
-  expect(replicas.log.length).toBe(3);
-  replicas.disconnect(0);
-  replicas.setLeader(1);
-  replicas.connect(1);
-  for (let times = 0; times < 300; times++) await pass(10);
-  const lost = new ErrorReply(expect.stringContaining('may have been executed'));
-  expect(replies).toEqual([
-    [{ type: 'notFound' }, { type: 'notFound' }],
-    [lost],
-    [{ type: 'found', value: Buffer.from('1') }],
-  ]);
+  const replies = [];
+  submit(keys.connect(), [...rejected, length, SET, length], replies);
+  await pass(100);
+  expect(replicas.log).toHaveLength(3);
+  expect(replies.flatMap(Object.values).join(' ')).toMatch(
+    /can only get.*UTF-8.*UTF-8.* notFound stored number 3$/,
+  );
 });

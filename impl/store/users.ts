@@ -142,7 +142,9 @@ export class StoreUsers {
 
   async #submit(request: ManagementRequest): Promise<ManagementReply> {
     const bytes = Buffer.from(encodeManagement(request), 'latin1');
-    const reply = decodeManagementReply(latin1(await this.#client.submit(bytes, this.#options)));
+    const reply = decodeManagementReply(
+      latin1(await this.#client.submit(bytes, { ...this.#options, merging: {} })),
+    );
     const rejection = REJECTIONS[reply?.type ?? 'invalid'];
     if (reply !== undefined && rejection === undefined) return reply;
     throw new RequestRefusedError(`${rejection}: nothing was changed`);

@@ -51,8 +51,6 @@ export class AvailabilityChecker extends ProgramChecker {
   #calmUntil = 0;
   #candidates: Candidates = 'any';
   #leader: string | undefined;
-  /** When the latest handover ended. */
-  #handedOverAt = 0;
   /** How many more ballots the current change of members may take. */
   #ballotsLeft = Number.POSITIVE_INFINITY;
   #lastCallAt = 0;
@@ -105,12 +103,12 @@ export class AvailabilityChecker extends ProgramChecker {
     this.#pending.delete(name);
     if (output.type === 'call')
       this.#pending.set(name, this.#begin(step, output.value as TimedCall, output.text ?? ''));
-    else if (call && output.type === 'failure') this.#checkFailure(call, output.text, time);
+    else if (call && output.type === 'failure')
+      throw this.#callViolation(CLAUSES.succeeds, call, time, [`error     ${output.text}`]);
     else if (call) this.#meetGoalsOf(call, time);
   }
 
   #onReport(report: Report, time: number): void {
-    if (this.#candidates === 'any') this.#handedOverAt = time;
     if (report.type === 'calm') this.#calmUntil = time + report.durationMs;
     else if (report.type === 'elections') this.#candidates = report.candidates;
     else if (report.type === 'change')
@@ -153,14 +151,6 @@ export class AvailabilityChecker extends ProgramChecker {
         `data      ${showCount(call.ownBytes)} bytes of its client, ${showCount(call.otherBytes)} of other calls`,
       ]);
     }
-  }
-
-  #checkFailure(call: PendingCall, error: string, time: number): void {
-    const disruptedUntil = Math.max(this.#recoveredAt, this.#handedOverAt);
-    const wasDisrupted = this.#candidates === 'any' || call.calledAt <= disruptedUntil;
-    if (!(call.isConcurrent && wasDisrupted))
-      throw this.#callViolation(CLAUSES.succeeds, call, time, [`error     ${error}`]);
-    this.#waived.add('concurrentCall');
   }
 
   #checkExit(program: string, { code, wasStopRequested, detail }: Exit): void {

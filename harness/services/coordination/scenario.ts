@@ -33,7 +33,7 @@ const COMMON_LIMITS = limitsIn(scopesOf(DEPLOYMENTS.store)).filter(
 /** These limits are lowered more often, because the commands in focus reach them. */
 const LIMITS_IN_FOCUS: Partial<Record<Focus, RegExp>> = {
   transaction: /^transaction/,
-  commands: /^(?:group|merged|slowRequests|cachedBytes)/,
+  commands: /^(?:group|merged|cachedBytes)/,
   list: /^(?:listed|cursor)/,
   listen: /^(?:resp(?:InFlight|Expected|Library)|backlog|unsent|change|range|forgotten|catchUpMs)/,
 };

@@ -103,11 +103,6 @@ export const SERVER_WAIVERS = {
     when: 'they write a snapshot a few bytes at a time',
     reason: 'Such a snapshot has no deadline. Packets and actions are still checked.',
   },
-  concurrentCall: {
-    check: 'the success of a call',
-    when: "it overlaps another of its client's, and its leader or connection fails",
-    reason: 'Replicas cache only the latest reply to a client. The call must still end in time.',
-  },
 } as const satisfies Readonly<Record<string, Waiver>>;
 
 export type WaiverName = keyof typeof SERVER_WAIVERS;

@@ -35,7 +35,7 @@ The exit code is 1 if a benchmark could not be measured. Servers run on the same
   --render  write the page from the saved run, ${SAVED_RUN}
   --resume  measure what the saved run lacks, and write the page
   --write   with names: replace their sections of the page, and keep the others
-  --alone   measure "deployed" and "sht-deployed" without their peers
+  --alone   measure "rates", "deployed" and "sht-deployed" without their peers
 
   --baseline COMMIT|FOLDER  run each benchmark again on a commit or a built clone, and print the ratios
 

@@ -21,6 +21,8 @@ export interface WiredCluster {
   term(): Promise<number>;
   /** Repeated until it succeeds. */
   set(): Promise<unknown>;
+  /** Needs the first leader. */
+  setOnce(): Promise<unknown>;
   get(): Promise<unknown>;
   stop(): Promise<unknown>;
 }
@@ -64,6 +66,7 @@ export async function startWiredStore(
       ),
     term: async () => servers.flatMap(({ stdout }) => stdout.split(LEADER_LINE)).length,
     set: () => store.set('key', 'value'),
+    setOnce: () => store.set('key', 'value'),
     get: () => store.get('key'),
     stop: async () => {
       store.close();
@@ -102,6 +105,7 @@ export async function startWiredEtcd(count: number): Promise<WiredCluster> {
     term: () => etcdTerm(members.map(({ url }) => url)),
     set: () =>
       withRetries(() => Promise.any(clients.map((each) => each.set('key', Buffer.from('value'))))),
+    setOnce: async () => first?.set('key', Buffer.from('value')),
     get: async () => first?.get('key'),
     stop: async () => {
       for (const client of clients) client.close();

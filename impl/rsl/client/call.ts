@@ -79,10 +79,12 @@ export class RslCall implements ReplyHandler, Abortable {
   failed(reason: RequestFailure): void {
     const { nameOf, troubles } = this.#context;
     const sentTo = this.request?.asked ?? [];
+    const whyUnsent =
+      this.request?.number === undefined ? 'while it waited for earlier requests' : undefined;
     this.fail(
       reason === 'overtaken'
         ? new FateUnknownError()
-        : new RequestTimeoutError(this.#spec.timeout, sentTo.map(nameOf), troubles()),
+        : new RequestTimeoutError(this.#spec.timeout, sentTo.map(nameOf), troubles(), whyUnsent),
     );
   }
 

@@ -120,7 +120,7 @@ describe('a request', () => {
     expect(errors.map(({ message }) => message)).toEqual([
       'No reply within 900 ms from server 0, server 1 (no connection with server 2: it is down): '
         + 'it may have been executed, or may be later',
-      'No reply within 900 ms because no server could be contacted (no connection with server 2: it is '
+      'No reply within 900 ms while it waited for earlier requests (no connection with server 2: it is '
         + 'down): it was not sent, and will not be executed',
     ]);
     expect(errors.map(({ fate }) => fate)).toEqual(['unknown', 'never sent']);

@@ -5,11 +5,13 @@
  * flight* until they are answered, fail or are abandoned. No number is reused.
  *
  * A read bypasses the log only if no logged request is in flight, and logged requests wait for such reads. So requests
- * take effect in order.
+ * take effect in order. A read follows a write into the log, but waits if only logged reads are in flight: otherwise
+ * overlapping reads would never leave the log again.
  */
 
-import { LinkedList, type ListNode } from '../../client/linkedList.ts';
+import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
+import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { Limit, Probe } from '../../framework/probes.ts';
 import { requestMessage, setSeqno } from './messages.ts';
 
@@ -59,12 +61,13 @@ export interface SessionRequest {
   readonly reads: boolean;
   /** True if it was admitted as a read that bypasses the log. */
   isRead: boolean;
+  readonly submittedAt: number;
   /** When the request times out. */
   readonly deadline: number;
   /** The servers that it has been sent to. */
-  readonly asked: number[];
+  asked: number[];
   /** The request's node in the queue. */
-  entry: ListNode<SessionRequest> | undefined;
+  entry: ListNode<this> | undefined;
   /** The sequence number. `undefined` while the request is queued. */
   number: number | undefined;
   sentAt: number;
@@ -74,15 +77,39 @@ export interface SessionRequest {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
+/** The bytes are copied. */
+export const createRequest = (
+  request: Uint8Array,
+  {
+    submittedAt,
+    deadline,
+    waiter,
+    reads,
+  }: Pick<SessionRequest, 'submittedAt' | 'deadline' | 'waiter' | 'reads'>,
+): SessionRequest => ({
+  message: requestMessage(request),
+  waiter,
+  reads,
+  isRead: false,
+  submittedAt,
+  deadline,
+  asked: [],
+  entry: undefined,
+  number: undefined,
+  sentAt: NEVER,
+  overtakenAt: NEVER,
+});
+
 export class RequestWindow {
   readonly #limits: WindowLimits;
-  readonly #waiting = new LinkedList<SessionRequest>();
+  readonly #waiting = new WaitingRequests<SessionRequest>();
   /** Indexed by sequence number, from the oldest in flight. Settled requests leave `undefined`. */
   readonly #numbered = new NumberedQueue<SessionRequest | undefined>(0);
   #inFlight = 0;
   #bytesInFlight = 0;
   /** How many requests in flight bypass the log: either none or all. */
   #readsInFlight = 0;
+  #writesInFlight = 0;
   /** All lower numbers in flight have been marked as overtaken. */
   #overtakenBelow = 0;
   #firstOvertaken = NEVER;
@@ -114,7 +141,7 @@ export class RequestWindow {
     return this.#numbered.next;
   }
 
-  /** A lower bound of all deadlines. */
+  /** When to look for requests that have timed out. */
   get firstDeadline(): number {
     return this.#firstDeadline;
   }
@@ -130,20 +157,15 @@ export class RequestWindow {
   }
 
   /** Queues a request. Its bytes are copied. */
-  add(request: Uint8Array, deadline: number, waiter: ReplyHandler, reads = false): SessionRequest {
-    const added: SessionRequest = {
-      message: requestMessage(request),
-      waiter,
-      reads,
-      isRead: false,
-      deadline,
-      asked: [],
-      entry: undefined,
-      number: undefined,
-      sentAt: NEVER,
-      overtakenAt: NEVER,
-    };
-    added.entry = this.#waiting.add(added);
+  add(
+    request: Uint8Array,
+    deadline: number,
+    waiter: ReplyHandler,
+    reads = false,
+    now = 0,
+  ): SessionRequest {
+    const added = createRequest(request, { submittedAt: now, deadline, waiter, reads });
+    this.#waiting.add(added);
     this.#firstDeadline = Math.min(this.#firstDeadline, deadline);
     return added;
   }
@@ -152,7 +174,7 @@ export class RequestWindow {
    * Assigns sequence numbers to the queued requests that fit in the window. Returns true if there were any. `mayRead`
    * allows reads to bypass the log.
    */
-  admit(mayRead: boolean): boolean {
+  admit(mayRead: boolean, now = 0): boolean {
     const before = this.next;
     let nextEntry: ListNode<SessionRequest> | undefined;
     for (let entry = this.#waiting.first; entry !== undefined; entry = nextEntry) {
@@ -163,9 +185,11 @@ export class RequestWindow {
       const count = this.#inFlight;
       if (MAX_IN_FLIGHT.hitIf(count >= this.#limits.inFlight)) break;
       if (count > 0 && MAX_IN_FLIGHT_BYTES.hitIf(bytes > this.#limits.inFlightBytes)) break;
-      const isRead = mayRead && request.reads && this.#readsInFlight === count;
-      if (!isRead && this.#readsInFlight > 0) break;
-      this.#waiting.delete(entry);
+      const isRead = mayRead && request.reads && this.#writesInFlight === 0;
+      if (this.#readsInFlight !== (isRead ? count : 0)) break;
+      if (this.#waiting.shedIfLate(request, now)) continue;
+      this.#waiting.delete(request);
+      if (!request.reads) this.#writesInFlight++;
       request.isRead = isRead;
       if (isRead) this.#readsInFlight++;
       request.number = this.next;
@@ -179,14 +203,20 @@ export class RequestWindow {
 
   /** Removes a request, whether it is queued or in flight. */
   remove(request: SessionRequest): void {
-    this.#waiting.delete(request.entry);
+    this.#waiting.delete(request);
     const { number } = request;
     if (number === undefined || this.get(number) !== request) return;
     this.#numbered.replace(number, undefined);
     this.#inFlight--;
     this.#bytesInFlight -= request.message.length;
     if (request.isRead) this.#readsInFlight--;
+    if (!request.reads) this.#writesInFlight--;
     while (this.oldest < this.next && this.get(this.oldest) === undefined) this.#numbered.shift();
+  }
+
+  onReply(request: SessionRequest, now: number): void {
+    this.#waiting.onReply(now - request.sentAt);
+    this.remove(request);
   }
 
   clear(): void {
@@ -195,6 +225,7 @@ export class RequestWindow {
     this.#inFlight = 0;
     this.#bytesInFlight = 0;
     this.#readsInFlight = 0;
+    this.#writesInFlight = 0;
   }
 
   /** Marks all requests below `number` as overtaken: it is settled, so they will not be answered. */
@@ -224,7 +255,11 @@ export class RequestWindow {
         this.#firstOvertaken = Math.min(this.#firstOvertaken, request.overtakenAt);
       }
     }
-    for (const [request] of failed) this.remove(request);
+    for (const [request, reason] of failed) {
+      if (reason === 'timeout') this.#waiting.onTimeout(now - request.sentAt);
+      this.remove(request);
+    }
+    this.#firstDeadline = Math.max(this.#firstDeadline, now + this.#waiting.searchIntervalMs);
     return failed;
   }
 }

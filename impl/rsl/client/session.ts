@@ -182,7 +182,7 @@ export class RslSession implements NetworkListener {
     waiter: ReplyHandler,
     reads?: boolean,
   ): SessionRequest {
-    const request = this.#requests.add(bytes, deadline, waiter, reads);
+    const request = this.#requests.add(bytes, deadline, waiter, reads, this.#timers.now());
     this.#admit();
     this.#setAlarm();
     return request;
@@ -276,7 +276,7 @@ export class RslSession implements NetworkListener {
       this.counters.replies++;
       const tookMs = now - request.sentAt;
       const isLong = LONG_MESSAGE_BYTES.isExceededBy(request.message.length);
-      requests.remove(request);
+      requests.onReply(request, now);
       if (this.#firstAbandoned < NEVER) this.#notifyAbandoned([]);
       this.#progressAt = now;
       this.#unansweredAt = Number.NEGATIVE_INFINITY;
@@ -294,7 +294,8 @@ export class RslSession implements NetworkListener {
   /** Sends the queued requests that fit in the window. */
   #admit(): void {
     const idle = this.#requests.inFlight === 0;
-    if (!this.#requests.admit(this.takesReads && this.guess.confirmed !== undefined)) return;
+    const mayRead = this.takesReads && this.guess.confirmed !== undefined;
+    if (this.waiting === 0 || !this.#requests.admit(mayRead, this.#timers.now())) return;
     if (idle) this.#resumeTimers();
     this.#route();
   }

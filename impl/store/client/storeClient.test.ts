@@ -86,18 +86,14 @@ test.for([
   await expect(store.compareAndSet('k', 'a', 'b')).rejects.toThrow(UnexpectedReplyError);
 });
 
-test('only a read bypasses the log, and is repeated if its fate is unknown', async () => {
+test('only a read bypasses the log', async () => {
   const { store, submit } = fixture();
-  submit
-    .mockRejectedValueOnce(new FateUnknownError())
-    .mockRejectedValueOnce(new FateUnknownError());
-  await expect(store.set('k', 'v')).rejects.toThrow(FateUnknownError);
-  expect(await store.get('k')).toBeUndefined();
+  await store.set('k', 'v');
+  await store.get('k');
   await store.ready();
   await store.ready();
   expect(submit.mock.calls.map(([, options]) => options?.reads === true)).toEqual([
     false,
-    true,
     true,
     false,
   ]);

@@ -97,7 +97,7 @@ export class Coordination {
   /** Checks that the store rejects a client's tick: only servers may advance the time. */
   async tick(): Promise<void> {
     const tick = encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 });
-    const reply = await this.#store.client.submit(Buffer.from(tick, 'latin1'));
+    const reply = await this.#store.client.submit(Buffer.from(tick, 'latin1'), { merging: {} });
     if (latin1(reply) !== INVALID)
       throw new UnexpectedError('the store has accepted a tick from a client');
   }

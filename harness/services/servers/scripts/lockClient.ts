@@ -216,6 +216,7 @@ class Client {
       default: {
         const reply = await this.#unrecorded.client.submit(
           Buffer.from(FORGED[key] ?? '', 'latin1'),
+          { merging: {} },
         );
         const isRejected = decodeReply(latin1(reply))?.type === 'invalid';
         return this.#reporter.require(

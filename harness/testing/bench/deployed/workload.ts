@@ -80,13 +80,18 @@ export class Workload {
     });
   }
 
-  /** Keeps requests in flight. Returns the replies per second. */
-  async saturate(mix: Mix, milliseconds: number, inFlight = IN_FLIGHT): Promise<number> {
+  /** Keeps requests in flight, on the first `clients`. Returns the replies per second. */
+  async saturate(
+    mix: Mix,
+    milliseconds: number,
+    inFlight = IN_FLIGHT,
+    clients = inFlight,
+  ): Promise<number> {
     const startedAt = performance.now();
     let replies = 0;
     await forEachConcurrently(inFlight, inFlight, async (index) => {
       for (; performance.now() < startedAt + milliseconds; replies++)
-        await this.#request(mix, index);
+        await this.#request(mix, index % clients);
     });
     return (1_000 * replies) / (performance.now() - startedAt);
   }

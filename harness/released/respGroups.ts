@@ -1,15 +1,4 @@
-/**
- * # One connection's requests to a replicated store
- *
- * Requests take effect in order. One group of them is in flight at a time, and new requests wait for the next group.
- * Replies are delivered once the entire group has settled.
- *
- * **If an operation fails,** the merged transaction that contained it changes nothing. All its requests are then
- * retried individually, and the connection that caused the abort stays unmerged for a while.
- *
- * **If replies are lost,** as happens when servers fail, reads are retried one at a time. Writes are not: the client
- * gets an error.
- */
+/** # The released classes that grouped the commands of a Redis connection */
 
 import {
   isReadOnly,
@@ -18,41 +7,22 @@ import {
   type StoreOperation,
   type StoreReply,
   type StoreRequest,
-} from '../apps/storeMessages.ts';
-import { FateUnknownError, ReplyUnavailableError } from '../client/errors.ts';
-import { Limit } from '../framework/probes.ts';
-import { errorFromException, type Keyspace } from './keyspace.ts';
-import { ErrorReply } from './replies.ts';
+} from '../../impl/apps/storeMessages.ts';
+import { FateUnknownError, ReplyUnavailableError } from '../../impl/client/errors.ts';
+import { errorFromException, type Keyspace } from '../../impl/resp/keyspace.ts';
+import { KeyValueKeyspace } from '../../impl/resp/keyValueKeyspace.ts';
+import type { ErrorReply } from '../../impl/resp/replies.ts';
+import { INVALID_REPLY, StoreKeyspace } from '../../impl/resp/storeKeyspace.ts';
 
 /** A group or merged transaction stops growing at this number of operations. */
-export const MAX_GROUP_OPERATIONS = new Limit(500, {
-  name: 'groupOperations',
-  scope: 'storeServer',
-  small: [1, 2],
-  goal: 'a group of Redis commands is full',
-});
+export const MAX_GROUP_OPERATIONS = 500;
 
 /** A request with more operations or a longer value is never merged with others. */
-const MAX_MERGED_OPERATIONS = new Limit(100, {
-  name: 'mergedOperations',
-  scope: 'storeServer',
-  small: [0, 1],
-  goal: 'a Redis command has too many operations to be merged',
-});
-const MAX_MERGED_VALUE_BYTES = new Limit(4096, {
-  name: 'mergedValueBytes',
-  scope: 'storeServer',
-  small: [2, 100],
-  goal: 'a Redis command is too long to be merged',
-});
+const MAX_MERGED_OPERATIONS = 100;
+const MAX_MERGED_VALUE_BYTES = 4096;
 
 /** The number of requests that a connection sends unmerged after causing an abort. */
-const SLOW_REQUESTS = new Limit(100, {
-  name: 'slowRequests',
-  scope: 'rejections',
-  small: [1, 3],
-  goal: 'the commands of a connection are sent unmerged after an abort',
-});
+const SLOW_REQUESTS = 100;
 
 /** The maximum number of attempts for a read. */
 const MAX_TRIES = 5;
@@ -75,8 +45,6 @@ export interface RequestGroup {
   /** The key of the user whose requests these are, if the service has users. */
   readonly user: string | undefined;
 }
-
-export const INVALID_REPLY = new ErrorReply('ERR the service returned an invalid reply');
 
 type Outcome = StoreReply | ErrorReply;
 
@@ -152,8 +120,7 @@ export class StoreConnection implements Keyspace {
     const waiting = this.#waiting;
     const isSlow = this.#slowRequestsLeft > 0 || !this.#sender.hasTransactions;
     const isTogether = !isSlow && waiting[0]?.mergeable !== undefined;
-    const limit = this.#slowRequestsLeft > 0 && this.#isSequential ? 1 : MAX_GROUP_OPERATIONS.value;
-    MAX_GROUP_OPERATIONS.hitIf(waiting.length > MAX_GROUP_OPERATIONS.value);
+    const limit = this.#slowRequestsLeft > 0 && this.#isSequential ? 1 : MAX_GROUP_OPERATIONS;
     const user = waiting[0]?.user;
     let end = 0;
     let operations = 0;
@@ -187,9 +154,7 @@ export class StoreConnection implements Keyspace {
     this.#isSequential = retries.some(({ fate }) => fate === 'lost');
     if (this.#isSequential && !retries.every(({ request }) => isReadOnly(request))) return [];
     const hasCausedAbort = retries.some(({ causedAbort }) => causedAbort);
-    this.#slowRequestsLeft = SLOW_REQUESTS.hitIf(hasCausedAbort)
-      ? SLOW_REQUESTS.value
-      : retries.length;
+    this.#slowRequestsLeft = hasCausedAbort ? SLOW_REQUESTS : retries.length;
     return retries;
   }
 }
@@ -197,8 +162,7 @@ export class StoreConnection implements Keyspace {
 function mergeableOperations(request: StoreRequest): readonly StoreOperation[] | undefined {
   if (request.type === 'transaction') {
     const { conditions, operations } = request;
-    const isShort =
-      conditions.length === 0 && !MAX_MERGED_OPERATIONS.isExceededBy(operations.length);
+    const isShort = conditions.length === 0 && operations.length <= MAX_MERGED_OPERATIONS;
     return isShort && operations.every(isSmall) ? operations : undefined;
   }
   return isOperation(request) && isSmall(request) ? [request] : undefined;
@@ -208,4 +172,22 @@ const isOperation = (request: StoreRequest): request is StoreOperation =>
   request.type in OPERATIONS;
 
 const isSmall = (operation: StoreOperation): boolean =>
-  !('value' in operation) || !MAX_MERGED_VALUE_BYTES.isExceededBy(operation.value.length);
+  !('value' in operation) || operation.value.length <= MAX_MERGED_VALUE_BYTES;
+
+function sendNextGroup(owner: StoreKeyspace, connection: StoreConnection): void {
+  const keys = owner.connect();
+  for (const pending of connection.nextGroup().asked)
+    keys.execute(pending.request, (outcome) => pending.settle('done', outcome), pending.user);
+}
+
+export class GroupingStoreKeyspace extends StoreKeyspace implements GroupSender {
+  noteReady(connection: StoreConnection): void {
+    setImmediate(sendNextGroup, this, connection);
+  }
+}
+
+export class GroupingKeyValueKeyspace extends KeyValueKeyspace implements GroupSender {
+  noteReady(connection: StoreConnection): void {
+    setImmediate(sendNextGroup, this, connection);
+  }
+}

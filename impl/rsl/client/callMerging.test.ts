@@ -1,0 +1,220 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { fc, test } from '@fast-check/vitest';
+import { expect } from 'vitest';
+import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
+import { FakeReplicas } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
+import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
+import { storeServiceWithLimits } from '../../apps/store.ts';
+import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
+import { StoreMerger } from '../../store/client/mergedRequests.ts';
+import { StoreClient } from '../../store/client/storeClient.ts';
+import { RslClient } from './client.ts';
+
+const bytesOf = (text: string) => Buffer.from(text, 'latin1');
+
+function newStore(version = 4) {
+  const store = storeServiceWithLimits({ ...DEFAULT_LIMITS, repliesBytes: 15_000 }).initialize();
+  const user = {
+    type: 'user',
+    name: 'ann',
+    key: 'ann',
+    password: '',
+    rights: [{ type: 'write', prefix: 'a' }],
+  };
+  for (const request of [
+    { type: 'upgrade', version },
+    { type: 'addUser', user },
+  ])
+    store.handleRequest(bytesOf(encodeManagement(request)));
+  return store;
+}
+
+function setUp(store = newStore(), clientOptions = {}) {
+  const timers = new VirtualTimers();
+  const answer = (request) => Buffer.from(store.handleRequest(bytesOf(request))).toString('latin1');
+  const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
+  const client = RslClient.over(replicas.network, timers, clientOptions);
+  for (const server of [0, 1]) replicas.connect(server);
+  const merger = new StoreMerger(() => store.version > 1);
+  const outcomes = [];
+  /** Appends the reply, or the fate of the error, to `outcomes`. */
+  const call = (request, { stream, ...options } = {}) => {
+    const index = outcomes.push('pending') - 1;
+    const settle = (outcome) => outcomes.splice(index, 1, outcome);
+    client.request(
+      encodeRequest(request),
+      { resolve: (reply) => settle(decodeReply(reply)), reject: ({ fate }) => settle(fate) },
+      { reads: isReadOnly(request), merging: { merger, stream }, ...options },
+    );
+  };
+  /** The executed requests, each with the length of its list. */
+  const log = () =>
+    replicas.log.map(({ request }) => {
+      const outer = decodeRequest(bytesOf(request));
+      const { type, requests, operations = requests } = outer.request ?? outer;
+      return `${type}${operations?.length ?? ''}`;
+    });
+  return { timers, replicas, client, call, outcomes, log };
+}
+
+const transaction = (operations, conditions = []) => ({
+  type: 'transaction',
+  conditions,
+  operations,
+  otherwise: [],
+});
+const batch = (requests) => ({ type: 'batch', watched: [], requests });
+const asAnn = (request) => ({ type: 'as', user: 'ann', request });
+const times = (count, ...requests) => Array(count).fill(requests).flat();
+const GET = { type: 'get', key: 'a' };
+const ADD = { type: 'add', key: 'a', amount: 1n };
+const CREATE = transaction([ADD], [{ type: 'missing', key: 'a' }]);
+const RELEASE = transaction([{ type: 'delete', key: 'a' }], [{ type: 'exists', key: 'a' }]);
+const LONG = { type: 'set', key: 'a', value: 'x'.repeat(200_000) };
+const sum = (number) => ({ type: 'number', number: BigInt(number) });
+
+test.each([
+  ['a lone call', [ADD], 'add'],
+  ['reads', [GET, transaction([GET, GET]), { type: 'status' }], 'transaction3 status'],
+  ['all kinds of writes', times(20, GET, CREATE, batch([ADD, ADD])), 'batch80'],
+  ['batches that read', times(20, batch([GET, ADD])), 'transaction40'],
+  ['many calls', times(501, ADD), 'batch500 add'],
+  ['long values', times(3, LONG), 'batch2 set'],
+  ['a lock that may pass on', [ADD, RELEASE, CREATE, GET], 'batch2 batch2'],
+  [
+    'one denied call',
+    [...times(7, ADD), { ...ADD, key: 'b' }].map(asAnn),
+    'batch8 batch4 batch4 batch2 batch2 add add',
+  ],
+])('the requests for %s', (_, requests, expected) => {
+  const { call, timers, log } = setUp();
+  for (const request of requests) call(request);
+  timers.pass(200);
+  expect(log().join(' ')).toBe(expected);
+});
+
+test('a store without batches gets transactions', () => {
+  const { call, timers, log } = setUp(newStore(1));
+  for (const request of times(8, ADD)) call(request);
+  timers.pass(200);
+  expect(log()).toEqual(['batch8', 'transaction4', 'transaction4']);
+});
+
+test('calls pass only those of other streams', () => {
+  const { call, timers, log, outcomes } = setUp();
+  const [first, second] = [{}, {}];
+  call(ADD, { stream: first });
+  call(asAnn(ADD), { stream: second });
+  call(ADD, { stream: second });
+  call(ADD, { stream: first });
+  timers.pass(200);
+  expect([log(), outcomes]).toEqual([['batch2', 'add', 'add'], [1, 3, 4, 2].map(sum)]);
+});
+
+test.each([
+  ['sent', ({ replicas }) => replicas.setLeader(undefined), ['unknown', 'unknown', sum(3)]],
+  [
+    'unsent',
+    ({ replicas }) => [0, 1].map((each) => replicas.disconnect(each)),
+    ['never sent', 'never sent', sum(1)],
+  ],
+])('each call in a request that is %s has its own timeout and signal', (kind, block, expected) => {
+  const fixture = setUp();
+  const { call, timers, replicas, outcomes } = fixture;
+  const stop = new AbortController();
+  block(fixture);
+  call(ADD, { timeout: 20 });
+  call(ADD, { signal: stop.signal });
+  call(ADD);
+  timers.pass(20);
+  expect(outcomes).toEqual([expected[0], 'pending', 'pending']);
+  stop.abort();
+  if (kind === 'sent') replicas.setLeader(0);
+  else replicas.connect(0);
+  timers.pass(2000);
+  expect(outcomes).toEqual(expected);
+});
+
+test.each([
+  ['merged', {}],
+  ['plain', undefined],
+])(
+  'an overloaded client with %s calls gets successes, and sends few that time out',
+  (_, merging) => {
+    const { call, timers, replicas, outcomes } = setUp(newStore(), { inFlight: 1 });
+    for (let time = 0; time < 2000; time++) {
+      call(ADD, { timeout: 200, merging });
+      timers.pass(1);
+    }
+    timers.pass(200);
+    const successes = outcomes.filter(({ type }) => type).length;
+    expect(successes).toBeGreaterThan(Math.max(250, 0.9 * replicas.log.length));
+    expect(outcomes).not.toContain('pending');
+  },
+);
+
+test('store clients on one connection share requests', async () => {
+  const { client, timers, log } = setUp();
+  const results = Promise.all([
+    new StoreClient(client).execute(ADD),
+    new StoreClient(client).get('a'),
+  ]);
+  await turn();
+  timers.pass(50);
+  expect([(await results).map(String), log()]).toEqual([['1', '1'], ['batch2']]);
+});
+
+const key = fc.constantFrom('a', 'b');
+const operation = fc.oneof(
+  fc.record({ type: fc.constantFrom('get', 'get', 'delete', 'length'), key }),
+  fc.record({
+    type: fc.constant('set'),
+    key,
+    value: fc.constantFrom('7', 'é', 'x'.repeat(10_000)),
+  }),
+  fc.record({ type: fc.constant('add'), key, amount: fc.constant(1n) }),
+  fc.record({ type: fc.constant('expire'), key, ttl: fc.nat(1) }),
+);
+const conditions = fc.array(fc.record({ type: fc.constant('exists'), key }), { maxLength: 1 });
+const item = fc.oneof(
+  { arbitrary: operation, weight: 4 },
+  fc.tuple(fc.array(operation, { maxLength: 3 }), conditions).map((lists) => transaction(...lists)),
+  fc.constant({ type: 'status' }),
+);
+const request = fc.oneof(
+  { arbitrary: item, weight: 6 },
+  fc.array(item, { maxLength: 3 }).map(batch),
+  fc.constant({ type: 'range', from: '', to: '', limit: 9, keysOnly: true }),
+);
+const burst = fc.record({
+  requests: fc.array(request, { maxLength: 12 }),
+  isAnn: fc.boolean(),
+  pauseMs: fc.nat(12),
+  failingServer: fc.option(fc.nat(1), { freq: 2 }),
+});
+
+test.prop([fc.constantFrom(1, 4, 4), fc.array(burst)], { numRuns: 300 })(
+  'whatever connections and leaders fail, calls have the replies and effects of a serial run',
+  (version, bursts) => {
+    const store = newStore(version);
+    const serial = newStore(version);
+    const { call, timers, replicas, outcomes } = setUp(store);
+    const expected = [];
+    for (const { requests, isAnn, pauseMs, failingServer } of bursts) {
+      for (const each of isAnn ? requests.map(asAnn) : requests) {
+        call(each);
+        expected.push(decodeReply(serial.handleRequest(encodeRequest(each))));
+      }
+      timers.pass(pauseMs);
+      if (failingServer === null) continue;
+      replicas.restart(failingServer);
+      replicas.setLeader(1 - failingServer);
+      replicas.connect(failingServer);
+    }
+    timers.pass(20_000);
+    expect(isDeepStrictEqual(outcomes, expected)).toBe(true);
+    expect(Buffer.compare(store.serialize(), serial.serialize())).toBe(0);
+  },
+);

@@ -1,0 +1,253 @@
+/**
+ * # Merging requests to a store
+ *
+ * Two requests of the store can contain others:
+ *
+ * - A `batch` executes each on its own, so that one may fail. It also takes conditional transactions.
+ * - A `transaction` takes only plain operations, and has no effect if one fails. But it can bypass the log, and the first
+ *   version of the store has it.
+ *
+ * Both have the rights of one user, and are denied as a whole.
+ */
+import type { IncomingMessage } from '../../apps/messages.ts';
+import {
+  BATCHED,
+  decodeReply,
+  decodeRequest,
+  encodeReply,
+  encodeRequest,
+  isReadOnly,
+  OPERATIONS,
+  type OperationReply,
+  type SentReply,
+  type StoreReply,
+} from '../../apps/storeMessages.ts';
+import { Limit } from '../../framework/probes.ts';
+import type { MergedRequest } from '../../rsl/client/callMerging.ts';
+
+/** The operations and conditions of a merged request. A replica executes them without a pause. */
+const MAX_GROUP_OPERATIONS = new Limit(500, {
+  name: 'groupOperations',
+  scope: 'storeServer',
+  small: [1, 2],
+  goal: 'a merged request has all the operations that it may',
+});
+
+/** Other clients wait while a request crosses a slow link. */
+const MAX_MERGED_BYTES = new Limit(512 * 1024, {
+  name: 'mergedBytes',
+  scope: 'storeServer',
+  small: [30, 100],
+  goal: 'a call is too long to be merged',
+});
+
+/** After the store has rejected a batch, this many merged requests are transactions. */
+const REQUESTS_WITHOUT_BATCH = 100;
+
+/** The length of a message's number, and of the count before a list or a key. */
+const WORD_BYTES = 4;
+
+/** The items of a batch without watched keys begin here, and so do the operations of a transaction without conditions. */
+const LIST_OFFSET = 3 * WORD_BYTES;
+
+const EMPTY_REQUESTS = {
+  batch: { type: 'batch', watched: [], requests: [] },
+  transaction: { type: 'transaction', conditions: [], operations: [], otherwise: [] },
+} as const;
+
+type Container = keyof typeof EMPTY_REQUESTS;
+type Item = IncomingMessage<typeof BATCHED>;
+
+/** A request as elements of a container's list. */
+interface Elements {
+  readonly items: readonly Item[];
+  readonly bytes: Uint8Array;
+  /** The reply that encloses theirs, unless the request is a single element. */
+  readonly reply?: 'batched' | 'committed';
+}
+
+interface Part {
+  /** The beginning of an enclosing `as`, or nothing. */
+  readonly prefix: Uint8Array;
+  readonly reads: boolean;
+  readonly batch: Elements;
+  readonly transaction: Elements | undefined;
+}
+
+const isOperation = ({ type }: Item): boolean => type in OPERATIONS;
+
+/** Returns `undefined` if no container takes the request. */
+function parsePart(message: Uint8Array, isUpgraded: boolean): Part | undefined {
+  const outer = decodeRequest(message);
+  if (outer === undefined) return undefined;
+  const request = outer.type === 'as' ? outer.request : outer;
+  const prefix = message.subarray(0, outer.type === 'as' ? 2 * WORD_BYTES + outer.user.length : 0);
+  const bytes = message.subarray(prefix.length);
+  const reads = isReadOnly(outer);
+  if (request.type === 'batch') {
+    const { watched, requests: items } = request;
+    if (watched.length > 0 || items.length === 0) return undefined;
+    const batch: Elements = { items, bytes: bytes.subarray(LIST_OFFSET), reply: 'batched' };
+    // A store of the first version must reject a batch, or its caller would take it for a later one.
+    return {
+      prefix,
+      reads,
+      batch,
+      transaction: isUpgraded && items.every(isOperation) ? batch : undefined,
+    };
+  }
+  if (!(request.type in BATCHED)) return undefined;
+  const item = request as Item;
+  const batch = { items: [item], bytes };
+  return {
+    prefix,
+    reads,
+    batch,
+    transaction: isOperation(item) ? batch : unconditionalOperations(item, bytes),
+  };
+}
+
+function unconditionalOperations(item: Item, bytes: Uint8Array): Elements | undefined {
+  if (item.type !== 'transaction' || item.conditions.length + item.otherwise.length > 0)
+    return undefined;
+  return {
+    items: item.operations,
+    bytes: bytes.subarray(LIST_OFFSET, -WORD_BYTES),
+    reply: 'committed',
+  };
+}
+
+/** An item, and the conditions and operations in it. */
+const stepsOf = (item: Item): readonly { readonly type: string; readonly key?: string }[] =>
+  item.type === 'transaction'
+    ? [item, ...item.conditions, ...item.operations, ...item.otherwise]
+    : [item];
+
+const returnsValue = (item: Item): boolean => stepsOf(item).some(({ type }) => type === 'get');
+
+/** Merges the requests to one store, and remembers whether that has batches. */
+export class StoreMerger {
+  /** Returns true if the store is known to be past its first version. */
+  readonly isUpgraded: () => boolean;
+  requestsWithoutBatch = 0;
+
+  constructor(isUpgraded: () => boolean) {
+    this.isUpgraded = isUpgraded;
+  }
+
+  begin(): MergedRequest {
+    if (this.requestsWithoutBatch > 0) this.requestsWithoutBatch--;
+    return new MergedStoreRequest(this);
+  }
+}
+
+class MergedStoreRequest implements MergedRequest {
+  readonly #merger: StoreMerger;
+  readonly #parts: Part[] = [];
+  /** The keys that conditional transactions may delete. Such a lock passes to its next holder only after the request. */
+  readonly #releasedKeys = new Set<string | undefined>();
+  #steps = 0;
+  #bytes = 0;
+  #fitsBatch: boolean;
+  #fitsTransaction = true;
+  #reads = true;
+  #returnsValues = false;
+  #hasNestedBatch = false;
+
+  constructor(merger: StoreMerger) {
+    this.#merger = merger;
+    this.#fitsBatch = merger.requestsWithoutBatch === 0 || merger.isUpgraded();
+  }
+
+  add(request: Uint8Array): boolean {
+    if (MAX_MERGED_BYTES.isExceededBy(this.#bytes + request.length)) return false;
+    const part = parsePart(request, this.#merger.isUpgraded());
+    if (part === undefined || !this.#hasSameUser(part)) return false;
+    const { items } = part.batch;
+    const steps = items.length === 1 ? stepsOf(items[0] as Item) : items.flatMap(stepsOf);
+    if (MAX_GROUP_OPERATIONS.isExceededBy(this.#steps + steps.length)) return false;
+    if (this.#releasedKeys.size > 0 && steps.some(({ key }) => this.#releasedKeys.has(key)))
+      return false;
+    // A batch stops when its replies are too long. Values that others have read must not make it stop within this part.
+    const fitsBatch =
+      this.#fitsBatch && !(this.#returnsValues && items.slice(0, -1).some(returnsValue));
+    const fitsTransaction = this.#fitsTransaction && part.transaction !== undefined;
+    const reads = this.#reads && part.reads;
+    if (!fitsTransaction && (reads || !fitsBatch)) return false;
+
+    this.#parts.push(part);
+    this.#steps += steps.length;
+    this.#bytes += request.length;
+    this.#fitsBatch = fitsBatch;
+    this.#fitsTransaction = fitsTransaction;
+    this.#reads = reads;
+    this.#returnsValues ||= items.some(returnsValue);
+    this.#hasNestedBatch ||= items.length > 1;
+    if (part.transaction === undefined)
+      for (const { type, key } of steps) if (type === 'delete') this.#releasedKeys.add(key);
+    return true;
+  }
+
+  encode(): Uint8Array {
+    const elements = this.#elements;
+    const empty = encodeRequest(EMPTY_REQUESTS[this.#container]);
+    const count = elements.reduce((sum, { items }) => sum + items.length, 0);
+    empty.writeInt32BE(count, LIST_OFFSET - WORD_BYTES);
+    return Buffer.concat([
+      (this.#parts[0] as Part).prefix,
+      empty.subarray(0, LIST_OFFSET),
+      ...elements.map(({ bytes }) => bytes),
+      empty.subarray(LIST_OFFSET),
+    ]);
+  }
+
+  split(bytes: Uint8Array): readonly Uint8Array[] {
+    const reply = decodeReply(bytes);
+    switch (reply?.type) {
+      case 'batched':
+      case 'committed':
+        return this.#distribute(reply.replies);
+      case 'invalid':
+        if (this.#container === 'batch') this.#merger.requestsWithoutBatch = REQUESTS_WITHOUT_BATCH;
+        return [];
+      case 'aborted':
+      case 'denied':
+        return [];
+      default:
+        // No caller can decode this.
+        return this.#parts.map(() => new Uint8Array(0));
+    }
+  }
+
+  #distribute(all: readonly StoreReply[]): readonly Uint8Array[] {
+    // After the limit on replies, a batch answers `invalid`. Those requests may succeed in the next one.
+    const executed = all.findLastIndex(({ type }) => type !== 'invalid') + 1;
+    const results: Uint8Array[] = [];
+    let start = 0;
+    for (const { items, reply: type } of this.#elements) {
+      if (start >= executed && results.length > 0) break;
+      const replies = all.slice(start, start + items.length) as OperationReply[];
+      const reply = type === undefined ? replies[0] : { type, holds: true, replies };
+      results.push(reply === undefined ? new Uint8Array(0) : encodeReply(reply as SentReply));
+      start += items.length;
+    }
+    return results;
+  }
+
+  get #container(): Container {
+    const prefersTransaction = this.#reads || (this.#hasNestedBatch && this.#returnsValues);
+    return this.#fitsTransaction && (prefersTransaction || !this.#fitsBatch)
+      ? 'transaction'
+      : 'batch';
+  }
+
+  get #elements(): readonly Elements[] {
+    const container = this.#container;
+    return this.#parts.map((part) => part[container] as Elements);
+  }
+
+  #hasSameUser({ prefix }: Part): boolean {
+    const first = this.#parts[0]?.prefix ?? prefix;
+    return first.length + prefix.length === 0 || Buffer.compare(first, prefix) === 0;
+  }
+}
