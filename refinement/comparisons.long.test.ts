@@ -69,8 +69,13 @@ test.each(HOSTS)(
       for (const { impl, state } of situations) {
         states++;
         alterations.learn(state);
-        // Behaviours seldom take this optional action.
+        // Behaviours seldom take this optional action, or fetch decisions.
         if ('pendingCheckpoint' in state) alterations.learn(beginCheckpoint.step(state).state);
+        if ('catchUp' in state)
+          alterations.learn({
+            ...state,
+            catchUp: { ...state.catchUp, fetched: state.catchUp.log },
+          });
         const { constants: _, ...variables } = state;
         for (const field of fieldsOf(variables)) fields.add(field);
         for (let remaining = ALTERATIONS_PER_STATE; remaining > 0; remaining--) {

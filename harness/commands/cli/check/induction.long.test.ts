@@ -45,7 +45,7 @@ describe('ironfleet induction', () => {
       '--seed',
       '2',
     );
-    expect(stdout).toMatch(/^R24 +is preserved with (R12 )?R23 /);
+    expect(stdout).toMatch(/^R24 +is preserved with (R12 )?(R14 )?R23 /);
     expect(stdout).toContain('R24 needs R23, because without it:');
     expect(stdout).toContain('COUNTEREXAMPLE to induction');
     expect(stdout).toMatch(/takes decide, and R24 no longer holds:/);

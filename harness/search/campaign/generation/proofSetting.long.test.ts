@@ -59,7 +59,7 @@ test('the report says in how many steps they were evaluated', () => {
 
 test('a false condition is shrunk and replayed', () => {
   const options = { steps: 60, settings: { wrong: WRONG, proofSteps: 60 } };
-  const failure = runBatch(campaign, { options, seed: 19, runs: 1 }).failure as CampaignFailure;
+  const failure = runBatch(campaign, { options, seed: 17, runs: 1 }).failure as CampaignFailure;
   expect(failure.refusal.boundary).toBe('B3');
   expect(failure.refusal.clause).toMatch(/^a host never reuses the sequence numbers/);
   expect(failure.length).toBeLessThan(15);

@@ -124,6 +124,11 @@ const SURVIVORS: readonly Exemption<RslConfig>[] = [
     because: 'members change long before there is no next view',
   },
   {
+    clause: 'it is a voter of the next operation',
+    action: 'leadAnew',
+    because: 'a removed leader then leads the new members, and any proposer is safe',
+  },
+  {
     clause: 'it has executed all earlier operations',
     action: 'leadAnew',
     because: 'random delays end the livelock; its mutant of both levels runs with steady ones',

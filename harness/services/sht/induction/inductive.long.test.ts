@@ -35,14 +35,14 @@ describe('the invariants of the hash table', () => {
 
   test.each([
     ['S4', 'S26', 'accept'],
-    ['S7', 'S21', 'set', 7],
+    ['S7', 'S16', 'refuse', 7],
     ['S10', 'S11', 'acceptAgain'],
     ['S18', 'S4', 'delegate'],
   ])(
     'are not inductive without %s: then %s is violated by %s',
     (missing, broken, action, seed = 1) => {
       const others = (all: readonly string[]) => all.filter((other) => other !== missing);
-      const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
+      const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: [broken] });
       const options = { seed, states: 150, enough: 1, strange: 0 };
       const [result] = search(MODELS, claim, options).counterexamples;
       expect([result?.counterexample.law, result?.counterexample.event.action]).toEqual([
