@@ -144,6 +144,11 @@ export const RARE_BUGS = {
 
 /** Bugs that no client notices. The audit finds them, or the comparison of a command's report with the servers. */
 export const SILENT_BUGS = {
+  'all states have the same checksum': {
+    file: 'impl/apps/checksum.ts',
+    find: 'app.checksumInSteps?.() ?? chunksChecksum(snapshotOf(app))',
+    replace: 'chunksChecksum([].values())',
+  },
   'one follower drops all packets': {
     file: 'impl/rsl/replica.ts',
     find: 'return receive(this, io);',

@@ -67,6 +67,30 @@ test('an isolated holder is detected if it counts its time from a late reply', (
   });
 });
 
+test.for([
+  [
+    'sends its latest call first',
+    'this.#waiting.add(call)',
+    'this.#waiting.addFirst(call)',
+    /calls take effect in order/,
+  ],
+  [
+    'swaps the replies of a request',
+    'merged.split(reply)',
+    'merged.split(reply).toReversed()',
+    /lineariz|was answered with/,
+  ],
+])('random behaviours detect a shared client that %s', ([, find, replace, expected]) => {
+  const client = new PatchedBuild('harness/services/servers/scripts/lockClient.js');
+  return client.with([{ file: 'impl/rsl/client/callMerging.ts', find, replace }], async (url) => {
+    const programs = coordinationPrograms({ [`${SHARED}/lockClient`]: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200 && !violation; seed++)
+      ({ violation } = run(programs, randomLockScenario(new Random(seed)), seed, undefined));
+    expect(violation?.message).toMatch(expected);
+  });
+});
+
 test('a lock whose key expires early is explained, and the steps cited are causes', () => {
   const { file, find, replace } = STORE_BUGS['time is taken from the wall clock'];
   const patch = { file, find, replace: replace.replace('Date.now()', '8 * this.#timers.now()') };

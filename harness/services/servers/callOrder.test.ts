@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { findReordered } from './callOrder.ts';
+import { DENIED, GAVE_UP } from './locks/calls.ts';
 
 const pipeline = (text: string) =>
   text.split(', ').map((call) => {
@@ -17,4 +18,9 @@ test.each([
   ['increment 2, increment 1', 2],
 ])('the reordered calls in "%s": %s', (text, count) => {
   expect(findReordered(pipeline(text))?.length).toBe(count);
+});
+
+test.each([DENIED, GAVE_UP])('a write with the reply %s need not take effect', (reply) => {
+  const [first, second, read] = pipeline('set a, set b, get a');
+  expect(findReordered([first, { ...second, reply }, read])).toBeUndefined();
 });

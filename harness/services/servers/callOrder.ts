@@ -5,6 +5,7 @@
  * writes a unique value and counters only grow, so some replies show in which order calls on a key have taken effect.
  */
 import type { ClientCall } from '../../programs/history.ts';
+import { DENIED, GAVE_UP } from './locks/calls.ts';
 import type { ScriptRequest } from './scripts/script.ts';
 
 type Call = ClientCall<ScriptRequest>;
@@ -17,6 +18,7 @@ export function findReordered(calls: readonly Call[]): readonly Call[] | undefin
   for (const call of calls) {
     const { op, service, key } = call.request;
     if (call.endStep === undefined || !ORDERED.includes(op)) continue;
+    if (call.reply === DENIED || call.reply === GAVE_UP) continue;
     const name = `${call.client} ${service} ${key}`;
     const earlier = byKey.get(name) ?? [];
     const conflict = conflictWith(earlier, call);

@@ -60,6 +60,7 @@ const TRANSFER = {
 
 /** For each bug, a behaviour that reaches it, and the expected violation. */
 const REPRODUCTIONS = {
+  'all states have the same checksum': [WRITE, /every member names a replica that has diverged/],
   'followers lose their keys': [WRITE, /server1 and server2 differ in the state of the service/],
   'one follower drops all packets': [
     WRITE,
