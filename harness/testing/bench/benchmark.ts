@@ -63,6 +63,8 @@ export interface BenchOptions extends Effort {
   readonly numbers: readonly number[];
   /** Whether a benchmark that measures its peer separately may omit it. */
   readonly skipsPeer: boolean;
+  /** The benchmarks' folder in the build of `--baseline`. */
+  readonly baselineFolder?: string | undefined;
 }
 
 export interface Benchmark {
@@ -74,6 +76,8 @@ export interface Benchmark {
   /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */
   readonly method: string;
   readonly peers?: readonly Peer[];
+  /** If true, it measures a baseline itself, and is not run again. */
+  readonly alternatesWithBaseline?: boolean;
   /** Replaces the default limit in a run of all benchmarks. */
   readonly timeoutMinutes?: number;
   /** Runs in a process of its own. Afterwards the runner kills its child processes and deletes its folders. */

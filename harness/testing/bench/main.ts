@@ -131,7 +131,10 @@ async function main(): Promise<number> {
       : renderResults(
           selected.filter(({ name }) => name in run.outcomes),
           run,
-        ) + (baseline === undefined ? '' : `\n${renderComparisons(baseline, comparisons)}`);
+        )
+        + (baseline === undefined || Object.keys(comparisons).length === 0
+          ? ''
+          : `\n${renderComparisons(baseline, comparisons)}`);
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       log('Interrupted: printing the results so far');
@@ -147,6 +150,7 @@ async function main(): Promise<number> {
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
       skipsPeer: alone,
+      baselineFolder,
     };
     const timeoutMs = named.size > 0 ? undefined : timeoutMinutes * 60_000;
     const outcome =
@@ -158,7 +162,7 @@ async function main(): Promise<number> {
     if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
     if (updatesPage) updatePage(benchmark, outcome, run);
-    if (baselineFolder === undefined) continue;
+    if (baselineFolder === undefined || benchmark.alternatesWithBaseline) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(
       benchmark,

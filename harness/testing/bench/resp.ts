@@ -1,12 +1,58 @@
+import { Redis } from 'ioredis';
 import { freePorts } from '../serverProcess.ts';
-import { type Benchmark, beside, type Row } from './benchmark.ts';
-import { benchmarkRedis } from './redis.ts';
+import {
+  type Benchmark,
+  type BenchOptions,
+  beside,
+  type LoadTimes,
+  type Row,
+  type Table,
+} from './benchmark.ts';
+import { benchmarkRedis, startRedis } from './redis.ts';
 import { startService } from './services.ts';
 import { alternate } from './stats.ts';
 import { SETS, startSets } from './storeLoad.ts';
 import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
 
 const CLIENTS = 50;
+const PIPELINE_ROUNDS = 40;
+
+/** Returns a function that measures the milliseconds per pipeline. */
+async function startPipelines(port: number, options: BenchOptions) {
+  const redis = new Redis(port, '127.0.0.1');
+  const commands = Array.from({ length: PIPELINE_ROUNDS }, (_, key) =>
+    [`set a${key} 1`, `get a${key}`, 'multi', `set b${key} 1`, `del a${key}`, 'exec'].map((line) =>
+      line.split(' '),
+    ),
+  ).flat();
+  const rateOf = async ({ measuredMs }: LoadTimes): Promise<number> => {
+    const startedAt = performance.now();
+    let count = 0;
+    for (; performance.now() < startedAt + measuredMs; count++)
+      for (const [error] of (await redis.pipeline(commands).exec()) ?? []) if (error) throw error;
+    return count / (performance.now() - startedAt);
+  };
+  await warmUntilSteady(rateOf, options);
+  return async () => 1 / (await rateOf(options.times));
+}
+
+async function measurePipelines(options: BenchOptions): Promise<Table> {
+  const ports = await freePorts(3);
+  await startService('IronRSLStore', {
+    isDurable: true,
+    optionsOf: (number) => [`resp=${ports[number - 1]}`],
+  });
+  const redis = await startRedis({ isDurable: true });
+  const { ours, peer } = await alternate(
+    {
+      ours: await startPipelines(ports[0] ?? 0, options),
+      peer: await startPipelines(redis.port, options),
+    },
+    options.runs,
+  );
+  const caption = "Milliseconds for a pipeline of mixed commands, including the client's time";
+  return { caption, columns: ['Redis port', 'Redis', 'ratio'], rows: [beside(ours, peer)] };
+}
 
 export const REDIS_PORT: Benchmark = {
   name: 'resp',
@@ -16,8 +62,11 @@ export const REDIS_PORT: Benchmark = {
     servers then get the same load in the store's own protocol. Concurrent Redis commands are batched into one request
     to the service, so additional ones cost little.
 
+    Then one connection of \`ioredis\` sends pipelines of ${PIPELINE_ROUNDS} times SET, GET, and a MULTI with two writes, as Keyv does.
+    Here the replicas have disks, and the peer is a single Redis server with \`appendfsync always\`.
+
     ${WARM_UP_METHOD}`,
-  peers: ['redis-benchmark'],
+  peers: ['redis-benchmark', 'Redis'],
   async measure(options) {
     const ports = await freePorts(3);
     const { target } = await startService('IronRSLStore', {
@@ -42,6 +91,9 @@ export const REDIS_PORT: Benchmark = {
       rows.push([inFlight, ...beside(measured.resp, measured.native)]);
     }
     const columns = ['in flight per client', 'Redis port', 'own protocol', 'ratio'];
-    return [{ caption: `Sets per second of ${CLIENTS} clients`, columns, rows }];
+    return [
+      { caption: `Sets per second of ${CLIENTS} clients`, columns, rows },
+      await measurePipelines(options),
+    ];
   },
 };

@@ -78,7 +78,8 @@ export const DEPLOYED: Benchmark = {
     - The fixed rate is ${showCount(FIXED_RATE)} requests per second. A latency counts from when the request was due, so it
     includes about a millisecond of the generator's timer. Before mix A, large writes to one key extend the log until a
     snapshot is almost due. They also add to the memory at the end.
-    - A restart lasts from killing all servers to a new client's first acknowledged write, with files in the page cache.
+    - A restart lasts from killing all servers to a new client's first acknowledged write, with files in the page cache
+    and the client's key generated before.
     ${showCount(SAMPLED_KEYS)} keys are then checked, half of which were written just before. The time depends on the length of
     the log since the last snapshot.
     - Processor time is the sum of all servers. Resident memory and disk are those of the largest.

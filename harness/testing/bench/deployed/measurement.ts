@@ -5,7 +5,7 @@ import { processorSeconds, watchProcessors } from '../processors.ts';
 import { treePeakBytes, treeResidentBytes } from '../processTree.ts';
 import { warmUntilSteady } from '../warmUp.ts';
 import { type Deploy, type Deployment, waitFor } from './deployment.ts';
-import { FIXED_RATE, MIXES, type Mix, Workload } from './workload.ts';
+import { FIXED_RATE, MIXES, type Mix, percentileOf, Workload } from './workload.ts';
 
 export const CLIENTS = 8;
 /** How many times shorter the other loads are than the one with a snapshot. */
@@ -149,10 +149,11 @@ class Measurement {
     // Mix B has too few sets for percentiles of their own.
     const groups = mix === 'B' ? { 'all requests': [...get, ...set] } : { gets: get, sets: set };
     for (const [name, latencies] of Object.entries(groups)) {
-      const sorted = Float64Array.from(latencies).sort();
       for (const percentile of PERCENTILES) {
-        const index = Math.ceil((percentile * sorted.length) / 100) - 1;
-        this.#report(`${label}: p${percentile} of ${name}, ms`, sorted[index] ?? Number.NaN);
+        this.#report(
+          `${label}: p${percentile} of ${name}, ms`,
+          percentileOf(latencies, percentile),
+        );
       }
     }
     this.#report(`${label}: duration, s`, (get.length + set.length) / FIXED_RATE);

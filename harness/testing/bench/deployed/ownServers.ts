@@ -1,14 +1,17 @@
 /** # The store and the hash table, deployed */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { ConnectionOptions } from '../../../../impl/client/caller.ts';
 import { ShtClient, StoreClient } from '../../../../impl/client.ts';
+import type { Credentials } from '../../../../impl/identity/certificate.ts';
+import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { snapshotFile } from '../../../../impl/storage/recovery.ts';
 import type { ServerProcess } from '../../serverProcess.ts';
 import type { ServiceType } from '../../servers/testService.ts';
 import { startService } from '../services.ts';
 import {
   type Client,
-  type Deploy,
+  type Deployment,
   keyName,
   type SnapshotPeriod,
   scramble,
@@ -17,6 +20,8 @@ import {
 } from './deployment.ts';
 
 const CLIENT_OPTIONS = { timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS };
+/** A measurement starts its servers this often. */
+const STARTS = 3;
 const PADDING_BYTES = 100_000;
 const MAX_LOG_BYTES = 1e9;
 const MAX_ATTEMPTS = 3;
@@ -66,13 +71,20 @@ async function padLog(folder: string, client: Client, period: SnapshotPeriod): P
   throw new Error('each snapshot began earlier than predicted');
 }
 
+type Connect = (serviceFile: string, options: ConnectionOptions) => Promise<Client>;
+
 const deployService =
-  (type: ServiceType, count: number, connect: (serviceFile: string) => Promise<Client>): Deploy =>
-  async (period) => {
+  (type: ServiceType, count: number, connect: Connect) =>
+  async (period: SnapshotPeriod, options: readonly string[] = []): Promise<Deployment> => {
     const settings = { count, started: 0, useSsl: true, administrators: 1 };
     const { service, dataOf } = await startService(type, settings);
     const folders = Array.from({ length: count }, (_, index) => dataOf(index + 1));
     let servers: readonly ServerProcess[] = [];
+    // A peer's client has its key already, so generating one is no part of a restart.
+    const identities = await Promise.all(
+      Array.from({ length: STARTS }, () => transientIdentity(settings)),
+    );
+    let identity: Credentials | undefined;
     const isMajorityReady = (): boolean => {
       const exited = servers.find(({ hasExited }) => hasExited);
       if (exited !== undefined) throw new Error(`a server exited: ${exited.stderr}`);
@@ -81,22 +93,27 @@ const deployService =
     return {
       folders,
       start() {
-        servers = folders.map((folder, index) => service.start(index + 1, [`data=${folder}`]));
+        identity = identities.pop();
+        servers = folders.map((folder, index) =>
+          service.start(index + 1, [`data=${folder}`, ...options]),
+        );
         return servers.map(({ pid }) => pid);
       },
       kill: () => Promise.all(servers.map((server) => server.stop('SIGKILL'))),
       async connect() {
         // Connecting earlier would add the client's back-off to a restart.
         await waitFor('the servers to start', isMajorityReady);
-        return connect(service.serviceFile);
+        const client = await connect(service.serviceFile, { ...CLIENT_OPTIONS, identity });
+        identity = undefined;
+        return client;
       },
       scheduleSnapshot: (folder, client) => padLog(folder, client, period),
       countSnapshots: (folder) => Math.min(...snapshotsIn(folder)),
     };
   };
 
-export const deployStore = deployService('IronRSLStore', 3, async (serviceFile) => {
-  const store = await StoreClient.connect(serviceFile, CLIENT_OPTIONS);
+export const deployStore = deployService('IronRSLStore', 3, async (serviceFile, options) => {
+  const store = await StoreClient.connect(serviceFile, options);
   return {
     get: (key) => store.get(keyName(key)),
     set: (key, value) => store.set(keyName(key), value),
@@ -104,8 +121,8 @@ export const deployStore = deployService('IronRSLStore', 3, async (serviceFile) 
   };
 });
 
-export const deployHashTable = deployService('IronSHT', 1, async (serviceFile) => {
-  const table = await ShtClient.connect(serviceFile, CLIENT_OPTIONS);
+export const deployHashTable = deployService('IronSHT', 1, async (serviceFile, options) => {
+  const table = await ShtClient.connect(serviceFile, options);
   return {
     get: (key) => table.get(scramble(key)),
     set: (key, value) => table.set(scramble(key), value),

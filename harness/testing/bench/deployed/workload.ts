@@ -35,6 +35,11 @@ export function zipfian(keys: number): (uniform: number) => number {
   };
 }
 
+export function percentileOf(latencies: readonly number[], percentile: number): number {
+  const sorted = Float64Array.from(latencies).sort();
+  return sorted[Math.ceil((percentile * sorted.length) / 100) - 1] ?? Number.NaN;
+}
+
 export class Workload {
   readonly clients: Client[] = [];
   readonly #template: Buffer;
