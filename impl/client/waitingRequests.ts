@@ -8,10 +8,11 @@
 import { LinkedList, type ListNode } from './linkedList.ts';
 
 interface Waiting<Request> {
-  readonly submittedAt: number;
-  readonly deadline: number;
+  readonly submittedAt?: number;
+  /** A request without one is never shed. */
+  readonly deadline?: number;
   /** The request's node in the queue. */
-  entry: ListNode<Request> | undefined;
+  entry?: ListNode<Request> | undefined;
 }
 
 /** A request is sent only with this multiple of the expected time left. */
@@ -58,6 +59,13 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     if (this.#shed.size > 0) this.#shed.delete(request);
   }
 
+  /** Removes and returns the requests that were not shed. */
+  takeQueued(): readonly Request[] {
+    const { items } = this.#queue;
+    this.#queue.clear();
+    return items;
+  }
+
   clear(): void {
     this.#queue.clear();
     this.#shed.clear();
@@ -65,8 +73,9 @@ export class WaitingRequests<Request extends Waiting<Request>> {
 
   /** Sheds the request if it has used up most of its time and is unlikely to be answered in the rest. */
   shedIfLate(request: Request, now: number): boolean {
-    const leftMs = request.deadline - now;
-    if (leftMs >= Math.min(SAFETY_FACTOR * this.#replyMs, now - request.submittedAt)) return false;
+    const { submittedAt = now, deadline = Number.POSITIVE_INFINITY } = request;
+    const leftMs = deadline - now;
+    if (leftMs >= Math.min(SAFETY_FACTOR * this.#replyMs, now - submittedAt)) return false;
     this.#queue.delete(request.entry);
     this.#shed.add(request);
     return true;

@@ -55,6 +55,8 @@ export class ShtCall implements QueuedRequest, Abortable {
   readonly content: Uint8Array;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
+  sentAt: number | undefined;
+  isShed = false;
   entry: ListNode<QueuedRequest> | undefined;
   /** The call's entry in the client's list of unsettled calls. */
   openEntry: ListNode<ShtCall> | undefined;
@@ -84,6 +86,10 @@ export class ShtCall implements QueuedRequest, Abortable {
     this.#settlement = settlement;
   }
 
+  get submittedAt(): number {
+    return Number.isFinite(this.deadline) ? this.deadline - this.#timeout : 0;
+  }
+
   /** True if the call may have taken effect, or still may. */
   get isInFlight(): boolean {
     return this.#isInFlight;
@@ -93,8 +99,9 @@ export class ShtCall implements QueuedRequest, Abortable {
     return kindOf(this.content) !== KIND.get;
   }
 
-  /** True if the call may be sent to another host, because no write would then take effect twice. */
+  /** True if the call may be sent to another host, because no write would then take effect twice or out of order. */
   get isMovable(): boolean {
+    if (this.isShed) return false;
     return !this.#isInFlight || !this.isWrite;
   }
 

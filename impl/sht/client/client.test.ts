@@ -35,6 +35,22 @@ describe.each([
     expect(await get(last)).toBe('last');
   });
 
+  test('gets successes when it is overloaded, and sends few calls that time out', async () => {
+    const { client, timers } = setUp({ inFlight: 1, timeout: 200 });
+    const calls = Array.from({ length: 2000 }, () => {
+      timers.pass(1);
+      return client.set(5, Uint8Array.of(1)).then(
+        () => 'executed',
+        ({ fate }) => fate,
+      );
+    });
+    timers.pass(200);
+    const fates = (await Promise.all(calls)).slice(1000);
+    const count = (fate) => fates.filter((each) => each === fate).length;
+    expect(count('never sent')).toBeGreaterThan(100);
+    expect(count('executed')).toBeGreaterThan(0.9 * (fates.length - count('never sent')));
+  });
+
   test('follows redirects and caches the ranges that hosts report', async () => {
     const { client, get, set, move } = setUp();
     for (const key of [1, 2, 3, 1000]) await set(key, `${key}`);

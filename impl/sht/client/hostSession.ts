@@ -306,7 +306,7 @@ export class HostSession {
     this.counters.answers++;
     if (answer === undefined) this.counters.malformed++;
     if (answer === undefined && this.#stage !== 'open') return;
-    const settled = this.#queue.settle(answer);
+    const settled = this.#queue.settle(answer, this.#timers.now());
     if (settled === undefined) {
       this.counters.strays++;
       return;
@@ -387,7 +387,7 @@ export class HostSession {
     if (!this.#connected || this.#stage === 'numbers') return;
     const wasIdle = this.#backoff.retryAt === NEVER;
     const queue = this.#queue;
-    if (this.#stage === 'open') queue.admit(this.#kind.maxInFlight);
+    if (this.#stage === 'open') queue.admit(this.#kind.maxInFlight, this.#timers.now());
     while (!this.#isFull && queue.cursor < queue.next) {
       const { cursor, sentBelow } = queue;
       const message = this.#kind.takeMessage();

@@ -6,8 +6,9 @@
  * for retries.
  */
 
-import { LinkedList, type ListNode } from '../../client/linkedList.ts';
+import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
+import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { Knob, Limit, Probe } from '../../framework/probes.ts';
 import type { Hello } from '../../network/hello.ts';
 import {
@@ -59,6 +60,12 @@ export interface QueuedRequest {
   readonly content: Uint8Array;
   /** True for the get that replaces an abandoned set. The host may have accepted that set, and then answers it instead. */
   readonly replacesSet?: boolean;
+  readonly submittedAt?: number;
+  readonly deadline?: number;
+  /** When the request left the waiting list. Set by the queue. */
+  sentAt?: number | undefined;
+  /** Set by the queue if the request is too late to be sent. */
+  isShed?: boolean;
   /** The request's entry in the waiting list. Set by the queue. */
   entry?: ListNode<QueuedRequest> | undefined;
   /** Called when the request gets its sequence number. From then on it may take effect. */
@@ -115,7 +122,7 @@ export interface AnswerMatch {
 
 export class ShtRequestQueue {
   readonly #limits: InFlightLimits;
-  readonly #waiting = new LinkedList<QueuedRequest>();
+  readonly #waiting = new WaitingRequests<QueuedRequest>();
   #inFlight = new NumberedQueue<QueuedRequest>(1);
   #bytes = 0;
   #cursor = 1;
@@ -187,12 +194,12 @@ export class ShtRequestQueue {
   }
 
   add(request: QueuedRequest): void {
-    request.entry = this.#waiting.add(request);
+    this.#waiting.add(request);
   }
 
   /** Removes a waiting request. One in flight stays, because its sequence number cannot be skipped. */
   withdraw(request: QueuedRequest): void {
-    this.#waiting.delete(request.entry);
+    this.#waiting.delete(request);
   }
 
   /** Withdraws a request. If it is in flight, it is still sent, but its outcome is discarded. */
@@ -206,9 +213,7 @@ export class ShtRequestQueue {
 
   /** Removes and returns all waiting requests. */
   takeWaiting(): readonly QueuedRequest[] {
-    const waiting = this.#waiting.items;
-    this.#waiting.clear();
-    return waiting;
+    return this.#waiting.takeQueued();
   }
 
   /**
@@ -224,7 +229,7 @@ export class ShtRequestQueue {
   }
 
   /** Assigns sequence numbers to waiting requests, as far as the limits allow. */
-  admit(maxInFlight: number): void {
+  admit(maxInFlight: number, now = 0): void {
     const answersThatFit = Math.floor(
       MAX_EXPECTED_ANSWER_BYTES.value / Math.max(this.#recentAnswerBytes, 1),
     );
@@ -234,8 +239,12 @@ export class ShtRequestQueue {
       if (this.inFlight >= window && !this.#needsSuccessor(maxInFlight)) return;
       const bytes = this.#bytes + next.item.content.length;
       if (this.inFlight > 0 && BYTES_IN_FLIGHT.hitIf(bytes > this.#limits.inFlightBytes)) return;
-      this.#waiting.delete(next);
-      this.begin(next.item);
+      const request = next.item;
+      request.isShed = this.#waiting.shedIfLate(request, now);
+      if (request.isShed) continue;
+      this.#waiting.delete(request);
+      request.sentAt = now;
+      this.begin(request);
     }
   }
 
@@ -272,7 +281,7 @@ export class ShtRequestQueue {
   }
 
   /** Finds the request that `answer` belongs to, and settles it and all earlier ones. */
-  settle(answer: ShtAnswer | undefined): AnswerMatch | undefined {
+  settle(answer: ShtAnswer | undefined, now = 0): AnswerMatch | undefined {
     let seqno = this.oldest;
     let request = this.#inFlight.at(seqno);
     // Nearly always it is the oldest.
@@ -280,6 +289,9 @@ export class ShtRequestQueue {
       request = this.#inFlight.at(++seqno);
     }
     if (request === undefined) return undefined;
+    const { sentAt = now, deadline = Number.POSITIVE_INFINITY } = request;
+    if (now < deadline) this.#waiting.onReply(now - sentAt);
+    else this.#waiting.onTimeout(now - sentAt);
     const bytes = lengthOf(answer, request);
     this.#recentAnswerBytes = Math.max(
       bytes,
