@@ -15,7 +15,7 @@ import {
   RECORDS,
 } from '../../spec/apps/storeMessages.ts';
 import { readBytes, writeBytes } from '../framework/byteStrings.ts';
-import { type ByteString, LENGTH_BYTES } from './fields.ts';
+import { type ByteString, endOfField, LENGTH_BYTES, readInt32 } from './fields.ts';
 import { decode, field, oneOf } from './messages.ts';
 import { changesWith } from './storeMessages.ts';
 
@@ -154,6 +154,25 @@ export class ChangeQueue {
     const { buffer } = segment;
     const keyEnd = writeBytes(key, buffer, segment.begin(length, CHANGES[type].number, key.length));
     if (value !== undefined) writeBytes(value, buffer, buffer.writeInt32BE(value.length, keyEnd));
+  }
+
+  /** Copies a record without its mark and length, if it is a well-formed set with the next revision. */
+  pushEncodedSet(record: Buffer): boolean {
+    const wordAt = (offset: number): number => readInt32(record, offset - OFFSETS.recordType) >>> 0;
+    const keyEnd = endOfField(record, OFFSETS.keyLength - OFFSETS.recordType);
+    const isNextSet =
+      keyEnd !== undefined
+      && endOfField(record, keyEnd) === record.length
+      && wordAt(OFFSETS.recordType) === RECORDS.change.number
+      && wordAt(OFFSETS.type) === CHANGES.set.number
+      && wordAt(OFFSETS.revision) * 2 ** 32 + wordAt(OFFSETS.revision + 4) === this.latest + 1
+      && this.latest < Number.MAX_SAFE_INTEGER;
+    if (!isNextSet) return false;
+    const length = OFFSETS.recordType + record.length;
+    const segment = this.#segmentForNext(length);
+    const keyStart = segment.begin(length, CHANGES.set.number, wordAt(OFFSETS.keyLength));
+    segment.buffer.set(record, keyStart - OFFSETS.key + OFFSETS.recordType);
+    return true;
   }
 
   /** Copies the next change from another queue's segment, without its value and with at most this much of its key. */

@@ -4,6 +4,7 @@
  * A field is a length followed by that many bytes, both in messages and in a store's serialised state.
  */
 import { LONG_BYTES } from '../framework/allocate.ts';
+import { writeBytes } from '../framework/byteStrings.ts';
 
 /** A string with one character per byte. */
 export type ByteString = string;
@@ -59,8 +60,9 @@ export function writeField(
 ): number {
   const start = offset + LENGTH_BYTES;
   let size = text.length;
-  if (typeof text === 'string') size = bytes.write(text, start, encoding);
-  else bytes.set(text, start);
+  if (typeof text !== 'string') bytes.set(text, start);
+  else if (encoding === 'latin1') writeBytes(text, bytes, start);
+  else size = bytes.write(text, start);
   bytes.writeInt32BE(size, offset);
   return start + size;
 }

@@ -80,12 +80,9 @@ export const text = <Read>(read: (input: MessageReader) => Read): FieldCodec<Tex
 function requireText(value: Text): Text {
   if (typeof value !== 'string') requireBytes('A key or a value that is not a string', value);
   // UTF-8 would replace a lone surrogate with another character, which could turn one key into another.
-  else if (LONE_SURROGATE.test(value))
-    throw new TypeError('a string must not contain a lone surrogate');
+  else if (!value.isWellFormed()) throw new TypeError('a string must not contain a lone surrogate');
   return value;
 }
-
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export const INTEGER: FieldCodec<bigint, bigint> = {
   size: () => 8,

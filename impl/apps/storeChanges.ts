@@ -44,7 +44,9 @@ export const RANGE_BYTES = new Limit(1024 * 1024, {
   goal: 'a page of changes has all the bytes that it may have',
 });
 
-export const CHANGE_KEPT = new Tap<[change: ChangeMessage]>('changeKept');
+export const CHANGE_KEPT = new Tap<[change: Pick<ChangeMessage, 'type' | 'revision' | 'key'>]>(
+  'changeKept',
+);
 export const REVISIONS_SKIPPED = new Tap<[from: number, to: number]>('revisionsSkipped');
 
 /** The key of a forgotten change is truncated to this length. */
@@ -111,6 +113,16 @@ export class StoreChanges {
     const value = type === 'set' ? change.value : undefined;
     this.#queue.push(type, key, value);
     this.#charge(key.length + (value?.length ?? 0));
+  }
+
+  /** Like {@link keep} for a snapshot's record, but faster. Returns false unless it is the next change, and a set. */
+  keepEncodedSet(record: Buffer): boolean {
+    if (!this.#queue.pushEncodedSet(record)) return false;
+    const { revision } = this;
+    const segment = this.#queue.segmentOf(revision);
+    CHANGE_KEPT.emit({ type: 'set', revision, key: segment.key(revision) });
+    this.#charge(segment.payloadBytes(revision));
+    return true;
   }
 
   /** Charges a new change to the budget, and forgets the oldest ones that no longer fit. */

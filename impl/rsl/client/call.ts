@@ -15,6 +15,7 @@ import {
   RequestTimeoutError,
 } from '../../client/errors.ts';
 import type { LinkedList, ListNode } from '../../client/linkedList.ts';
+import type { QueuedCall } from './callMerging.ts';
 import type { ReplyHandler, RequestFailure, SessionRequest } from './requestWindow.ts';
 
 export type { Settlement };
@@ -25,7 +26,7 @@ export interface RslCallContext {
   readonly open: LinkedList<RslCall>;
   readonly aborts: AbortListeners;
   /** Removes an aborted request from the session. */
-  abandon(request: SessionRequest): void;
+  abandon(request: SessionRequest | QueuedCall): void;
   /** Returns a server's display name. */
   nameOf(server: number): string;
   /** Lists the disconnected servers, each with the reason. */
@@ -43,7 +44,7 @@ export interface RslCallSpec extends Settlement {
 
 export class RslCall implements ReplyHandler, Abortable {
   /** Set once the request has been submitted to the session. */
-  request: SessionRequest | undefined;
+  request: SessionRequest | QueuedCall | undefined;
   /** This call's node in the list of open calls. */
   entry: ListNode<RslCall> | undefined;
   readonly #context: RslCallContext;
@@ -66,14 +67,13 @@ export class RslCall implements ReplyHandler, Abortable {
     return this.request !== undefined && this.request.asked.length > 0;
   }
 
-  replied(reply: Uint8Array | number): void {
+  replied(reply: Uint8Array | number, isCopy = false): void {
     if (typeof reply === 'number') {
       this.fail(new ReplyUnavailableError(reply, MAX_REPLY_BYTES));
       return;
     }
     this.#unregister();
-    const { buffer, byteOffset, length } = Buffer.from(reply); // Copies short replies faster than `new`.
-    this.#spec.resolve(new Uint8Array(buffer, byteOffset, length));
+    this.#spec.resolve(isCopy ? reply : copyOf(reply));
   }
 
   failed(reason: RequestFailure): void {
@@ -102,4 +102,10 @@ export class RslCall implements ReplyHandler, Abortable {
     this.#context.open.delete(this.entry);
     if (this.signal) this.#context.aborts.remove(this.signal, this);
   }
+}
+
+/** Faster than `slice` for short replies. */
+function copyOf(reply: Uint8Array): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.from(reply);
+  return new Uint8Array(buffer, byteOffset, length);
 }

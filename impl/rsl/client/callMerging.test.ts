@@ -78,7 +78,8 @@ const sum = (number) => ({ type: 'number', number: BigInt(number) });
 test.each([
   ['a lone call', [ADD], 'add'],
   ['reads', [GET, transaction([GET, GET]), { type: 'status' }], 'transaction3 status'],
-  ['all kinds of writes', times(20, GET, CREATE, batch([ADD, ADD])), 'batch80'],
+  ['all kinds of writes', times(20, ADD, CREATE, batch([ADD, ADD])), 'batch80'],
+  ['reads among batches', times(20, GET, batch([ADD, ADD])), 'transaction60'],
   ['batches that read', times(20, batch([GET, ADD])), 'transaction40'],
   ['many calls', times(501, ADD), 'batch500 add'],
   ['long values', times(3, LONG), 'batch2 set'],
@@ -93,6 +94,16 @@ test.each([
   for (const request of requests) call(request);
   timers.pass(200);
   expect(log().join(' ')).toBe(expected);
+});
+
+test('the replies to other calls never make a batch stop halfway', () => {
+  for (let length = 14_950; length < 15_010; length++) {
+    const { call, timers, outcomes } = setUp();
+    const set = { type: 'set', key: 'b', value: 'x'.repeat(length) };
+    for (const request of [set, { ...GET, key: 'b' }, batch([ADD, ADD])]) call(request);
+    timers.pass(200);
+    expect(outcomes[2].replies).toEqual([1, 2].map(sum));
+  }
 });
 
 test('a store without batches gets transactions', () => {

@@ -8,12 +8,13 @@
  * The calls of one request are a *group*. Each keeps its deadline and its signal. A request that was sent cannot be
  * changed, so it is abandoned only with its last call.
  */
+
+import type { ListNode } from '../../client/linkedList.ts';
 import { Alarm } from '../../client/retry.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { Probe } from '../../framework/probes.ts';
 import { afterPromises, type Timers } from '../../framework/timers.ts';
-import { HEADER_BYTES } from './messages.ts';
-import { createRequest, type ReplyHandler, type SessionRequest } from './requestWindow.ts';
+import type { ReplyHandler, SessionRequest } from './requestWindow.ts';
 import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';
 
 /** A request of the service that executes several others in order. */
@@ -21,7 +22,7 @@ export interface MergedRequest {
   /** Returns false if the request cannot be added. */
   add(request: Uint8Array): boolean;
   encode(): Uint8Array;
-  /** Returns the replies to the first requests. The others have had no effect. */
+  /** Returns copies of the replies to the first requests. The others have had no effect. */
   split(reply: Uint8Array): readonly Uint8Array[];
 }
 
@@ -32,7 +33,12 @@ export interface Merging {
   readonly stream?: object;
 }
 
-export interface QueuedCall extends SessionRequest {
+export interface QueuedCall
+  extends Pick<
+    SessionRequest,
+    'waiter' | 'reads' | 'submittedAt' | 'deadline' | 'asked' | 'number'
+  > {
+  readonly bytes: Uint8Array;
   readonly merging: Merging;
   /** True if the call certainly changes nothing. */
   readonly isRepeatable: boolean;
@@ -40,6 +46,7 @@ export interface QueuedCall extends SessionRequest {
   maxGroupSize: number;
   lostReplies: number;
   group: Group | undefined;
+  entry: ListNode<QueuedCall> | undefined;
 }
 
 interface Group {
@@ -65,8 +72,6 @@ const MERGES = new Probe('storeServer', 'concurrent calls share a request');
 const mayOverlap = ({ isRepeatable, lostReplies }: QueuedCall): boolean =>
   isRepeatable && lostReplies === 0;
 
-const bytesOf = ({ message }: QueuedCall): Uint8Array => message.subarray(HEADER_BYTES);
-
 export class MergingQueue {
   readonly #session: RslSession;
   readonly #timers: Timers;
@@ -90,27 +95,31 @@ export class MergingQueue {
     return this.#waiting.length === 0 && this.#groups.length === 0;
   }
 
-  /** Like {@link RslSession.submit}. A call without `merging` only keeps its order among the others. */
+  /** A call without `merging` only keeps its order among the others. */
   submit(
     bytes: Uint8Array,
-    deadline: number,
+    timeout: number,
     waiter: ReplyHandler,
     reads = false,
     merging?: Merging,
   ): QueuedCall {
-    const request = createRequest(bytes, {
-      submittedAt: this.#timers.now(),
-      deadline,
+    const submittedAt = this.#timers.now();
+    const deadline = submittedAt + timeout;
+    const call: QueuedCall = {
+      bytes: merging === undefined ? Buffer.from(bytes) : bytes,
       waiter,
       reads,
-    });
-    const call: QueuedCall = Object.assign(request, {
+      submittedAt,
+      deadline,
+      asked: [],
+      number: undefined,
       merging: merging ?? {},
       isRepeatable: reads && merging !== undefined,
       maxGroupSize: merging?.merger === undefined ? 1 : Number.POSITIVE_INFINITY,
       lostReplies: 0,
       group: undefined,
-    }) as QueuedCall;
+      entry: undefined,
+    };
     this.#waiting.add(call);
     this.#alarm.set(deadline);
     this.#schedule();
@@ -171,19 +180,14 @@ export class MergingQueue {
     this.#waiting.delete(first);
     const candidate =
       this.#waiting.first && first.maxGroupSize > 1 ? first.merging.merger?.begin() : undefined;
-    const calls = candidate?.add(bytesOf(first)) ? this.#fill(candidate, first, now) : [first];
+    const calls = candidate?.add(first.bytes) ? this.#fill(candidate, first, now) : [first];
     const merged = MERGES.hitIf(calls.length > 1) ? candidate : undefined;
     const handler: ReplyHandler = {
       replied: (reply) => this.#onReply(group, reply),
       failed: () => this.#onOvertaken(group),
     };
     const reads = calls.every((call) => call.reads);
-    const request = this.#session.submit(
-      merged?.encode() ?? bytesOf(first),
-      Infinity,
-      handler,
-      reads,
-    );
+    const request = this.#session.submit(merged?.encode() ?? first.bytes, Infinity, handler, reads);
     const group: Group = {
       request,
       calls,
@@ -212,7 +216,7 @@ export class MergingQueue {
       const { stream } = call.merging;
       const mayJoin =
         !blockedStreams.has(stream) && calls.length < call.maxGroupSize && this.#mayStart(call);
-      if (mayJoin && merged.add(bytesOf(call))) {
+      if (mayJoin && merged.add(call.bytes)) {
         this.#waiting.delete(call);
         calls.push(call);
       } else {
@@ -247,7 +251,7 @@ export class MergingQueue {
       const call = calls[index] as QueuedCall;
       if (call.group === undefined) continue;
       call.group = undefined;
-      call.waiter.replied(each);
+      call.waiter.replied(each, merged !== undefined);
     }
     this.#schedule();
   }

@@ -45,8 +45,8 @@ export type RequestFailure = 'timeout' | 'overtaken';
 
 /** Receives a request's outcome. Exactly one method is called, once, unless the request is abandoned. */
 export interface ReplyHandler {
-  /** `reply` is a view of the receive buffer. */
-  replied(reply: Uint8Array | number): void;
+  /** `reply` is a view of the receive buffer, unless `isCopy`. */
+  replied(reply: Uint8Array | number, isCopy?: boolean): void;
   /** The request timed out, or a later request has been answered. */
   failed(reason: RequestFailure): void;
   /** Once this is aborted, the request is not admitted; its caller will abandon it. */
@@ -76,29 +76,6 @@ export interface SessionRequest {
 }
 
 const NEVER = Number.POSITIVE_INFINITY;
-
-/** The bytes are copied. */
-export const createRequest = (
-  request: Uint8Array,
-  {
-    submittedAt,
-    deadline,
-    waiter,
-    reads,
-  }: Pick<SessionRequest, 'submittedAt' | 'deadline' | 'waiter' | 'reads'>,
-): SessionRequest => ({
-  message: requestMessage(request),
-  waiter,
-  reads,
-  isRead: false,
-  submittedAt,
-  deadline,
-  asked: [],
-  entry: undefined,
-  number: undefined,
-  sentAt: NEVER,
-  overtakenAt: NEVER,
-});
 
 export class RequestWindow {
   readonly #limits: WindowLimits;
@@ -164,7 +141,19 @@ export class RequestWindow {
     reads = false,
     now = 0,
   ): SessionRequest {
-    const added = createRequest(request, { submittedAt: now, deadline, waiter, reads });
+    const added: SessionRequest = {
+      message: requestMessage(request),
+      waiter,
+      reads,
+      isRead: false,
+      submittedAt: now,
+      deadline,
+      asked: [],
+      entry: undefined,
+      number: undefined,
+      sentAt: NEVER,
+      overtakenAt: NEVER,
+    };
     this.#waiting.add(added);
     this.#firstDeadline = Math.min(this.#firstDeadline, deadline);
     return added;

@@ -14,7 +14,7 @@ import {
   BATCHED,
   decodeReply,
   decodeRequest,
-  encodeReply,
+  encodeCached,
   encodeRequest,
   isReadOnly,
   OPERATIONS,
@@ -50,6 +50,8 @@ const WORD_BYTES = 4;
 /** The items of a batch without watched keys begin here, and so do the operations of a transaction without conditions. */
 const LIST_OFFSET = 3 * WORD_BYTES;
 
+const NO_BYTES = new Uint8Array(0);
+
 const EMPTY_REQUESTS = {
   batch: { type: 'batch', watched: [], requests: [] },
   transaction: { type: 'transaction', conditions: [], operations: [], otherwise: [] },
@@ -81,8 +83,9 @@ function parsePart(message: Uint8Array, isUpgraded: boolean): Part | undefined {
   const outer = decodeRequest(message);
   if (outer === undefined) return undefined;
   const request = outer.type === 'as' ? outer.request : outer;
-  const prefix = message.subarray(0, outer.type === 'as' ? 2 * WORD_BYTES + outer.user.length : 0);
-  const bytes = message.subarray(prefix.length);
+  const prefix =
+    outer.type === 'as' ? message.subarray(0, 2 * WORD_BYTES + outer.user.length) : NO_BYTES;
+  const bytes = prefix === NO_BYTES ? message : message.subarray(prefix.length);
   const reads = isReadOnly(outer);
   if (request.type === 'batch') {
     const { watched, requests: items } = request;
@@ -152,7 +155,6 @@ class MergedStoreRequest implements MergedRequest {
   #fitsTransaction = true;
   #reads = true;
   #returnsValues = false;
-  #hasNestedBatch = false;
 
   constructor(merger: StoreMerger) {
     this.#merger = merger;
@@ -169,8 +171,7 @@ class MergedStoreRequest implements MergedRequest {
     if (this.#releasedKeys.size > 0 && steps.some(({ key }) => this.#releasedKeys.has(key)))
       return false;
     // A batch stops when its replies are too long. Values that others have read must not make it stop within this part.
-    const fitsBatch =
-      this.#fitsBatch && !(this.#returnsValues && items.slice(0, -1).some(returnsValue));
+    const fitsBatch = this.#fitsBatch && !(this.#returnsValues && items.length > 1);
     const fitsTransaction = this.#fitsTransaction && part.transaction !== undefined;
     const reads = this.#reads && part.reads;
     if (!fitsTransaction && (reads || !fitsBatch)) return false;
@@ -182,7 +183,6 @@ class MergedStoreRequest implements MergedRequest {
     this.#fitsTransaction = fitsTransaction;
     this.#reads = reads;
     this.#returnsValues ||= items.some(returnsValue);
-    this.#hasNestedBatch ||= items.length > 1;
     if (part.transaction === undefined)
       for (const { type, key } of steps) if (type === 'delete') this.#releasedKeys.add(key);
     return true;
@@ -215,7 +215,7 @@ class MergedStoreRequest implements MergedRequest {
         return [];
       default:
         // No caller can decode this.
-        return this.#parts.map(() => new Uint8Array(0));
+        return this.#parts.map(() => NO_BYTES);
     }
   }
 
@@ -228,17 +228,14 @@ class MergedStoreRequest implements MergedRequest {
       if (start >= executed && results.length > 0) break;
       const replies = all.slice(start, start + items.length) as OperationReply[];
       const reply = type === undefined ? replies[0] : { type, holds: true, replies };
-      results.push(reply === undefined ? new Uint8Array(0) : encodeReply(reply as SentReply));
+      results.push(reply === undefined ? NO_BYTES : encodeCached(reply as SentReply));
       start += items.length;
     }
     return results;
   }
 
   get #container(): Container {
-    const prefersTransaction = this.#reads || (this.#hasNestedBatch && this.#returnsValues);
-    return this.#fitsTransaction && (prefersTransaction || !this.#fitsBatch)
-      ? 'transaction'
-      : 'batch';
+    return this.#fitsTransaction && (this.#reads || !this.#fitsBatch) ? 'transaction' : 'batch';
   }
 
   get #elements(): readonly Elements[] {
