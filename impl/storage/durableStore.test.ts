@@ -120,15 +120,15 @@ describe('a durable store', () => {
   test('many short requests make a snapshot due, and it resets their count', () => {
     const store = DurableStore.open(new SimulatedDisk(), IDENTITY, 'id');
     store.recover(new Ledger());
-    store.addReplayWork(100_000);
+    store.addReplayWork(40_000);
     expect(store.isLong).toBe(false);
-    store.addReplayWork(50_000);
+    store.addReplayWork(10_000);
     expect(store.isLong).toBe(true);
     store.save([].values());
     store.writeSnapshot(1_000);
-    store.addReplayWork(100_000);
+    store.addReplayWork(40_000);
     expect(store.isLong).toBe(false);
-    store.addReplayWork(50_000);
+    store.addReplayWork(10_000);
     expect(store.isLong).toBe(true);
   });
 

@@ -54,8 +54,11 @@ const LONG_LOG_BYTES = new Limit(64 * 1024 * 1024, {
   goal: 'a long log is replaced by a snapshot',
 });
 
-/** This many requests take about as long to replay as `longLogBytes` of long values. */
-const REQUESTS_PER_LONG_LOG = 150_000;
+/** A snapshot is also due after this many requests, which take about half a second to replay. */
+const REQUESTS_PER_SNAPSHOT = 50_000;
+
+/** A large snapshot waits for more requests, so that each causes at most this many bytes to be written. */
+const SNAPSHOT_BYTES_PER_REQUEST = 450;
 
 /** A snapshot is written slowly while it grows this many times faster than the next log. */
 const SNAPSHOT_LEAD = 8;
@@ -108,6 +111,8 @@ export class DurableStore implements Storage {
   #requestsToReplay = 0;
   /** The total log size at which a snapshot is due. */
   #snapshotThresholdBytes = 0;
+  /** How many bytes of the log a request counts as. */
+  #bytesPerRequest = 0;
   #failure: Error | undefined;
   /** Maintained by the writer of batches. */
   isQuiet = true;
@@ -218,7 +223,7 @@ export class DurableStore implements Storage {
     this.#lastBatch = replay.last;
     this.#flushed = replay.last;
     this.#lastSnapshot = state?.number ?? 0;
-    this.#snapshotThresholdBytes = Math.max(this.#options.longLogBytes, this.#snapshotBytes());
+    this.#updateThresholds();
     this.#bytesBefore = this.#bytesOf(replay.logs);
     const log = new LogWriter(disk, id, lastLog + 1);
     log.append(NEW_LOG, replay.flushed, []);
@@ -302,8 +307,7 @@ export class DurableStore implements Storage {
 
   /** The size of the current log, plus what the requests since the latest snapshot count as. */
   #recentWorkBytes(): number {
-    const share = this.#requestsToReplay / REQUESTS_PER_LONG_LOG;
-    return this.#current.bytes + share * this.#options.longLogBytes;
+    return this.#current.bytes + this.#requestsToReplay * this.#bytesPerRequest;
   }
 
   /** How long the pending snapshot can afford to pause after a flush, which leaves the disk's bandwidth to the log. */
@@ -380,12 +384,15 @@ export class DurableStore implements Storage {
     yield* this.#replaceManifest({ ...this.#manifest, state: { number, after }, logs });
     this.#nextLog = next;
     this.#bytesBefore = this.#bytesOf(logs.filter((each) => each < this.#current.number));
-    this.#snapshotThresholdBytes = Math.max(this.#options.longLogBytes, this.#snapshotBytes());
+    this.#updateThresholds();
   }
 
-  #snapshotBytes(): number {
+  #updateThresholds(): void {
     const { state } = this.#manifest;
-    return state === undefined ? 0 : this.#disk.size(snapshotFile(state.number));
+    const bytes = state === undefined ? 0 : this.#disk.size(snapshotFile(state.number));
+    const requests = Math.max(REQUESTS_PER_SNAPSHOT, bytes / SNAPSHOT_BYTES_PER_REQUEST);
+    this.#snapshotThresholdBytes = Math.max(this.#options.longLogBytes, bytes);
+    this.#bytesPerRequest = this.#snapshotThresholdBytes / requests;
   }
 
   #bytesOf(logs: readonly number[]): number {
