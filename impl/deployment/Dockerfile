@@ -2,7 +2,7 @@
 #   docker build -f impl/deployment/Dockerfile -t ironfleet .
 #   docker run --rm ironfleet --help
 
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json tsconfig.json README.md LICENSE ./
 COPY spec spec
@@ -12,7 +12,7 @@ COPY refinement refinement
 COPY harness harness
 RUN npm ci --workspaces=false && npm pack
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /build/ironfleet-*.tgz /tmp/
 RUN npm install --prefix /app /tmp/ironfleet-*.tgz && npm cache clean --force && rm /tmp/ironfleet-*.tgz \
   && install -d -o node -m 700 /data
