@@ -64,6 +64,16 @@ test.for([
   expect(cluster.hosts.slice(0, 2).map(({ catchUp }) => catchUp.log.length)).toEqual([10, 10]);
 });
 
+test('a follower that counts votes itself, but receives too few, fetches the decision', () => {
+  const cluster = new PartitionedReplicas(5);
+  cluster.hosts[0].flow.takesChosen = () => false;
+  cluster.write(0);
+  cluster.isCut = (from, to) => ['0→3', '0→4', '2→1'].includes(`${from}→${to}`);
+  cluster.advance(2_000);
+  for (let count = 0; count < 5; count++) expect(cluster.write(1)).toBeLessThan(700);
+  expect(cluster.leaders).toEqual([0]);
+});
+
 test('the log keeps only what a member may lack', () => {
   const cluster = afterMissing(600);
   cluster.write(0);

@@ -159,6 +159,7 @@ export interface CatchUpContext extends RoleContext {
   readonly transfers: Transfers;
   readonly acceptor: Pick<Acceptor, 'lastCheckpointed' | 'hasGapAt'>;
   readonly election: { readonly view: Ballot };
+  readonly learner: { readonly tallies: { has(operation: number): boolean } };
   readonly forwarding: {
     readonly forwarded: { readonly size: number };
     readonly isBlocked: boolean;
@@ -241,7 +242,7 @@ const isAhead = (r: CatchUpContext, replica: number): boolean =>
  */
 export function fetchTime(r: CatchUpContext): number {
   const { catchUp, links, flow } = r;
-  const isCutOff = !links.works(r.election.view.proposer);
+  const isCutOff = !links.works(r.election.view.proposer) || lacksVoters(r);
   const isNeeded = hasLostProposal(r) || lagsTooFarToForward(r);
   if (!isCutOff && !catchUp.isFetching && !isNeeded) return Number.POSITIVE_INFINITY;
   const source = bestSource(r);
@@ -261,6 +262,23 @@ export function fetchTime(r: CatchUpContext): number {
   return (
     catchUp.notBefore + (mayBeArriving ? ARRIVAL_PERIODS * r.constants.parameters.retryPeriod : 0)
   );
+}
+
+/** True if this follower counts votes itself, but reaches no quorum among the replicas that the leader reaches. */
+function lacksVoters({
+  links,
+  learner,
+  executor,
+  election,
+  membership,
+  constants,
+}: CatchUpContext): boolean {
+  const { operationsComplete: next } = executor;
+  const { proposer: leader } = election.view;
+  if (links.allWork || leader === constants.index || !learner.tallies.has(next)) return false;
+  const voters = links.linksOf(leader);
+  if (voters === undefined) return false;
+  return !membership.isQuorum(next, new Set([...voters].filter((voter) => links.works(voter))));
 }
 
 /** While data arrives from the source, a request to it is repeated only after this many retry periods. */
