@@ -231,7 +231,7 @@ test.for([
     'work that never ends',
     "concurrent: ['POST /endless'], settle: 50",
     2,
-    /^green: .*Not compared \(varying\): pay.POST/s,
+    /^green: the number of calls of pay.POST.*Not compared \(varying\): pay.POST/s,
   ],
 ] as const)('the verdict on %s', async ([, requests, runs, verdict]) => {
   expect(await verdictIn(backendFor(requests), runs)).toMatch(verdict);

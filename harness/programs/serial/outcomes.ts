@@ -88,6 +88,9 @@ function* tablePairs({ effects: a }: Outcome, { effects: b }: Outcome) {
 const changedTables = (a: Outcome, b: Outcome) =>
   [...tablePairs(a, b)].filter(({ first, second }) => first?.rows !== second?.rows);
 
+const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
+  a.replies.every(({ reply }, index) => reply?.status === b.replies[index]?.reply?.status);
+
 /** The same part of two outcomes. */
 type PartPair = readonly [OutcomePart, OutcomePart];
 
@@ -107,6 +110,8 @@ function exactDifference(expected: unknown, actual: unknown): Difference | undef
 export class OutcomeMasks {
   readonly #ignore: readonly string[];
   readonly isIgnored: (name: string) => boolean;
+  /** The tables whose number of calls or rows differs between twins. Background work can race in serial runs, too. */
+  readonly varyingCounts = new Map<string, 'calls' | 'rows'>();
   readonly #replies = new Map<string, Mask>();
   readonly #tables = new Map<string, Mask>();
   /** By name: the reason for leaving out something that no mask covers. */
@@ -156,9 +161,7 @@ export class OutcomeMasks {
   /** A twin with other statuses has done something else, so only ids are learnt from it. */
   learn(one: Outcome, twin: Outcome, wanted: Lesson): void {
     if (this.#twins.has(twin)) return;
-    const isAlike = one.replies.every(
-      ({ reply }, index) => reply?.status === twin.replies[index]?.reply?.status,
-    );
+    const isAlike = haveSameStatuses(one, twin);
     const lesson = isAlike || wanted === 'clock' ? wanted : 'ids';
     // A body may have an id in an encoding such as Base64.
     const bodyLesson = isAlike && wanted === 'ids' ? 'all' : lesson;
@@ -176,7 +179,13 @@ export class OutcomeMasks {
 
   learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     this.#renaming = undefined;
-    for (const { name, first, second } of changedTables(one, twin)) {
+    for (const { name, kind, first, second } of changedTables(one, twin)) {
+      const isCounted =
+        kind !== 'expiring keys'
+        && !this.isIgnored(name)
+        && (lesson === 'all' || haveSameStatuses(one, twin));
+      if (isCounted && rowsOf(first).length !== rowsOf(second).length)
+        this.varyingCounts.set(name, kind);
       const hasExpired = first?.lifetimes?.length !== second?.lifetimes?.length;
       const minMs = hasExpired ? minLifetimeOf(one, twin) : 0;
       this.#tableMask(name).learn(

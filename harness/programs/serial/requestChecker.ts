@@ -111,6 +111,13 @@ export class RequestChecker extends SpecChecker {
     );
   }
 
+  /** For each copy of a program, the program's name. */
+  get groups(): ReadonlyMap<string, string> {
+    return new Map(
+      this.#deployment.copies(this.#scenario.counts).map(({ name, group }) => [name, group]),
+    );
+  }
+
   get hasSent(): boolean {
     return this.calls.size > 0;
   }

@@ -20,6 +20,7 @@ import { type ForeignValue, findForeignValue } from './bodies.ts';
 import { orderBurst } from './burstOrder.ts';
 import { differingTables } from './effectsExplanation.ts';
 import { formatCrash, formatForeign, formatInstability, formatRace } from './explanation.ts';
+import { hasHigherCount, namesOtherCopy } from './harmlessRows.ts';
 import { permutations, serialOrders } from './orders.ts';
 import { type Outcome, routeOf, type TableDifference } from './outcomes.ts';
 import type { ValueDifference } from './renaming.ts';
@@ -46,6 +47,9 @@ const CLAUSES = {
 const PAUSES_WARNING =
   'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
 const IGNORE_ADVICE = '(if that is harmless, add it to `requests.ignore`)';
+
+/** The statuses of a lockout and of a rate limit. */
+const THROTTLED: readonly (number | undefined)[] = [423, 429];
 
 /** The number of requests that were turned away, as by a rate limit. */
 const rejectionsIn = (replies: Outcome['replies']): number =>
@@ -122,6 +126,10 @@ export class SerialCheck {
     for (const [name, reason] of masks.entries) checker.addUncompared(name, reason);
     for (const { name, reason } of serial.flatMap(({ omitted }) => omitted))
       checker.addUncompared(name, reason);
+    for (const [name, kind] of masks.varyingCounts)
+      checker.warnings.add(
+        `the number of ${kind} of ${name} differs between serial runs, so background work may be repeated or lost (claim each job in one atomic step, or raise \`requests.settle\`)`,
+      );
     // A burst fills every pool, and each connection has a handshake.
     if (this.#isBurst) return;
     for (const [name, count] of checker.effects?.messageCounts ?? []) {
@@ -252,6 +260,11 @@ export class SerialCheck {
         : undefined;
     if (isShortLived && (isAbsentFromSecond || this.#hasCrash))
       return `${name} has a short-lived key that no serial order leaves, such as a stale entry or a lock ${IGNORE_ADVICE}`;
+    if (namesOtherCopy(table, this.#checker.groups))
+      return `${name} names another copy of a program than in a serial order, so it was not fully compared (if any copy may do the work, add that column to \`requests.ignore\`)`;
+    const throttled = this.#concurrent.filter(({ reply }) => THROTTLED.includes(reply?.status));
+    if (this.#isBurst && hasHigherCount(table, throttled.length))
+      return `${name} has a higher count than in a serial order, as if rejected attempts were counted too`;
     return this.#warningForRejected(name);
   }
 

@@ -15,6 +15,8 @@ export interface CorpusBackend {
   readonly routes: string;
   /** The sources of other programs, by name. */
   readonly programs?: Readonly<Record<string, string>>;
+  /** The source of a program with two copies. */
+  readonly worker?: string;
   /** Must be JSON, so no request is a function. */
   readonly requests: Omit<RequestsDescription, 'to'>;
   /** The number of orders that run after the pairs in turns and the bursts. */
@@ -77,6 +79,10 @@ function projectOf(backend: CorpusBackend, form: Form): string {
   if (/\bredis\b/.test(module + routes)) {
     programs['cache'] = { database: { kind: 'redis' } };
     server.push(REDIS_CLIENT);
+  }
+  if (backend.worker !== undefined) {
+    files['worker.js'] = [...server, backend.worker].join('\n');
+    programs['worker'] = { run: './worker.js', count: 2 };
   }
   server.push(module, serverWith(routes));
   for (const [name, source] of Object.entries({ ...backend.programs, api: server.join('\n') })) {
