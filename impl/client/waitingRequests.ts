@@ -81,9 +81,10 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     return true;
   }
 
-  /** A request has timed out after this long in flight. */
-  onTimeout(inFlightMs: number): void {
-    this.#replyMs = Math.max(this.#replyMs, inFlightMs);
+  /** A timeout shows overload only if the request has spent most of its time in this queue. An outage does not. */
+  onTimeout({ submittedAt = 0 }: Request, sentAt: number, now: number): void {
+    const inFlightMs = now - sentAt;
+    if (inFlightMs < sentAt - submittedAt) this.#replyMs = Math.max(this.#replyMs, inFlightMs);
   }
 
   /** A request was answered after this long in flight. */

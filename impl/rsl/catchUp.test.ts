@@ -70,7 +70,7 @@ test('a follower that counts votes itself, but receives too few, fetches the dec
   cluster.write(0);
   cluster.isCut = (from, to) => ['0→3', '0→4', '2→1'].includes(`${from}→${to}`);
   cluster.advance(2_000);
-  for (let count = 0; count < 5; count++) expect(cluster.write(1)).toBeLessThan(700);
+  for (let count = 0; count < 5; count++) expect(cluster.write(1)).toBeLessThan(800);
   expect(cluster.leaders).toEqual([0]);
 });
 

@@ -166,6 +166,18 @@ test.each([
   },
 );
 
+test('a call that times out in an outage sheds no other', () => {
+  const { call, timers, replicas, outcomes } = setUp();
+  replicas.setLeader(undefined);
+  call(ADD, { timeout: 10_000 });
+  timers.pass(3_000);
+  call({ ...ADD, key: 'b' }, { timeout: 10_000 });
+  timers.pass(7_100);
+  replicas.setLeader(0);
+  timers.pass(3_000);
+  expect(outcomes).toEqual(['unknown', sum(1)]);
+});
+
 test('store clients on one connection share requests', async () => {
   const { client, timers, log } = setUp();
   const results = Promise.all([

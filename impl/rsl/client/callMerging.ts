@@ -293,7 +293,7 @@ export class MergingQueue {
         nextDeadline = Math.min(nextDeadline, call.deadline);
         continue;
       }
-      if (call.group) this.#waiting.onTimeout(now - call.group.request.sentAt);
+      if (call.group) this.#waiting.onTimeout(call, call.group.request.sentAt, now);
       this.#session.counters.timeouts++;
       this.abandon(call);
       call.waiter.failed('timeout');

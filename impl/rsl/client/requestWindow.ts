@@ -245,7 +245,7 @@ export class RequestWindow {
       }
     }
     for (const [request, reason] of failed) {
-      if (reason === 'timeout') this.#waiting.onTimeout(now - request.sentAt);
+      if (reason === 'timeout') this.#waiting.onTimeout(request, request.sentAt, now);
       this.remove(request);
     }
     this.#firstDeadline = Math.max(this.#firstDeadline, now + this.#waiting.searchIntervalMs);

@@ -291,7 +291,7 @@ export class ShtRequestQueue {
     if (request === undefined) return undefined;
     const { sentAt = now, deadline = Number.POSITIVE_INFINITY } = request;
     if (now < deadline) this.#waiting.onReply(now - sentAt);
-    else this.#waiting.onTimeout(now - sentAt);
+    else this.#waiting.onTimeout(request, sentAt, now);
     const bytes = lengthOf(answer, request);
     this.#recentAnswerBytes = Math.max(
       bytes,

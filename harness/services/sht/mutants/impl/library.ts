@@ -117,8 +117,8 @@ export const library: readonly ServiceMutant[] = [
   ),
   ...bugsIn(REQUEST_QUEUE, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
-      'this.#waiting.delete(request.entry);',
-      '',
+      'void {\n    this.#waiting.delete(request);',
+      'void {',
     ],
   }),
   ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, ...STUCK], CONTENDED), {
