@@ -14,8 +14,8 @@ import { FIXED_RATE, IN_FLIGHT, type Mix, percentileOf, Workload } from './workl
 
 const KEYS = 100_000;
 const VALUE_BYTES = 40;
-const SECONDS = 20;
-const SHORT_RUNS = 31;
+const SECONDS = 10;
+const SHORT_RUNS = 21;
 /** etcd's default `--snapshot-count`. */
 const ETCD_SNAPSHOT_SETS = 100_000;
 /** A generator that uses this share of a core is the limit. */
@@ -73,7 +73,7 @@ export const HIGHEST_RATES: Benchmark = {
   method: `
     The store and etcd are deployed and loaded as in the next section, with ${IN_FLIGHT} calls in flight and values of
     ${VALUE_BYTES} bytes. Their runs alternate, and by default last ${SECONDS} s each. Both write snapshots at their default
-    intervals. A row has no ratio if a generator has used nearly a whole core. ${WARM_UP_METHOD}`,
+    intervals: the store in every run with many calls in flight, and etcd only every ${showCount(ETCD_SNAPSHOT_SETS)} sets. A row has no ratio if a generator has used nearly a whole core. ${WARM_UP_METHOD}`,
   alternatesWithBaseline: true,
   peers: ['etcd', 'OpenSSL'],
   async measure({ quick, numbers, runs, windowMs, skipsPeer, baselineFolder }) {
