@@ -1,4 +1,3 @@
-// @module-tag deep
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { browserBundle } from '../../../testing/browserBundle.ts';
