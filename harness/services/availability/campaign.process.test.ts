@@ -99,7 +99,7 @@ const REPRODUCTIONS = {
     [CLAUSES.proportional, CLAUSES.stable, CLAUSES.small],
   ],
   'a client with much data does not wait for its turn': [
-    scenarioOf([burst(values(60, 60_000), 60)]),
+    scenarioOf([{ ...burst(values(60, 60_000), 60), isPipelined: true }]),
     [CLAUSES.small],
   ],
   'a leader elects itself again and again while a server is added': [
@@ -113,7 +113,7 @@ const REPRODUCTIONS = {
   ],
   'leadership goes to a server that lacks the state': [
     scenarioOf([{ kind: 'failover', sizes: values(30, 200_000) }], { isScaled: true }),
-    [CLAUSES.inTime, CLAUSES.lock],
+    [CLAUSES.inTime, CLAUSES.lock, CLAUSES.stable],
   ],
   'a client keeps a silent connection': [scenarioOf([deadConnection('client')]), [CLAUSES.normal]],
   'a server keeps a silent connection': [
@@ -121,7 +121,7 @@ const REPRODUCTIONS = {
     [CLAUSES.stable, CLAUSES.normal],
   ],
   'a follower does not reply to what it forwards at the end of an epoch': [
-    scenarioOf([FOLLOWERS]),
+    scenarioOf([{ ...FOLLOWERS, isPipelined: true }]),
     [CLAUSES.succeeds],
   ],
   'a follower that lags never forwards': [

@@ -31,6 +31,9 @@ const episodeOf = <Kind extends string, Fields extends z.ZodRawShape>(kind: Kind
     ...fields,
   });
 
+/** The client does not merge its calls, like those of other services and of earlier releases. */
+const isPipelined = z.boolean().optional();
+
 const episode = z.discriminatedUnion('kind', [
   episodeOf('burst', {
     sizes,
@@ -38,8 +41,9 @@ const episode = z.discriminatedUnion('kind', [
     route: z.enum(['direct', 'followers', 'redis']),
     readsBack: z.boolean(),
     hasSlowFollower: z.boolean(),
+    isPipelined,
   }),
-  episodeOf('followers', { gapMs: z.int().min(1), isCutLater: z.boolean() }),
+  episodeOf('followers', { gapMs: z.int().min(1), isCutLater: z.boolean(), isPipelined }),
   episodeOf('lag', {}),
   episodeOf('giveUp', { how: z.enum(['timeout', 'abort', 'close']), isEarly: z.boolean() }),
   episodeOf('deadConnection', {
@@ -144,9 +148,13 @@ function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode
   const isStore = setup.service === 'store';
   switch (kind) {
     case 'burst':
-      return { kind, ...common, ...randomBurst(random, setup) };
-    case 'followers':
-      return { kind, ...common, gapMs: random.pick([10, 20, 50]), isCutLater: random.happens(0.5) };
+      return { kind, ...common, ...randomBurst(random, setup), isPipelined: random.happens(0.5) };
+    case 'followers': {
+      // A cut may cost a pipelined client its replies.
+      const isCutLater = random.happens(0.4);
+      const variant = { isCutLater, isPipelined: !isCutLater && random.happens(0.7) };
+      return { kind, ...common, gapMs: random.pick([10, 20, 50]), ...variant };
+    }
     case 'giveUp':
       return {
         kind,

@@ -31,8 +31,14 @@ export async function main({ service }: ClientConfig, shell: Shell): Promise<voi
       : connectRedis(server, SERVICES.Main.resp);
   await reporter.call('connect', { op: 'connect', bytes: 0, route }, () => connecting);
   const connection = await connecting;
+  if (workload.isPipelined && connection.store) disableMerging(connection.store);
   await new Client(workload, connection, reporter).run();
   connection.close();
+}
+
+function disableMerging({ client }: StoreClient): void {
+  const submit = client.submit.bind(client);
+  client.submit = (request, options) => submit(request, { ...options, merging: undefined });
 }
 
 class Client {

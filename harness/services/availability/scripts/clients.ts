@@ -21,6 +21,7 @@ export interface Route {
   readonly isCutLater?: boolean;
   /** The client uses this server's Redis port instead of the library. */
   readonly redisAt?: string;
+  readonly isPipelined?: boolean | undefined;
 }
 
 export const clientName = (number: number): string => `client${number}`;
@@ -39,13 +40,14 @@ export class Clients {
 
   /** Resolves when the client has connected. */
   async start(activity: Activity, route: Route = {}): Promise<RunningClient> {
-    const { cutFrom, isCutLater, redisAt } = route;
+    const { cutFrom, isCutLater, redisAt, isPipelined } = route;
     const number = ++this.#count;
     const client = { name: clientName(number), firstKey: number * KEYS_PER_CLIENT };
     const workload: Workload = {
       activity,
       route: cutFrom ? 'followers' : redisAt ? 'redis' : 'direct',
       server: redisAt,
+      isPipelined,
       firstKey: client.firstKey,
     };
     if (cutFrom) this.#updateServiceFile(client);

@@ -9,7 +9,7 @@ const SLOW_FOLLOWER_FACTOR = 1 / 8;
 /** One client writes megabytes, while a Redis client of a follower makes small calls too. */
 export async function burst(context: EpisodeContext, episode: EpisodeOf<'burst'>): Promise<void> {
   const { cluster, clients, reporter } = context;
-  const { sizes, concurrency, readsBack, hasSlowFollower } = episode;
+  const { sizes, concurrency, readsBack, hasSlowFollower, isPipelined } = episode;
   const { leader, follower, others } = await cluster.roles(episode.follower);
   const slow = hasSlowFollower ? others.slice(0, 1) : [];
   const redis = await clients.start(SMALL_CALLS, { redisAt: follower });
@@ -19,7 +19,10 @@ export async function burst(context: EpisodeContext, episode: EpisodeOf<'burst'>
     redis: { redisAt: follower },
   };
   cluster.scaleBandwidth(SLOW_FOLLOWER_FACTOR, slow);
-  await clients.run({ type: 'bulk', sizes, concurrency, readsBack }, routes[episode.route]);
+  await clients.run(
+    { type: 'bulk', sizes, concurrency, readsBack },
+    { ...routes[episode.route], isPipelined },
+  );
   context.storedBytes += totalOf(sizes);
   await clients.stop(redis);
   for (const name of slow) {
@@ -36,10 +39,13 @@ const FOLLOWERS_MS = 3_000;
 /** A client that reaches only the followers makes independent writes. */
 export async function followers(
   { cluster, clients, reporter }: EpisodeContext,
-  { gapMs, isCutLater }: EpisodeOf<'followers'>,
+  { gapMs, isCutLater, isPipelined }: EpisodeOf<'followers'>,
 ): Promise<void> {
   const cutFrom = [await cluster.leader()];
-  const client = await clients.start({ type: 'independent', gapMs }, { cutFrom, isCutLater });
+  const client = await clients.start(
+    { type: 'independent', gapMs },
+    { cutFrom, isCutLater, isPipelined },
+  );
   if (isCutLater) {
     await sleep(FOLLOWERS_MS / 10);
     reporter.report({ type: 'disruption', recoveryMs: RECOVERY_MS });

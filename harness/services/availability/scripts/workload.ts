@@ -24,6 +24,7 @@ export interface Workload {
   readonly route: TimedCall['route'];
   /** The server whose Redis port it uses, if that is its route. */
   readonly server?: string | undefined;
+  readonly isPipelined?: boolean | undefined;
   /** It uses this key and the following ones. */
   readonly firstKey: number;
 }
