@@ -80,7 +80,7 @@ test.for([
   },
   {
     bug: "only the first error of the lock's socket is handled",
-    file: 'impl/storage/folderLock.ts',
+    file: 'impl/storage/folderSockets.ts',
     find: "server.on('error', reject);",
     replace: "server.once('error', reject);",
     behaviour: {

@@ -61,7 +61,11 @@ const TRANSFER = {
 /** For each bug, a behaviour that reaches it, and the expected violation. */
 const REPRODUCTIONS = {
   'all states have the same checksum': [WRITE, /every member names a replica that has diverged/],
-  'followers lose their keys': [WRITE, /server1 and server2 differ in the state of the service/],
+  'followers lose their keys': [
+    // Otherwise the servers would notice it before the audit.
+    { ...WRITE, setup: { option: 'checksums=false' } },
+    /server1 and server2 differ in the state of the service/,
+  ],
   'one follower drops all packets': [
     WRITE,
     /every member catches up[\s\S]*server3 has executed \d+ operations?, and server1 \d/,
