@@ -146,11 +146,13 @@ async function main(): Promise<number> {
     const { name, peers = [], timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = peers.filter((peer) => missing.includes(peer));
+    // The page has no comparisons with a commit.
+    const alternates = benchmark.alternatesWithBaseline && !writesPage && !updatesPage;
     const options = {
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
       skipsPeer: alone,
-      baselineFolder,
+      ...(alternates && { baselineFolder }),
     };
     const timeoutMs = named.size > 0 ? undefined : timeoutMinutes * 60_000;
     const outcome =
@@ -162,7 +164,7 @@ async function main(): Promise<number> {
     if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
     if (updatesPage) updatePage(benchmark, outcome, run);
-    if (baselineFolder === undefined || benchmark.alternatesWithBaseline) continue;
+    if (baselineFolder === undefined || alternates) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(
       benchmark,
