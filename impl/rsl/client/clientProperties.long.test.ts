@@ -94,6 +94,7 @@ type Scenario = typeof scenario extends fc.Arbitrary<infer T> ? T : never;
 /** A submitted request and its outcome. */
 interface TrackedCall {
   readonly id: string;
+  readonly submittedAt: number;
   readonly deadline: number;
   number: number | undefined;
   aborted: boolean;
@@ -134,6 +135,7 @@ class Simulation {
     const call: TrackedCall = {
       // Lengths vary, so that a short request could overtake a long one.
       id: `request ${this.calls.length}`.padEnd(this.calls.length % 3 === 0 ? 90 : 0),
+      submittedAt: this.timers.now(),
       deadline,
       number: undefined,
       aborted: false,
@@ -209,9 +211,9 @@ class Simulation {
     return !call.aborted && call.deadline > this.timers.now();
   }
 
-  /** True if the request is unsent and its caller is still waiting. */
-  #isQueued({ number, aborted, deadline }: TrackedCall): boolean {
-    return number === undefined && !aborted && deadline > this.timers.now();
+  /** True if the request is unsent, its caller is still waiting, and it has too much time left to be shed. */
+  #isQueued({ number, aborted, submittedAt, deadline }: TrackedCall): boolean {
+    return number === undefined && !aborted && (submittedAt + deadline) / 2 >= this.timers.now();
   }
 
   #checkSent({ server, connection, number, request }: SentRequest): void {
@@ -223,6 +225,8 @@ class Simulation {
       expect(call.number, 'a request has one number').toBe(undefined);
       const skipped = this.calls.slice(0, index).filter((earlier) => this.#isQueued(earlier));
       expect(skipped, `${request} is sent before others`).toEqual([]);
+      const overtakers = this.calls.slice(index).filter((later) => later.number !== undefined);
+      expect(overtakers, `${request} is sent after later ones`).toEqual([]);
       call.number = number;
       this.byNumber[number] = call;
     } else {
