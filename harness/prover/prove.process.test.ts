@@ -92,7 +92,7 @@ test("a stranger's packet is shown as its own step", async () => {
     on: { ping() {} },
     packetInvariants: { rare: ({ msg }) => msg.n !== 123_457 },
   });
-  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger#\d* +sends ping\(n 123457\) to a/);
+  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger#\d* +sends ping\(n 123457\) to A/);
 });
 
 test('a claim has every size and every combination, beyond those that the explorer takes', async () => {

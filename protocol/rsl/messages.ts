@@ -208,48 +208,48 @@ export function describe(msg: Message): string {
     case 'reply':
       return `reply(#${msg.seqno})`;
     case '1a':
-      return `1a(${showBallot(msg.ballot)})`;
+      return `1a(ballot ${showBallot(msg.ballot)})`;
     case '1b': {
       const votes = [...msg.votes].map(
         ([operation, { ballot, batch }]) =>
-          `${operation}: ${showBallot(ballot)} ${showBatch(batch)}`,
+          `operation ${operation}: ${showBatch(batch)} in ballot ${showBallot(ballot)}`,
       );
-      return `1b(${showBallot(msg.ballot)} from ${msg.logTruncationPoint} {${votes.join(', ')}})`;
+      return `1b(ballot ${showBallot(msg.ballot)}, votes {${votes.join(', ')}} from operation ${msg.logTruncationPoint})`;
     }
     case '2a':
     case '2b': {
       const hasChosen = msg.type === '2a' && msg.chosen !== undefined;
       const suffix = hasChosen ? `, chosen before ${msg.chosen}` : '';
-      return `${msg.type}(${showBallot(msg.ballot)} ${msg.operation}: ${showBatch(msg.batch)}${suffix})`;
+      return `${msg.type}(ballot ${showBallot(msg.ballot)}, operation ${msg.operation}: ${showBatch(msg.batch)}${suffix})`;
     }
     case 'heartbeat': {
       const suspicion = msg.suspicious ? ' suspicious' : '';
       return `heartbeat(view ${showBallot(msg.view)}${suspicion} checkpoint ${msg.checkpoint})`;
     }
     case 'startingPhase2':
-      return `startingPhase2(${showBallot(msg.ballot)} from ${msg.logTruncationPoint})`;
+      return `startingPhase2(ballot ${showBallot(msg.ballot)}, from operation ${msg.logTruncationPoint})`;
     case 'appStateRequest':
     case 'appStateSupply':
-      return `${msg.type}(${showBallot(msg.ballot)} ${msg.operation})`;
+      return `${msg.type}(ballot ${showBallot(msg.ballot)}, operation ${msg.operation})`;
     case 'decisions': {
       const decisions = msg.decisions.map(
-        ({ operation, batch }) => `${operation}: ${showBatch(batch)}`,
+        ({ operation, batch }) => `operation ${operation}: ${showBatch(batch)}`,
       );
       return `decisions(${decisions.join(', ')})`;
     }
     case 'voteRequest':
     case 'checkpoint':
     case 'truncate':
-      return `${msg.type}(${msg.operation})`;
+      return `${msg.type}(operation ${msg.operation})`;
     case 'passedRequest':
       return `passedRequest(${showBatch([msg.request])})`;
     case 'accepted':
-      return `accepted(${showBallot(msg.ballot)} ${msg.operation})`;
+      return `accepted(ballot ${showBallot(msg.ballot)}, operation ${msg.operation})`;
     case 'chosen':
-      return `chosen(${showBallot(msg.ballot)} before ${msg.operation})`;
+      return `chosen(ballot ${showBallot(msg.ballot)}, before operation ${msg.operation})`;
     case 'confirm':
     case 'confirmed':
-      return `${msg.type}(${showBallot(msg.ballot)} round ${msg.round})`;
+      return `${msg.type}(ballot ${showBallot(msg.ballot)}, round ${msg.round})`;
     case 'invalid':
       return 'invalid';
   }

@@ -7,7 +7,12 @@ import { linkToAction } from './lifePages.ts';
 
 test.each([
   ['proposeVoted', { action: 'proposeBatch' }, 'its step is "proposeVoted"', NEW_LEADER],
-  ['collectPromise', { receives: '1b(1.1 from 0 {})' }, '{0: 1.0 [01#1]}', NEW_LEADER],
+  [
+    'collectPromise',
+    { receives: '1b(ballot 1.1, votes {} from operation 0)' },
+    '{operation 0: [01#1] in ballot 1.0}',
+    NEW_LEADER,
+  ],
   ['vote', { spec: 'x = 1' }, 'its step is "vote"', NEW_LEADER],
   ['execute', { replies: '' }, 'its step is "execute, replies reply(#1)"', NEW_LEADER],
   ['serve', { spec: '' }, 'leads to 1 executed', MOVING_KEY],

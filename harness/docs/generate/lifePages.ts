@@ -1,5 +1,6 @@
 /** # The pages of "The life of a request", in markdown */
 import { posix } from 'node:path';
+import { withDisplayNames } from '../../evidence/record/displayNames.ts';
 import { type TranscriptStep, transcriptOf } from '../../evidence/record/transcript.ts';
 import {
   findAction,
@@ -18,7 +19,8 @@ const HEADER = ['step', 'action', 'code', 'packets', 'specification'];
 
 function walkthroughPage(walkthrough: Walkthrough): string {
   const steps = stepsOf(walkthrough);
-  const { record, shown } = walkthrough.run(steps);
+  const { record: original, shown } = walkthrough.run(steps);
+  const record = withDisplayNames(original);
   const transcript = transcriptOf(record);
   const rows = shown
     .flatMap((index) => transcript[index] ?? [])

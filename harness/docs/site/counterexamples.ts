@@ -1,5 +1,6 @@
 /** # The counterexamples of the "why" pages, as plain markdown */
 import { posix } from 'node:path';
+import { withDisplayNames } from '../../evidence/record/displayNames.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
   effectsHeading,
@@ -31,13 +32,13 @@ It is explained in [${titleOf(page)}](${posix.relative(posix.dirname(path), page
 In a clone, \`npx ironfleet explore ${exploreArgs}\` finds it.
 
 \`\`\`text
-${record.refusal?.message}
+${withDisplayNames(record).refusal?.message}
 \`\`\`
 
-${formatSteps(record)}
+${formatSteps(withDisplayNames(record))}
 
 \`\`\`mermaid
-${[...toMermaid(record)].join('\n')}
+${[...toMermaid(withDisplayNames(record))].join('\n')}
 \`\`\`
 `;
 

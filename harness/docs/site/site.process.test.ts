@@ -83,7 +83,7 @@ test('on a phone no page is wider than the screen', async () => {
 
 test('a counterexample is shown as a diagram, or as a table without scripts', async () => {
   const scripted = await open('why/promise.html');
-  await scripted.getByRole('option', { name: 'b accept' }).waitFor();
+  await scripted.getByRole('option', { name: 'B accept' }).waitFor();
   expect(await scripted.getByRole('table').isVisible()).toBe(false);
   const plain = await open('why/promise.html', { javaScriptEnabled: false, colorScheme: 'dark' });
   expect(await plain.getByRole('cell', { name: 'not allowed' }).isVisible()).toBe(true);
@@ -106,7 +106,7 @@ test('the counterexample of an invariant is fetched only when it is expanded', a
   await page
     .getByText('Show a counterexample for the mutant “keeps the lock that it grants”')
     .click();
-  await page.getByRole('option', { name: 'a grant' }).waitFor();
+  await page.getByRole('option', { name: 'A grant' }).waitFor();
   expect(requestedUrls.filter((url) => url.endsWith('.json'))).toHaveLength(1);
 });
 
@@ -128,7 +128,7 @@ test('code lines are not clipped, and the menu works without scripts', async () 
 
 test('the lock can be stepped, and the search finds definitions', async () => {
   const page = await open('step/lock.html');
-  await page.getByRole('button', { name: 'grant the lock to b' }).click();
+  await page.getByRole('button', { name: 'grant the lock to B' }).click();
   await page.getByRole('button', { name: 'Search' }).click();
   await page.getByRole('searchbox').fill('quorumCheckpoint');
   await page.getByRole('option', { name: 'quorumCheckpoint' }).first().click();

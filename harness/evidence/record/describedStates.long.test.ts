@@ -43,9 +43,9 @@ const dial = (turn: number) =>
 
 test.each(['protocol', 'impl'] as const)('choices and changes are shown: %s', (level) => {
   const { text, record } = findCounterexample(dial(4), level);
-  const initialState = 'a begins with {at: 1}, by choosing 1';
+  const initialState = 'A begins with {at: 1}, by choosing 1';
   expect(text).toContain(`\n${initialState}\n`);
-  expect(text).toMatch(/a turn +\d* *chooses 4, sets at = 5 +✗ violation/);
+  expect(text).toMatch(/A turn +\d* *chooses 4, sets at = 5 +✗ violation/);
   expect(behaviourData(record, []).steps.at(-1)?.effects).toEqual(['chooses 4', 'sets at = 5']);
   expect(renderPage({ behaviour: record })).toContain(initialState);
 });

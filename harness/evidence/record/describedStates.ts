@@ -9,6 +9,7 @@ import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { isInstance } from '../../../spec/framework/realms.ts';
 import { diffFields } from '../../simulation/hosts/stateChange.ts';
+import { displayNamesIn } from './displayNames.ts';
 import type { BehaviourRecord, RecordedStep } from './record.ts';
 
 /** Length limits for one value, for all changes of a step, and for an initial state. */
@@ -93,11 +94,9 @@ export const chosenValues = ({ chose }: Pick<RecordedStep, 'chose'>): string | u
   chose?.map((value) => show(value)).join(', ');
 
 /** Formats the hosts' initial states, with the choices made in `initial`. Hosts with equal states share a line. */
-export function initialStates({
-  participants,
-  config,
-  omitted,
-}: BehaviourRecord): readonly string[] {
+export function initialStates(record: BehaviourRecord): readonly string[] {
+  const { participants, config, omitted } = record;
+  const rename = displayNamesIn(record);
   const chosen: Readonly<Record<string, readonly unknown[]>> = Object(config).initial ?? {};
   const hostsByText = new Map<string, readonly string[]>();
   for (const { name, initial } of omitted === 0 ? participants : []) {
@@ -105,7 +104,7 @@ export function initialStates({
     if (fields === undefined) continue;
     const chose = chosenValues({ chose: chosen[name] });
     const text = `${show(fields, MAX_STATE_CHARS)}${chose === undefined ? '' : `, by choosing ${chose}`}`;
-    hostsByText.set(text, [...(hostsByText.get(text) ?? []), name]);
+    hostsByText.set(text, [...(hostsByText.get(text) ?? []), rename(name)]);
   }
   return [...hostsByText].map(
     ([text, names]) => `${names.join(', ')} ${names.length > 1 ? 'begin' : 'begins'} with ${text}`,

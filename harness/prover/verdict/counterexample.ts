@@ -5,6 +5,7 @@ import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
 import { truncatedChanges } from '../../evidence/record/describedStates.ts';
+import { displayNames, withDisplayNames } from '../../evidence/record/displayNames.ts';
 import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
 import { transcriptOf } from '../../evidence/record/transcript.ts';
 import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
@@ -73,12 +74,15 @@ export function explainCounterexample(
     counterexample,
     search.isExhaustive ? UNREACHABLE : undefined,
   );
+  const rename = displayNames(hosts);
   const lines = [
     step ? 'All invariants hold in this state:' : 'This is an initial state:',
-    ...hosts.map((name, index) => `  ${name}: ${show(state.hosts[index], MAX_VALUE_LENGTH)}`),
-    ...formatEnvironment(state).map((line) => `  ${line}`),
+    ...hosts.map(
+      (name, index) => `  ${rename(name)}: ${show(state.hosts[index], MAX_VALUE_LENGTH)}`,
+    ),
+    ...formatEnvironment(state).map((line) => `  ${rename(line)}`),
     '',
-    ...(step ? [formatStepTable(transcriptOf(record)), ''] : []),
+    ...(step ? [formatStepTable(transcriptOf(withDisplayNames(record))), ''] : []),
     explain(violation, '  '),
     ...formatLocations(claim.system.name, counterexample),
     '',

@@ -3,6 +3,7 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import { displayNames } from '../../evidence/record/displayNames.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
   findAction,
@@ -138,11 +139,11 @@ export function explainLiveness(
       ...(after === undefined ? formatInput(outcome) : []),
     ]),
     ...section(
-      `\nThe real code of ${part} ran on ${host}:`,
+      `\nThe real code of ${part} ran on ${nameOf(hosts, host)}:`,
       after === undefined ? [] : formatEffects(outcome),
     ),
     ...section(
-      `\nThe real guards ran on ${host}, and these clauses are false:`,
+      `\nThe real guards ran on ${nameOf(hosts, host)}, and these clauses are false:`,
       Object.entries(disabled).map(([action, clause]) => `${action}: ${clause}`),
     ),
     '',
@@ -217,28 +218,31 @@ function formatCall(counterexample: CallCounterexample): readonly string[] {
 function formatState(counterexample: StepCounterexample): readonly string[] {
   const { hosts, host, settings, history, before, after } = counterexample;
   return [
-    `hosts: ${hosts.join(', ')}`,
+    `hosts: ${hosts.map(displayNames(hosts)).join(', ')}`,
     ...outline('settings', settings),
-    ...outlineChanges(settings, counterexample.hostSettings, `on ${host}, settings`),
+    ...outlineChanges(settings, counterexample.hostSettings, `on ${nameOf(hosts, host)}, settings`),
     ...outline('history', history),
-    ...outline(`state of ${host}`, before ?? after, CONSTANTS),
+    ...outline(`state of ${nameOf(hosts, host)}`, before ?? after, CONSTANTS),
   ];
 }
 
 function formatStep(counterexample: StepCounterexample): readonly string[] {
-  const { host, before, part } = counterexample;
+  const { hosts, host, before, part } = counterexample;
   const state = formatState(counterexample);
   if (before === undefined)
     return section('This is an initial state (without empty parts):', state);
   return [
     ...section('The premises of the proof hold in this state (without empty parts):', state),
     '',
-    ...section(`The real code of ${part} ran on ${host}:`, formatEffects(counterexample)),
+    ...section(
+      `The real code of ${part} ran on ${nameOf(hosts, host)}:`,
+      formatEffects(counterexample),
+    ),
   ];
 }
 
 const nameOf = (hosts: readonly string[], name: string): string =>
-  hosts.includes(name) ? name : `${name} (not a host)`;
+  hosts.includes(name) ? displayNames(hosts)(name) : `${name} (not a host)`;
 
 function formatInput(counterexample: StepCounterexample): readonly string[] {
   const { hosts, packet, now, choice } = counterexample;

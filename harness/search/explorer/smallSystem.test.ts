@@ -97,7 +97,7 @@ describe('a system that only clients drive', () => {
     };
     const explored = exploreInstance(only(explorationWith({ refinement }).instances({})));
     expect(hasCounterexample(explored)).toBe(true);
-    expect(instanceReport(explored)).toContain('1  client → a: add 1');
+    expect(instanceReport(explored)).toContain('1  client → A: add 1');
     expect(summary([explored])).toContain('REFUSED in adder, 1 host.');
   });
 

@@ -5,6 +5,7 @@ import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
+import { displayNames } from '../../evidence/record/displayNames.ts';
 import { diffFields } from '../../simulation/hosts/stateChange.ts';
 import { type InductionEvent, isHostStep } from './event.ts';
 import type { InductionModel } from './model.ts';
@@ -52,13 +53,14 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
 ): readonly string[] {
   const { name, refinement } = models[model] as InductionModel<State, Message, Ghost, Spec>;
   const { protocol } = refinement;
+  const rename = displayNames(protocol.hosts);
   const formatPacket = ({ src, dst, msg }: Packet<Message>): string =>
-    `${src} → ${dst}: ${protocol.describe(msg)}`;
+    rename(`${src} → ${dst}: ${protocol.describe(msg)}`);
   const formatEvent = (event: InductionEvent<State, Message>): string => {
     if (!isHostStep(event)) return `${event.action} ${formatPacket(event.packet)}`;
     const { host, action, packet, now, choice } = event;
     return [
-      `${protocol.hosts[host]} takes ${action}`,
+      rename(`${protocol.hosts[host]} takes ${action}`),
       ...(packet === undefined ? [] : [`on ${formatPacket(packet)}`]),
       ...(isEmptyChoice(choice) ? [] : [`choosing ${show(choice, MAX_VALUE_LENGTH)}`]),
       ...(now === undefined ? [] : [`at ${now}`]),
@@ -67,8 +69,8 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
   const hosts = protocol.hosts.flatMap((me, host) => {
     const differences = diffFields(protocol.init(me), state.hosts[host]);
     return differences.length === 0
-      ? [`${me} is in its initial state`]
-      : differences.map(({ path, to }) => `${me}${path} = ${show(to, MAX_VALUE_LENGTH)}`);
+      ? [`${rename(me)} is in its initial state`]
+      : differences.map(({ path, to }) => `${rename(me)}${path} = ${show(to, MAX_VALUE_LENGTH)}`);
   });
   return [
     `COUNTEREXAMPLE to induction, with ${name}:`,

@@ -1,5 +1,6 @@
 /** # A behaviour as a static table, for browsers without JavaScript */
 import { withConnectionLanes } from '../../evidence/record/connections.ts';
+import { withDisplayNames } from '../../evidence/record/displayNames.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
   effectsHeading,
@@ -11,7 +12,8 @@ import { html, type Markup } from './markup.ts';
 /** A longer behaviour is truncated to its last steps. */
 const MAX_ROWS = 200;
 
-export function stepTable(record: BehaviourRecord): Markup {
+export function stepTable(original: BehaviourRecord): Markup {
+  const record = withDisplayNames(original);
   const allSteps = transcriptOf(withConnectionLanes(record));
   const lastSteps = allSteps.slice(-MAX_ROWS);
   const omitted = allSteps.length - lastSteps.length + record.omitted;

@@ -54,7 +54,7 @@ const BEHAVIOUR: BehaviourRecord = {
 test('a report shows a behaviour without JavaScript, and escapes messages', () => {
   const page = readFileSync(writeReport(folder, { behaviour: BEHAVIOUR }), 'utf8');
   expect(page).toContain('✗ pings are valid');
-  expect(page).toMatch(/<td>0<\/td><td>a ping<\/td><td>7<\/td>\s*<td>sends &#60;/);
+  expect(page).toMatch(/<td>0<\/td><td>A ping<\/td><td>7<\/td>\s*<td>sends &#60;/);
   expect(page).toContain('nothing was sent');
   expect(page).not.toContain('<img');
 });

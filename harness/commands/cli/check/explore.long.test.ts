@@ -13,7 +13,7 @@ describe('ironfleet explore', () => {
 
   test('shows how one lost transfer stops the original', async () => {
     const { code, stdout } = await explore('lock', '--compatible');
-    expect(stdout).toContain('a grant → b: transfer(2)');
+    expect(stdout).toContain('A grant → B: transfer(2)');
     expect(stdout).toContain('and then nothing happens for ever, which is fair.');
     expect(code).toBe(1);
     const safetyOnly = await explore('lock', '--compatible', '--no-liveness');
@@ -29,7 +29,7 @@ describe('ironfleet explore', () => {
     expect(stdout).toContain(
       'Checked in every state and step: B3 (protocol refines specification), B4 (packets match specification).',
     );
-    expect(stdout).toMatch(/^ +5 {2}a set → client1: 1:reply\(0,"x"\)$/m);
+    expect(stdout).toMatch(/^ +5 {2}A set → client1: 1:reply\(0,"x"\)$/m);
     expect(code).toBe(1);
     const json = JSON.parse((await explore(...wrong, '--json')).stdout);
     expect(json.instances).toHaveLength(1);

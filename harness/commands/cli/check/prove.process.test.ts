@@ -84,7 +84,7 @@ test('a violation in a later configuration is reached, saved and replayed', asyn
 
 test('a weak invariant gives a counterexample to induction, as a table and a page', async () => {
   const { code, stdout } = await prove('--wrong', 'weak', '--report', folder);
-  const step = 'receives ping(n 1) from a, sets n = 1';
+  const step = 'receives ping(n 1) from A, sets n = 1';
   expect(stdout).toContain(step);
   expect(stdout).toMatch(/✗ no host has 1.*an invariant is missing.*Not tried: 1 more/s);
   expect(stdout).not.toMatch(/PROVED|timers|Written/);

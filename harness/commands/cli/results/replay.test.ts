@@ -40,8 +40,8 @@ describe('ironfleet replay', () => {
   test('prints a behaviour step by step, and reports that it is allowed now', async () => {
     const { code, stdout } = await ironfleet('replay', write('allowed.json', allowed));
     expect(code).toBe(0);
-    expect(stdout).toContain('b accept');
-    expect(stdout).toContain('receives transfer(2) from a, sends locked(2) to a');
+    expect(stdout).toContain('B accept');
+    expect(stdout).toContain('receives transfer(2) from A, sends locked(2) to A');
     expect(stdout).toContain('Every step is allowed now.');
   });
 
@@ -84,15 +84,20 @@ describe('ironfleet replay', () => {
     const { code, stdout } = await ironfleet('replay', write('rsl.json', file));
     expect(code).toBe(0);
     const rows = stdout.split('\n').map((line) => line.trim().split(/ {2,}/));
-    expect(rows).toContainEqual(['client1', 'sends request(#1) to a', '0 executed']);
-    expect(rows).toContainEqual(['1', 'a startPhase1', 'sends 1a(1.0) to a b c', '0 executed']);
+    expect(rows).toContainEqual(['client1', 'sends request(#1) to A', '0 executed']);
     expect(rows).toContainEqual([
-      '2',
-      'b promise',
-      'receives 1a(1.0) from a, sends 1b(1.0 from 0 {}) to a',
+      '1',
+      'A startPhase1',
+      'sends 1a(ballot 1.0) to A B C',
       '0 executed',
     ]);
-    expect(rows).toContainEqual(['3', 'b restart', '0 executed']);
+    expect(rows).toContainEqual([
+      '2',
+      'B promise',
+      'receives 1a(ballot 1.0) from A, sends 1b(ballot 1.0, votes {} from operation 0) to A',
+      '0 executed',
+    ]);
+    expect(rows).toContainEqual(['3', 'B restart', '0 executed']);
     expect(stdout).not.toContain('decide');
     expect(stdout).toContain('Every step is allowed now.');
   });

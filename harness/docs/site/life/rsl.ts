@@ -36,10 +36,10 @@ const SET_X = wireOf(keyValue, false).write({
 
 const PHASE_1: readonly ScriptStep[] = [
   { host: 'a0', action: 'startPhase1' },
-  { host: 'a0', action: 'promise', receives: '1a(1.0)' },
-  { host: 'c0', action: 'promise', receives: '1a(1.0)' },
-  { host: 'a0', action: 'collectPromise', receives: '1b(1.0 from 0 {})' },
-  { host: 'a0', action: 'collectPromise', receives: '1b(1.0 from 0 {})' },
+  { host: 'a0', action: 'promise', receives: '1a(ballot 1.0)' },
+  { host: 'c0', action: 'promise', receives: '1a(ballot 1.0)' },
+  { host: 'a0', action: 'collectPromise', receives: '1b(ballot 1.0, votes {} from operation 0)' },
+  { host: 'a0', action: 'collectPromise', receives: '1b(ballot 1.0, votes {} from operation 0)' },
   { host: 'a0', action: 'startPhase2' },
 ];
 
@@ -50,13 +50,18 @@ const PROPOSAL: readonly ScriptStep[] = [
 ];
 
 const VOTES: readonly ScriptStep[] = [
-  { host: 'a0', action: 'vote', receives: '2a(1.0 0: [01#1], chosen before 0)' },
-  { host: 'c0', action: 'vote', receives: '2a(1.0 0: [01#1], chosen before 0)', spec: 'x = 1' },
+  { host: 'a0', action: 'vote', receives: '2a(ballot 1.0, operation 0: [01#1], chosen before 0)' },
+  {
+    host: 'c0',
+    action: 'vote',
+    receives: '2a(ballot 1.0, operation 0: [01#1], chosen before 0)',
+    spec: 'x = 1',
+  },
 ];
 
 const REPLY: readonly ScriptStep[] = [
-  { host: 'a0', action: 'learnAccepted', receives: 'accepted(1.0 0)' },
-  { host: 'a0', action: 'learnAccepted', receives: 'accepted(1.0 0)' },
+  { host: 'a0', action: 'learnAccepted', receives: 'accepted(ballot 1.0, operation 0)' },
+  { host: 'a0', action: 'learnAccepted', receives: 'accepted(ballot 1.0, operation 0)' },
   { host: 'a0', action: 'decide' },
   { host: 'a0', action: 'execute', replies: 'reply(#1)' },
 ];
@@ -66,9 +71,9 @@ export const WRITE: Walkthrough = {
   parts: [
     `# The life of a request: a write in RSL
 
-The client \`01\` sets \`x\` to 1 in a key-value store with the replicas \`a0\`, \`b0\` and \`c0\`. Replicas execute the same
+\`client1\` sets \`x\` to 1 in a key-value store with the replicas \`A\`, \`B\` and \`C\`. Replicas execute the same
 *operations*, numbered from 0, in the same order. Multi-Paxos decides which requests each operation has: a leader
-proposes them, a majority votes, and the leader executes them and replies. Here no packet reaches \`b0\` in time, and the
+proposes them, a majority votes, and the leader executes them and replies. Here no packet reaches \`B\` in time, and the
 other two do not wait for it.
 
 A script plays the clients and the network. The hosts are the real ones, with default parameters and simulated disks, checked at
@@ -81,17 +86,17 @@ A script plays the clients and the network. The hosts are the real ones, with de
 
 ## Once for each leader: phase 1
 
-A *ballot* is an attempt to lead. \`1.0\` is round 1 of replica 0, which is \`a0\`. It sends \`1a\` to all replicas, including
+A *ballot* is an attempt to lead. \`1.0\` is round 1 of replica 0, which is \`A\`. It sends \`1a\` to all replicas, including
 itself. A replica replies with \`1b\`, the *promise* to vote in no lower ballot. A promise also reports the replica's votes:
-\`from 0 {}\` means that it has none, from operation 0 on.`,
+here it has none.`,
     PHASE_1,
-    `Two of three have promised, so \`a0\` leads. The promises cover all future operations. That is the "Multi" in
+    `Two of three have promised, so \`A\` leads. The promises cover all future operations. That is the "Multi" in
 Multi-Paxos: a write needs only the steps below, which are phase 2. The message \`startingPhase2\` plays no part here.
 
 ## The leader proposes
 
-The leader queues the request, and proposes its queue as one *batch* in a \`2a\`. Read \`1.0 0: [01#1]\` as "in ballot 1.0,
-operation 0 is request 1 of client 01". The end, \`chosen before 0\`, is [for followers](#followers-execute-later).`,
+The leader queues the request, and proposes its queue as one *batch* in a \`2a\`. In it, \`client1#1\` is
+that client's request 1. The end, \`chosen before 0\`, is [for followers](#followers-execute-later).`,
     PROPOSAL,
     `## A majority votes
 
@@ -118,7 +123,7 @@ comes, and the leader sends a separate message when a heartbeat is due. A follow
 reply to the leader.`,
     [
       { host: 'a0', action: 'announceChosen' },
-      { host: 'c0', action: 'onChosen', receives: 'chosen(1.0 before 1)' },
+      { host: 'c0', action: 'onChosen', receives: 'chosen(ballot 1.0, before operation 1)' },
       { host: 'c0', action: 'decide' },
       { host: 'c0', action: 'execute' },
     ],
@@ -139,8 +144,8 @@ export const NEW_LEADER: Walkthrough = {
   parts: [
     `# The life of a request: a change of leader
 
-This run repeats [the write](rsl.md) up to the reply. Then the leader \`a0\` crashes, and its packets in flight are lost.
-The client knows that \`x\` is 1, but neither of the other replicas does. \`c0\` has only its vote for operation 0. \`b0\` has
+This run repeats [the write](rsl.md) up to the reply. Then the leader \`A\` crashes, and its packets in flight are lost.
+The client knows that \`x\` is 1, but neither of the other replicas does. \`C\` has only its vote for operation 0. \`B\` has
 never seen the write, and is the next leader.
 
 ## The replicas replace the leader
@@ -158,44 +163,60 @@ carry the suspicion. When a majority shares it, a replica moves to the next *vie
       },
       { host: 'b0', action: 'changeView' },
     ],
-    `The election matters only for progress. The steps below would be just as safe if \`a0\` were still running.
+    `The election matters only for progress. The steps below would be just as safe if \`A\` were still running.
 
 ## Phase 1 finds the vote
 
-\`b0\` may propose nothing until a majority has promised its ballot, \`1.1\`. Its own promise reports no vote. That of \`c0\`
-reports \`{0: 1.0 [01#1]}\`: for operation 0, it has voted for the write in ballot 1.0.`,
+\`B\` may propose nothing until a majority has promised its ballot, \`1.1\`. Its own promise reports no vote. That of \`C\`
+reports its vote for the write.`,
     [
       { host: 'b0', action: 'startPhase1' },
-      { host: 'b0', action: 'promise', receives: '1a(1.1)' },
-      { host: 'c0', action: 'promise', receives: '1a(1.1)' },
-      { host: 'b0', action: 'collectPromise', receives: '1b(1.1 from 0 {})' },
-      { host: 'b0', action: 'collectPromise', receives: '1b(1.1 from 0 {0: 1.0 [01#1]})' },
+      { host: 'b0', action: 'promise', receives: '1a(ballot 1.1)' },
+      { host: 'c0', action: 'promise', receives: '1a(ballot 1.1)' },
+      {
+        host: 'b0',
+        action: 'collectPromise',
+        receives: '1b(ballot 1.1, votes {} from operation 0)',
+      },
+      {
+        host: 'b0',
+        action: 'collectPromise',
+        receives: '1b(ballot 1.1, votes {operation 0: [01#1] in ballot 1.0} from operation 0)',
+      },
       { host: 'b0', action: 'startPhase2' },
     ],
     `## The new leader must propose the same batch
 
-From one vote, \`b0\` cannot know whether the batch is chosen. It may be, so \`b0\` proposes it again, with \`proposeVoted\`
+From one vote, \`B\` cannot know whether the batch is chosen. It may be, so \`B\` proposes it again, with \`proposeVoted\`
 instead of \`proposeBatch\`. New requests can only get later operations. The rest is phase 2 as before.`,
     [
       { host: 'b0', action: 'proposeVoted' },
-      { host: 'b0', action: 'vote', receives: '2a(1.1 0: [01#1], chosen before 0)' },
+      {
+        host: 'b0',
+        action: 'vote',
+        receives: '2a(ballot 1.1, operation 0: [01#1], chosen before 0)',
+      },
       { host: 'c0', action: 'followPromise' },
-      { host: 'c0', action: 'vote', receives: '2a(1.1 0: [01#1], chosen before 0)' },
-      { host: 'b0', action: 'learnAccepted', receives: 'accepted(1.1 0)' },
-      { host: 'b0', action: 'learnAccepted', receives: 'accepted(1.1 0)' },
+      {
+        host: 'c0',
+        action: 'vote',
+        receives: '2a(ballot 1.1, operation 0: [01#1], chosen before 0)',
+      },
+      { host: 'b0', action: 'learnAccepted', receives: 'accepted(ballot 1.1, operation 0)' },
+      { host: 'b0', action: 'learnAccepted', receives: 'accepted(ballot 1.1, operation 0)' },
       { host: 'b0', action: 'decide' },
       { host: 'b0', action: 'execute', replies: 'reply(#1)' },
     ],
-    `With \`followPromise\`, \`c0\` only enters the view of the ballot that it has promised.
+    `With \`followPromise\`, \`C\` only enters the view of the ballot that it has promised.
 
-**The specification stutters in every step.** The write took effect once, in ballot 1.0. Now \`b0\` has executed it, too, and
+**The specification stutters in every step.** The write took effect once, in ballot 1.0. Now \`B\` has executed it, too, and
 the client gets a duplicate of its reply.
 
 ## Why no new leader can lose the write
 
-1. The client gets a reply only after a majority has voted: here \`a0\` and \`c0\`.
-2. A new leader needs the promises of a majority: here \`b0\` and \`c0\`.
-3. Any two majorities share a replica: here \`c0\`. It voted before it promised, because
+1. The client gets a reply only after a majority has voted: here \`A\` and \`C\`.
+2. A new leader needs the promises of a majority: here \`B\` and \`C\`.
+3. Any two majorities share a replica: here \`C\`. It voted before it promised, because
    [the promise forbids that vote afterwards](../why/promise.md). So its promise reports a vote.
 4. The leader must propose the batch of the reported vote with the highest ballot. All leaders since the write have
    followed this rule, so [that is the chosen batch](../why/highest-vote.md).

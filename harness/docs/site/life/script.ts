@@ -14,7 +14,7 @@ import { Cluster } from '../../../simulation/cluster.ts';
 import type { SimulatedService } from '../../../simulation/service.ts';
 import type { FramedPacket } from '../../../simulation/worldEvent.ts';
 
-/** Messages and states are written as reports show them. */
+/** Messages and states are written as reports show them, but with the real names. */
 interface HostStep {
   readonly host: EndPoint;
   readonly action: string;

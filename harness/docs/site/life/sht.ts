@@ -44,8 +44,8 @@ export const MOVING_KEY: Walkthrough = {
   parts: [
     `# The life of a request: a get in SHT
 
-The hosts \`a0\` and \`b0\` share a hash table. Only the *owner* of a key serves it, and at first \`a0\` owns all keys. The
-client \`01\` reads key 7 twice. During the second get, the administrator \`ad\` moves the key to \`b0\`.
+The hosts \`A\` and \`B\` share a hash table. Only the *owner* of a key serves it, and at first \`A\` owns all keys. Then
+\`client1\` reads key 7 twice. During the second get, the administrator \`admin1\` moves the key to \`B\`.
 
 A script plays the clients and the network. The hosts are the real ones, with default parameters and simulated disks, checked at
 [every boundary](../levels.md). Each row has the **action** of \`protocol/\`, and the **code** of \`impl/\` that took it.
@@ -76,8 +76,8 @@ sequence number for this pair of sender and receiver. With it a host recognises 
     ],
     `## The key moves under a get
 
-The client sends another get, but the command to move the keys 5 to 9 arrives first. \`a0\` accepts the message, and then
-checks and records the command. In one further step it deletes the keys, notes \`b0\` as their owner, and sends their values
+The client sends another get, but the command to move the keys 5 to 9 arrives first. \`A\` accepts the message, and then
+checks and records the command. In one further step it deletes the keys, notes \`B\` as their owner, and sends their values
 in a *delegation*.`,
     [
       request('a0', 3, GET),
@@ -91,7 +91,7 @@ in a *delegation*.`,
 
 ## Without an owner, the get waits
 
-\`a0\` redirects the client to \`b0\`. The delegation has not arrived there, so \`b0\` redirects it back. Neither host replies
+\`A\` redirects the client to \`B\`. The delegation has not arrived there, so \`B\` redirects it back. Neither host replies
 that the key has no value, and a redirected request has no effect.`,
     [
       {
@@ -110,8 +110,8 @@ that the key has no value, and a redirected request has no effect.`,
     ],
     `## The new owner replies
 
-\`b0\` writes the delegation to its disk, acknowledges it, and adopts the keys. Until that acknowledgement arrives, \`a0\` keeps
-the delegation and would resend it. The client's next try at \`b0\` succeeds.`,
+\`B\` writes the delegation to its disk, acknowledges it, and adopts the keys. Until that acknowledgement arrives, \`A\` keeps
+the delegation and would resend it. The client's next try at \`B\` succeeds.`,
     [
       { host: 'b0', action: 'accept', receives: '1:delegate([5,10),1 keys)' },
       { host: 'b0', action: 'adopt' },

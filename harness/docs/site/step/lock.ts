@@ -11,7 +11,7 @@ import { withoutInvariants } from '../../../search/explorer/variant.ts';
 import { MUTATIONS } from '../../../services/lock/mistakes.ts';
 import { type SteppedSystem, sourceText } from './steppedSystem.ts';
 
-const HOSTS = ['a', 'b', 'c'];
+const HOSTS = ['A', 'B', 'C'];
 
 /** Each lets two hosts hold the lock within a few steps, except the last, which can lose the lock for good. */
 const SELECTABLE_MUTATIONS = mutationsNamed(MUTATIONS, [

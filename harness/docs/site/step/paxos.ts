@@ -8,7 +8,7 @@ import { DescribedProtocol } from '../../../system/describedProtocol.ts';
 import type { AnyDescription } from '../../../system/description.ts';
 import { NO_MUTATION, type SteppedSystem, sourceText } from './steppedSystem.ts';
 
-const HOSTS = ['a', 'b', 'c'];
+const HOSTS = ['A', 'B', 'C'];
 
 interface State {
   readonly wants: string;

@@ -52,21 +52,21 @@ const deliver = (page: Page, text: string) =>
 test('the lock is handed over by keyboard, though a packet is lost', async () => {
   const [page, errors] = await open('lock');
   const status = page.getByRole('status');
-  expect(await status.textContent()).toBe('Start with “grant the lock to b”.');
-  await page.getByRole('button', { name: 'grant the lock to b' }).focus();
+  expect(await status.textContent()).toBe('Start with “grant the lock to B”.');
+  await page.getByRole('button', { name: 'grant the lock to B' }).focus();
   await page.keyboard.press('Enter');
   // The button is gone, so the focus moves to the step that it enabled.
-  expect(await focusedText(page)).toBe('deliver to b');
+  expect(await focusedText(page)).toBe('deliver to B');
   await press(page, 'lose');
   expect(await status.textContent()).toBe('transfer(2) from a to b is lost.');
   expect(await focusedText(page)).toBe('offer it again');
   await page.keyboard.press('Enter');
   await page.keyboard.press('Enter');
-  expect(await status.textContent()).toContain('receives transfer(2) from a, sends locked(2) to a');
+  expect(await status.textContent()).toContain('receives transfer(2) from A, sends locked(2) to A');
   expect(await page.getByText('holds the lock in epoch 2').isVisible()).toBe(true);
-  expect(await focusedText(page)).toBe('deliver to a');
+  expect(await focusedText(page)).toBe('deliver to A');
   expect(await page.getByRole('option', { selected: true }).last().textContent()).toContain(
-    'b accept',
+    'B accept',
   );
   await press(page, 'Undo');
   expect(await nextStepsPanel(page).getByText('holds the lock').count()).toBe(0);
@@ -76,7 +76,7 @@ test('the lock is handed over by keyboard, though a packet is lost', async () =>
 test('the page reports a dead end when a lock that is offered only once is lost', async () => {
   const [page, errors] = await open('lock');
   await page.getByLabel('Rules').selectOption('never offers again');
-  await press(page, 'grant the lock to b');
+  await press(page, 'grant the lock to B');
   await press(page, 'lose');
   expect(await page.getByRole('status').textContent()).toContain('No host can make progress.');
   expect(await focusedText(page)).toBe('Undo');
@@ -96,11 +96,11 @@ test('on a phone, newly enabled steps and violations are scrolled into view', as
         return top >= 0 && bottom <= innerHeight;
       });
   await press(page, 'propose blue');
-  expect(await isInViewport('a → b')).toBe(true);
-  await deliver(page, 'a → c');
+  expect(await isInViewport('A → B')).toBe(true);
+  await deliver(page, 'A → C');
   await press(page, 'lead ballot 2');
   await press(page, 'propose red');
-  await deliver(page, '"red") b → a');
+  await deliver(page, '"red") B → A');
   expect(await isInViewport('✗ Violated: at most one value is chosen')).toBe(true);
   expect(errors).toEqual([]);
 });
@@ -109,11 +109,11 @@ test('with a wrong rule, Paxos chooses two values', async () => {
   const [page, errors] = await open('paxos');
   await page.getByLabel('Rules').selectOption('minority');
   await press(page, 'propose blue');
-  await deliver(page, 'a → c');
+  await deliver(page, 'A → C');
   expect(await page.getByText('values chosen: blue').isVisible()).toBe(true);
   await press(page, 'lead ballot 2');
   await press(page, 'propose red');
-  await deliver(page, '"red") b → a');
+  await deliver(page, '"red") B → A');
   const violated = page.getByText('✗ Violated: at most one value is chosen').first();
   const specification = page.getByText('; this step would make it blue and red');
   expect(await violated.isVisible()).toBe(true);

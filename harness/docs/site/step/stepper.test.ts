@@ -61,9 +61,9 @@ test('each unsafe mutant of the lock lets two hosts hold it', () => {
 
 test('an ignored message is annotated with the reason', () => {
   const stepper = newStepper(paxos);
-  take(stepper, 'a', 'propose');
-  take(stepper, 'b', 'lead');
-  take(stepper, 'b', 'accept');
+  take(stepper, 'A', 'propose');
+  take(stepper, 'B', 'lead');
+  take(stepper, 'B', 'accept');
   const { steps, notes } = stepper.behaviour();
   expect(steps.at(-1)).toMatchObject({
     action: 'ignores accept',
@@ -74,9 +74,9 @@ test('an ignored message is annotated with the reason', () => {
 
 test('losing all messages is a dead end', () => {
   const stepper = newStepper(paxos);
-  take(stepper, 'a', 'propose');
-  take(stepper, 'b', 'lead');
-  take(stepper, 'c', 'lead');
+  take(stepper, 'A', 'propose');
+  take(stepper, 'B', 'lead');
+  take(stepper, 'C', 'lead');
   expect(stepper.isDeadEnd).toBe(false);
   for (const [packet] of stepper.inFlight) stepper.lose(packet);
   expect(stepper.isDeadEnd).toBe(true);
@@ -94,18 +94,18 @@ test('only durable hosts can crash', () => {
 test('a packet is in flight until it is delivered or lost, and the network may duplicate it', () => {
   const stepper = newStepper(lock);
   const fates = () => stepper.behaviour().packets.map(({ fate }) => fate);
-  take(stepper, 'a', 'grant');
-  take(stepper, 'a', 'offer');
+  take(stepper, 'A', 'grant');
+  take(stepper, 'A', 'offer');
   const [[packet, count] = []] = stepper.inFlight;
-  expect([packet?.dst, count]).toEqual(['b', 2]);
+  expect([packet?.dst, count]).toEqual(['B', 2]);
   expect(fates()).toEqual(['in flight', 'in flight']);
   if (packet !== undefined) stepper.lose(packet);
   expect(fates()).toEqual(['lost', 'in flight']);
   if (packet !== undefined) stepper.duplicate(packet);
-  take(stepper, 'b', 'accept');
-  take(stepper, 'b', 'answer');
+  take(stepper, 'B', 'accept');
+  take(stepper, 'B', 'answer');
   expect(stepper.behaviour().packets[1]?.receivedBy).toEqual([2, 3]);
-  expect([...stepper.inFlight].map(([{ dst }, times]) => [dst, times])).toEqual([['a', 2]]);
+  expect([...stepper.inFlight].map(([{ dst }, times]) => [dst, times])).toEqual([['A', 2]]);
   for (let times = 0; times < 4; times++) stepper.undo();
   expect(fates()).toEqual(['in flight', 'in flight']);
 });

@@ -53,6 +53,6 @@ test('a counterexample shows the values that were chosen', () => {
   const { failure } = runBatch(campaign, { options: { steps: 5 }, seed: 1, runs: 50 });
   if (failure === undefined) throw new Error('expected a violation');
   const { text, record } = explainFailure(campaign, failure);
-  expect(text).toMatch(/a flip +chooses "tails"/);
+  expect(text).toMatch(/A flip +chooses "tails"/);
   expect(behaviourData(record, []).steps[0]?.choice).toBe('tails');
 });

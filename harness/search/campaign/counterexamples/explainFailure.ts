@@ -3,6 +3,11 @@
 import { plural } from '../../../../impl/commandLine/counts.ts';
 import { causalSlice, nearestSteps } from '../../../evidence/record/causalSlice.ts';
 import { initialStates } from '../../../evidence/record/describedStates.ts';
+import {
+  displayNamesIn,
+  displayViolation,
+  withDisplayNames,
+} from '../../../evidence/record/displayNames.ts';
 import { foldTranscript, type TranscriptLine } from '../../../evidence/record/foldTranscript.ts';
 import { formatSessions } from '../../../evidence/record/formatSessions.ts';
 import type { BehaviourRecord } from '../../../evidence/record/record.ts';
@@ -74,11 +79,13 @@ export function explainFailure(
     );
     return { text, refusal, story: rows, record, place: location };
   }
+  const shown = withDisplayNames(record);
+  const rename = displayNamesIn(record);
   const table =
     record.level === 'program'
       ? (formatSessions(record, process.stdout.columns) ?? formatCauses(rows, record))
-      : formatStepTable(shorten(rows, record));
-  const names = legend(table, roles);
+      : formatStepTable(shorten(transcriptOf(shown), shown));
+  const names = legend(table, new Map([...roles].map(([name, role]) => [rename(name), role])));
   // A program's steps are not named actions, so only the clause has a source location.
   const source = (
     refusal === undefined ? [] : formatSourceLocations(refusal, failure.service)
@@ -90,7 +97,7 @@ export function explainFailure(
     '',
     table,
     '',
-    refusal?.message ?? 'Every step is allowed now.',
+    refusal ? displayViolation(refusal.message, rename) : 'Every step is allowed now.',
     ...source.map((line) => `  ${line}`),
   ].join('\n');
   const location = source

@@ -132,7 +132,7 @@ describe('a deadlock', () => {
     'with pending messages is shown, even if faults are enabled: %j',
     async (overrides) => {
       const { report, found } = await exploreDescription(mutualWait(overrides));
-      expect(report).toMatch(/This is a deadlock.*a go → b.*b go → a/s);
+      expect(report).toMatch(/This is a deadlock.*A go → B.*B go → A/s);
       expect(found.counterexample).toBeUndefined();
     },
   );
@@ -152,7 +152,7 @@ test('a counterexample of one host shows its state, and what each step chose', a
     actions: { turn: ({ state, choose, update }) => update({ at: state.at + choose([1, 5]) }) },
     spec: { view: ({ hosts }) => hosts[0].state.at > 9, next: { never: () => false } },
   });
-  expect(report).toMatch(/begin\s+\{at: 0, other: "same"\}.*a turn, chooses 5\s+at 5; view false/s);
+  expect(report).toMatch(/begin\s+\{at: 0, other: "same"\}.*A turn, chooses 5\s+at 5; view false/s);
 });
 
 test('a message to a role without a handler causes a warning', async () => {

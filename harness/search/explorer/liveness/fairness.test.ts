@@ -41,7 +41,7 @@ test('a query that is resent for ever is eventually answered', async () => {
 test('an ignored message counts as delivered', async () => {
   const result = await exploreSystem(polling(() => {}));
   expect(result.liveness?.holds).toBe(false);
-  expect(instanceReport(result)).toContain('b ignores ← a: query()');
+  expect(instanceReport(result)).toContain('B ignores ← A: query()');
 });
 
 test('a packet that is sent once does not arrive for ever', async () => {

@@ -106,11 +106,11 @@ describe('the report', () => {
       '  ✗ no host locks',
       '',
       '    0  begin',
-      '       history ⟨a⟩',
-      '    1  a grant → b: transfer(2)',
-      '       history ⟨a b⟩',
-      '    2  b accept ← a: transfer(2) → a: locked(2)',
-      '       history ⟨a b⟩',
+      '       history ⟨A⟩',
+      '    1  A grant → B: transfer(2)',
+      '       history ⟨A B⟩',
+      '    2  B accept ← A: transfer(2) → A: locked(2)',
+      '       history ⟨A B⟩',
     ]);
   });
 
@@ -123,12 +123,12 @@ describe('the report', () => {
       expect.stringMatching(/^REFUSED at liveness .*every host gets the lock again and again/),
       '',
       '    0  begin',
-      '       history ⟨a⟩',
-      '    1  a grant → b: transfer(2)',
-      '       history ⟨a b⟩',
+      '       history ⟨A⟩',
+      '    1  A grant → B: transfer(2)',
+      '       history ⟨A B⟩',
       '  and then this fair cycle repeats for ever:',
-      '    2  a offer → b: transfer(2)',
-      '       history ⟨a b⟩',
+      '    2  A offer → B: transfer(2)',
+      '       history ⟨A B⟩',
     ]);
     expect(livenessReport(model, checkLiveness(model, property, { clock }))).toMatch(
       /^Liveness: every host gets the lock again and again, in every fair behaviour/,

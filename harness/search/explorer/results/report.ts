@@ -4,6 +4,7 @@ import { showCount } from '../../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
 import { show } from '../../../../spec/framework/difference.ts';
 import { explain, type Violation, withoutRepetition } from '../../../../spec/framework/verdict.ts';
+import { displayNames } from '../../../evidence/record/displayNames.ts';
 import { verdictLine } from '../../campaign/verdictLine.ts';
 import type { Exploration, SearchBound } from '../engine/breadthFirst.ts';
 import type { Behaviour, BehaviourStep, Model } from '../engine/model.ts';
@@ -181,10 +182,15 @@ function formatSteps<State, Label>(
   )[],
   from: number,
 ): string[] {
-  return steps.flatMap(({ action, label, state }, index) => [
-    `  ${String(from + index).padStart(3)}  ${label === undefined ? action : showLabel(model, label)}`,
-    `       ${showState(model, state, label)}`,
-  ]);
+  return steps.flatMap(({ action, label, state }, index) => {
+    const rename = displayNames(
+      model.hosts?.protocol.hosts ?? Object.keys(model.participants?.statesOf(state) ?? {}),
+    );
+    return [
+      `  ${String(from + index).padStart(3)}  ${label === undefined ? action : rename(showLabel(model, label))}`,
+      `       ${rename(showState(model, state, label))}`,
+    ];
+  });
 }
 
 export const showLabel = <State, Label>(model: Model<State, Label>, label: Label): string =>

@@ -98,7 +98,9 @@ describe('a mutant decides two values for one operation', () => {
     const three = findViolation('agreement', sizeOf(3, 1, 3), adopts(lowestOf));
     expect(three.path?.[1]).toBe('R5');
     expect(three.steps.length).toBe(23);
-    expect(three.steps.at(-1)).toMatch(/^c proposeVoted → all: 2a\(1\.2 0: \[c0#1\]\)$/);
+    expect(three.steps.at(-1)).toMatch(
+      /^c proposeVoted → all: 2a\(ballot 1\.2, operation 0: \[c0#1\]\)$/,
+    );
   });
 
   test('if it adopts the last vote that it reads, even with invariants off', () => {

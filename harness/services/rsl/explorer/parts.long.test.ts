@@ -158,8 +158,10 @@ describe('the report of a replicated service', () => {
     expect(hasCounterexample(violating)).toBe(true);
     const lines = instanceReport(violating).split('\n');
     expect(lines).toContain('  ✗ X1');
-    expect(lines.at(-2)).toMatch(/^ +8 {2}. vote ← a: 2a\(1\.0 0: \[c0#1\]\) → all: 2b/);
-    expect(lines.at(-1)).toMatch(/voted \{0: 1\.0 \[c0#1\]\}; effective ⟨⟩$/);
+    expect(lines.at(-2)).toMatch(
+      /^ +8 {2}. vote ← A: 2a\(ballot 1\.0, operation 0: \[client0#1\]\) → all: 2b/,
+    );
+    expect(lines.at(-1)).toMatch(/voted \{0: 1\.0 \[client0#1\]\}; effective ⟨⟩$/);
     expect(summary([violating])).toContain(
       'REFUSED in agreement: 2 replicas, 1 operation, 1 ballot.',
     );

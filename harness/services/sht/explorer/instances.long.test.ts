@@ -77,7 +77,7 @@ describe('keys eventually arrive', () => {
     expect(hasCounterexample(explored)).toBe(true);
     const report = instanceReport(explored);
     expect(report).toContain('a fair behaviour violates "all');
-    expect(report).toContain('a delegate → b: 1:delegate([0,');
+    expect(report).toContain('A delegate → B: 1:delegate([0,');
     expect(summary([explored])).toContain('REFUSED in lossy: ');
   });
 

@@ -37,7 +37,7 @@ export function summariseStep(behaviour: PageBehaviour, step: PageStep): string 
   ].join(', ');
 }
 
-/** Returns the number, host and action of a step, such as `step 6, a vote`. */
+/** Returns the number, host and action of a step, such as `step 6, A vote`. */
 export function titleOf(behaviour: PageBehaviour, index: number): string {
   const step = behaviour.steps[index];
   if (step === undefined) return `step ${index}`;
