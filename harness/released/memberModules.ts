@@ -10,7 +10,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
-import { parseSync } from 'vite';
+import { type ESTree, parseSync } from 'vite';
 import { dependenciesOf } from './exportedNames.ts';
 
 type Aliases = Readonly<Record<string, string>>;
@@ -85,12 +85,12 @@ function formatInterface(file: string, className: string, aliases: Aliases): str
   return `  interface ${type} {\n${lines.join('')}  }\n`;
 }
 
-function parseClass(file: string, name: string) {
+export function parseClass(file: string, name: string, table = 'members.json'): ESTree.Class {
   const source = existsSync(file) ? readFileSync(file, 'utf8') : '';
   for (const statement of parseSync(file, source).program.body) {
     const declaration = statement.type === 'ExportNamedDeclaration' ? statement.declaration : null;
     if (declaration?.type === 'ClassDeclaration' && declaration.id?.name === name)
       return declaration;
   }
-  throw new Error(`members.json: ${file} exports no class ${name}`);
+  throw new Error(`${table}: ${file} exports no class ${name}`);
 }

@@ -13,6 +13,7 @@ import { pathModules } from './pathModules.ts';
 // These also run after every build.
 import './writeBuild.ts';
 import './writeCommonJs.ts';
+import './writeDeclarations.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const table = (name: string) =>

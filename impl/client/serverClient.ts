@@ -112,7 +112,9 @@ export class ServerClient {
   }
 
   /** Like {@link open}, for commands: it throws a {@link UsageError}. */
-  static connect(...args: Parameters<typeof ServerClient.open>): Promise<ServerClient> {
+  static connect(
+    ...args: [service: ServiceIdentity, isReplyTo: ReplyPredicate, options?: ServerClientOptions]
+  ): Promise<ServerClient> {
     return ServerClient.open(...args).catch((error: Error) => {
       throw new UsageError(error.message);
     });

@@ -56,7 +56,10 @@ interface ComparedReplica {
   readonly leads: boolean;
 }
 
-type ComparisonNetwork = Pick<Transport, 'sendComparison' | 'onComparison' | 'service' | 'reached'>;
+interface ComparisonNetwork extends Pick<Transport, 'service' | 'reached'> {
+  sendComparison(message: Uint8Array): void;
+  onComparison: (server: EndPoint, message: Uint8Array) => void;
+}
 
 export class ReplicaComparison {
   readonly #replica: ComparedReplica;
