@@ -1,8 +1,8 @@
 import { isDeepStrictEqual as equals } from 'node:util';
-import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { fc, test } from '@fast-check/vitest';
+import { expect } from 'vitest';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
-import { lockHostCampaign } from './campaign.ts';
+import { lockHostCampaign, lockProtocolCampaign } from './campaign.ts';
 
 test('campaigns on the lock include the default server options', () => {
   const configs = fc.sample(lockHostCampaign.shapes({}), 500).map(({ config }) => config);
@@ -11,3 +11,17 @@ test('campaigns on the lock include the default server options', () => {
   );
   expect(withDefaults.length).toBeGreaterThan(20);
 });
+
+test.prop([lockProtocolCampaign.shapes({ steps: 100 })], { numRuns: 5 })(
+  'the protocol of the lock refines its specification',
+  ({ config, plan }) => {
+    expect(lockProtocolCampaign.behaviours(config).run(plan).refusal).toBeUndefined();
+  },
+);
+
+test.prop([lockHostCampaign.shapes({ steps: 100 })], { numRuns: 5 })(
+  'the hosts of the lock refine its protocol',
+  ({ config, plan }) => {
+    expect(lockHostCampaign.behaviours(config).run(plan).refusal).toBeUndefined();
+  },
+);

@@ -34,7 +34,7 @@ describe('simulated implementation replicas', () => {
   testSimulation(rslHostCampaign, {
     runs: 4,
     steps: 200,
-    livenessRuns: 6,
+    livenessRuns: 5,
     expectsProgress: ({ parameters }) => parameters.maxInteger === Number.MAX_SAFE_INTEGER,
   });
 

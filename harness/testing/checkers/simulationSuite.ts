@@ -3,8 +3,8 @@
  *
  * Checks determinism, replay from a schedule, and liveness. Also has helpers to find a counterexample and shrink it.
  */
-import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { fc, test } from '@fast-check/vitest';
+import { expect } from 'vitest';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import type { Behaviours } from '../../search/campaign/behaviour/behaviour.ts';
 import type { Schedule } from '../../search/campaign/behaviour/schedule.ts';
@@ -18,7 +18,7 @@ import type { CampaignService } from '../../search/campaign/services.ts';
 interface SuiteOptions<Config> {
   readonly runs: number;
   readonly steps: number;
-  /** The number of behaviours sampled for the liveness test. */
+  /** The number of behaviours in the liveness test. */
   readonly livenessRuns: number;
   /** True if progress is guaranteed in this configuration. */
   expectsProgress(config: Config): boolean;
@@ -28,51 +28,48 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
   campaign: CampaignService<Config, ServiceSettings>,
   { runs, steps, livenessRuns, expectsProgress }: SuiteOptions<Config>,
 ): void {
-  const sample = (seed: number, numRuns: number, compatible?: boolean) =>
-    fc
-      .sample(campaign.shapes({ steps, compatible }), { seed, numRuns })
-      .map(({ config, plan }) => ({ config, plan, behaviours: campaign.behaviours(config) }));
+  // Each attempt at shrinking would run a whole behaviour. `ironfleet campaign` shrinks the events instead.
+  const testCases = (compatible?: boolean) => fc.noShrink(campaign.shapes({ steps, compatible }));
+  const digests = new Set<unknown>();
 
-  test('the same plan produces a byte-identical behaviour', () => {
-    const testCases = sample(1, runs);
-    const digests = testCases.map(
-      ({ behaviours, plan }) => behaviours.run(plan, { digest: true }).digest,
-    );
-    expect(
-      testCases.map(({ behaviours, plan }) => behaviours.run(plan, { digest: true }).digest),
-    ).toEqual(digests);
-    expect(new Set(digests).size).toBe(runs);
-  });
+  test.prop([testCases()], { seed: 1, numRuns: runs })(
+    'the same plan produces a byte-identical behaviour, and another plan does not',
+    ({ config, plan }) => {
+      const behaviours = campaign.behaviours(config);
+      const { digest } = behaviours.run(plan, { digest: true });
+      expect(behaviours.run(plan, { digest: true }).digest).toBe(digest);
+      expect(digests).not.toContain(digest);
+      digests.add(digest);
+    },
+  );
 
-  test('a schedule replays its behaviour after a JSON round trip', () => {
-    for (const { behaviours, plan } of sample(2, runs)) {
-      const original = behaviours.run(plan, { schedule: true, story: true });
-      const replayed = behaviours.replay(jsonRoundTrip(original.schedule), {
-        schedule: true,
-        story: true,
-      });
+  test.prop([testCases()], { seed: 2, numRuns: runs })(
+    'every step is allowed at every boundary, and again in a replay from JSON',
+    ({ config, plan }) => {
+      const behaviours = campaign.behaviours(config);
+      const options = { schedule: true, story: true };
+      const original = behaviours.run(plan, options);
+      expect(original.refusal).toBeUndefined();
+      const replayed = behaviours.replay(jsonRoundTrip(original.schedule), options);
       expect(replayed.refusal).toBeUndefined();
       expect(replayed.story).toEqual(original.story);
       expect(replayed.schedule).toEqual(original.schedule);
       // A replay does not pause for trial recoveries where the faults ended.
       const { trialRecoveries } = replayed.seen;
       expect(replayed.seen).toEqual({ ...original.seen, trialRecoveries });
-    }
-  });
-
-  test.each([[true], [false]])(
-    'makes progress once the network heals (compatible: %s)',
-    (compatible) => {
-      const testCases = sample(5, livenessRuns, compatible).filter(({ config }) =>
-        expectsProgress(config),
-      );
-      expect(testCases.length).toBeGreaterThan(livenessRuns / 3);
-      for (const { behaviours, plan } of testCases) {
-        const { refusal, promise } = behaviours.run(plan);
-        expect({ refusal, promise }).toEqual({ refusal: undefined, promise: 'kept' });
-      }
     },
   );
+
+  for (const compatible of [true, false]) {
+    test.prop([testCases(compatible)], { seed: 5, numRuns: livenessRuns })(
+      `makes progress once the network heals (compatible: ${compatible})`,
+      ({ config, plan }) => {
+        fc.pre(expectsProgress(config));
+        const { refusal, promise } = campaign.behaviours(config).run(plan);
+        expect({ refusal, promise }).toEqual({ refusal: undefined, promise: 'kept' });
+      },
+    );
+  }
 }
 
 const jsonRoundTrip = (schedule: Schedule | undefined): Schedule =>
