@@ -8,7 +8,7 @@ import { testFolder } from '../testing/testFolder.ts';
 
 const TIMEOUT_MS = 900_000;
 
-const GATE_PAGES = /^README\.md$|\/(?:first-model|first-cluster|deploy|upgrade)\.md$/;
+const GATE_PAGES = /^README\.md$|\/(?:first-model|first-cluster|deploy|monitor)\.md$/;
 
 const folder = testFolder();
 let createWorkspace: ReturnType<typeof packForExamples>;

@@ -90,9 +90,11 @@ function formatRange({ isLatestOnly }: Format, latest: number | undefined): stri
 
 /** A markdown table with a row for each format, and a column for each release. */
 export function formatTable(releases: readonly Release[]): string {
-  const headings = releases.map(({ version, commit }) =>
-    commit === undefined ? version : `${version} (${commit})`,
-  );
+  const headings = releases.map((release) => {
+    const { version } = release;
+    const namesakes = releases.filter((other) => other.version === version);
+    return namesakes.length > 1 ? `${version}, no. ${namesakes.indexOf(release) + 1}` : version;
+  });
   const released = Object.entries(FORMATS).filter(([name]) =>
     releases.some(({ formats }) => name in formats),
   );

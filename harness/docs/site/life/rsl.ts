@@ -100,7 +100,9 @@ that client's request 1. The end, \`chosen before 0\`, is [for followers](#follo
     PROPOSAL,
     `## A majority votes
 
-A replica votes for a proposal unless it has promised a higher ballot. Votes and promises are on disk before they are sent.`,
+A replica votes for a proposal unless it has promised a higher ballot. \`vote\` sends at once, because the flush
+has already happened: a replica [receives a proposal only when it is on disk](../../../impl/framework/durable.ts).
+[A way into the implementation](../reading.md#a-way-into-the-implementation) leads to the code that flushes.`,
     VOTES,
     `**The write takes effect with the second vote.** A majority has voted for the batch in one ballot, so it is *chosen*:
 operation 0 can never have another. No replica knows that yet. Only
