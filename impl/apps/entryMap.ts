@@ -41,7 +41,7 @@ export const CHUNK_BYTES = new Limit(64 * 1024, {
 });
 
 /** The size of a page, unless chunks are smaller. An insertion moves half of it. */
-const PAGE_BYTES = 16 * 1024;
+export const PAGE_BYTES = 16 * 1024;
 
 /** Returns the problem with a restored entry, if any. */
 type EntryCheck = (key: Buffer, value: Buffer) => string | undefined;

@@ -4,7 +4,7 @@
  * Strings in lexicographic order, such as a store's deadlines. They are split into blocks, so that an insertion or
  * deletion moves only a few.
  */
-import { Limit } from '../framework/probes.ts';
+import { Limit, Probe } from '../framework/probes.ts';
 
 /** The maximum number of keys per block. Must be even. */
 const MAX_BLOCK_SIZE = new Limit(512, {
@@ -13,6 +13,8 @@ const MAX_BLOCK_SIZE = new Limit(512, {
   small: [2, 4],
   goal: 'a block of ordered keys is split',
 });
+
+const BLOCKS_MERGED = new Probe('replicaRare', 'two blocks of ordered keys are merged');
 
 export class OrderedKeys {
   readonly #maxBlockSize: number;
@@ -54,6 +56,7 @@ export class OrderedKeys {
     block.splice(lowerBound(block, key), 1);
     const next = blocks[index + 1];
     if (next !== undefined && block.length + next.length <= this.#maxBlockSize / 2) {
+      BLOCKS_MERGED.hitIf(block.length > 0);
       block.push(...next);
       blocks.splice(index + 1, 1);
     }

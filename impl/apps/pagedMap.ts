@@ -6,6 +6,7 @@
  * lie outside the heap, and a snapshot is their concatenation.
  */
 import type { Scratch } from '../framework/durable.ts';
+import { Probe } from '../framework/probes.ts';
 import { type EntryLimits, EntryPage, headBytesOf, indexOf } from './entryPage.ts';
 import type { ByteString, StoredValue } from './fields.ts';
 import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
@@ -15,6 +16,9 @@ const MIN_VALUES_PER_PAGE = 8;
 
 /** Ascending keys, as in a snapshot, fill this share of each page. Otherwise the next insertions would split them all. */
 const FILL_FACTOR = 0.8;
+
+const PAGE_SPLIT = new Probe('replicaRare', 'a page of entries is split');
+const PAGES_MERGED = new Probe('replicaRare', 'two pages of entries are merged');
 
 export class PagedMap {
   /** Only a page with a single entry is larger. */
@@ -183,6 +187,7 @@ export class PagedMap {
     const position = ~this.#found;
     const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
     const kept = position >= 0 && (this.#isAfterLast() || isLarge) ? position : page.count >> 1;
+    PAGE_SPLIT.hitIf(kept > 0 && kept < page.count);
     const upper = new EntryPage(this.#pageBytes);
     upper.copyFrom(page, kept);
     this.#pages.splice(next, 0, upper);
@@ -205,6 +210,7 @@ export class PagedMap {
     if (index < 0 || index + 1 >= this.#pages.length) return;
     const next = this.#page(index + 1);
     if (2 * (this.#page(index).usedBytes + next.usedBytes) > this.#pageBytes) return;
+    PAGES_MERGED.hit();
     this.#page(index).copyFrom(next, 0);
     this.#removePage(index + 1);
   }

@@ -22,6 +22,7 @@ import {
   runToCompletion,
   snapshotOf,
 } from '../../impl/apps/snapshots.ts';
+import type { Scratch } from '../../impl/framework/durable.ts';
 import { type Application, type AppState, MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { type Difference, difference, show } from '../../spec/framework/difference.ts';
@@ -283,9 +284,9 @@ class ServiceUnderCheck<S extends Service> implements CheckedInstance<S> {
     const chunks = mustNotThrow(() => snapshotOf(this.service));
     const chunksRead: Uint8Array[] = [];
     return {
-      next: () => {
+      next: (scratch: Scratch) => {
         checker.throwIfViolated();
-        const result = mustNotThrow(() => chunks.next());
+        const result = mustNotThrow(() => chunks.next(scratch));
         if (result.done) checker.checkSnapshot(expected, concat(chunksRead));
         else chunksRead.push(new Uint8Array(result.value));
         return result;

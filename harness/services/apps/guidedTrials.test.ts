@@ -1,7 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { StoreStateMachine } from '../../../impl/apps/store.ts';
 import { Random } from '../../simulation/random.ts';
-import { checkApplication } from './guidedTrials.ts';
+import { runWithLimits } from '../../simulation/smallLimits.ts';
+import { checkApplication, checkFillAndDrain } from './guidedTrials.ts';
 
 const SEQUENCES = 40;
 
@@ -35,4 +36,27 @@ test('a counterexample is shrunk to the necessary events', ({ onTestFinished }) 
   expect(() => missedGoals('store', SEQUENCES)).toThrow(
     /both agree on which requests only read.*\n {4}from [^\n]*\n {4}then +\{type: [^\n]*$/s,
   );
+});
+
+test('a few sequences that fill and drain a store merge its pages and blocks', () => {
+  const goals: string[] = [];
+  for (let seed = 0; seed < 4; seed++)
+    runWithLimits(
+      {},
+      () => checkFillAndDrain('store', new Random(seed)),
+      ({ goal }) => goals.push(goal),
+    );
+  expect(goals).toContain('two pages of entries are merged');
+  expect(goals).toContain('two blocks of ordered keys are merged');
+});
+
+test('a checksum that depends on the past of a store is refused', ({ onTestFinished }) => {
+  const checksum = vi
+    .spyOn(StoreStateMachine.prototype, 'checksumInSteps')
+    .mockImplementation(function* (this: StoreStateMachine) {
+      yield;
+      return this.operationsExecuted;
+    });
+  onTestFinished(() => checksum.mockRestore());
+  expect(() => checkFillAndDrain('store', new Random(1))).toThrow('has the same checksum');
 });
