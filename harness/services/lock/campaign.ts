@@ -2,7 +2,11 @@
 import fc from 'fast-check';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import { DEFAULT_STEPS, plans } from '../../search/campaign/generation/plans.ts';
+import {
+  DEFAULT_STEPS,
+  plans,
+  withFollowUpFaults,
+} from '../../search/campaign/generation/plans.ts';
 import type { SettingDefinitions, SettingsOf } from '../../search/campaign/generation/settings.ts';
 import type { CampaignService } from '../../search/campaign/services.ts';
 import { type LockConfig, lockConfig, lockHosts, lockProtocol } from './hosts.ts';
@@ -59,5 +63,6 @@ export const lockProtocolCampaign: CampaignService<LockConfig, LockSettings> = {
 export const lockHostCampaign: CampaignService<LockConfig, LockSettings> = {
   ...lockProtocolCampaign,
   level: 'impl',
+  shapes: (options) => lockProtocolCampaign.shapes(options).map(withFollowUpFaults(options)),
   behaviours: (config) => behavioursOf(lockHosts(config)),
 };

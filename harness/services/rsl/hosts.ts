@@ -55,10 +55,11 @@ import { disabledKey } from '../../search/campaign/coverage/coverage.ts';
 import { watchGoals } from '../../search/campaign/coverage/goals.ts';
 import { LINK_FAULTS } from '../../simulation/faults/faults.ts';
 import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
+import type { Random } from '../../simulation/random.ts';
 import { runningHosts } from '../../simulation/runningHosts.ts';
 import type { SimulatedSystem } from '../../simulation/service.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
-import { checkApplication } from '../apps/guidedTrials.ts';
+import { checkApplication, checkFillAndDrain } from '../apps/guidedTrials.ts';
 import { administratorsOf } from './administrator.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import { backlogOf, watchViews, withAudit } from './audit.ts';
@@ -177,12 +178,18 @@ const IMPL_FORGERIES = {
   inBytes: true,
 };
 
+function checkAlone(name: ApplicationName, random: Random): Record<string, boolean> {
+  const goals = checkApplication(name, random);
+  if (name !== 'counter') checkFillAndDrain(name, random);
+  return goals;
+}
+
 /** The two levels differ in the names of participants and in the timing of replicas. */
 function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
   const isImpl = level === 'impl';
   const replicated = limitedTo(stateBytes, {
-    service: SERVICES[name],
+    service: name === 'kv' && config.sweptKeys ? KeyValueService : SERVICES[name],
     application: WORKLOADS[name].application,
   });
   const { service, application } = replicated;
@@ -191,7 +198,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const administrators = ADMINISTRATORS[level === 'protocol' ? level : 'impl'];
   const members = founders === undefined ? undefined : { founders, administrators };
   const forgeryContext = isImpl ? IMPL_FORGERIES : {};
-  const replay = config.steadyDelays ? CHECKED_REPLAY : undefined;
+  const replay = config.checksums ? CHECKED_REPLAY : undefined;
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class remembers its first violation, so each replica gets its own.
     const checked = checkedService(service, application);
@@ -210,6 +217,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     isWholeState: isSupply,
     hasPendingRequest,
     recoversAfter: [completeCheckpoint.name, completeTruncation.name, adoptState.name],
+    handOvers: ['startPhase2', 'handOver', adoptState.name],
     disks: config.disks,
     overloadedHost: config.overloadedHost,
     backlogOf,
@@ -218,7 +226,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     stopEveryMs: config.handOverEveryMs,
     arbitraryStates: (random) =>
       random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
-    checkApplication: (random) => checkApplication(name, random),
+    checkApplication: (random) => checkAlone(name, random),
     requestsOf: (hosts) =>
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
     clients: (random) => [

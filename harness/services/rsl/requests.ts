@@ -10,6 +10,7 @@ import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
+import { distinctValue, sweeps } from '../../simulation/clients/sweeps.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { ApplicationName, RequestMix, RslConfig } from './configuration.ts';
 
@@ -207,6 +208,20 @@ export const MAX_REQUEST_BYTES = Math.max(
   ...Object.values(WORKLOADS).map(({ longest }) => longest),
 );
 
+/** The share of requests that belong to sweeps, if a behaviour has them. */
+const SWEEP_RATE = 0.75;
+const SWEPT_VALUE_LENGTHS = [4, 20, 20, 100];
+
+function* sweepRequests(count: number, random: Random): Generator<Bytes> {
+  const all = Array.from({ length: count }, (_, index) => `z${index}`).sort();
+  for (const { keys, isFilling } of sweeps(all, random)) {
+    for (const key of keys) {
+      const value = distinctValue(SWEPT_VALUE_LENGTHS, random);
+      yield encodeRequest(isFilling ? { type: 'set', key, value } : { type: 'delete', key });
+    }
+  }
+}
+
 /**
  * How clients build requests and match replies. With `reads`, every second read-only request is flagged as a read, and
  * occasionally a write is wrongly flagged too.
@@ -215,8 +230,11 @@ export const clientProtocolFor = (
   name: ApplicationName,
   reads = false,
   mix?: RequestMix,
+  swept?: Iterator<Bytes>,
 ): RequestFormat<Message> => ({
   ask: (seqno, random) => {
+    if (swept && random.happens(SWEEP_RATE))
+      return { type: 'request', seqno, request: swept.next().value };
     const read = mixedRead(name, random, mix);
     if (read !== undefined)
       return { type: 'request', seqno, request: read, ...(reads && { isRead: true }) };
@@ -242,12 +260,13 @@ const LOCKSTEP_PERIODS = [20, 60, 150] as const;
  * of load with idle periods between them.
  */
 export function clientsOf(
-  { application, parameters, clients, steadyClients, mix }: RslConfig,
+  { application, parameters, clients, steadyClients, mix, sweptKeys }: RslConfig,
   nameOf: (index: number) => EndPoint,
   replicas: readonly EndPoint[],
   random: Random,
 ): readonly RequestClient<Message>[] {
-  const clientProtocol = clientProtocolFor(application, !parameters.compatible, mix);
+  const swept = sweptKeys ? sweepRequests(sweptKeys, random) : undefined;
+  const clientProtocol = clientProtocolFor(application, !parameters.compatible, mix, swept);
   const known = pickKnownReplicas(replicas, random);
   const period = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_PERIODS) : 1;
   return Array.from(

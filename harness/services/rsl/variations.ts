@@ -20,7 +20,13 @@ import { executesOnce } from './hosts.ts';
 type RslTestCase = TestCase<RslConfig>;
 
 /** Each variation has random numbers of its own. */
-const STREAMS = { parameters: 0x51ed_270b, mix: 0x2c1b_3c6d, audit: 0x297a_2d39 } as const;
+const STREAMS = {
+  parameters: 0x51ed_270b,
+  mix: 0x2c1b_3c6d,
+  audit: 0x297a_2d39,
+  sweeps: 0x1b56_c4e9,
+  checksums: 0x68e3_1da4,
+} as const;
 
 const TIGHT_VALUES = {
   maxBatchSize: [1, 2],
@@ -110,40 +116,42 @@ export const isLagging = (options: CampaignOptions, { seed }: Plan): boolean =>
  * A majority works well, while one follower is overloaded and quickly requests a state transfer. The records on its
  * disk then supersede one another.
  */
+function laggingService(options: CampaignOptions, { config, plan }: RslTestCase): RslTestCase {
+  const random = new Random(plan.seed ^ STREAMS.parameters);
+  const parameters = {
+    ...DEFAULT,
+    durable: true,
+    maxLogLength: random.pick([4, 8, 16]),
+    maxBatchSize: random.pick([1, 4]),
+    retryPeriod: 3,
+    maxCatchUpBytes: random.pick([0, 0, 0, SHORT_CATCH_UP_BYTES]),
+  };
+  const overloadedHost = {
+    host: 1 + random.below(2),
+    loss: random.pick([0.4, 0.6, 0.6]),
+    delayMs: random.pick([10, 300, 300]),
+  };
+  const faults = { ...NO_FAULTS, restart: random.pick([0, 0.01]) };
+  const disks = { ...randomDiskSettings(random, 3), latencyFactors: FAST_DISKS };
+  const { application } = config;
+  return {
+    config: {
+      replicas: 3,
+      clients: 3,
+      ...steadyClientsFor(config),
+      application,
+      parameters,
+      overloadedHost,
+      disks,
+    },
+    plan: { ...plan, faults, steps: options.steps ?? LAGGING_STEPS },
+  };
+}
+
 export const withLagging =
   (options: CampaignOptions) =>
-  ({ config, plan }: RslTestCase): RslTestCase => {
-    if (!isLagging(options, plan)) return { config, plan };
-    const random = new Random(plan.seed ^ STREAMS.parameters);
-    const parameters = {
-      ...DEFAULT,
-      durable: true,
-      maxLogLength: random.pick([4, 8, 16]),
-      maxBatchSize: random.pick([1, 4]),
-      retryPeriod: 3,
-      maxCatchUpBytes: random.pick([0, 0, 0, SHORT_CATCH_UP_BYTES]),
-    };
-    const overloadedHost = {
-      host: 1 + random.below(2),
-      loss: random.pick([0.4, 0.6, 0.6]),
-      delayMs: random.pick([10, 300, 300]),
-    };
-    const faults = { ...NO_FAULTS, restart: random.pick([0, 0.01]) };
-    const disks = { ...randomDiskSettings(random, 3), latencyFactors: FAST_DISKS };
-    const { application } = config;
-    return {
-      config: {
-        replicas: 3,
-        clients: 3,
-        ...steadyClientsFor(config),
-        application,
-        parameters,
-        overloadedHost,
-        disks,
-      },
-      plan: { ...plan, faults, steps: options.steps ?? LAGGING_STEPS },
-    };
-  };
+  (testCase: RslTestCase): RslTestCase =>
+    isLagging(options, testCase.plan) ? laggingService(options, testCase) : testCase;
 
 const randomMix = (random: Random): RequestMix => ({
   readRate: random.pick([0, 0, 0.5, 0.9]),
@@ -160,6 +168,45 @@ export function withMix({ config, plan }: RslTestCase): RslTestCase {
   const requests = config.application !== 'counter' && { mix: randomMix(random) };
   return { config: { ...disk, ...requests, ...config }, plan };
 }
+
+const SWEEP_RATE = 0.2;
+const SWEPT_KEYS = 36;
+const SWEEPING_CLIENTS = 32;
+const SMALL_PAGES = { entryChunkBytes: 200 };
+
+/**
+ * Fills and drains the state that an overloaded replica keeps fetching. A store's ranges would join too many keys for
+ * the linearizability check.
+ */
+export const withSweeps =
+  (options: CampaignOptions) =>
+  (testCase: RslTestCase): RslTestCase => {
+    const { founders, clientLibrary, handOverEveryMs } = testCase.config;
+    const isSpecial = (founders ?? clientLibrary ?? handOverEveryMs) !== undefined;
+    const random = new Random(testCase.plan.seed ^ STREAMS.sweeps);
+    if (!fixesNothing(options) || isSpecial || !random.happens(SWEEP_RATE)) return testCase;
+    const { config, plan } = laggingService(options, testCase);
+    const filled = {
+      application: 'kv',
+      clients: SWEEPING_CLIENTS,
+      steadyClients: true,
+      parameters: {
+        ...config.parameters,
+        maxBatchSize: DEFAULT.maxBatchSize,
+        durable: random.happens(0.7),
+      },
+      sweptKeys: SWEPT_KEYS,
+      limits: SMALL_PAGES,
+    } as const;
+    return { config: { ...config, ...filled }, plan };
+  };
+
+const CHECKSUM_RATE = 0.3;
+
+export const withChecksums = ({ config, plan }: RslTestCase): RslTestCase =>
+  config.parameters.durable && new Random(plan.seed ^ STREAMS.checksums).happens(CHECKSUM_RATE)
+    ? { config: { ...config, checksums: true }, plan }
+    : { config, plan };
 
 /** Adds an audit. The write of the liveness check must succeed before it, too, so either may come first. */
 export function withAuditOrder({ config, plan }: RslTestCase): RslTestCase {

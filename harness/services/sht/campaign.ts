@@ -24,6 +24,7 @@ import {
   longLivedPlan,
   longPlans,
   mayCutIdling,
+  withFollowUpFaults,
 } from '../../search/campaign/generation/plans.ts';
 import {
   type CampaignOptions,
@@ -51,6 +52,7 @@ import {
   withOneTightClientLimit,
   withOneTightParameter,
   withQuietPhases,
+  withSweeps,
   withWorkload,
 } from './variations.ts';
 
@@ -313,6 +315,8 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withForgetting(options))
       .map(withLongValues(options))
       .map(withLongLives(options))
+      .map(withSweeps(options))
+      .map(withFollowUpFaults(options))
       .map(withLessIdling(options))
       .map(withWorkload)
       .map(withDisks)

@@ -16,6 +16,7 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Random } from '../../simulation/random.ts';
 import { type ClientProfile, type NextShtRequest, SimulatedShtClient } from './client.ts';
 import type { ShtConfig, ShtNames } from './configuration.ts';
+import { fillingProfiles } from './fillAndDrain.ts';
 import { keysOf, randomHugeValue, randomRange, randomValue } from './keys.ts';
 import { requestGenerator } from './workload.ts';
 
@@ -221,6 +222,10 @@ export function clientsOf(
   const interval = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_INTERVALS_MS) : 1;
   const create = (name: EndPoint, profile: ClientProfile) =>
     new SimulatedShtClient(name, hosts, profile, random, interval, config.clientsBackOff);
+  if (config.sweeps && hosts.length > 1 && config.keys > 1) {
+    const { writer, mover } = fillingProfiles(config.keys, hosts, random);
+    return [create(client(1), writer), create(administrator, mover)];
+  }
   const all = Array.from({ length: config.clients }, (_, index) => {
     const name = client(index + 1);
     const profile = config.longValues

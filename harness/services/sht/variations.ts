@@ -5,6 +5,8 @@
  * behaviours have one tight limit, and defaults otherwise. The plan's seed decides, as it does for the workload.
  */
 import { DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
+import { calmFaults, DEFAULT_STEPS } from '../../search/campaign/generation/plans.ts';
+import { type CampaignOptions, fixesNothing } from '../../search/campaign/generation/settings.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
 import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
 import { Random } from '../../simulation/random.ts';
@@ -19,6 +21,7 @@ const SALTS = {
   workload: 0x2545_f491,
   clientLimit: 0x68e3_1da4,
   disks: 0x297a_2d39,
+  sweeps: 0x2c1b_3c6d,
   quiet: 0x1b56_c4e9,
 } as const;
 
@@ -89,3 +92,31 @@ export function withOneTightClientLimit({ config, plan }: ShtTestCase): ShtTestC
     return { config, plan };
   return { config: { ...config, clientLimits: pickOne(TIGHT_CLIENT_LIMITS, random) }, plan };
 }
+
+const SWEEP_RATE = 0.15;
+const SWEEP_FAULT_FACTOR = 0.1;
+const BLOCK_SIZES = [2, 4, 4, 8];
+const BLOCK_COUNTS = [6, 12, 20];
+
+/** A table of many small blocks. Delegations stay packed only in messages that are not pooled. */
+export const withSweeps =
+  (options: CampaignOptions) =>
+  ({ config, plan }: ShtTestCase): ShtTestCase => {
+    const random = new Random(plan.seed ^ SALTS.sweeps);
+    const isSpecial = (config.clientLibrary ?? config.longValues ?? config.lastHost) !== undefined;
+    if (!fixesNothing(options) || isSpecial || !random.happens(SWEEP_RATE)) return { config, plan };
+    const tableBlockSize = random.pick(BLOCK_SIZES);
+    const maxDelegationKeys = random.pick([2 * tableBlockSize + 1, DEFAULT.maxDelegationKeys]);
+    const filled = {
+      hosts: random.pick([2, 3]),
+      clients: 1,
+      keys: tableBlockSize * random.pick(BLOCK_COUNTS),
+      administrators: true,
+      parameters: { ...DEFAULT, maxDelegationKeys, resendPeriod: 100 },
+      durable: config.durable ?? false,
+      sweeps: true,
+      limits: { tableBlockSize, packedEntries: 1, pooledBytes: 0 },
+    } as const;
+    const faults = calmFaults(plan.faults, SWEEP_FAULT_FACTOR);
+    return { config: filled, plan: { ...plan, faults, steps: options.steps ?? DEFAULT_STEPS } };
+  };

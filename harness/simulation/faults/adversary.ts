@@ -29,6 +29,10 @@ const MAX_CUT_MS = [20, 100, 3_000] as const;
 /** The share of packets that a cut link still delivers. */
 const LEAK_RATES = [0, 0, 0.4] as const;
 const MAX_JUMP_MS = 10_000;
+/** A follow-up fault lets the host take this many steps first. */
+const FOLLOW_UP_STEPS = [0, 0, 1, 2, 4, 8, 16];
+/** A follow-up cut is short, so that a behaviour has many. */
+const MAX_FOLLOW_UP_MS = [10, 30, 200] as const;
 
 export class Adversary<Payload, P extends SimPacket<Payload>> {
   readonly #world: SimWorld<Payload, P>;
@@ -37,6 +41,8 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
   readonly #network: FaultyNetwork<P>;
   readonly #faults: FaultCounts;
   readonly #injector: FaultInjector<P>;
+  /** For each host that a fault is aimed at, the steps until then. */
+  readonly #countdowns = new Map<number, number>();
 
   constructor(
     world: SimWorld<Payload, P>,
@@ -101,8 +107,30 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     this.#injector.restart(host, now, { kind: 'power', after: 0, seed: random.below(2 ** 31) });
   }
 
-  #cut(from: number, to: number, now: number): void {
-    const until = now + this.#random.below(this.#random.pick(MAX_CUT_MS));
+  /** May plan a fault for one of the host's next steps. Some damage of a hand-over or a recovery shows only then. */
+  aimAt(host: number): void {
+    if (!this.#countdowns.has(host) && this.#random.happens(this.#plan.followUp ?? 0))
+      this.#countdowns.set(host, this.#random.pick(FOLLOW_UP_STEPS));
+  }
+
+  /** Called after each step. A planned fault is a crash only if the plan has crashes. */
+  followUp(host: number, now: number): void {
+    if (this.#world.isAfterHandOver) this.aimAt(host);
+    const steps = this.#countdowns.get(host);
+    if (steps === undefined) return;
+    this.#countdowns.set(host, steps - 1);
+    if (steps > 0) return;
+    this.#countdowns.delete(host);
+    const random = this.#random;
+    const other = random.below(this.#world.names.length);
+    const victim = random.pick([host, host, other]);
+    if (this.#plan.restart > 0 && this.#world.mayRestart(victim) && random.happens(0.5))
+      this.#injector.restart(victim, now);
+    else this.#cut(victim, random.pick([host, other]), now, MAX_FOLLOW_UP_MS);
+  }
+
+  #cut(from: number, to: number, now: number, maxMs: readonly number[] = MAX_CUT_MS): void {
+    const until = now + this.#random.below(this.#random.pick(maxMs));
     const leak = this.#random.pick(LEAK_RATES);
     if (from === to) {
       this.#faults['a host was cut off']++;

@@ -7,6 +7,7 @@
 import fc from 'fast-check';
 import { type FaultPlan, mapRates } from '../../../simulation/faults/faults.ts';
 import type { Plan } from '../../../simulation/faults/plan.ts';
+import { Random } from '../../../simulation/random.ts';
 import type { Arbitrary } from './arbitrary.ts';
 import { type CampaignOptions, fixesNothing } from './settings.ts';
 
@@ -92,3 +93,16 @@ export function longLivedPlan(plan: Plan, steps: number): Plan {
   const faults = { ...calmFaults(plan.faults, CALM_FACTOR), restart: 0, restartAfterSending: 0 };
   return { ...plan, steps, faults };
 }
+
+const FOLLOW_UP = { salt: 0x7f4a_7c15, share: 0.25, rates: [0.1, 0.3, 0.6] };
+
+/** In a share of the behaviours, faults also follow hand-overs and recoveries. */
+export const withFollowUpFaults =
+  (options: CampaignOptions) =>
+  <Case extends { readonly plan: Plan }>(testCase: Case): Case => {
+    const { plan } = testCase;
+    const random = new Random(plan.seed ^ FOLLOW_UP.salt);
+    if (!fixesNothing(options) || !random.happens(FOLLOW_UP.share)) return testCase;
+    const faults = { ...plan.faults, followUp: random.pick(FOLLOW_UP.rates) };
+    return { ...testCase, plan: { ...plan, faults } };
+  };

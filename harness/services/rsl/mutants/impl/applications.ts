@@ -46,6 +46,16 @@ const counter: readonly AppMutant[] = [
 ];
 
 const keyValue: readonly AppMutant[] = [
+  ...bugsIn(
+    'impl/apps/entryPage.ts',
+    killedBy([REPLY, STATE, SNAPSHOT, 'serialize throws no error']),
+    {
+      'keeps the long values that have left a split page': [
+        'this.#external = this.#external?.slice(0, count);',
+        '',
+      ],
+    },
+  ),
   ...bugsIn(KEY_VALUE, killedBy(REPLY), {
     'replies to a delete as if it were a set': [
       '? DELETE_FOUND : DELETE_NOT_FOUND',

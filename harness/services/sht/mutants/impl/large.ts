@@ -18,6 +18,12 @@ export const largeSteps: readonly ServiceMutant[] = [
       'seqno - this.acked, this.unacked.length, 256)',
     ],
   }),
+  ...bugsIn('impl/sht/table.ts', killedBy([SENDS, STATE]), {
+    'large: keeps the bound of the block after a range that has returned': [
+      'next <= first + blocks.length &&',
+      'next < first + blocks.length &&',
+    ],
+  }),
   ...bugsIn(PROCESSING, IN_A_STEP, {
     'large: skips a range between two pages of its status': [
       'ranges[first + MAX_STATUS_RANGES]',
