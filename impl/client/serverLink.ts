@@ -15,7 +15,7 @@
 
 import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
-import { Limit, Probe } from '../framework/probes.ts';
+import { BACKLOGS, Limit, Probe } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { encodeFrame } from '../network/frame.ts';
@@ -155,6 +155,12 @@ export class ServerLink implements HandshakeListener {
     this.#context = context;
     this.hearsStrangers = context.hearsStrangers;
     this.dial();
+    BACKLOGS.emit(() => ({
+      [`lost connections with ${server.host}`]: Number(
+        !this.#closed && !this.#isRetired && this.trouble !== undefined,
+      ),
+      'unsent bytes': this.#outboxBytes + (this.#connection?.writer.backlog ?? 0),
+    }));
   }
 
   get survivesBrokenHandshakes(): boolean {

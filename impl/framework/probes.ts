@@ -154,11 +154,14 @@ export class Tap<Args extends readonly unknown[]> {
   }
 }
 
-/** Amounts by their descriptions, such as "pending logins". Each is 0 in an idle server without clients. */
+/** Amounts by their descriptions, such as "pending logins". */
 export type Gauges = Readonly<Record<string, number>>;
 
-/** Emitted once by each long-lived part of a server that queues work or counts resources. */
+/** Emitted once by each part of a server that holds resources for clients. Its gauges are 0 when all have left. */
 export const GAUGES = new Tap<[read: () => Gauges]>('gauges');
+
+/** Emitted once by each part of a server or a client that queues work. Its gauges are 0 when all calls have ended. */
+export const BACKLOGS = new Tap<[read: () => Gauges]>('backlogs');
 
 /**
  * State of a module. Simulated processes share their modules, so each has its own value, which is lost when it ends.

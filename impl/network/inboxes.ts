@@ -23,6 +23,7 @@ import { GAUGES, Limit, Probe } from '../framework/probes.ts';
 import {
   BULK_BYTES,
   FRAME_OVERHEAD,
+  HELD_BYTES,
   INBOX_BYTES,
   perClient,
   type TransportCounters,
@@ -124,6 +125,8 @@ export class Inboxes implements FlowControl {
     GAUGES.emit(() => ({
       'bytes in inboxes': this.#totalBytes - this.#resumableBytes(),
       'held peers': this.#onHold.size,
+      'frames in inboxes': this.#waiting,
+      'throttled clients': this.#throttled.length,
     }));
   }
 
@@ -267,7 +270,7 @@ export class Inboxes implements FlowControl {
     const waitingBefore = this.#waiting;
     if (sender.holds === 0) this.#markReady(sender, frames.length);
     if (sender.standing === 'client') this.#shareLong(sender, frames);
-    if (this.#totalBytes > this.#limits.heldBytes) this.#evictUntilWithinLimit();
+    if (HELD_BYTES.hitIf(this.#totalBytes > this.#limits.heldBytes)) this.#evictUntilWithinLimit();
     if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
   }
 

@@ -7,6 +7,7 @@
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
+import { GAUGES } from '../framework/probes.ts';
 import { hostAndPort } from '../identity/hostAddress.ts';
 import {
   bindHost,
@@ -73,6 +74,7 @@ export class TcpListener {
     this.#limits = limits;
     this.#owner = owner;
     this.#warn = warn;
+    GAUGES.emit(() => ({ 'unfinished handshakes': this.#handshakes.size }));
   }
 
   /**

@@ -13,6 +13,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import type { Host } from '../framework/io.ts';
+import { BACKLOGS, GAUGES, type Gauges } from '../framework/probes.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
@@ -110,6 +111,12 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.#log = log;
     for (const server of known.servers.values()) this.#addServer(server);
     known.onChanged = () => this.#serversChanged();
+    GAUGES.emit(() => ({
+      'disconnected clients in the table of peers': [...this.#peers.values()].filter(
+        ({ server, isConnected }) => !server && !isConnected,
+      ).length,
+    }));
+    BACKLOGS.emit(() => this.#backlogs());
   }
 
   get(endPoint: EndPoint): TransportPeer | undefined {
@@ -383,5 +390,14 @@ export class PeerTable implements PeerContext, ListenerOwner {
   #checkEmpty(): void {
     const { connectionsOpened, connectionsClosed } = this.counters;
     if (connectionsOpened === connectionsClosed) this.#onEmpty();
+  }
+
+  #backlogs(): Gauges {
+    const connected = [...this.#peers.values()].filter(({ isConnected }) => isConnected);
+    const queues = connected.flatMap(({ connections }) => connections[0]?.flow.queue ?? []);
+    return {
+      'peers with queued bytes': connected.filter(({ queued }) => queued !== 0).length,
+      'send queues with long messages': queues.filter(({ longBytes }) => longBytes !== 0).length,
+    };
   }
 }

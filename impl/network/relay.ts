@@ -16,7 +16,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate } from '../framework/allocate.ts';
 import type { Host } from '../framework/io.ts';
-import { Limit } from '../framework/probes.ts';
+import { BACKLOGS, Limit } from '../framework/probes.ts';
 import type { ServerIdentity } from '../identity/identity.ts';
 import type { PeerConnection } from './connection.ts';
 import type { Gate } from './gate.ts';
@@ -81,6 +81,12 @@ export class Relay {
     this.#context = context;
     this.#maxRoutes = context.limits.clients;
     this.#peers = peers;
+    BACKLOGS.emit(() => ({
+      'clients that the relay has paused': this.#held.size,
+      'outboxes of the relay with bytes': [...this.#outboxes.values()].filter(
+        ({ cost }) => cost !== 0,
+      ).length,
+    }));
   }
 
   /**

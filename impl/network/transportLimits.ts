@@ -79,6 +79,13 @@ export interface ClientLimit {
 /** Bytes charged per queued frame in addition to its payload. Also bounds the number of empty frames. */
 export const FRAME_OVERHEAD = 64;
 
+export const HELD_BYTES = new Limit(384 * 1024 * 1024, {
+  name: 'heldBytes',
+  scope: 'server',
+  small: [2_000_000],
+  goal: 'the largest inbox is evicted',
+});
+
 export const INBOX_BYTES = new Limit(256 * 1024, {
   name: 'inboxBytes',
   scope: 'server',
@@ -114,7 +121,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   payloadBytes: MAX_PAYLOAD,
   clientPayloadBytes: MAX_PAYLOAD,
   inboxBytes: INBOX_BYTES.standard,
-  heldBytes: 384 * 1024 * 1024,
+  heldBytes: HELD_BYTES.standard,
   outboxBytes: OUTBOX_BYTES.standard,
   loopbackBytes: 384 * 1024 * 1024,
   clientOutboxBytes: CLIENT_OUTBOX_BYTES.standard,
@@ -145,7 +152,7 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
     ...overrides,
   };
   const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
-  const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
+  const heldBytes = HELD_BYTES.value + maxPayload - MAX_PAYLOAD;
   return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
 }
 

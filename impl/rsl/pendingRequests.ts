@@ -10,7 +10,7 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
-import { Limit } from '../framework/probes.ts';
+import { BACKLOGS, Limit } from '../framework/probes.ts';
 import { youngCopy } from '../framework/youngCopy.ts';
 import type { Request } from './batch.ts';
 import type { RequestList } from './replicaState.ts';
@@ -53,6 +53,10 @@ export class PendingRequests {
   constructor(max: number, backPressure: BackPressure) {
     this.#max = max;
     this.#backPressure = backPressure;
+    BACKLOGS.emit(() => ({
+      'clients with pending requests': this.#clients.size,
+      'clients with abandoned requests': this.#abandoned.size,
+    }));
   }
 
   /** The requests of earlier epochs. Valid only until the next change. */
@@ -308,6 +312,11 @@ export class BackPressure {
 
   constructor(flow: FlowControl) {
     this.#flow = flow;
+    BACKLOGS.emit(() => ({
+      'charged requests': this.#count,
+      'bytes charged for requests': this.#total,
+      'paused clients': this.#held.size,
+    }));
   }
 
   /** The number of paused clients. */

@@ -7,6 +7,7 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
+import { BACKLOGS } from '../framework/probes.ts';
 import type { AcceptorContext } from './acceptor.ts';
 import { isBelow, isSame } from './ballot.ts';
 import type { Request } from './batch.ts';
@@ -41,6 +42,7 @@ export class Reads {
 
   constructor(backPressure: BackPressure) {
     this.#backPressure = backPressure;
+    BACKLOGS.emit(() => ({ 'clients with reads': this.#loads.size }));
   }
 
   add(read: Request): void {

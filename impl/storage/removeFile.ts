@@ -5,9 +5,15 @@
  * name at once, but stays open and is truncated in steps, off the event loop.
  */
 import * as fs from 'node:fs';
+import { Limit } from '../framework/probes.ts';
 
 /** Freeing this much delays a flush by about a millisecond. */
-const STEP_BYTES = 2 * 1024 * 1024;
+const STEP_BYTES = new Limit(2 * 1024 * 1024, {
+  name: 'truncationBytes',
+  scope: 'server',
+  small: [1_000],
+  goal: 'a removed file is truncated in steps',
+});
 const PAUSE_MS = 50;
 /** A huge file takes larger steps, so that its space is free within seconds. */
 const STEPS_OF_HUGE_FILE = 80;
@@ -33,7 +39,7 @@ function removeWhenFree(path: string): void {
 function removeInSteps(path: string): void {
   const { size, nlink } = fs.lstatSync(path);
   // A file with another name, such as a copy made by `cp -l`, must keep its contents.
-  const file = size > 2 * STEP_BYTES && nlink === 1 ? tryOpen(path) : undefined;
+  const file = STEP_BYTES.isExceededBy(size / 2) && nlink === 1 ? tryOpen(path) : undefined;
   try {
     fs.unlinkSync(path);
   } catch (error) {
@@ -41,7 +47,7 @@ function removeInSteps(path: string): void {
     throw error;
   }
   if (file !== undefined)
-    shrink(file, size, Math.max(STEP_BYTES, Math.ceil(size / STEPS_OF_HUGE_FILE)));
+    shrink(file, size, Math.max(STEP_BYTES.value, Math.ceil(size / STEPS_OF_HUGE_FILE)));
 }
 
 /** A read-only file can be removed, but not truncated. */

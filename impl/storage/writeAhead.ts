@@ -15,7 +15,7 @@
 import type { DurableHost, RecordParts } from '../framework/durable.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { ReceivedPacket } from '../framework/io.ts';
-import { Limit } from '../framework/probes.ts';
+import { BACKLOGS, Limit } from '../framework/probes.ts';
 import type { DurableStore } from './durableStore.ts';
 import { cutPart, lengthOf } from './longRecords.ts';
 
@@ -71,6 +71,10 @@ export class WriteAheadQueue {
     this.#host = host;
     this.#store = store;
     this.#longBytes = longBytes;
+    BACKLOGS.emit(() => ({
+      'packets that wait for the log': this.#held.length + this.#long.length,
+      'bytes that wait for the log': this.#heldBytes,
+    }));
   }
 
   /** How many packets the host may receive now. */

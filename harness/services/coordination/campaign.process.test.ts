@@ -158,8 +158,5 @@ test('sessions detect a slow subscriber that stays connected and misses notifica
 test('options that the campaign cannot honour are rejected', () => {
   expect(
     coordinationPrograms().validateOptions({ hosts: 5, settings: { faults: 'crash,fullDisk' } }),
-  ).toEqual([
-    expect.stringContaining('has 3 servers'),
-    expect.stringContaining('no fault "fullDisk"'),
-  ]);
+  ).toEqual([expect.stringContaining('has 3 servers')]);
 });

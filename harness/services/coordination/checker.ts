@@ -21,7 +21,16 @@ import { StoreChecker } from '../servers/storeChecker.ts';
 const MAX_STEPS = 100_000;
 
 const EARLY_WRITE = 'a key is written before the store has revisions';
-const SERVER_GOALS = [...Object.keys(SESSION_GOALS), 'requests are relayed', LONG_LIFE_GOAL];
+const SERVER_GOALS = [
+  ...Object.keys(SESSION_GOALS),
+  'requests are relayed',
+  'bulk data is drained',
+  'the report of a backup is confirmed',
+  'a backup is restored',
+  'an export is imported',
+  'a server is replaced',
+  LONG_LIFE_GOAL,
+];
 
 /** No checker here allows for a full store. */
 export const PROBE_GOALS = probeGoalsIn([...scopesOf(DEPLOYMENTS.store), 'rejections']).filter(
@@ -40,7 +49,8 @@ export const unreachableGoals = (kinds = LOCK_FAULTS): readonly string[] => [
 
 export class CoordinationChecker extends StoreChecker {
   constructor(scenario: ServerScenario) {
-    const hasOnlyLocks = scenario.calls.every(({ op }) => op === 'library');
+    const hasOnlyLocks =
+      !scenario.setup.isBrief && scenario.calls.every(({ op }) => op === 'library');
     super(scenario, { traces: REPLICA_TRACES, stores: REPLICA_STORES }, undefined, hasOnlyLocks);
   }
 

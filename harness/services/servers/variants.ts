@@ -1,8 +1,13 @@
 /** # The workload of a server campaign: its groups of clients, small limits and aimed faults. Times are in milliseconds. */
+
+import { type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';
 import { withAudit, withSlowTasks } from './audit/scenario.ts';
+import { canHaveBulkData, withBulkData } from './bulkData.ts';
+import { withCallResults } from './callResults.ts';
+import { withDeadNames } from './deadNames.ts';
 import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { limitsIn, randomServerLimits, scopesOf } from './limits.ts';
 import { withLockClients } from './locks/workload.ts';
@@ -18,9 +23,11 @@ import {
   type ServerScenarioOptions,
 } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
+import { withLastStrike, withSecondStrikes } from './secondStrikes.ts';
 import { randomTuning } from './serverOptions.ts';
 import type { SessionSetup } from './sessions/actions.ts';
 import { ROUND_MS, roundTimes, withSessions } from './sessions/workload.ts';
+import { withSteadyDelays } from './steadyDelays.ts';
 
 /** Lengths on both sides of the small limits. */
 const VALUE_BYTES = [100, 200, 201, 600, 601, 1_000, 3_000];
@@ -78,6 +85,23 @@ export function randomVariant(
   return withAudit(random, withSlowTasks(random, workload, options.kinds));
 }
 
+/** Adds what all workloads of key clients share. */
+export function completeScenario(
+  random: Random,
+  served: ServiceDeployment,
+  base: ServerScenario,
+  kinds: readonly FaultKind[] | undefined,
+): ServerScenario {
+  const bulkShare = base.setup.isBrief ? 0.7 : 0.3;
+  const changesMembers = base.calls.some(({ op }) => op === 'replace');
+  let scenario = withCallResults(random, base, kinds);
+  scenario = withDeadNames(random, scenario, kinds);
+  scenario = withSteadyDelays(random, scenario, changesMembers);
+  if (canHaveBulkData(scenario) && random.happens(bulkShare))
+    scenario = withBulkData(random, scenario);
+  return withLastStrike(random, withSecondStrikes(random, served, scenario, kinds), kinds);
+}
+
 function randomWorkload(
   random: Random,
   served: ServiceDeployment,
@@ -103,7 +127,7 @@ function randomWorkload(
 }
 
 /** Adds small limits with the calls that reach them, further options, and a login. */
-function withSetup(
+export function withSetup(
   random: Random,
   served: ServiceDeployment,
   base: ServerScenario,
@@ -173,7 +197,7 @@ function withUsers(
   return withSessions(random, scenario, { kinds, times, repeats: isLongLived });
 }
 
-function withAimedFaults(
+export function withAimedFaults(
   random: Random,
   served: ServiceDeployment,
   base: ServerScenario,

@@ -12,7 +12,7 @@
 import type { ListNode } from '../../client/linkedList.ts';
 import { Alarm } from '../../client/retry.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
-import { Probe } from '../../framework/probes.ts';
+import { BACKLOGS, Probe } from '../../framework/probes.ts';
 import { afterPromises, type Timers } from '../../framework/timers.ts';
 import type { ReplyHandler, SessionRequest } from './requestWindow.ts';
 import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';
@@ -85,6 +85,10 @@ export class MergingQueue {
     this.#session = session;
     this.#timers = timers;
     this.#alarm = new Alarm(timers, () => this.#expire());
+    BACKLOGS.emit(() => ({
+      'calls that wait to be merged': this.#waiting.length,
+      'merged requests in flight': this.#groups.length,
+    }));
   }
 
   get waiting(): number {

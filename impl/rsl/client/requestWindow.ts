@@ -12,7 +12,7 @@
 import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
-import { Limit, Probe } from '../../framework/probes.ts';
+import { BACKLOGS, Limit, Probe } from '../../framework/probes.ts';
 import { requestMessage, setSeqno } from './messages.ts';
 
 /** The defaults of a client's options. */
@@ -94,6 +94,13 @@ export class RequestWindow {
 
   constructor(limits: WindowLimits) {
     this.#limits = limits;
+    BACKLOGS.emit(() => ({
+      'waiting requests': this.#waiting.length,
+      'requests in flight': this.#inFlight,
+      'bytes in flight': this.#bytesInFlight,
+      'reads in flight': this.#readsInFlight,
+      'writes in flight': this.#writesInFlight,
+    }));
   }
 
   get waiting(): number {

@@ -9,7 +9,7 @@
 import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
-import { Knob, Limit, Probe } from '../../framework/probes.ts';
+import { BACKLOGS, Knob, Limit, Probe } from '../../framework/probes.ts';
 import type { Hello } from '../../network/hello.ts';
 import {
   getRequest,
@@ -137,6 +137,10 @@ export class ShtRequestQueue {
 
   constructor(limits: InFlightLimits) {
     this.#limits = limits;
+    BACKLOGS.emit(() => ({
+      'waiting requests': this.#waiting.length,
+      'bytes in flight': this.#bytes,
+    }));
   }
 
   get inFlight(): number {

@@ -18,7 +18,7 @@
 
 import type { LinkedList } from '../../client/linkedList.ts';
 import { Alarm } from '../../client/retry.ts';
-import { Probe } from '../../framework/probes.ts';
+import { BACKLOGS, Probe } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
 import type { ShtCall } from './call.ts';
 import type { ShtHosts } from './hosts.ts';
@@ -89,6 +89,7 @@ export class Router {
         new Prober(hosts, session, host, (result) => this.#onProbeResult(host, result)),
     );
     this.#alarm = new Alarm(hosts.timers, () => this.#check());
+    BACKLOGS.emit(() => ({ 'searches for owners': this.#searches.size }));
   }
 
   /** Sends a call to `host`, its presumed owner, or holds it until the owner is found. */

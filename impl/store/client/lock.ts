@@ -28,7 +28,7 @@ import { errorOf, type StoreRequests } from './storeRequests.ts';
 import type { Watches } from './storeWatch.ts';
 
 const QUEUED = new Probe('storeServer', 'a client waits in the queue of a lock');
-const HANDED_OVER = new Probe('storeServer', 'a waiter learns that it holds the lock');
+export const HANDED_OVER = new Probe('storeServer', 'a waiter learns that it holds the lock');
 const WITHDRAWN = new Probe('storeServer', 'a waiter withdraws its request for a lock');
 const RENEWED = new Probe('storeServer', 'a holder renews its lock');
 

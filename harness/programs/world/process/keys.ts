@@ -8,9 +8,11 @@
 
 import type { KeyObject, RSAKeyPairOptions } from 'node:crypto';
 import { rsaKey, toNumber } from '../../../simulation/rsaKey.ts';
+import { type WorldConfig } from '../../worldMessages.ts';
 import { computeOnce } from '../core/caller.ts';
 import { builtIn, replace } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
+import { cachedTranslation } from '../loading/translationCache.ts';
 import { EXPENSIVE } from './simThreadPool.ts';
 
 type Crypto = typeof import('node:crypto');
@@ -20,21 +22,37 @@ const EXPONENT = 65_537n;
 
 const crypto = (): Crypto => builtIn('node:crypto');
 
-const primeAt = (list: string, bits: number, index: number): bigint =>
-  computeOnce(`prime ${list} ${bits} ${index}`, () => {
-    const hash = crypto().createHash('shake256', { outputLength: bits / 8 });
-    // Setting the top two bits ensures that the product of two primes has the full length.
-    let number = toNumber(hash.update(`${list} ${index}`).digest()) | (3n << BigInt(bits - 2)) | 1n;
-    while (number % EXPONENT === 1n || !crypto().checkPrimeSync(number)) number += 2n;
-    return number;
-  });
+function findPrime(seed: string, bits: number): bigint {
+  const hash = crypto().createHash('shake256', { outputLength: bits / 8 });
+  // Setting the top two bits ensures that the product of two primes has the full length.
+  let number = toNumber(hash.update(seed).digest()) | (3n << BigInt(bits - 2)) | 1n;
+  while (number % EXPONENT === 1n || !crypto().checkPrimeSync(number)) number += 2n;
+  return number;
+}
 
-const keyAt = (list: string, bits: number, index: number): KeyObject =>
-  computeOnce(`key ${list} ${bits} ${index}`, () => {
+/** Every thread of every campaign needs the same primes, so they are kept on disk. */
+function primeAt(
+  { prepares = '', translationCache }: WorldConfig,
+  bits: number,
+  index: number,
+): bigint {
+  const name = `prime ${prepares} ${bits} ${index}`;
+  const find = (): string => `${findPrime(`${prepares} ${index}`, bits)}`;
+  return computeOnce(name, () =>
+    BigInt(translationCache ? cachedTranslation(translationCache, name, find) : find()),
+  );
+}
+
+const keyAt = (config: WorldConfig, bits: number, index: number): KeyObject =>
+  computeOnce(`key ${config.prepares ?? ''} ${bits} ${index}`, () => {
     let lower = index;
     let higher = 1;
     while (lower >= higher) lower -= higher++;
-    const key = rsaKey(primeAt(list, bits / 2, lower), primeAt(list, bits / 2, higher), EXPONENT);
+    const key = rsaKey(
+      primeAt(config, bits / 2, lower),
+      primeAt(config, bits / 2, higher),
+      EXPONENT,
+    );
     return crypto().createPrivateKey({ key: key ?? {}, format: 'jwk' });
   });
 
@@ -45,7 +63,7 @@ function nextPair({ world }: SimProgram, type: unknown, options: Partial<Options
   if (type !== 'rsa' || !isStandardSize || (publicExponent ?? 65_537) !== 65_537) return undefined;
   const index = world.keys.get(bits) ?? 0;
   world.keys.set(bits, index + 1);
-  const key = keyAt(world.config.prepares ?? '', bits, index);
+  const key = keyAt(world.config, bits, index);
   const encode = (
     keyObject: KeyObject,
     format: Options['publicKeyEncoding'] | object | undefined,

@@ -90,7 +90,7 @@ class Client {
     const bytes = value.length;
     const text = op === 'set' ? `set ${key} to ${bytes} bytes` : `get ${key}`;
     return this.#reporter.call(text, { op, bytes, route }, async () => {
-      const reply = await this.#connection.execute({ op, key, value, service: 'Main' });
+      const reply = await this.#connection.execute({ op, key, value });
       if (op === 'get' && reply !== value)
         this.#reporter.violate('latest', `The key ${key} has another value than was written.`);
     });

@@ -16,7 +16,13 @@ import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { RECOVERY_MS } from '../deployments.ts';
 import { leakedHandles, resetHalfOpen } from './handles.ts';
 import { type ServerView, unobserved, viewsOf } from './serverView.ts';
-import { backlogs, differingReplicas, laggingReplicas, unfinishedMoves } from './states.ts';
+import {
+  backlogs,
+  differingReplicas,
+  heldResources,
+  laggingReplicas,
+  unfinishedMoves,
+} from './states.ts';
 import { refuseIfAny, waive } from './verdicts.ts';
 
 /** The operator's note before each condition. It restarts the checker's deadline. */
@@ -84,6 +90,22 @@ export class Audit {
     });
   }
 
+  /** Call when no client has a call. Much that is counted for a connection is forgotten when it closes. */
+  async checkBacklogs(clients: readonly string[]): Promise<void> {
+    const open = clients.filter((name) => this.#shell.isRunning(name));
+    await this.#eventually('idle clients and servers are connected, and empty their queues', () => [
+      ...backlogs([...this.#views, ...viewsOf(this.#shell, open)]),
+    ]);
+  }
+
+  /** Some damage shows only at the next fault. `latency` is the time until the other ends notice it. */
+  async resetConnections(latency: number): Promise<void> {
+    await Promise.all(
+      this.#members.map((program) => this.#shell.inject({ kind: 'reset', program, for: 0, by: 0 })),
+    );
+    await sleep(latency + 1);
+  }
+
   /** Call when all clients have disconnected. */
   async checkRelease(): Promise<void> {
     const resetAt = performance.now() + CLOSING_MS;
@@ -93,7 +115,7 @@ export class Audit {
         for (const server of performance.now() >= resetAt ? this.#programs : [])
           if (resetHalfOpen(server)) waive(this.#shell, 'halfOpen');
         const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
-        return [...backlogs(this.#views), ...leaks];
+        return [...backlogs(this.#views), ...heldResources(this.#views), ...leaks];
       },
     );
   }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 
-export const PAUSING_KINDS: readonly string[] = ['library', 'relay', 'redis'];
+export const PAUSING_KINDS: readonly string[] = ['library', 'relay', 'redis', 'bulk'];
 
 /** A client creates this file when its scheduled calls have ended. */
 const IDLE_FILE = `${HOME}/idle`;

@@ -17,6 +17,7 @@ export class ServerView {
   readonly name: string;
   readonly unobserved: TwinContext['unobserved'];
   readonly gauges: (() => Gauges)[] = [];
+  readonly backlogs: (() => Gauges)[] = [];
   /** How often the host has taken each action. The audit clears it. */
   readonly actions = new Map<string, number>();
   steps = 0;

@@ -49,14 +49,22 @@ export function* unfinishedMoves(views: Views): Iterable<string> {
       yield `${name} still has ${plural(table.orders.length, 'shard command')}.`;
 }
 
+const bytesOf = (batches: readonly { readonly bytes: Uint8Array }[]): number =>
+  batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
+
 function replicaGauges(replica: Replica): Gauges {
   const { queue, waiting, waitingLonger, reads } = replica.snapshot();
+  const { acceptor, proposer } = replica;
+  const votes = Array.from(acceptor.votes.values(), ({ batch }) => batch);
+  const proposals = [...proposer.proposed.values()];
   return {
     'requests queued for a batch': queue,
     'pending requests': waiting + waitingLonger,
     'pending reads': reads,
-    'bytes charged for pending requests': replica.backPressure.total,
-    'paused clients': replica.backPressure.held,
+    'bytes of votes that are not in the log': acceptor.voteBytes - bytesOf(votes),
+    'bytes of proposals that are gone': proposer.proposedBytes - bytesOf(proposals),
+    'requests of proposals that are gone':
+      proposer.requestsInFlight - proposals.flatMap(({ requests }) => requests).length,
   };
 }
 
@@ -68,12 +76,21 @@ const tableGauges = ({ peers, constants, received }: PacedHost): Gauges => ({
     .reduce((sum, [, { unacked }]) => sum + unacked.length, 0),
 });
 
+const nonzero = (machine: string, gauges: Gauges): readonly string[] =>
+  Object.entries(gauges)
+    .filter(([, value]) => value !== 0)
+    .map(([gauge, value]) => `${machine} still has ${gauge}: ${value}.`);
+
+/** For servers and clients, when all calls have ended. */
 export function* backlogs(views: Views): Iterable<string> {
-  for (const { name, gauges, replica, table } of views) {
-    const all = gauges.map((read) => read());
-    if (replica) all.push(replicaGauges(replica));
-    if (table) all.push(tableGauges(table));
-    for (const [gauge, value] of all.flatMap(Object.entries))
-      if (value !== 0) yield `${name} still has ${gauge}: ${value}.`;
+  for (const view of views) {
+    for (const read of view.backlogs) yield* nonzero(view.name, read());
+    if (view.replica) yield* nonzero(view.name, replicaGauges(view.replica));
+    if (view.table) yield* nonzero(view.name, tableGauges(view.table));
   }
+}
+
+/** For servers, when all clients have left. */
+export function* heldResources(views: Views): Iterable<string> {
+  for (const { name, gauges } of views) for (const read of gauges) yield* nonzero(name, read());
 }

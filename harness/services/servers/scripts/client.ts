@@ -8,6 +8,7 @@ import {
   CLIENTS,
   type ClientKind,
   type ClientOperation,
+  type DeployedServiceName,
   KEYS,
   PREFIX,
   SERVICES,
@@ -16,6 +17,7 @@ import {
 import type { ScheduledCall } from '../scheduledCall.ts';
 import type { Coordination } from './coordination.ts';
 import type { ScriptConnection } from './library.ts';
+import { type KeyRequest } from './library.ts';
 import {
   awaitDeployment,
   checkExitCode,
@@ -168,19 +170,22 @@ export class ScriptedClient {
     const shell = this.#shell;
     const views = viewsOf(shell, this.#directory.servers);
     const keysByOwner = new Map(KEYS.map((key) => [ownersOf(views, BigInt(key)).join(), key]));
+    const { lastWrite } = this.#script.setup;
+    const bytes = lastWrite?.client === shell.name ? lastWrite.bytes : 0;
     await recordCall(shell, ['be served again'], { op: 'probe' }, async () => {
       // A cache would repeat its reply to the client's last read.
       await this.readAll([this.#lastRead]);
       for (const key of keysByOwner.values())
         await retryUntilSuccess(async () => {
-          if (!(await this.write(key))) throw new Error('no reply');
+          if (!(await this.write(key, bytes))) throw new Error('no reply');
         });
     });
   }
 
   /** Sets a key to a new value. Returns whether that was answered. */
-  write(key: string): Promise<boolean> {
-    return this.request('set', key, `${this.#shell.name}@${performance.now().toFixed(1)}`);
+  write(key: string, bytes = 0): Promise<boolean> {
+    const value = `${this.#shell.name}@${performance.now().toFixed(1)}`;
+    return this.request('set', key, value.padEnd(bytes, '.'));
   }
 
   /** Reads each key, retrying until it is answered. */
@@ -239,7 +244,8 @@ export class ScriptedClient {
     const { served } = this.#script;
     const { service } = this.#directory;
     const kind = this.#kind;
-    if (kind === 'shell') return { execute: (request) => this.#runCommand(request), close() {} };
+    if (kind === 'shell')
+      return { execute: (request) => this.#runCommand(request, service), close() {} };
     if (kind === 'redis') {
       const { connectRedis } = await import('./redis.ts');
       return connectRedis(this.#server ?? '', SERVICES[service].resp, this.#script.setup.sessions);
@@ -251,7 +257,7 @@ export class ScriptedClient {
     });
   }
 
-  async #runCommand({ op, key, value, service }: ScriptRequest) {
+  async #runCommand({ op, key, value }: KeyRequest, service: DeployedServiceName) {
     const { served, cli } = this.#script;
     const [verb, ...rest] =
       op === 'scan' ? ['list', PREFIX] : op === 'get' ? [op, key, '--json'] : [op, key, value];

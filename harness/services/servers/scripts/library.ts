@@ -1,4 +1,6 @@
 /** # Executes requests through the client libraries */
+
+import { type SubmitOptions } from '../../../../impl/client/caller.ts';
 import type { ConnectOptions } from '../../../../impl/rsl/client/client.ts';
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';
@@ -6,8 +8,11 @@ import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import { PREFIX, type ServiceDeployment } from '../deployments.ts';
 import type { ScriptReply, ScriptRequest } from './script.ts';
 
+export type KeyRequest = Omit<ScriptRequest, 'service'>;
+
 export interface ScriptConnection {
-  execute(request: ScriptRequest): Promise<ScriptReply>;
+  /** A library's `get`, `set` and `delete` take the options. */
+  execute(request: KeyRequest, options?: SubmitOptions): Promise<ScriptReply>;
   /** True if the server has closed the connection. A library client reconnects by itself. */
   readonly isLost?: boolean;
   readonly store?: StoreClient;
@@ -24,11 +29,11 @@ export async function connectLibrary(
 ): Promise<ScriptConnection> {
   if (type === 'IronSHT') {
     const table = await ShtClient.connect(file, options);
-    return { execute: (request) => executeOnTable(table, request), close: () => table.close() };
+    return { execute: (...args) => executeOnTable(table, ...args), close: () => table.close() };
   }
   const store = await (type === 'IronRSLKV' ? KvClient : StoreClient).connect(file, options);
   return {
-    execute: (request) => executeOnStore(store, request),
+    execute: (...args) => executeOnStore(store, ...args),
     close: () => store.close(),
     ...(store instanceof StoreClient && { store }),
   };
@@ -36,21 +41,23 @@ export async function connectLibrary(
 
 async function executeOnTable(
   table: ShtClient,
-  { op, key, value }: ScriptRequest,
+  { op, key, value }: KeyRequest,
+  options?: SubmitOptions,
 ): Promise<ScriptReply> {
-  if (op === 'get') return textOf(await table.get(BigInt(key)));
-  await table.set(BigInt(key), op === 'set' ? Buffer.from(value) : undefined);
+  if (op === 'get') return textOf(await table.get(BigInt(key), options));
+  await table.set(BigInt(key), op === 'set' ? Buffer.from(value) : undefined, options);
   return undefined;
 }
 
 async function executeOnStore(
   store: KvClient | StoreClient,
-  { op, key, value, ttl }: ScriptRequest,
+  { op, key, value, ttl }: KeyRequest,
+  options?: SubmitOptions,
 ): Promise<ScriptReply> {
-  if (op === 'get') return textOf(await store.get(key));
-  if (op === 'delete') return store.delete(key);
-  if (store instanceof KvClient) return void (await store.set(key, value));
-  if (op === 'set') return store.set(key, value, { ttl });
+  if (op === 'get') return textOf(await store.get(key, options));
+  if (op === 'delete') return store.delete(key, options);
+  if (store instanceof KvClient) return void (await store.set(key, value, options));
+  if (op === 'set') return store.set(key, value, { ...options, ttl });
   if (op === 'expire') return store.expire(key, ttl ?? 0);
   if (op === 'persist') return store.persist(key);
   if (op === 'ttl')

@@ -4,6 +4,7 @@ import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
 import {
+  BACKLOGS,
   GAUGES,
   type Knob,
   type Probe,
@@ -66,6 +67,7 @@ class Listener implements ProbeListener {
       shell.addOutput({ type: 'observed', name: TICK, value: { from, to } }),
     );
     this.#on(GAUGES, (read) => this.view.gauges.push(read));
+    this.#on(BACKLOGS, (read) => this.view.backlogs.push(read));
     this.#on(DIVERGENCE_FOUND, (replicas, warning) => {
       const planted = this.view.plantedDivergence;
       if (planted?.replica === replicas.join()) planted.isReported = true;

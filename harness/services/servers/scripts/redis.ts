@@ -3,8 +3,9 @@ import { APP_PASSWORD, APP_USER, PREFIX } from '../deployments.ts';
 import type { SessionSetup } from '../sessions/actions.ts';
 import { SERVER_PASSWORD } from '../sessions/history.ts';
 import type { ScriptConnection } from './library.ts';
+import { type KeyRequest } from './library.ts';
 import { RespClient, type RespReply } from './respClient.ts';
-import type { ScriptReply, ScriptRequest } from './script.ts';
+import type { ScriptReply } from './script.ts';
 
 const CREDENTIALS = {
   users: [APP_USER, APP_PASSWORD],
@@ -39,7 +40,7 @@ function unlessError(reply: RespReply): RespReply {
 
 async function execute(
   client: RespClient,
-  { op, key, value, ttl }: ScriptRequest,
+  { op, key, value, ttl }: KeyRequest,
 ): Promise<ScriptReply> {
   const send = (...words: readonly string[]) => client.send(words).then(unlessError);
   if (op === 'get') return (await send('GET', key)) as string | undefined;

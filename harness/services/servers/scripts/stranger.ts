@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { Transport } from '../../../../impl/network/transport.ts';
+import { HELD_BYTES } from '../../../../impl/network/transportLimits.ts';
 import {
   SERVICES,
   type ServiceDeployment,
@@ -58,6 +59,9 @@ async function sendForgedMessages(file: string): Promise<void> {
       bytes.subarray(0, bytes.length - randomBelow(2) * randomBelow(8)),
     );
   }
+  // Such a message exceeds the capacity of all inboxes together.
+  if (HELD_BYTES.value < HELD_BYTES.standard && randomBelow(2) === 0)
+    transport.send(pick(service.servers)?.endPoint ?? '', Buffer.alloc(HELD_BYTES.value + 1, 0xff));
   transport.flush();
   setTimeout(() => transport.close(), 500);
 }

@@ -7,12 +7,13 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type StoreEntry } from '../../../../impl/apps/storeMessages.ts';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 import { TRUE_REPORT } from '../audit/reports.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { type DeployedServiceName, serviceFile } from '../deployments.ts';
+import { bulkKeys, type DeployedServiceName, serviceFile } from '../deployments.ts';
 import type { ExportReply } from '../histories.ts';
 import { printable } from '../twins/hostTwin.ts';
 import {
@@ -87,7 +88,7 @@ export class Transfer {
   readonly #store: StoreClient;
   /** Unique, because a request of an interrupted import may be executed at any later time. */
   readonly #prefix = `own${Math.floor(performance.now())}/`;
-  readonly #keys = KEY_ENDINGS.map((ending) => this.#prefix + ending);
+  readonly #keys: readonly string[];
   readonly #entries = new Map<string, Entry>();
   readonly #versions: Version[] = [];
   #writes = 0;
@@ -123,6 +124,8 @@ export class Transfer {
     this.#operator = operator;
     this.#service = service;
     this.#store = store;
+    const endings = [...KEY_ENDINGS, ...bulkKeys(Math.ceil((script.setup.bulk?.keys ?? 0) / 4))];
+    this.#keys = endings.map((ending) => this.#prefix + ending);
   }
 
   /** Returns the operator's entries in the export. */
@@ -281,7 +284,7 @@ export class Transfer {
         this.#entries.delete(key);
         return retryUntilSuccess(() => store.delete(bytesOf(key)));
       }
-      const value = randomBelow(8) === 0 ? '' : `w${++this.#writes}${pick(VALUE_ENDINGS)}`;
+      const value = randomBelow(8) === 0 ? '' : this.#randomValue();
       const isTimed = this.#script.isTimed && randomBelow(2) === 0;
       const ttl = isTimed ? (2 + randomBelow(20)) * DAY_MS : undefined;
       this.#entries.set(key, { value, days: daysOf(ttl) });
@@ -293,13 +296,22 @@ export class Transfer {
     this.#versions.push({ entries: new Map(this.#entries), after, by });
   }
 
+  #randomValue(): string {
+    const { bulk } = this.#script.setup;
+    const value = `w${++this.#writes}${pick(VALUE_ENDINGS)}`;
+    return bulk ? value.padEnd(pick(bulk.lengths) ?? 0, value) : value;
+  }
+
   async #readStore(): Promise<Entries> {
-    const entries = new Map<string, Entry>();
-    for await (const [key, value] of this.#store.list({ prefix: this.#prefix })) {
-      const days = daysOf(await this.#store.ttl(key));
-      entries.set(key.toString('latin1'), { value: value.toString('latin1'), days });
-    }
-    return entries;
+    const listed: StoreEntry[] = [];
+    for await (const entry of this.#store.list({ prefix: this.#prefix })) listed.push(entry);
+    const entries = listed.map(
+      async ([key, value]): Promise<[string, Entry]> => [
+        key.toString('latin1'),
+        { value: value.toString('latin1'), days: daysOf(await this.#store.ttl(key)) },
+      ],
+    );
+    return new Map(await Promise.all(entries));
   }
 
   #interrupt(verb: string, args: readonly string[]): Promise<void> {

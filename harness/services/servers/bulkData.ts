@@ -1,0 +1,51 @@
+/**
+ * # Data that grows and shrinks
+ *
+ * A few keys never split or merge a page, and fill no chunk of a snapshot, a backup or a move. So a client fills the
+ * service with many keys, and then drains and fills it in turn. Times are in milliseconds.
+ */
+import type { Random } from '../../simulation/random.ts';
+import { OPERATOR } from './deployments.ts';
+import { EPISODE_MS, nextId, type ServerScenario, type ServerSetup } from './scenario.ts';
+
+type Bulk = NonNullable<ServerSetup['bulk']>;
+
+/** Either each limit is lowered to the data, or the data reaches the real limits. */
+const FOR_SMALL_LIMITS: Bulk = { keys: 24, lengths: [0, 8, 8, 8, 60, 250] };
+const FOR_REAL_LIMITS: readonly Bulk[] = [
+  { keys: 600, lengths: [0, 8, 8, 8, 8, 100, 100, 3_000] },
+  { keys: 150, lengths: [0, 100, 1_000, 1_000, 8_000] },
+  { keys: 150, lengths: [8, 1_000, 2_000, 3_000] },
+  { keys: 20, lengths: [0, 8, 8, 8, 5_000, 20_000, 70_000, 300_000] },
+];
+
+/** Without faults, the first keys are stored by then. */
+const FILLED_MS = 250;
+
+/** The oracles of sessions and locks, and of a full store, do not allow for further data. */
+export const canHaveBulkData = ({ setup, calls }: ServerScenario): boolean =>
+  calls.some(({ op }) => op === 'set')
+  && !setup.sessions
+  && !setup.calm
+  && !setup.limits?.['storeBytes'];
+
+export function withBulkData(random: Random, base: ServerScenario): ServerScenario {
+  const { limits = {}, ...rest } = base.setup;
+  // Without `limits`, hosts have no twins. Those and traces would copy all data many times.
+  const setup =
+    Object.keys(limits).length > 0
+      ? { ...base.setup, bulk: FOR_SMALL_LIMITS }
+      : { ...rest, trace: false, bulk: random.pick(FOR_REAL_LIMITS) };
+  const count = 2 + random.below(2);
+  const firstId = nextId(base.calls);
+  const phases = Array.from({ length: count }, (_, index) => ({
+    client: 'bulk',
+    op: index % 2 === 0 ? ('fill' as const) : ('drain' as const),
+    at: Math.floor((index * Math.min(base.healsAt, EPISODE_MS)) / (count - 0.5)),
+    id: firstId + index,
+  }));
+  const calls = base.calls.map((call) =>
+    call.client === OPERATOR ? { ...call, at: Math.max(call.at, FILLED_MS) } : call,
+  );
+  return { ...base, setup, calls: [...calls, ...phases].sort((a, b) => a.at - b.at) };
+}

@@ -1,0 +1,174 @@
+/**
+ * # The bulk client
+ *
+ * It fills and drains keys that no other client writes, so it knows their values without a history. It makes many calls
+ * at once, as the callers of a shared client do, and gives up on some.
+ */
+
+import { type SubmitOptions } from '../../../../impl/client/caller.ts';
+import { RequestError } from '../../../../impl/client/errors.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { pauseForAudit } from '../audit/openClients.ts';
+import { refuseIfAny } from '../audit/verdicts.ts';
+import { BULK_PREFIX, bulkKeys, serviceFile } from '../deployments.ts';
+import { connectLibrary, type KeyRequest, type ScriptConnection } from './library.ts';
+import {
+  awaitDeployment,
+  connectOptions,
+  pick,
+  randomBelow,
+  recordCall,
+  type ScriptConfig,
+  type ScriptRequest,
+  sleepUntil,
+  UnexpectedError,
+} from './script.ts';
+import { Suspension } from './suspension.ts';
+
+type Value = string | undefined;
+
+/** A phase writes its keys in this many bursts. */
+const BURSTS = 3;
+
+/** A caller that gives up does so within this many packet delays. */
+const TIMEOUT_PACKETS = 8;
+
+export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
+  await awaitDeployment(script);
+  const client = new BulkClient(script, shell);
+  for (const { op, at } of script.calls) {
+    await sleepUntil(at);
+    await client.change(op === 'fill' ? 'set' : 'delete');
+  }
+  if (script.setup.audit) await pauseForAudit();
+  await client.readAll();
+  client.close();
+}
+
+const show = (value: Value): string =>
+  value === undefined ? 'no value' : `'${value.slice(0, 16)}' (${value.length} bytes)`;
+
+class BulkClient {
+  readonly #script: ScriptConfig;
+  readonly #shell: Shell;
+  readonly #suspension: Suspension;
+  readonly #keys: readonly string[];
+  /** For each key, the value of its latest acknowledged write, and those of writes with unknown outcomes. */
+  readonly #acknowledged = new Map<string, Value>();
+  readonly #unknown = new Map<string, readonly Value[]>();
+  #connection: ScriptConnection | undefined;
+  #writes = 0;
+
+  constructor(script: ScriptConfig, shell: Shell) {
+    this.#script = script;
+    this.#shell = shell;
+    this.#keys = bulkKeys(script.setup.bulk?.keys ?? 0);
+    this.#suspension = new Suspension(shell.name);
+    this.#suspension.disconnect = () => this.close();
+  }
+
+  close(): void {
+    this.#connection?.close();
+    this.#connection = undefined;
+  }
+
+  /** Sets or deletes most keys. Reads of the same keys come in between. */
+  async change(op: 'set' | 'delete'): Promise<void> {
+    const keys = this.#keys.filter(() => randomBelow(8) > 0);
+    for (let burst = 0; burst < BURSTS; burst++) {
+      const requests = keys
+        .filter((_, index) => index % BURSTS === burst)
+        .flatMap((key) => this.#randomOperations(op).map((each) => this.#request(each, key)));
+      await this.#burst(op, requests, randomBelow(3) === 0);
+    }
+  }
+
+  /** The hash table does not keep the order of a client's calls, so it gets one for each key. */
+  #randomOperations(op: 'set' | 'delete'): readonly ScriptRequest['op'][] {
+    if (randomBelow(6) > 0) return [op];
+    if (this.#script.served.type === 'IronSHT') return ['get'];
+    return (
+      pick([
+        ['get', op],
+        [op, 'get'],
+        ['set', 'get', op],
+      ] as const) ?? []
+    );
+  }
+
+  async readAll(): Promise<void> {
+    await this.#burst(
+      'get',
+      this.#keys.map((key) => this.#request('get', key)),
+      false,
+    );
+    const store = this.#connection?.store;
+    if (store === undefined) return;
+    await recordCall(this.#shell, ['list its keys'], { op: 'bulk' }, async () => {
+      const listed = new Map<string, string>();
+      for await (const [key, value] of store.list({ prefix: BULK_PREFIX }))
+        listed.set(`${key}`, `${value}`);
+      for (const key of new Set([...this.#keys, ...listed.keys()]))
+        this.#check(key, listed.get(key));
+    });
+  }
+
+  /** A value repeats the number of its write, so that a part of another value shows. */
+  #request(op: ScriptRequest['op'], key: string): KeyRequest {
+    const length = op === 'set' ? (pick(this.#script.setup.bulk?.lengths ?? []) ?? 0) : 0;
+    return { op, key, value: ''.padEnd(length, `b${++this.#writes}`) };
+  }
+
+  async #burst(verb: string, requests: readonly KeyRequest[], givesUp: boolean): Promise<void> {
+    const { served } = this.#script;
+    this.#connection ??= await this.#suspension.connect(({ service }) =>
+      connectLibrary(served, serviceFile(served, service), {
+        ...connectOptions(this.#script, service),
+        relay: randomBelow(3) === 0,
+      }),
+    );
+    const connection = this.#connection;
+    await recordCall(
+      this.#shell,
+      [verb, `in ${requests.length} calls`],
+      { op: 'bulk' },
+      async () => {
+        const outcomes = await Promise.all(
+          requests.map((request) =>
+            connection
+              .execute(request, givesUp ? this.#randomDeadline() : {})
+              .catch((error: Error) => error),
+          ),
+        );
+        for (const [index, request] of requests.entries()) this.#apply(request, outcomes[index]);
+        const error = outcomes.find((outcome) => outcome instanceof Error);
+        if (error && !givesUp && connection === this.#connection) throw error;
+      },
+    );
+  }
+
+  #randomDeadline(): SubmitOptions {
+    if (randomBelow(4) > 0) return {};
+    const timeout = 1 + randomBelow(TIMEOUT_PACKETS * this.#script.latency);
+    return randomBelow(2) === 0 ? { timeout } : { signal: AbortSignal.timeout(timeout) };
+  }
+
+  /** Takes the outcomes in the order of their calls. */
+  #apply({ op, key, value }: KeyRequest, outcome: unknown): void {
+    const written = op === 'set' ? value : undefined;
+    if (outcome instanceof RequestError) {
+      if (op !== 'get' && outcome.fate === 'unknown')
+        this.#unknown.set(key, [...(this.#unknown.get(key) ?? []), written]);
+    } else if (outcome instanceof Error) throw new UnexpectedError(`${op} ${key}: ${outcome}`);
+    else if (op === 'get') this.#check(key, outcome as Value);
+    else this.#acknowledged.set(key, written);
+  }
+
+  #check(key: string, found: Value): void {
+    const expected = [this.#acknowledged.get(key), ...(this.#unknown.get(key) ?? [])];
+    if (expected.includes(found)) return;
+    refuseIfAny(this.#shell, 'a key with one writer has the value of its latest write', [
+      `${key} has ${show(found)}; it should have ${expected.map(show).join(' or ')}.`,
+    ]);
+  }
+}
