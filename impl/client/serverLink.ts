@@ -15,7 +15,7 @@
 
 import type { Socket } from 'node:net';
 import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
-import { BACKLOGS, Limit, Probe } from '../framework/probes.ts';
+import { BACKLOGS, Limit, Probe, Tap } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { encodeFrame } from '../network/frame.ts';
@@ -58,6 +58,8 @@ const LOST_BEFORE_HELLO = new Probe(
 );
 const HELLO_LATE = new Probe('server', 'a client library gets a hello after its timeout');
 const PARTIAL_MESSAGE = new Probe('server', 'a client library has received a part of a message');
+
+export const LINK_CREATED = new Tap<[host: string, isBroken: () => boolean]>('link');
 
 const [MIN_REDIAL_MS, MAX_REDIAL_MS] = DEFAULT_LIMITS.redialMs;
 
@@ -155,10 +157,8 @@ export class ServerLink implements HandshakeListener {
     this.#context = context;
     this.hearsStrangers = context.hearsStrangers;
     this.dial();
+    LINK_CREATED.emit(server.host, () => !this.#closed && this.trouble !== undefined);
     BACKLOGS.emit(() => ({
-      [`lost connections with ${server.host}`]: Number(
-        !this.#closed && !this.#isRetired && this.trouble !== undefined,
-      ),
       'unsent bytes': this.#outboxBytes + (this.#connection?.writer.backlog ?? 0),
     }));
   }

@@ -29,6 +29,7 @@ const LONE_HOSTS = {
 export const system: System = {
   name: 'rsl',
   about: 'replicas run one application, with Multi-Paxos',
+  serverCampaign: 'store',
   campaigns: [
     withLoneHosts(
       withSmallLimits(withSettings(anyService(rslHostCampaign)), {

@@ -1,18 +1,19 @@
 /**
- * # Function coverage of the user's files
+ * # Function coverage of the user's files, or of this project's servers
  *
  * Uses V8's precise coverage in binary, per-function mode, which adds no instrumentation and leaves the optimiser on.
  * V8 reports a function once, after its first run, together with its directly nested functions that have not run.
  */
 import type { Profiler, Session } from 'node:inspector';
 import { SourceMap } from 'node:module';
-import { relative } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { builtIn } from '../core/seams.ts';
 
 /** The root of this package, which includes the Redis stand-in. */
 const PACKAGE_ROOT = fileURLToPath(import.meta.url.replace(/^(.*\/)harness\/programs\/.*$/, '$1'));
+const SERVERS_ROOT = join(PACKAGE_ROOT, 'impl', sep);
 export const INSTALLED = /[\\/](?:node_modules|\.yarn)[\\/]/;
 
 interface Script {
@@ -31,8 +32,9 @@ let session: Session | undefined;
 const pendingReports: Profiler.ScriptCoverage[] = [];
 let sliceCount = 0;
 
-/** Records the compiled code of a file, if it is one of the user's files. */
+/** Records the compiled code of a file, if it is one of the user's files or of the servers. */
 export function registerScript(file: string, code: string, map: string | undefined): void {
+  if (file.startsWith(SERVERS_ROOT)) scripts.set(file, { code, map, isLoadedByProgram: true });
   if (INSTALLED.test(file) || file.startsWith(PACKAGE_ROOT)) return;
   scripts.set(file, { code, map, isLoadedByProgram: false });
   unloaded.add(file);
@@ -85,13 +87,13 @@ const DEFAULT_EXPORT = /^stdin_default$/;
 /**
  * Returns the changes since the last call, keyed by `file:line:column name`: 1 if the function has run, otherwise 0.
  */
-export function takeCoverage(folder: string): Record<string, number> {
+export function takeCoverage(folder: string, ofServers: boolean): Record<string, number> {
   collect();
   const counts: Record<string, number> = {};
   for (const { url, functions } of pendingReports.splice(0)) {
     const file = url.startsWith('file:') ? fileURLToPath(url) : url;
     const script = scripts.get(file);
-    if (!script?.isLoadedByProgram) continue;
+    if (!script?.isLoadedByProgram || file.startsWith(SERVERS_ROOT) !== ofServers) continue;
     const positionOf = createPositionMapper(script);
     for (const { functionName: name, ranges } of functions) {
       const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);

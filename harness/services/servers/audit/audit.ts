@@ -18,6 +18,7 @@ import { leakedHandles, resetHalfOpen } from './handles.ts';
 import { type ServerView, unobserved, viewsOf } from './serverView.ts';
 import {
   backlogs,
+  brokenLinks,
   differingReplicas,
   heldResources,
   laggingReplicas,
@@ -93,9 +94,10 @@ export class Audit {
   /** Call when no client has a call. Much that is counted for a connection is forgotten when it closes. */
   async checkBacklogs(clients: readonly string[]): Promise<void> {
     const open = clients.filter((name) => this.#shell.isRunning(name));
-    await this.#eventually('idle clients and servers are connected, and empty their queues', () => [
-      ...backlogs([...this.#views, ...viewsOf(this.#shell, open)]),
-    ]);
+    await this.#eventually('idle clients and servers are connected, and empty their queues', () => {
+      const views = [...this.#views, ...viewsOf(this.#shell, open)];
+      return [...brokenLinks(views, this.#members), ...backlogs(views)];
+    });
   }
 
   /** Some damage shows only at the next fault. `latency` is the time until the other ends notice it. */

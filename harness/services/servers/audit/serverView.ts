@@ -18,6 +18,8 @@ export class ServerView {
   readonly unobserved: TwinContext['unobserved'];
   readonly gauges: (() => Gauges)[] = [];
   readonly backlogs: (() => Gauges)[] = [];
+  /** The links of the client libraries in the process. */
+  readonly links: { readonly host: string; isBroken(): boolean }[] = [];
   /** How often the host has taken each action. The audit clears it. */
   readonly actions = new Map<string, number>();
   steps = 0;

@@ -94,3 +94,10 @@ export function* backlogs(views: Views): Iterable<string> {
 export function* heldResources(views: Views): Iterable<string> {
   for (const { name, gauges } of views) for (const read of gauges) yield* nonzero(name, read());
 }
+
+export function* brokenLinks(views: Views, members: readonly string[]): Iterable<string> {
+  for (const { name, links } of views)
+    for (const { host, isBroken } of links)
+      if (members.includes(host) && isBroken())
+        yield `A client on ${name} has no connection with ${host}.`;
+}

@@ -2,6 +2,7 @@
 
 import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
+import { LINK_CREATED } from '../../../../impl/client/serverLink.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
 import {
   BACKLOGS,
@@ -68,6 +69,7 @@ class Listener implements ProbeListener {
     );
     this.#on(GAUGES, (read) => this.view.gauges.push(read));
     this.#on(BACKLOGS, (read) => this.view.backlogs.push(read));
+    this.#on(LINK_CREATED, (host, isBroken) => this.view.links.push({ host, isBroken }));
     this.#on(DIVERGENCE_FOUND, (replicas, warning) => {
       const planted = this.view.plantedDivergence;
       if (planted?.replica === replicas.join()) planted.isReported = true;

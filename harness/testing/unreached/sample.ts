@@ -1,0 +1,70 @@
+/** # Runs behaviours of one campaign under V8's coverage. It is a thread's main module, so coverage precedes all imports of `impl/`. */
+import { readFileSync } from 'node:fs';
+import { Session } from 'node:inspector/promises';
+import { fileURLToPath } from 'node:url';
+import { getLineInfo } from 'acorn';
+import fc from 'fast-check';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import { keyOf } from './functions.ts';
+
+export interface Sample {
+  readonly system: string;
+  readonly level: 'impl' | 'program';
+  readonly runs: number;
+  readonly options?: CampaignOptions;
+}
+
+const SEED = 1;
+
+const session = new Session();
+session.connect();
+await session.post('Profiler.enable');
+await session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: false });
+
+const { loadSystem } = await import('../../registry/load.ts');
+const { campaignAt } = await import('../../system/system.ts');
+
+const FILE = /dist\/impl\/([\w/]+)\.js/;
+
+async function enteredInThisThread(): Promise<readonly string[]> {
+  const { result } = await session.post('Profiler.takePreciseCoverage');
+  return result.flatMap(({ url, functions }) => {
+    const file = FILE.exec(url)?.[1];
+    if (file === undefined) return [];
+    const code = readFileSync(fileURLToPath(url), 'utf8');
+    return functions.flatMap(({ functionName, ranges: [range] }) =>
+      range?.count ? keyOf(file, getLineInfo(code, range.startOffset).line, functionName) : [],
+    );
+  });
+}
+
+const enteredInWorld = (functions: Readonly<Record<string, number>> = {}): readonly string[] =>
+  Object.entries(functions).flatMap(([place, count]) => {
+    const [, line, name = ''] = /:(\d+):\d+ (.*)/.exec(place) ?? [];
+    return count > 0 ? keyOf(FILE.exec(place)?.[1] ?? '', Number(line), name) : [];
+  });
+
+/** Returns the keys of the functions that this thread has entered for the first time. Throws a violation. */
+export async function runSample({
+  system,
+  level,
+  runs,
+  options = {},
+}: Sample): Promise<readonly string[]> {
+  const campaign = campaignAt(await loadSystem(system), level);
+  const entered: string[] = [];
+  for (const service of campaign.loneHosts ? [campaign, campaign.loneHosts.service] : [campaign]) {
+    for (const { config, plan } of fc.sample(service.shapes(options), {
+      seed: SEED,
+      numRuns: runs,
+    })) {
+      const { refusal, functions } = service
+        .behaviours(config)
+        .run(plan, { reportsFunctions: true });
+      if (refusal)
+        throw new Error(`${system}, behaviour with seed ${plan.seed}: ${refusal.message}`);
+      entered.push(...enteredInWorld(functions), ...(await enteredInThisThread()));
+    }
+  }
+  return entered;
+}
