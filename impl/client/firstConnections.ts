@@ -76,13 +76,17 @@ export class FirstConnections {
         signal?.addEventListener('abort', done);
         this.#onChange();
       });
-    await waitUntil(
-      () => disconnectedCount() < memberCount() || network.isRefused === true,
-      timeout,
-    );
-    if (disconnectedCount() === memberCount() || signal?.aborted) return false;
-    await waitUntil(() => disconnectedCount() === 0, GRACE_PERIOD_MS);
+    const isConnected = (): boolean => disconnectedCount() < memberCount();
+    const deadline = this.#timers.now() + timeout;
+    // The only connection may break while the client waits for the others.
+    do {
+      const remainingMs = Math.max(0, deadline - this.#timers.now());
+      await waitUntil(() => isConnected() || network.isRefused === true, remainingMs);
+      if (!isConnected() || signal?.aborted) return false;
+      await waitUntil(() => disconnectedCount() === 0, GRACE_PERIOD_MS);
+      if (signal?.aborted) return false;
+    } while (!isConnected());
     STARTS_WITHOUT_ALL.hitIf(disconnectedCount() > 0);
-    return disconnectedCount() < memberCount() && !signal?.aborted;
+    return true;
   }
 }
