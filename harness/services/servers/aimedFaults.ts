@@ -65,6 +65,10 @@ export const AT_LEADER = {
 export const canAim = (kinds: readonly FaultKind[]): boolean =>
   SERVER_FAULTS.some((kind) => kinds.includes(kind));
 
+/** A scenario without aimed faults must get no further ones, because its checks may rely on that. */
+export const hasAimedFaults = ({ faults }: ServerScenario): boolean =>
+  faults.some(({ aim }) => aim);
+
 /** Returns about `count` faults for the calls and probes before `until`, and one for each task of the operator. */
 export function randomAimedFaults(
   random: Random,

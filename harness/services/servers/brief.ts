@@ -1,7 +1,7 @@
 /**
  * # Brief scenarios
  *
- * They have the servers, the operator and the checks of a server campaign, at a tenth of its cost: under a second of
+ * They have the servers, the operator and the checks of a server campaign, at a tenth of its cost: a few
  * faults, a few busy clients, one kind of task, and seldom TLS or traces. Times are in milliseconds.
  */
 import { FAULT_KINDS, type Fault, type FaultKind } from '../../programs/scenario.ts';
@@ -18,8 +18,12 @@ import {
 import { randomScenario, type ServerScenario } from './scenario.ts';
 import { completeScenario, withAimedFaults, withSetup } from './variants.ts';
 
-const DURATION_MS = 800;
-const PACE = 10;
+const DURATION_MS = 1_500;
+const PACE = 6;
+
+/** Faults that come earlier, or more of them, would put off all work until they are over. */
+const FAULTS_FROM_MS = 200;
+const MEAN_RANDOM_FAULTS = 2;
 
 /** A task that is listed twice is twice as frequent. */
 const TASKS: readonly OperatorTask[] = [
@@ -47,7 +51,7 @@ export function randomBriefScenario(
   servers = 3,
 ): ServerScenario {
   const task = random.pick(TASKS.filter((each) => served.tasks.includes(each)));
-  const kinds = random.happens(0.15)
+  const kinds = random.happens(0.1)
     ? allKinds
     : allKinds.filter((kind) => !SLOW_FAULTS.includes(kind));
   const tasks = random.happens(0.8) ? [task] : [];
@@ -60,12 +64,16 @@ export function randomBriefScenario(
     trace: random.happens(0.1),
     ...(base.setup.option.startsWith('window=') && { option: 'window=8' }),
   };
-  let scenario: ServerScenario = { ...base, setup, latency: random.pick([1, 2, 5]) };
+  const faults = base.faults.filter(
+    ({ fromStart }) => fromStart || random.happens(MEAN_RANDOM_FAULTS / base.faults.length),
+  );
+  let scenario: ServerScenario = { ...base, setup, faults, latency: random.pick([1, 2, 5]) };
   if (random.happens(0.5)) scenario = withSetup(random, served, scenario, options, ['keys']);
   scenario = withAimedFaults(random, served, withFewClients(random, scenario), options);
   if (random.happens(0.25)) scenario = withSilence(random, scenario, kinds);
   scenario = withAudit(random, withSlowTasks(random, scenario, kinds));
-  return completeScenario(random, served, scenario, kinds);
+  scenario = completeScenario(random, served, scenario, kinds);
+  return { ...scenario, faults: scenario.faults.filter(({ at }) => at >= FAULTS_FROM_MS) };
 }
 
 /** Keeps one client of a library, and a few others. Times to live keep servers busy, so most scenarios have none. */

@@ -4,8 +4,11 @@
  * A few keys never split or merge a page, and fill no chunk of a snapshot, a backup or a move. So a client fills the
  * service with many keys, and then drains and fills it in turn. Times are in milliseconds.
  */
+
+import { FAULT_KINDS, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
-import { OPERATOR } from './deployments.ts';
+import { hasAimedFaults, randomAimedFaults } from './aimedFaults.ts';
+import { OPERATOR, type ServiceDeployment } from './deployments.ts';
 import { EPISODE_MS, nextId, type ServerScenario, type ServerSetup } from './scenario.ts';
 
 type Bulk = NonNullable<ServerSetup['bulk']>;
@@ -29,23 +32,34 @@ export const canHaveBulkData = ({ setup, calls }: ServerScenario): boolean =>
   && !setup.calm
   && !setup.limits?.['storeBytes'];
 
-export function withBulkData(random: Random, base: ServerScenario): ServerScenario {
+export function withBulkData(
+  random: Random,
+  served: ServiceDeployment,
+  base: ServerScenario,
+  kinds: readonly FaultKind[] = FAULT_KINDS,
+): ServerScenario {
   const { limits = {}, ...rest } = base.setup;
   // Without `limits`, hosts have no twins. Those and traces would copy all data many times.
   const setup =
     Object.keys(limits).length > 0
       ? { ...base.setup, bulk: FOR_SMALL_LIMITS }
       : { ...rest, trace: false, bulk: random.pick(FOR_REAL_LIMITS) };
-  const count = 2 + random.below(2);
+  const count = 2 + random.below(3);
+  const until = Math.min(base.healsAt, EPISODE_MS);
   const firstId = nextId(base.calls);
   const phases = Array.from({ length: count }, (_, index) => ({
     client: 'bulk',
     op: index % 2 === 0 ? ('fill' as const) : ('drain' as const),
-    at: Math.floor((index * Math.min(base.healsAt, EPISODE_MS)) / (count - 0.5)),
+    at: Math.floor((index * until) / count),
     id: firstId + index,
   }));
   const calls = base.calls.map((call) =>
     call.client === OPERATOR ? { ...call, at: Math.max(call.at, FILLED_MS) } : call,
   );
-  return { ...base, setup, calls: [...calls, ...phases].sort((a, b) => a.at - b.at) };
+  const aims = { kinds, from: 1, until, count: hasAimedFaults(base) ? 2 : 0 };
+  const faults = [
+    ...base.faults,
+    ...randomAimedFaults(random, served, { ...base, calls: phases }, aims),
+  ];
+  return { ...base, setup, faults, calls: [...calls, ...phases].sort((a, b) => a.at - b.at) };
 }

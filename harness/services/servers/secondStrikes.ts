@@ -7,7 +7,7 @@
 import { HANDED_OVER } from '../../../impl/store/client/lock.ts';
 import { FAULT_KINDS, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
-import { AT_LEADER } from './aimedFaults.ts';
+import { AT_LEADER, hasAimedFaults } from './aimedFaults.ts';
 import { PAUSING_KINDS } from './audit/openClients.ts';
 import { CLIENTS, type ServiceDeployment, serverNames } from './deployments.ts';
 import { LONG_VALUE_BYTES, type ServerScenario } from './scenario.ts';
@@ -40,7 +40,6 @@ const FROM_MS = 200;
 /** Longer than most small limits. */
 const SMALL_LONG_BYTES = 3_000;
 
-/** Scenarios without aimed faults get no further ones, because their checks rely on that. */
 export function withSecondStrikes(
   random: Random,
   served: ServiceDeployment,
@@ -51,7 +50,7 @@ export function withSecondStrikes(
   const possible = STRIKES.filter(
     (kind) => kinds.includes(kind) && (setup.data || !FAULTS[kind].mayKill),
   );
-  if (possible.length === 0 || !faults.some(({ aim }) => aim)) return base;
+  if (possible.length === 0 || !hasAimedFaults(base)) return base;
   const strikes = Object.entries(handOversOf(served))
     .filter(() => random.happens(0.5))
     .map(([name, event]): Fault => {

@@ -98,7 +98,7 @@ export function completeScenario(
   scenario = withDeadNames(random, scenario, kinds);
   scenario = withSteadyDelays(random, scenario, changesMembers);
   if (canHaveBulkData(scenario) && random.happens(bulkShare))
-    scenario = withBulkData(random, scenario);
+    scenario = withBulkData(random, served, scenario, kinds);
   return withLastStrike(random, withSecondStrikes(random, served, scenario, kinds), kinds);
 }
 

@@ -18,6 +18,7 @@ import {
   pick,
   randomBelow,
   recordCall,
+  retryUntilSuccess,
   type ScriptConfig,
   type ScriptRequest,
   sleepUntil,
@@ -120,13 +121,7 @@ class BulkClient {
   }
 
   async #burst(verb: string, requests: readonly KeyRequest[], givesUp: boolean): Promise<void> {
-    const { served } = this.#script;
-    this.#connection ??= await this.#suspension.connect(({ service }) =>
-      connectLibrary(served, serviceFile(served, service), {
-        ...connectOptions(this.#script, service),
-        relay: randomBelow(3) === 0,
-      }),
-    );
+    this.#connection ??= await retryUntilSuccess(() => this.#connect());
     const connection = this.#connection;
     await recordCall(
       this.#shell,
@@ -144,6 +139,16 @@ class BulkClient {
         const error = outcomes.find((outcome) => outcome instanceof Error);
         if (error && !givesUp && connection === this.#connection) throw error;
       },
+    );
+  }
+
+  #connect(): Promise<ScriptConnection> {
+    const { served } = this.#script;
+    return this.#suspension.connect(({ service }) =>
+      connectLibrary(served, serviceFile(served, service), {
+        ...connectOptions(this.#script, service),
+        relay: randomBelow(3) === 0,
+      }),
     );
   }
 
