@@ -78,7 +78,9 @@ export function randomBriefScenario(
 
 /** Keeps one client of a library, and a few others. Times to live keep servers busy, so most scenarios have none. */
 function withFewClients(random: Random, base: ServerScenario): ServerScenario {
-  const others = Object.keys(CLIENTS).filter(() => random.happens(0.15));
+  const others = Object.keys(CLIENTS).filter((name) =>
+    random.happens(name === 'stranger' ? 0.4 : 0.15),
+  );
   const kept = [OPERATOR, random.pick(['library1', 'library2', 'relayed1']), ...others];
   const isTimed = random.happens(0.15);
   const calls = base.calls.filter(

@@ -4,7 +4,9 @@ import { Session } from 'node:inspector/promises';
 import { fileURLToPath } from 'node:url';
 import { getLineInfo } from 'acorn';
 import fc from 'fast-check';
+import type { WorldConfig } from '../../programs/worldMessages.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import { ROOT } from '../pages.ts';
 import { keyOf } from './functions.ts';
 
 export interface Sample {
@@ -22,7 +24,20 @@ await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: false, detailed: false });
 
 const { loadSystem } = await import('../../registry/load.ts');
+const { beginBehaviour, callWorld, runBlocking } = await import('../../programs/worldThread.ts');
 const { campaignAt } = await import('../../system/system.ts');
+
+/** Its world keeps measuring in all later behaviours. */
+const EMPTY_WORLD: WorldConfig = {
+  folder: ROOT,
+  readable: [],
+  seed: 0,
+  latency: 1,
+  healsAt: 0,
+  faults: [],
+  machines: [],
+  hasCoverage: true,
+};
 
 const FILE = /dist\/impl\/([\w/]+)\.js/;
 
@@ -38,11 +53,13 @@ async function enteredInThisThread(): Promise<readonly string[]> {
   });
 }
 
-const enteredInWorld = (functions: Readonly<Record<string, number>> = {}): readonly string[] =>
-  Object.entries(functions).flatMap(([place, count]) => {
+function enteredInWorld(): readonly string[] {
+  const { coverage } = runBlocking(callWorld({ cover: true }, EMPTY_WORLD, undefined));
+  return Object.entries(coverage?.functions ?? {}).flatMap(([place, count]) => {
     const [, line, name = ''] = /:(\d+):\d+ (.*)/.exec(place) ?? [];
     return count > 0 ? keyOf(FILE.exec(place)?.[1] ?? '', Number(line), name) : [];
   });
+}
 
 /** Returns the keys of the functions that this thread has entered for the first time. Throws a violation. */
 export async function runSample({
@@ -58,12 +75,11 @@ export async function runSample({
       seed: SEED,
       numRuns: runs,
     })) {
-      const { refusal, functions } = service
-        .behaviours(config)
-        .run(plan, { reportsFunctions: true });
+      runBlocking(beginBehaviour(EMPTY_WORLD, undefined));
+      const { refusal } = service.behaviours(config).run(plan);
       if (refusal)
         throw new Error(`${system}, behaviour with seed ${plan.seed}: ${refusal.message}`);
-      entered.push(...enteredInWorld(functions), ...(await enteredInThisThread()));
+      entered.push(...enteredInWorld(), ...(await enteredInThisThread()));
     }
   }
   return entered;

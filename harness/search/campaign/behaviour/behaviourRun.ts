@@ -89,8 +89,6 @@ export interface BehaviourOutcome {
   readonly story: readonly TranscriptStep[];
   /** The role of each participant of the record, by name. */
   readonly roles?: ReadonlyMap<string, string>;
-  /** @internal V8's coverage since the previous behaviour. */
-  readonly functions?: Readonly<Record<string, number>> | undefined;
 }
 
 /** Options for one run, including which outputs to produce besides the verdict. */
@@ -115,8 +113,6 @@ export interface BehaviourRunOptions {
    * hangs. A behaviour that is merely long, or runs on a busy machine, is retried with more time.
    */
   readonly patience?: number | undefined;
-  /** @internal Whether the outcome of programs has `functions`. */
-  readonly reportsFunctions?: boolean;
 }
 
 /** Drives a world event by event. */

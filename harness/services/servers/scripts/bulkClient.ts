@@ -10,11 +10,13 @@ import { RequestError } from '../../../../impl/client/errors.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { pauseForAudit } from '../audit/openClients.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { BULK_PREFIX, bulkKeys, serviceFile } from '../deployments.ts';
+import { BULK_PREFIX, bulkKeys, SERVICES, serviceFile } from '../deployments.ts';
 import { connectLibrary, type KeyRequest, type ScriptConnection } from './library.ts';
+import { connectRedis } from './redis.ts';
 import {
   awaitDeployment,
   connectOptions,
+  isBug,
   pick,
   randomBelow,
   recordCall,
@@ -22,7 +24,6 @@ import {
   type ScriptConfig,
   type ScriptRequest,
   sleepUntil,
-  UnexpectedError,
 } from './script.ts';
 import { Suspension } from './suspension.ts';
 
@@ -98,10 +99,11 @@ class BulkClient {
   }
 
   async readAll(): Promise<void> {
-    await this.#burst(
-      'get',
-      this.#keys.map((key) => this.#request('get', key)),
-      false,
+    const reads = this.#keys.map((key) => this.#request('get', key));
+    await recordCall(this.#shell, ['be served again'], { op: 'probe' }, () =>
+      retryUntilSuccess(async () => {
+        if (!(await this.#burst('get', reads, false))) throw new Error('no reply');
+      }),
     );
     const store = this.#connection?.store;
     if (store === undefined) return;
@@ -120,10 +122,12 @@ class BulkClient {
     return { op, key, value: ''.padEnd(length, `b${++this.#writes}`) };
   }
 
-  async #burst(verb: string, requests: readonly KeyRequest[], givesUp: boolean): Promise<void> {
+  /** Returns false if a call has failed, although no caller gave up. */
+  async #burst(verb: string, requests: readonly KeyRequest[], givesUp: boolean): Promise<boolean> {
+    if (this.#connection?.isLost) this.close();
     this.#connection ??= await retryUntilSuccess(() => this.#connect());
     const connection = this.#connection;
-    await recordCall(
+    return recordCall(
       this.#shell,
       [verb, `in ${requests.length} calls`],
       { op: 'bulk' },
@@ -144,11 +148,13 @@ class BulkClient {
 
   #connect(): Promise<ScriptConnection> {
     const { served } = this.#script;
-    return this.#suspension.connect(({ service }) =>
-      connectLibrary(served, serviceFile(served, service), {
-        ...connectOptions(this.#script, service),
-        relay: randomBelow(3) === 0,
-      }),
+    return this.#suspension.connect(({ service, resp }) =>
+      resp.length > 0 && randomBelow(3) === 0
+        ? connectRedis(pick(resp) ?? '', SERVICES[service].resp)
+        : connectLibrary(served, serviceFile(served, service), {
+            ...connectOptions(this.#script, service),
+            relay: randomBelow(3) === 0,
+          }),
     );
   }
 
@@ -161,11 +167,12 @@ class BulkClient {
   /** Takes the outcomes in the order of their calls. */
   #apply({ op, key, value }: KeyRequest, outcome: unknown): void {
     const written = op === 'set' ? value : undefined;
-    if (outcome instanceof RequestError) {
-      if (op !== 'get' && outcome.fate === 'unknown')
+    if (isBug(outcome)) throw outcome;
+    if (outcome instanceof Error) {
+      const isExcluded = outcome instanceof RequestError && outcome.fate !== 'unknown';
+      if (op !== 'get' && !isExcluded)
         this.#unknown.set(key, [...(this.#unknown.get(key) ?? []), written]);
-    } else if (outcome instanceof Error) throw new UnexpectedError(`${op} ${key}: ${outcome}`);
-    else if (op === 'get') this.#check(key, outcome as Value);
+    } else if (op === 'get') this.#check(key, outcome as Value);
     else this.#acknowledged.set(key, written);
   }
 

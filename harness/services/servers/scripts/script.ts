@@ -118,7 +118,7 @@ export async function retryUntilSuccess<Result>(attempt: () => Promise<Result>):
   }
 }
 
-const isBug = (error: unknown): boolean =>
+export const isBug = (error: unknown): boolean =>
   [UnexpectedError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type)
   || Object(error).name === 'UnexpectedReplyError';
 

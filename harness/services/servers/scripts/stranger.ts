@@ -13,11 +13,15 @@ import {
 } from '../deployments.ts';
 import { pick, randomBelow } from './script.ts';
 
-/** Empty; the start of a TLS handshake; a 32-byte key and a long frame's header; a long Redis command; HTTP. */
+const KEY_FRAME = `\0\0\0\0\0\0\0\x20${'s'.repeat(32)}`;
+const LONG_FRAME = `${KEY_FRAME}\0\0\0\0\0\x70\0\0`;
+
+/** Empty; the start of a TLS handshake; a key, and then a long frame's header or none; a long Redis command; HTTP. */
 const PREFIXES = [
   '',
   '\x16\x03\x01\x02\x00\x01',
-  `\0\0\0\0\0\0\0\x20${'s'.repeat(32)}\0\0\0\0\0\x70\0\0`,
+  LONG_FRAME,
+  KEY_FRAME,
   '*3\r\n$3\r\nSET\r\n$1000000\r\n',
   'GET /metrics HTTP/1.1\r\n',
 ];
@@ -29,19 +33,26 @@ export async function sendInvalidInput(
   served: ServiceDeployment,
   { service, servers }: ServiceDirectory,
 ): Promise<void> {
-  if (randomBelow(3) === 0) await sendForgedMessages(serviceFile(served, service));
-  else sendAndDisconnect(pick(servers) ?? '', pick(Object.values(SERVICES[service])) ?? 0);
+  if (randomBelow(3) === 0) return sendForgedMessages(serviceFile(served, service));
+  const host = pick(servers) ?? '';
+  const ports = SERVICES[service];
+  const overflowsInboxes = HELD_BYTES.value < HELD_BYTES.standard && randomBelow(2) === 0;
+  if (overflowsInboxes)
+    sendAndDisconnect(host, ports.port, LONG_FRAME, Buffer.alloc(HELD_BYTES.value));
+  else {
+    const rest = randomBytes(pick([0, 3, 40, 2_000]) ?? 0);
+    sendAndDisconnect(host, pick(Object.values(ports)) ?? 0, pick(PREFIXES) ?? '', rest);
+  }
 }
 
-/** Sends a random prefix and random bytes, then closes the connection in a random way. */
-function sendAndDisconnect(host: string, port: number): void {
+/** Closes the connection in a random way. */
+function sendAndDisconnect(host: string, port: number, prefix: string, rest: Buffer): void {
   const socket = connect(port, host);
-  const prefix = Buffer.from(pick(PREFIXES) ?? '', 'latin1');
   socket
     .on('error', () => {})
     .resume()
     .unref();
-  socket.write(Buffer.concat([prefix, randomBytes(pick([0, 3, 40, 2_000]) ?? 0)]));
+  socket.write(Buffer.concat([Buffer.from(prefix, 'latin1'), rest]));
   const closeMethod = pick(['end', 'destroy', 'resetAndDestroy'] as const) ?? 'end';
   setTimeout(() => socket.destroyed || socket[closeMethod](), pick([1, 100, 20_000])).unref();
 }
@@ -59,9 +70,6 @@ async function sendForgedMessages(file: string): Promise<void> {
       bytes.subarray(0, bytes.length - randomBelow(2) * randomBelow(8)),
     );
   }
-  // Such a message exceeds the capacity of all inboxes together.
-  if (HELD_BYTES.value < HELD_BYTES.standard && randomBelow(2) === 0)
-    transport.send(pick(service.servers)?.endPoint ?? '', Buffer.alloc(HELD_BYTES.value + 1, 0xff));
   transport.flush();
   setTimeout(() => transport.close(), 500);
 }
