@@ -79,7 +79,8 @@ export interface ClientLimit {
 /** Bytes charged per queued frame in addition to its payload. Also bounds the number of empty frames. */
 export const FRAME_OVERHEAD = 64;
 
-export const HELD_BYTES = new Limit(384 * 1024 * 1024, {
+/** Lets a simulator cap `heldBytes`, whatever the longest payload is. */
+export const HELD_BYTES = new Limit(Number.POSITIVE_INFINITY, {
   name: 'heldBytes',
   scope: 'server',
   small: [2_000_000],
@@ -121,7 +122,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   payloadBytes: MAX_PAYLOAD,
   clientPayloadBytes: MAX_PAYLOAD,
   inboxBytes: INBOX_BYTES.standard,
-  heldBytes: HELD_BYTES.standard,
+  heldBytes: 384 * 1024 * 1024,
   outboxBytes: OUTBOX_BYTES.standard,
   loopbackBytes: 384 * 1024 * 1024,
   clientOutboxBytes: CLIENT_OUTBOX_BYTES.standard,
@@ -152,8 +153,8 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
     ...overrides,
   };
   const maxPayload = Math.max(limits.payloadBytes, limits.clientPayloadBytes, MAX_PAYLOAD);
-  const heldBytes = HELD_BYTES.value + maxPayload - MAX_PAYLOAD;
-  return { ...limits, heldBytes: overrides.heldBytes ?? heldBytes };
+  const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
+  return { ...limits, heldBytes: overrides.heldBytes ?? Math.min(heldBytes, HELD_BYTES.value) };
 }
 
 /** Reduces a quota if there may be more clients than by default, so that its total stays the same. */

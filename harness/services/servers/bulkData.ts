@@ -25,12 +25,9 @@ const FOR_REAL_LIMITS: readonly Bulk[] = [
 /** Without faults, the first keys are stored by then. */
 const FILLED_MS = 250;
 
-/** The oracles of sessions and locks, and of a full store, do not allow for further data. */
+/** The oracles of sessions and locks, and the bounds on pauses, do not allow for further data. */
 export const canHaveBulkData = ({ setup, calls }: ServerScenario): boolean =>
-  calls.some(({ op }) => op === 'set')
-  && !setup.sessions
-  && !setup.calm
-  && !setup.limits?.['storeBytes'];
+  calls.some(({ op }) => op === 'set') && !setup.sessions && !setup.calm;
 
 export function withBulkData(
   random: Random,
