@@ -144,6 +144,31 @@ export const RARE_BUGS = {
 
 /** Bugs that no client notices. The audit finds them, or the comparison of a command's report with the servers. */
 export const SILENT_BUGS = {
+  'a backup reuses a buffer that is not sent yet': {
+    file: 'impl/storage/backup.ts',
+    find: 'chunks.next();',
+    replace: 'chunks.next((chunks.scratch ??= Buffer.allocUnsafeSlow(64 * 1024)));',
+  },
+  'a cancelled attempt counts as still connecting': {
+    file: 'impl/client/serverLink.ts',
+    find: "this.#opening?.fail('brokenHandshake', 'it is no longer needed');",
+    replace: "const kept = this.#opening; kept?.fail('brokenHandshake', ''); this.#opening = kept;",
+  },
+  'a send queue keeps counting the overhead of a frame': {
+    file: 'impl/network/sendQueue.ts',
+    find: 'this.#shortBytes -= FRAME_OVERHEAD;',
+    replace: '',
+  },
+  'a client keeps counting the bytes of an answered request': {
+    file: 'impl/rsl/client/requestWindow.ts',
+    find: 'this.#bytesInFlight -= request.message.length;',
+    replace: '',
+  },
+  'a page that is split loses an entry': {
+    file: 'impl/apps/entryPage.ts',
+    find: 'this.#starts.length = count + 1;',
+    replace: 'this.#starts.length = Math.max(2, count);',
+  },
   'all states have the same checksum': {
     file: 'impl/apps/checksum.ts',
     find: 'app.checksumInSteps?.() ?? chunksChecksum(snapshotOf(app))',

@@ -162,7 +162,7 @@ export const COORDINATION: Benchmark = {
   title: "The store's two campaigns",
   method: `
     Both campaigns run default behaviours with all their checks, after a warm-up. A behaviour of coordination is
-    shorter. It has no TLS, traces or operator tasks.`,
+    shorter. It seldom has TLS or traces.`,
   async measure({ quick, runs }) {
     const rates = {
       coordination: behaviourRate(coordinationPrograms(), quick ? 5 : 100),

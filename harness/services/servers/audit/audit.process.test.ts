@@ -58,8 +58,35 @@ const TRANSFER = {
   calls: [...CLIENTS.calls, call('operator', 500, 'transfer')],
 };
 
+const BULK = {
+  setup: { servers: 1, data: true, bulk: { keys: 600, lengths: [8, 100, 1_000] } },
+  calls: [call('bulk', 0, 'fill')],
+};
+
 /** For each bug, a behaviour that reaches it, and the expected violation. */
 const REPRODUCTIONS = {
+  'a backup reuses a buffer that is not sent yet': [
+    { ...BULK, calls: [...BULK.calls, call('operator', 500, 'backups')] },
+    /backup/,
+  ],
+  'a cancelled attempt counts as still connecting': [
+    {
+      ...WRITE,
+      setup: { resetsAgain: true },
+      faults: SERVERS.map((server) => fault('partition', server, 450, 3_500)),
+      healsAt: 4_000,
+    },
+    /A client on library1 has no connection with server/,
+  ],
+  'a send queue keeps counting the overhead of a frame': [
+    { ...WRITE, setup: { lastWrite: { client: 'library1', bytes: 300_000 } } },
+    /server\d still has peers with queued bytes/,
+  ],
+  'a client keeps counting the bytes of an answered request': [
+    WRITE,
+    /library1 still has bytes in flight/,
+  ],
+  'a page that is split loses an entry': [BULK, /a key with one writer[\s\S]*has no value/],
   'all states have the same checksum': [WRITE, /every member names a replica that has diverged/],
   'followers lose their keys': [
     // Otherwise the servers would notice it before the audit.
