@@ -1,6 +1,6 @@
 /** # The workload of a server campaign: its groups of clients, small limits and aimed faults. Times are in milliseconds. */
 
-import { type FaultKind } from '../../programs/scenario.ts';
+import type { FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { SmallLimits } from '../../simulation/smallLimits.ts';
 import { randomAimedFaults } from './aimedFaults.ts';

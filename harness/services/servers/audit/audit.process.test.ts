@@ -73,7 +73,7 @@ const REPRODUCTIONS = {
     {
       ...WRITE,
       setup: { resetsAgain: true },
-      faults: SERVERS.map((server) => fault('partition', server, 450, 3_500)),
+      faults: SERVERS.map((server) => fault('cut', server, 450, 3_000)),
       healsAt: 4_000,
     },
     /A client on library1 has no connection with server/,

@@ -5,7 +5,7 @@
  * at once, as the callers of a shared client do, and gives up on some.
  */
 
-import { type SubmitOptions } from '../../../../impl/client/caller.ts';
+import type { SubmitOptions } from '../../../../impl/client/caller.ts';
 import { RequestError } from '../../../../impl/client/errors.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { pauseForAudit } from '../audit/openClients.ts';

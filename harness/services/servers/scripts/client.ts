@@ -17,7 +17,7 @@ import {
 import type { ScheduledCall } from '../scheduledCall.ts';
 import type { Coordination } from './coordination.ts';
 import type { ScriptConnection } from './library.ts';
-import { type KeyRequest } from './library.ts';
+import type { KeyRequest } from './library.ts';
 import {
   awaitDeployment,
   checkExitCode,

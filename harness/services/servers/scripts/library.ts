@@ -1,6 +1,6 @@
 /** # Executes requests through the client libraries */
 
-import { type SubmitOptions } from '../../../../impl/client/caller.ts';
+import type { SubmitOptions } from '../../../../impl/client/caller.ts';
 import type { ConnectOptions } from '../../../../impl/rsl/client/client.ts';
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';

@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type StoreEntry } from '../../../../impl/apps/storeMessages.ts';
+import type { StoreEntry } from '../../../../impl/apps/storeMessages.ts';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
