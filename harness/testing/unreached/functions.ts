@@ -25,7 +25,8 @@ export const keyOf = (file: string, line: number, name: string): string =>
   `${file}:${line} ${name.replace(/^[gs]et |\d+$/g, '')}`;
 
 function nameOf(node: AnyNode): string | undefined {
-  const id = 'key' in node ? !node.computed && node.key : 'id' in node && node.id;
+  const id =
+    'key' in node && 'computed' in node ? !node.computed && node.key : 'id' in node && node.id;
   if (!id || !('name' in id)) return undefined;
   return id.type === 'PrivateIdentifier' ? `#${id.name}` : id.name;
 }

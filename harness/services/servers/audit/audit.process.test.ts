@@ -67,7 +67,7 @@ const BULK = {
 const REPRODUCTIONS = {
   'a backup reuses a buffer that is not sent yet': [
     { ...BULK, calls: [...BULK.calls, call('operator', 500, 'backups')] },
-    /backup/,
+    /error +an attempt has failed: exit code 1/,
   ],
   'a cancelled attempt counts as still connecting': [
     {

@@ -79,13 +79,14 @@ export class BackupFolder {
     this.#good = this.#good.slice(0, -1);
   }
 
-  /** Runs the command, and checks what it has kept. A run that fails must keep the good backups too. */
-  async backUp(keep: number, run: () => Promise<ProgramResult>): Promise<boolean> {
+  /** Runs the command, and checks what it has kept. A run that fails must keep the good backups too, and then throws. */
+  async backUp(keep: number, run: () => Promise<ProgramResult>): Promise<void> {
     const list = () => this.#shell.list(this.#machine, this.path);
     const bootId = () => String(this.#shell.read(this.#machine, BOOT_ID));
     const before = list();
     const boot = bootId();
-    const hasSucceeded = (await run()).code === 0;
+    const { code, stderr } = await run();
+    const hasSucceeded = code === 0;
     // A power cut may undo deletions.
     const files = list();
     const isUndisturbed = boot === bootId();
@@ -110,6 +111,6 @@ export class BackupFolder {
     ];
     const clause = 'backup --keep deletes exactly the backups before the latest good ones';
     if (detail.length > 0) this.#shell.addOutput({ type: 'refused', clause, detail });
-    return hasSucceeded;
+    if (!hasSucceeded) throw new Error(`exit code ${code}: ${stderr.join(' ')}`);
   }
 }
