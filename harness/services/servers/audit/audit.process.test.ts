@@ -67,12 +67,13 @@ const BULK = {
 const REPRODUCTIONS = {
   'a backup reuses a buffer that is not sent yet': [
     { ...BULK, calls: [...BULK.calls, call('operator', 500, 'backups')] },
-    /error +an attempt has failed: exit code 1/,
+    /error +an attempt has failed: .* is damaged or cut off/,
   ],
   'a cancelled attempt counts as still connecting': [
     {
-      ...WRITE,
-      setup: { resetsAgain: true },
+      service: 'sht',
+      setup: { option: 'delegationkeys=1', resetsAgain: true },
+      calls: [call('library1', 100, 'set', '1'), ...WRITE.calls],
       faults: SERVERS.map((server) => fault('cut', server, 450, 3_000)),
       healsAt: 4_000,
     },
