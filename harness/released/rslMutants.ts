@@ -4,7 +4,11 @@ import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import { MUTATIONS } from '../services/rsl/mistakes.ts';
-import { changes, type ProtocolChange, restarts } from '../simulation/mutation/protocolChanges.ts';
+import {
+  changes,
+  editsRestart,
+  type ProtocolChange,
+} from '../simulation/mutation/protocolChanges.ts';
 
 export interface RslMutant {
   readonly name: string;
@@ -24,7 +28,7 @@ export const mutant = (
 export const restarting = (
   name: string,
   change: (state: Replica, before: Replica) => Partial<Replica>,
-): RslMutant => ({ name, of: 'durable', change: restarts(change) });
+): RslMutant => ({ name, of: 'durable', change: editsRestart(change) });
 
 export const unless =
   (clause: string) =>

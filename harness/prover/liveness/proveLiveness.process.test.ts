@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Host, Message } from '../../../protocol/lock/host.ts';
 import { system } from '../../services/lock/system.ts';
-import { allows, never, restarts } from '../../simulation/mutation/protocolChanges.ts';
+import { disables, editsGuard, editsRestart } from '../../simulation/mutation/protocolChanges.ts';
 import { changedSubject } from '../../testing/mutants/changedSubject.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { prove } from '../prove.ts';
@@ -35,14 +35,17 @@ async function verdictOn(subject: LayeredSubject, changes: Partial<ServiceClaim>
   return { text, json: serviceVerdictJson(result) };
 }
 
-const neverGrants = changedSubject(real, never('grant'));
+const neverGrants = changedSubject(real, disables('grant'));
 const forgetsOffer = changedSubject(
   real,
-  restarts<Host, Message>(() => ({ offeredAt: undefined })),
+  editsRestart<Host, Message>(() => ({ offeredAt: undefined })),
 );
 const stopsOffering = changedSubject(
   real,
-  allows<Host, Message>('offer', (host, _, isEnabled) => isEnabled && host.offeredAt !== 77_777),
+  editsGuard<Host, Message>(
+    'offer',
+    (host, _, isEnabled) => isEnabled && host.offeredAt !== 77_777,
+  ),
 );
 
 describe('a failed line', () => {

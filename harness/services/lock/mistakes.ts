@@ -8,15 +8,15 @@ import { type Host, init, type Message, successor } from '../../../protocol/lock
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Mutation } from '../../search/campaign/generation/mutation.ts';
 import {
-  allows,
   both,
   changes,
-  does,
-  leaves,
-  never,
+  disables,
+  dropsSent,
+  editsGuard,
+  editsRestart,
+  editsState,
+  editsStep,
   type ProtocolChange,
-  restarts,
-  silent,
 } from '../../simulation/mutation/protocolChanges.ts';
 
 type LockChange = ProtocolChange<Host, Message>;
@@ -38,18 +38,18 @@ const packetFrom = (
 ): Packet<Message> => ({ src: h.constants.me, dst, msg: { type, epoch } });
 
 const grantsTo = (dst: (h: Host) => EndPoint, epoch = (h: Host) => h.epoch + 1): LockChange =>
-  does('grant', ({ state }, h) => ({
+  editsStep('grant', ({ state }, h) => ({
     state,
     sends: [packetFrom(h, 'transfer', dst(h), epoch(h))],
   }));
 
 /** Makes the host accept the transfers that satisfy the predicate. */
 const accepts = (predicate: (h: Host, packet: Received) => boolean): LockChange =>
-  allows('accept', (h, packet) => isTransfer(packet) && predicate(h, packet));
+  editsGuard('accept', (h, packet) => isTransfer(packet) && predicate(h, packet));
 
 /** Makes the host send `locked` for the offered epoch plus `epochOffset`. */
 const sendsLocked = (action: 'accept' | 'answer', epochOffset: number): LockChange =>
-  does(action, ({ state }, h, packet) => ({
+  editsStep(action, ({ state }, h, packet) => ({
     state,
     sends: [packetFrom(h, 'locked', packet?.src ?? '', epochOf(packet) + epochOffset)],
   }));
@@ -66,12 +66,12 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'keeps the lock that it grants',
     clauses: [HOLDER, KNOWS_EPOCH],
-    change: leaves('grant', () => ({ held: true })),
+    change: editsState('grant', () => ({ held: true })),
   },
   {
     name: 'grants a lock that it does not hold',
     clauses: [FIRST_EPOCH, NOT_BELOW],
-    change: allows('grant', () => true),
+    change: editsGuard('grant', () => true),
   },
   {
     name: 'grants to a stranger',
@@ -103,7 +103,7 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'grants to all hosts, to its successor first',
     clauses: ['L1: a transfer goes to the holder of its epoch'],
-    change: does('grant', ({ state, sends }, h) => ({
+    change: editsStep('grant', ({ state, sends }, h) => ({
       state,
       sends: [next(h), ...h.constants.ring].flatMap((dst) =>
         sends.map((sent) => ({ ...sent, dst })),
@@ -115,7 +115,7 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
     refusedBy: 'B4',
     clauses: ['the sender of locked held the lock in that epoch'],
     options: { hosts: 3 },
-    change: does('grant', ({ state, sends }, h) => ({
+    change: editsStep('grant', ({ state, sends }, h) => ({
       state,
       sends: [...sends, packetFrom(h, 'locked', next(h), h.epoch + 1)],
     })),
@@ -124,7 +124,7 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
     name: 'says locked for no epoch when it grants',
     refusedBy: 'B4',
     clauses: ['epochs count from one'],
-    change: does('grant', ({ state, sends }, h) => ({
+    change: editsStep('grant', ({ state, sends }, h) => ({
       state,
       sends: [...sends, packetFrom(h, 'locked', next(h), 0)],
     })),
@@ -152,13 +152,16 @@ const acceptMutations: readonly Mutation<Host, Message>[] = [
     clauses: [HOLDER, KNOWS_EPOCH],
     change: both(
       accepts((h, p) => !h.held && epochOf(p) > h.epoch),
-      allows('answer', (h, p, isEnabled) => isEnabled || (isTransfer(p) && epochOf(p) === h.epoch)),
+      editsGuard(
+        'answer',
+        (h, p, isEnabled) => isEnabled || (isTransfer(p) && epochOf(p) === h.epoch),
+      ),
     ),
   },
   {
     name: 'accepts without taking over the epoch',
     clauses: [KNOWS_EPOCH],
-    change: leaves('accept', (_, { epoch }) => ({ epoch })),
+    change: editsState('accept', (_, { epoch }) => ({ epoch })),
   },
   {
     name: 'says locked for the next epoch',
@@ -195,12 +198,12 @@ const acceptMutations: readonly Mutation<Host, Message>[] = [
     name: 'takes the lock back when its offer is accepted',
     clauses: [HOLDER, KNOWS_EPOCH],
     options: { settings: { durable: false } },
-    change: leaves('confirm', () => ({ held: true })),
+    change: editsState('confirm', () => ({ held: true })),
   },
   {
     name: 'forgets its epoch when its offer is accepted',
     clauses: [NEVER_DECREASES],
-    change: leaves('confirm', () => ({ epoch: 0 })),
+    change: editsState('confirm', () => ({ epoch: 0 })),
   },
 ];
 
@@ -215,17 +218,17 @@ export const RESTART_MUTATIONS: readonly Mutation<Host, Message>[] = [
   restartMutation(
     'forgets all at a restart',
     [HOLDER, KNOWS_EPOCH, NOT_BELOW, TO_SUCCESSOR],
-    restarts((_, { constants }) => init(constants)),
+    editsRestart((_, { constants }) => init(constants)),
   ),
   restartMutation(
     'forgets at a restart that it holds the lock',
     [TO_SUCCESSOR],
-    restarts(() => ({ held: false })),
+    editsRestart(() => ({ held: false })),
   ),
   restartMutation(
     'forgets its epoch at a restart',
     [KNOWS_EPOCH, NOT_BELOW],
-    restarts(() => ({ epoch: 0, offeredAt: undefined })),
+    editsRestart(() => ({ epoch: 0, offeredAt: undefined })),
   ),
   restartMutation(
     'does not declare that accepting the lock must last',
@@ -247,19 +250,19 @@ const livenessMutations: readonly Mutation<Host, Message>[] = [
     name: 'never grants',
     refusedBy: 'liveness',
     clauses: [ACCEPTS_IN_TIME],
-    change: never('grant'),
+    change: disables('grant'),
   },
   {
     name: 'never offers again',
     refusedBy: 'liveness',
     clauses: [ACCEPTS_IN_TIME],
-    change: never('offer'),
+    change: disables('offer'),
   },
   {
     ...restartMutation(
       'does not offer again after a restart',
       [ACCEPTS_IN_TIME],
-      restarts(() => ({ offeredAt: undefined })),
+      editsRestart(() => ({ offeredAt: undefined })),
     ),
     refusedBy: 'liveness',
   },
@@ -275,7 +278,7 @@ export const MUTATIONS: readonly Mutation<Host, Message>[] = [
 /** Protocols that differ from ours and are safe. */
 export const SAFE_VARIANTS: readonly (readonly [name: string, change: LockChange])[] = [
   ['is unchanged', (protocol) => protocol],
-  ['never sends locked', silent('accept')],
+  ['never sends locked', dropsSent('accept')],
   // This is safe because a host's transfer names an epoch that its destination held at some time.
   [
     'answers every transfer of a host, whatever its epoch',

@@ -4,7 +4,7 @@
  * Each breaks one rule of the protocol. The invariants that they violate, in `refinement/rsl/invariants/`, explain why
  * the rules are needed.
  */
-import { never } from '../../simulation/mutation/protocolChanges.ts';
+import { disables } from '../../simulation/mutation/protocolChanges.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
 import type { RslChange, RslMutation } from './mistakes/builders.ts';
 import { chosen } from './mistakes/chosen.ts';
@@ -20,11 +20,11 @@ import { votesGoToAll, votesGoToLeader } from './voteRouting.ts';
 /** Protocols that differ from ours and are safe. */
 export const SAFE_VARIANTS: readonly (readonly [name: string, change: RslChange])[] = [
   ['is unchanged', (protocol) => protocol],
-  ['never repeats a promise', never('repeatPromise')],
-  ['never forgets a vote', never('truncateLog')],
+  ['never repeats a promise', disables('repeatPromise')],
+  ['never forgets a vote', disables('truncateLog')],
   ['has all votes sent to all', votesGoToAll],
   ['has votes sent to the leader wherever it may', votesGoToLeader],
-  ['announces chosen operations only in proposals', never('announceChosen')],
+  ['announces chosen operations only in proposals', disables('announceChosen')],
 ];
 
 export const MUTATIONS: readonly RslMutation[] = [

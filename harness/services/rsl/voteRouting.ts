@@ -3,7 +3,7 @@ import type { LocalAction } from '../../../protocol/framework/action.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { VoteRouting } from '../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { both, never } from '../../simulation/mutation/protocolChanges.ts';
+import { both, disables } from '../../simulation/mutation/protocolChanges.ts';
 import type { RslChange } from './mistakes/builders.ts';
 
 /** The actions that request votes. */
@@ -32,7 +32,7 @@ const preferVotesTo = (votesTo: VoteRouting['votesTo']): RslChange =>
   });
 
 /** Every replica counts the votes, so the leader need not announce chosen operations. */
-export const votesGoToAll: RslChange = both(preferVotesTo('all'), never('announceChosen'));
+export const votesGoToAll: RslChange = both(preferVotesTo('all'), disables('announceChosen'));
 
 export const votesGoToLeader: RslChange = preferVotesTo('leader');
 

@@ -7,7 +7,7 @@
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { Mutation } from '../../search/campaign/generation/mutation.ts';
-import { allows, type ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
+import { editsGuard, type ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import { batchMutations } from './mistakes/batches.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
 import { moveMutations } from './mistakes/moving.ts';
@@ -19,7 +19,10 @@ export const SAFE_VARIANTS: readonly (readonly [
   change: ProtocolChange<Host, Message>,
 ])[] = [
   ['does as ours', (protocol) => protocol],
-  ['sends again at any time', allows('resend', (h, _, isEnabled) => isEnabled || h.noted.size > 0)],
+  [
+    'sends again at any time',
+    editsGuard('resend', (h, _, isEnabled) => isEnabled || h.noted.size > 0),
+  ],
   ...liveness.map(({ name, change }) => [name, change] as const),
 ];
 

@@ -3,6 +3,7 @@
  *
  * They replace the guard or step of named actions, or the state that survives a restart. A protocol with one deliberate
  * bug shows whether a checker detects it. Every service lists such mutations in its folder under `harness/services`.
+ * For example, `editsState('grant', () => ({ held: true }))` is a host that keeps the lock when it grants it.
  */
 import type { Action, PacketAction, Protocol, Step } from '../../../protocol/framework/action.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
@@ -101,7 +102,7 @@ export function changesSteps<State, Message>(
 }
 
 /** Replaces the guards with `holds`, which is also passed the original guard's result. */
-export const allows = <State, Message>(
+export const editsGuard = <State, Message>(
   names: string,
   holds: (state: State, packet: Packet<Message> | undefined, wasEnabled: boolean) => boolean,
 ): ProtocolChange<State, Message> =>
@@ -113,7 +114,7 @@ export const allows = <State, Message>(
   });
 
 /** Removes a clause from the guards. */
-export const lacks = <State, Message>(
+export const dropsClause = <State, Message>(
   names: string,
   clause: string,
 ): ProtocolChange<State, Message> =>
@@ -123,7 +124,7 @@ export const lacks = <State, Message>(
   });
 
 /** Transforms the step that the actions take. */
-export const does = <State, Message>(
+export const editsStep = <State, Message>(
   names: string,
   change: (
     step: Step<State, Message>,
@@ -137,7 +138,7 @@ const withParts = <State>(state: State, parts: Partial<State>): State =>
   parts === state ? state : { ...state, ...parts };
 
 /** Overwrites parts of the state after the actions. */
-export const leaves = <State, Message>(
+export const editsState = <State, Message>(
   names: string,
   change: (
     after: State,
@@ -145,18 +146,18 @@ export const leaves = <State, Message>(
     packet: Packet<Message> | undefined,
   ) => Partial<NoInfer<State>>,
 ): ProtocolChange<State, Message> =>
-  does(names, ({ state, sends }, before, packet) => ({
+  editsStep(names, ({ state, sends }, before, packet) => ({
     state: withParts(state, change(state, before, packet)),
     sends,
   }));
 
 /** Stops the actions from updating the listed parts of a role's state, or all of it if none are listed. */
-export const keeps = <State, Message, Role extends keyof State = keyof State>(
+export const skipsUpdate = <State, Message, Role extends keyof State = keyof State>(
   names: string,
   role: Role,
   ...parts: readonly (keyof NoInfer<State>[Role])[]
 ): ProtocolChange<State, Message> =>
-  leaves(names, (after, before) => {
+  editsState(names, (after, before) => {
     const oldParts = parts.map((part) => [part, before[role][part]] as const);
     const state =
       parts.length === 0 ? before[role] : { ...after[role], ...Object.fromEntries(oldParts) };
@@ -164,8 +165,8 @@ export const keeps = <State, Message, Role extends keyof State = keyof State>(
   });
 
 /** Disables the actions. */
-export const never = <State, Message>(names: string): ProtocolChange<State, Message> =>
-  allows(names, () => false);
+export const disables = <State, Message>(names: string): ProtocolChange<State, Message> =>
+  editsGuard(names, () => false);
 
 type StateOverride<State, Message> = (
   state: State,
@@ -173,7 +174,7 @@ type StateOverride<State, Message> = (
 ) => Partial<NoInfer<State>>;
 
 /** Computes the actions' steps from an overridden state. Fields that a step does not change keep their real values. */
-export const takenAsIf = <State extends object, Message>(
+export const stepMisreadsState = <State extends object, Message>(
   names: string,
   override: StateOverride<State, Message>,
 ): ProtocolChange<State, Message> =>
@@ -185,13 +186,13 @@ export const takenAsIf = <State extends object, Message>(
     },
   });
 
-/** Like {@link takenAsIf}, but the guards also see the overridden state. */
-export const asIf = <State extends object, Message>(
+/** Like {@link stepMisreadsState}, but the guards also see the overridden state. */
+export const misreadsState = <State extends object, Message>(
   names: string,
   override: StateOverride<State, Message>,
 ): ProtocolChange<State, Message> =>
   both(
-    takenAsIf(names, override),
+    stepMisreadsState(names, override),
     changes(names, {
       guard: (state, { packet }, _, originalGuard) =>
         originalGuard({ ...state, ...override(state, packet) }),
@@ -225,21 +226,21 @@ export const misreads = <State, Message>(
 };
 
 /** Transforms the messages that the actions send. */
-export const sends = <State, Message>(
+export const editsSent = <State, Message>(
   names: string,
   change: (msg: Message, before: State, packet: Packet<Message> | undefined) => Message,
 ): ProtocolChange<State, Message> =>
-  does(names, (step, before, packet) => ({
+  editsStep(names, (step, before, packet) => ({
     state: step.state,
     sends: step.sends.map((sent) => ({ ...sent, msg: change(sent.msg, before, packet) })),
   }));
 
 /** Drops the messages that the actions send. */
-export const silent = <State, Message>(names: string): ProtocolChange<State, Message> =>
-  does(names, ({ state }) => ({ state, sends: [] }));
+export const dropsSent = <State, Message>(names: string): ProtocolChange<State, Message> =>
+  editsStep(names, ({ state }) => ({ state, sends: [] }));
 
 /** Overwrites parts of the state after a restart. Has no effect on a protocol without restarts. */
-export const restarts =
+export const editsRestart =
   <State, Message>(
     change: (after: State, before: State) => Partial<NoInfer<State>>,
   ): ProtocolChange<State, Message> =>

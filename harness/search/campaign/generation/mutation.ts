@@ -10,7 +10,7 @@ import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
 import type { Boundary } from '../../../../refinement/framework/violation.ts';
 import {
   type AnyProtocolChange,
-  lacks,
+  dropsClause,
   type ProtocolChange,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import type { Clauses } from '../../../simulation/service.ts';
@@ -72,7 +72,7 @@ export const clauseDeletions = <State, Message>(
   Object.entries(clauses).flatMap(([action, names]) =>
     names.map((clause) => ({
       name: `${action} lacks the clause "${clause}"`,
-      change: lacks(action, clause),
+      change: dropsClause(action, clause),
       ...expectedFor(action, clause),
     })),
   );

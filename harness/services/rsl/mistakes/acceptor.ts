@@ -4,14 +4,14 @@ import { type Ballot, higherOf, isBelow, NO_BALLOT } from '../../../../protocol/
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  asIf,
   both,
-  keeps,
-  lacks,
-  leaves,
+  disables,
+  dropsClause,
+  editsSent,
+  editsState,
   misreads,
-  never,
-  sends,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   killedBy,
@@ -25,13 +25,15 @@ import {
 
 /** Alters the 1b messages that the acceptor sends. */
 const mutatePromise = (change: (promise: Message & { type: '1b' }) => object): RslChange =>
-  sends('promise repeatPromise', (msg) => (msg.type === '1b' ? { ...msg, ...change(msg) } : msg));
+  editsSent('promise repeatPromise', (msg) =>
+    msg.type === '1b' ? { ...msg, ...change(msg) } : msg,
+  );
 
 const acceptorWith = (
   names: string,
   change: (after: Replica['acceptor'], before: Replica, msg: Message | undefined) => object,
 ): RslChange =>
-  leaves(names, ({ acceptor }, before, packet) => ({
+  editsState(names, ({ acceptor }, before, packet) => ({
     acceptor: { ...acceptor, ...change(acceptor, before, packet?.msg) },
   }));
 
@@ -41,7 +43,7 @@ const votesFor = (msg: Message | undefined) =>
 
 const promiseMutations = [
   ...mutationGroup(killedBy('R9'), {
-    'promises and does not raise its promise': keeps('promise', 'acceptor', 'maxBallot'),
+    'promises and does not raise its promise': skipsUpdate('promise', 'acceptor', 'maxBallot'),
   }),
   ...mutationGroup(killedBy('R9 R10'), {
     'promises and tells no votes': mutatePromise(() => ({ votes: new Map() })),
@@ -58,21 +60,21 @@ const promiseMutations = [
 
 const voteMutations = [
   ...mutationGroup(killedBy('R8 R13'), {
-    'votes and does not raise its promise': keeps('vote', 'acceptor', 'maxBallot'),
+    'votes and does not raise its promise': skipsUpdate('vote', 'acceptor', 'maxBallot'),
   }),
   ...mutationGroup(killedBy(['R8', 'R9', 'R10', 'the specification allows the step']), {
     'votes below its promise and keeps it': both(
-      lacks('vote', 'its ballot is not below the promise'),
+      dropsClause('vote', 'its ballot is not below the promise'),
       acceptorWith('vote', ({ maxBallot }, before) => ({
         maxBallot: higherOf(before.acceptor.maxBallot, maxBallot),
       })),
     ),
   }),
   ...mutationGroup(killedBy('R7 R8'), {
-    'says that it has voted for nothing': sends('vote', (msg) =>
+    'says that it has voted for nothing': editsSent('vote', (msg) =>
       msg.type === '2b' ? { ...msg, batch: [] } : msg,
     ),
-    'repeats votes as if they were of the ballot promised': sends(
+    'repeats votes as if they were of the ballot promised': editsSent(
       'repeatVotes',
       (msg, { acceptor }) => (msg.type === '2b' ? { ...msg, ballot: acceptor.maxBallot } : msg),
     ),
@@ -83,7 +85,7 @@ const voteMutations = [
         [...votes].map(([operation, vote]) => [operation, acceptor.votes.get(operation) ?? vote]),
       ),
     })),
-    'keeps no votes': keeps('vote', 'acceptor', 'votes'),
+    'keeps no votes': skipsUpdate('vote', 'acceptor', 'votes'),
   }),
 ];
 
@@ -97,21 +99,22 @@ const truncationMutations = [
     ),
   }),
   ...mutationGroup(killedBy('R15'), {
-    'truncates its log where the furthest replica is': asIf('truncateLog', (r) =>
+    'truncates its log where the furthest replica is': misreadsState('truncateLog', (r) =>
       withQuorum(r, () => 1),
     ),
-    'truncates its log when one fewer than a quorum has come so far': asIf('truncateLog', (r) =>
-      withQuorum(r, (quorum) => quorum - 1),
+    'truncates its log when one fewer than a quorum has come so far': misreadsState(
+      'truncateLog',
+      (r) => withQuorum(r, (quorum) => quorum - 1),
     ),
     'truncates its log one operation too far': acceptorWith('truncateLog', (acceptor) =>
       withLogFrom(acceptor, acceptor.logTruncationPoint + 1),
     ),
   }),
   ...mutationGroup(killedBy('R14 R15 R30'), {
-    'forgets one operation too many when it votes beyond the window': asIf('vote', (r) =>
+    'forgets one operation too many when it votes beyond the window': misreadsState('vote', (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength - 1 })),
     ),
-    'does not truncate its log when it votes beyond the window': asIf('vote', (r) =>
+    'does not truncate its log when it votes beyond the window': misreadsState('vote', (r) =>
       withParameters(r, () => ({ maxLogLength: Number.POSITIVE_INFINITY })),
     ),
     'remembers a vote for what it has truncated': acceptorWith('vote', ({ votes }, _, msg) => ({
@@ -127,7 +130,7 @@ const truncationMutations = [
           : acceptor,
     ),
   }),
-  ...mutationGroup(STUCK, { 'never truncates its log': never('truncateLog') }),
+  ...mutationGroup(STUCK, { 'never truncates its log': disables('truncateLog') }),
 ];
 
 /** Alters each 2b message before the learner counts it. */
@@ -139,7 +142,7 @@ const mutateReceivedVote = (
   );
 
 const mutateDecision = (change: object): RslChange =>
-  leaves('decide', ({ executor }) => ({
+  editsState('decide', ({ executor }) => ({
     executor: {
       ...executor,
       decided: executor.decided && { ...executor.decided, ...change },
@@ -151,21 +154,21 @@ const highest = (ballot: Ballot, { learner }: Replica): Ballot =>
 
 const learnerMutations = [
   ...mutationGroup(killedBy('R23'), {
-    'counts votes of different ballots together': leaves('learn', ({ learner }, before) => ({
+    'counts votes of different ballots together': editsState('learn', ({ learner }, before) => ({
       learner: { ...learner, tallies: new Map([...before.learner.tallies, ...learner.tallies]) },
     })),
     'counts a vote for the operation after': mutateReceivedVote(({ operation }) => ({
       operation: operation + 1,
     })),
     'counts the same voter twice': both(
-      lacks('learn learnAccepted', 'the vote is not yet counted'),
+      dropsClause('learn learnAccepted', 'the vote is not yet counted'),
       misreads('learn learnAccepted', ({ src, msg }, { learner, constants: { replicas } }) => {
         const { voters } = ('operation' in msg && learner.tallies.get(msg.operation)) || {};
         const index = replicas.indexOf(src);
         return { src: (voters?.has(index) && replicas[(index + 1) % replicas.length]) || src };
       }),
     ),
-    'counts a vote for each replica': leaves('learn', ({ learner, constants }) => ({
+    'counts a vote for each replica': editsState('learn', ({ learner, constants }) => ({
       learner: {
         ...learner,
         tallies: new Map(
@@ -185,18 +188,21 @@ const learnerMutations = [
     ),
   }),
   ...mutationGroup(killedBy('R24'), {
-    'decides when one fewer than a quorum has voted': asIf('decide', (r) =>
+    'decides when one fewer than a quorum has voted': misreadsState('decide', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
     'decides in no ballot': mutateDecision({ ballot: NO_BALLOT }),
     'decides on nothing': mutateDecision({ batch: [] }),
   }),
   ...mutationGroup(killedBy(['R24', ...STUCK.clauses]), {
-    'decides the operation after before the one before it': asIf('decide', ({ executor }) => ({
-      executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
-    })),
+    'decides the operation after before the one before it': misreadsState(
+      'decide',
+      ({ executor }) => ({
+        executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
+      }),
+    ),
   }),
-  ...mutationGroup(STUCK, { 'waits for the votes of more than all': never('decide') }),
+  ...mutationGroup(STUCK, { 'waits for the votes of more than all': disables('decide') }),
 ];
 
 export const acceptor = [...promiseMutations, ...voteMutations, ...truncationMutations];

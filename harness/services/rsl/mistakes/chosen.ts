@@ -3,7 +3,12 @@ import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import { asIf, misreads, never, sends } from '../../../simulation/mutation/protocolChanges.ts';
+import {
+  disables,
+  editsSent,
+  misreads,
+  misreadsState,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import {
   DECLARED,
@@ -28,7 +33,7 @@ const ANNOUNCE = `announceChosen ${PROPOSE}`;
 
 /** Makes the leader announce that all operations below `before` are chosen. */
 const announces = (before: (r: Replica) => Operation): RslChange =>
-  sends(ANNOUNCE, (msg, r) => {
+  editsSent(ANNOUNCE, (msg, r) => {
     if (msg.type === 'chosen') return { ...msg, operation: before(r) };
     return msg.type === '2a' && msg.chosen !== undefined ? { ...msg, chosen: before(r) } : msg;
   });
@@ -43,13 +48,13 @@ const announcementMutations = [
     ),
   }),
   ...mutationGroup(killedBy('R38', RAPID_ELECTIONS), {
-    'says that its proposals are chosen where a higher ballot decided': asIf(
+    'says that its proposals are chosen where a higher ballot decided': misreadsState(
       ANNOUNCE,
       ({ executor }) => ({ executor: { ...executor, maxBallotReflected: NO_BALLOT } }),
     ),
   }),
   ...mutationGroup(withCampaign(STUCK, FIXED_MEMBERS), {
-    'tells nobody what is chosen last, and nobody asks': never(
+    'tells nobody what is chosen last, and nobody asks': disables(
       'announceChosen requestVotes requestSnapshot',
     ),
   }),
@@ -75,7 +80,7 @@ const tallyMutations = [
   ...mutationGroup(
     killedBy(['R23', DECLARED], { compatible: false, settings: { members: false, durable: true } }),
     {
-      'counts its own vote before it is on disk': asIf(PROPOSE, (r) =>
+      'counts its own vote before it is on disk': misreadsState(PROPOSE, (r) =>
         withParameters(r, () => ({ durable: false })),
       ),
     },
@@ -84,7 +89,7 @@ const tallyMutations = [
 
 const followerMutations = [
   ...mutationGroup(killedBy('R24', RAPID_ELECTIONS), {
-    'decides by its vote in an older ballot than the leader speaks of': asIf(
+    'decides by its vote in an older ballot than the leader speaks of': misreadsState(
       'decide',
       ({ learner, acceptor, executor }) => {
         const { ballot } = acceptor.votes.get(executor.operationsComplete) ?? learner.chosen;
@@ -93,7 +98,7 @@ const followerMutations = [
     ),
   }),
   ...mutationGroup(killedBy('R36', UNSTABLE_MEMBERSHIP), {
-    'members: a replica that is joining decides by what it is told': asIf(
+    'members: a replica that is joining decides by what it is told': misreadsState(
       'decide',
       ({ executor, learner }) =>
         executor.configurations?.length === 0

@@ -5,16 +5,16 @@ import { isBelow, isSame, NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  allows,
-  asIf,
-  does,
-  keeps,
-  leaves,
+  disables,
+  dropsSent,
+  editsGuard,
+  editsRestart,
+  editsSent,
+  editsState,
+  editsStep,
   misreads,
-  never,
-  restarts,
-  sends,
-  silent,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import { ELECTS } from '../audit.ts';
 import type { RslSettings } from '../campaign.ts';
@@ -38,7 +38,7 @@ const electionWith = (
   names: string,
   change: (after: Replica['election'], before: Replica, msg: Message | undefined) => object,
 ): RslChange =>
-  leaves(names, ({ election }, before, packet) => ({
+  editsState(names, ({ election }, before, packet) => ({
     election: { ...election, ...change(election, before, packet?.msg) },
   }));
 
@@ -51,26 +51,26 @@ const views = [
           ? { suspectors: new Set([...suspectors, suspectors.size % constants.replicas.length]) }
           : {},
     ),
-    'keeps its suspicions for the next view': keeps('changeView', 'election', 'suspectors'),
+    'keeps its suspicions for the next view': skipsUpdate('changeView', 'election', 'suspectors'),
     'counts every heartbeat as a suspicion': misreads('onHeartbeat', ({ msg }) =>
       msg.type === 'heartbeat' ? { msg: { ...msg, suspicious: true } } : {},
     ),
-    'ends a view that one fewer than a quorum suspect': asIf('changeView', (r) =>
+    'ends a view that one fewer than a quorum suspect': misreadsState('changeView', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
-    'lets someone lead who is no replica': asIf('changeView', ({ constants }) => ({
+    'lets someone lead who is no replica': misreadsState('changeView', ({ constants }) => ({
       constants: { ...constants, replicas: [...constants.replicas, 'another'] },
     })),
   }),
   ...mutationGroup(killedBy('R28 R29'), {
-    'goes back to an earlier view': asIf('onHeartbeat', ({ election }, packet) =>
+    'goes back to an earlier view': misreadsState('onHeartbeat', ({ election }, packet) =>
       packet?.msg.type === 'heartbeat' && isBelow(packet.msg.view, election.view)
         ? { election: { ...election, view: NO_BALLOT } }
         : {},
     ),
   }),
   ...mutationGroup(STUCK, {
-    'lets only the first replica lead': asIf('changeView', ({ constants }) => ({
+    'lets only the first replica lead': misreadsState('changeView', ({ constants }) => ({
       constants: { ...constants, replicas: constants.replicas.slice(0, 1) },
     })),
   }),
@@ -91,7 +91,7 @@ const earlySuspicion = mutationGroup(killedBy('R29', { compatible }), {
 
 const epochs = [
   ...mutationGroup(killedBy('R29'), {
-    'never makes an epoch short again': keeps('startEpoch', 'election', 'epochLength'),
+    'never makes an epoch short again': skipsUpdate('startEpoch', 'election', 'epochLength'),
     'has epochs of no length': electionWith('startEpoch', () => ({ epochLength: 0 })),
     'doubles an epoch each time that it suspects a leader': electionWith(
       'suspect',
@@ -99,19 +99,19 @@ const epochs = [
     ),
   }),
   ...mutationGroup(withCampaign(STUCK, { settings: { viewTimeout: 5, heartbeat: 20 } }), {
-    'never doubles an epoch': asIf('changeView onHeartbeat', ({ election }) => ({
+    'never doubles an epoch': misreadsState('changeView onHeartbeat', ({ election }) => ({
       election: { ...election, epochLength: election.epochLength / 2 },
     })),
   }),
   ...mutationGroup(STUCK, {
-    'never suspects': never('suspect'),
+    'never suspects': disables('suspect'),
     'forgets at the end of an epoch who is waiting': electionWith('startEpoch', () => ({
       receivedEarlier: [],
     })),
   }),
 ];
 
-const forwardsOnlyToLeader: RslChange = does(
+const forwardsOnlyToLeader: RslChange = editsStep(
   'suspect',
   ({ state, sends: sent }, { constants, election }) => ({
     state,
@@ -119,7 +119,7 @@ const forwardsOnlyToLeader: RslChange = does(
   }),
 );
 
-const forwardsNothingWhileBehind: RslChange = does(
+const forwardsNothingWhileBehind: RslChange = editsStep(
   'suspect',
   ({ state, sends: sent }, { acceptor, executor }) => {
     const isAhead = (checkpoint: number): boolean => checkpoint > executor.operationsComplete;
@@ -129,12 +129,15 @@ const forwardsNothingWhileBehind: RslChange = does(
 
 const pendingRequests = [
   ...mutationGroup(killedBy('R33', { compatible }), {
-    'waits on for what it has executed': keeps('execute', 'election'),
-    'remembers for ever what it has queued': keeps('execute', 'proposer', 'highestRequested'),
+    'waits on for what it has executed': skipsUpdate('execute', 'election'),
+    'remembers for ever what it has queued': skipsUpdate('execute', 'proposer', 'highestRequested'),
   }),
   ...mutationGroup(killedBy('R33', CATCHING_UP), {
-    'waits on for what a state that it takes over has settled': keeps('adoptState', 'election'),
-    'remembers what it has queued when a state settles it': keeps(
+    'waits on for what a state that it takes over has settled': skipsUpdate(
+      'adoptState',
+      'election',
+    ),
+    'remembers what it has queued when a state settles it': skipsUpdate(
       'adoptState',
       'proposer',
       'highestRequested',
@@ -143,7 +146,7 @@ const pendingRequests = [
   ...mutationGroup(
     { ...STUCK, clauses: [ANSWERED_VIA_ANY, QUIESCENT, ELECTS], options: { hosts: 3, compatible } },
     {
-      'passes no requests on': silent('startEpoch suspect'),
+      'passes no requests on': dropsSent('startEpoch suspect'),
       'tells only the leader of a request that waits too long': forwardsOnlyToLeader,
     },
   ),
@@ -173,19 +176,19 @@ const pendingRequests = [
 
 const heartbeats = [
   ...mutationGroup(STUCK, {
-    'sends no heartbeats': never('sendHeartbeat'),
-    'keeps its suspicions to itself': sends('sendHeartbeat', (msg) => ({
+    'sends no heartbeats': disables('sendHeartbeat'),
+    'keeps its suspicions to itself': editsSent('sendHeartbeat', (msg) => ({
       ...msg,
       suspicious: false,
     })),
-    'pays no heed to heartbeats': does('onHeartbeat', (_, state) => ({ state, sends: [] })),
+    'pays no heed to heartbeats': editsStep('onHeartbeat', (_, state) => ({ state, sends: [] })),
   }),
   ...mutationGroup(withCampaign(STUCK, { compatible }), {
-    'tells its news again and again': keeps('sendHeartbeat', 'acceptor'),
-    'always has news': allows('sendHeartbeat', () => true),
+    'tells its news again and again': skipsUpdate('sendHeartbeat', 'acceptor'),
+    'always has news': editsGuard('sendHeartbeat', () => true),
   }),
   ...mutationGroup(killedBy('R15 R17', { compatible, settings: { durable: true } }), {
-    'notes as its own checkpoint how far it has executed': leaves(
+    'notes as its own checkpoint how far it has executed': editsState(
       'sendHeartbeat',
       ({ acceptor, constants, executor }) => ({
         acceptor: recordCheckpoint(acceptor, constants.index, executor.operationsComplete),
@@ -197,20 +200,20 @@ const heartbeats = [
 const retries = mutationGroup(
   { ...STUCK, clauses: [CAUGHT_UP, ANSWERED_VIA_ANY] },
   {
-    'never tries again': never('repeat1a repeat2a requestVotes requestSnapshot'),
-    'never asks for a state': never('requestSnapshot'),
+    'never tries again': disables('repeat1a repeat2a requestVotes requestSnapshot'),
+    'never asks for a state': disables('requestSnapshot'),
   },
 );
 
 /** Mutations of the range of operations for which votes are counted. */
 const tallyWindow = [
   ...mutationGroup(killedBy('R30', CATCHING_UP), {
-    'counts votes for one operation too many': asIf('learn', (r) =>
+    'counts votes for one operation too many': misreadsState('learn', (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength + 0.5 })),
     ),
   }),
   ...mutationGroup(withCampaign(STUCK, { compatible }), {
-    'counts no votes for what comes next': allows(
+    'counts no votes for what comes next': editsGuard(
       'learn',
       ({ executor }, packet, isEnabled) =>
         isEnabled
@@ -246,13 +249,13 @@ const overflows = [
   ...COUNTER_ACTIONS.flatMap(([actions, settings]) =>
     overflowMutation(
       actions,
-      asIf(actions, (r) => withParameters(r, () => UNBOUNDED)),
+      misreadsState(actions, (r) => withParameters(r, () => UNBOUNDED)),
       settings,
     ),
   ),
   ...overflowMutation(
     'the view after a restart',
-    restarts(({ election }, { constants, proposer }) => ({
+    editsRestart(({ election }, { constants, proposer }) => ({
       election: {
         ...election,
         view:

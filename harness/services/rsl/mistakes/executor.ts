@@ -3,12 +3,12 @@ import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, CachedReply, Message, ReplyCache } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  asIf,
-  does,
-  keeps,
-  leaves,
-  sends,
-  silent,
+  dropsSent,
+  editsSent,
+  editsState,
+  editsStep,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   CAUGHT_UP,
@@ -28,7 +28,7 @@ const SMALL_CACHE = { compatible, settings: { application: 'counter', cachedByte
 
 /** Alters the decided batch before it is executed. */
 const mutateBatch = (change: (batch: Batch) => Batch): RslChange =>
-  asIf('execute', ({ executor }) => ({
+  misreadsState('execute', ({ executor }) => ({
     executor: {
       ...executor,
       decided: executor.decided && { ...executor.decided, batch: change(executor.decided.batch) },
@@ -37,7 +37,7 @@ const mutateBatch = (change: (batch: Batch) => Batch): RslChange =>
 
 /** Evicts matching cached replies of the batch's clients, just before the batch is executed. */
 const evictBeforeExecute = (isEvicted: (reply: CachedReply) => boolean): RslChange =>
-  asIf('execute', ({ executor }) => {
+  misreadsState('execute', ({ executor }) => {
     const batch = executor.decided?.batch ?? [];
     const remaining = [...executor.replyCache].filter(
       ([client, reply]) => !isEvicted(reply) || !batch.some((each) => each.client === client),
@@ -55,7 +55,7 @@ const execution = [
       },
     },
     {
-      'notes the ballot in which it has executed last, not the highest': leaves(
+      'notes the ballot in which it has executed last, not the highest': editsState(
         'execute',
         ({ executor }, before) => ({
           executor: {
@@ -72,18 +72,18 @@ const execution = [
   ...mutationGroup(killedBy('R22'), {
     'executes only the first request of a batch': mutateBatch((batch) => batch.slice(0, 1)),
     'executes requests again': evictBeforeExecute(() => true),
-    'does not keep what the application has become': keeps('execute', 'executor', 'app'),
-    'counts two operations for one': leaves('execute', ({ executor }) => ({
+    'does not keep what the application has become': skipsUpdate('execute', 'executor', 'app'),
+    'counts two operations for one': editsState('execute', ({ executor }) => ({
       executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
     })),
-    'does not note in which ballots it has executed': keeps(
+    'does not note in which ballots it has executed': skipsUpdate(
       'execute',
       'executor',
       'maxBallotReflected',
     ),
   }),
   ...mutationGroup(killedBy('R22 R24'), {
-    'keeps a decision when it has executed it': keeps('execute', 'executor', 'decided'),
+    'keeps a decision when it has executed it': skipsUpdate('execute', 'executor', 'decided'),
   }),
 ];
 
@@ -94,7 +94,7 @@ const mutateCache = (
     before: ReplyCache,
   ) => Iterable<readonly [string, CachedReply]>,
 ): RslChange =>
-  leaves('execute', ({ executor }, before) => ({
+  editsState('execute', ({ executor }, before) => ({
     executor: {
       ...executor,
       replyCache: new Map(change([...executor.replyCache], before.executor.replyCache)),
@@ -102,7 +102,7 @@ const mutateCache = (
   }));
 
 const mutateCacheLimits = (change: Parameters<typeof withParameters>[1]): RslChange =>
-  asIf('execute', (r) => withParameters(r, change));
+  misreadsState('execute', (r) => withParameters(r, change));
 
 const TWO_CLIENTS = { compatible, settings: { cachedReplies: 2 } };
 
@@ -161,13 +161,13 @@ const mutateReply = (
   names: string,
   change: (reply: Reply, before: Replica, request: Message | undefined) => object,
 ): RslChange =>
-  sends(names, (msg, before, packet) =>
+  editsSent(names, (msg, before, packet) =>
     msg.type === 'reply' ? { ...msg, ...change(msg, before, packet?.msg) } : msg,
   );
 
 const replies = [
   ...mutationGroup(WRONG_REPLY, {
-    'tells the client of the first request of a batch what others are answered': does(
+    'tells the client of the first request of a batch what others are answered': editsStep(
       'execute',
       ({ state, sends: sent }, { executor }) => {
         const [first] = executor.decided?.batch ?? [];
@@ -187,19 +187,22 @@ const replies = [
       'answerFromCache',
       (_, { executor }) => [...executor.replyCache.values()][0] ?? {},
     ),
-    'answers before anything is executed': does('receiveRequest', ({ state }, before, packet) => ({
-      state,
-      sends:
-        packet?.msg.type === 'request'
-          ? [
-              {
-                src: before.constants.me,
-                dst: packet.src,
-                msg: { type: 'reply', seqno: packet.msg.seqno, reply: '' },
-              },
-            ]
-          : [],
-    })),
+    'answers before anything is executed': editsStep(
+      'receiveRequest',
+      ({ state }, before, packet) => ({
+        state,
+        sends:
+          packet?.msg.type === 'request'
+            ? [
+                {
+                  src: before.constants.me,
+                  dst: packet.src,
+                  msg: { type: 'reply', seqno: packet.msg.seqno, reply: '' },
+                },
+              ]
+            : [],
+      }),
+    ),
   }),
   ...mutationGroup(withCampaign(WRONG_REPLY, SMALL_CACHE), {
     'tells a wrong length of a reply that it does not keep': mutateReply(
@@ -210,21 +213,21 @@ const replies = [
   ...mutationGroup(
     { ...STUCK, clauses: [CAUGHT_UP], options: { compatible } },
     {
-      'does not answer repeated requests': silent('answerFromCache'),
+      'does not answer repeated requests': dropsSent('answerFromCache'),
     },
   ),
   ...mutationGroup(killedBy('R32'), {
-    'answers for the proposals of others': asIf('execute', ({ constants, executor }) => ({
+    'answers for the proposals of others': misreadsState('execute', ({ constants, executor }) => ({
       constants: { ...constants, index: executor.decided?.ballot.proposer ?? constants.index },
     })),
-    'leaves all answers to others': silent('execute'),
-    'answers the first request of a batch only': does('execute', ({ state, sends: sent }) => ({
+    'leaves all answers to others': dropsSent('execute'),
+    'answers the first request of a batch only': editsStep('execute', ({ state, sends: sent }) => ({
       state,
       sends: sent.slice(0, 1),
     })),
   }),
   ...mutationGroup(killedBy('R32', { hosts: 3, compatible: true }), {
-    'answers for its own proposals only, in the original as well': does(
+    'answers for its own proposals only, in the original as well': editsStep(
       'execute',
       ({ state, sends: sent }, { constants, executor }) => ({
         state,

@@ -9,13 +9,13 @@ import type { MemberConfiguration } from '../../../../protocol/rsl/messages.ts';
 import { hasPromiseQuorum } from '../../../../protocol/rsl/proposer.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  allows,
-  asIf,
   both,
-  keeps,
-  lacks,
-  leaves,
-  never,
+  disables,
+  dropsClause,
+  editsGuard,
+  editsState,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import { REJOINS } from '../rejoining.ts';
 import { PROPOSE } from '../voteRouting.ts';
@@ -37,7 +37,7 @@ const membersAsIf = (
   names: string,
   change: (known: readonly MemberConfiguration[], r: Replica) => readonly MemberConfiguration[],
 ): RslChange =>
-  asIf(names, (r) => {
+  misreadsState(names, (r) => {
     const { configurations } = r.executor;
     return {
       executor: { ...r.executor, configurations: configurations && change(configurations, r) },
@@ -49,7 +49,7 @@ export const countsAnyReplica = (
   quorumOf: (voters: MemberConfiguration | undefined) => number | undefined,
   names = QUORUM_ACTIONS,
 ): RslChange =>
-  asIf(names, ({ executor, constants }) => {
+  misreadsState(names, ({ executor, constants }) => {
     const quorum = executor.configurations && quorumOf(executor.configurations.at(-1));
     if (quorum === undefined) return {};
     return {
@@ -62,7 +62,7 @@ export const countsAnyReplica = (
 const mutateConfiguration = (
   change: (changed: MemberConfiguration, before: Replica) => object,
 ): RslChange =>
-  leaves('execute', ({ executor }, before) => {
+  editsState('execute', ({ executor }, before) => {
     const { configurations } = executor;
     const last = configurations?.at(-1);
     if (last === undefined || last === before.executor.configurations?.at(-1)) return {};
@@ -74,7 +74,7 @@ export const membership = [
   ...mutationGroup(
     { refusedBy: 'liveness', clauses: [REJOINS], options: CHANGING_MEMBERS },
     {
-      'members: ignores the replicas that joined while it was away': allows(
+      'members: ignores the replicas that joined while it was away': editsGuard(
         'onHeartbeat adoptState receiveDecisions',
         (r, packet, isEnabled) => isEnabled && acceptsFrom(r, packet?.src ?? ''),
       ),
@@ -82,10 +82,10 @@ export const membership = [
   ),
   ...mutationGroup(killedBy('R5 R15 R24 R29 R34 R35', UNSTABLE_MEMBERSHIP), {
     'members: the old quorum counts too long, since a leader goes by where it is': both(
-      never('leadAnew'),
+      disables('leadAnew'),
       both(
-        lacks(PROPOSE, 'a quorum has promised'),
-        allows(
+        dropsClause(PROPOSE, 'a quorum has promised'),
+        editsGuard(
           PROPOSE,
           (r, _, isEnabled) => isEnabled && hasPromiseQuorum(r, r.executor.operationsComplete),
         ),
@@ -124,7 +124,7 @@ export const membership = [
           from: Math.min(each.from, executor.operationsComplete),
         })),
     ),
-    'members: what was told of the members is not taken over': keeps(
+    'members: what was told of the members is not taken over': skipsUpdate(
       'adoptState',
       'executor',
       'configurations',

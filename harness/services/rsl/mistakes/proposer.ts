@@ -4,17 +4,17 @@ import { compareBallots } from '../../../../protocol/rsl/ballot.ts';
 import type { Batch, Message, Promise1b, Vote } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  allows,
-  asIf,
   both,
   changes,
-  keeps,
-  lacks,
-  leaves,
+  disables,
+  dropsClause,
+  editsGuard,
+  editsSent,
+  editsState,
   misreads,
-  never,
-  sends,
-  takenAsIf,
+  misreadsState,
+  skipsUpdate,
+  stepMisreadsState,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import { hasLaterVote } from '../goals.ts';
 import { PROPOSE } from '../voteRouting.ts';
@@ -33,7 +33,7 @@ const proposerWith = (
   names: string,
   change: (after: Replica['proposer'], before: Replica) => object,
 ): RslChange =>
-  leaves(names, ({ proposer }, before) => ({
+  editsState(names, ({ proposer }, before) => ({
     proposer: { ...proposer, ...change(proposer, before) },
   }));
 
@@ -68,7 +68,7 @@ export const proposes = (value: (r: Replica) => Batch | undefined): RslChange =>
 const adopts = (
   choose: (withVote: readonly (readonly [string, Promise1b])[]) => number,
 ): RslChange =>
-  takenAsIf('proposeVoted', ({ proposer }) => {
+  stepMisreadsState('proposeVoted', ({ proposer }) => {
     const { received1bs, nextOperation } = proposer;
     const withVote = [...received1bs].filter(([, { votes }]) => votes.has(nextOperation));
     const chosen = withVote.at(choose(withVote));
@@ -79,19 +79,20 @@ const INVENTED: Batch = [{ client: 'client9', seqno: 9, request: 'x' }];
 
 const leadershipMutations = [
   ...mutationGroup(killedBy('R5'), {
-    'proposes when one fewer than a quorum has promised': asIf(`startPhase2 ${PROPOSE}`, (r) =>
-      withQuorum(r, (quorum) => quorum - 1),
+    'proposes when one fewer than a quorum has promised': misreadsState(
+      `startPhase2 ${PROPOSE}`,
+      (r) => withQuorum(r, (quorum) => quorum - 1),
     ),
   }),
   ...mutationGroup(killedBy('R21'), {
-    'counts the promises of an earlier ballot of its own': keeps(
+    'counts the promises of an earlier ballot of its own': skipsUpdate(
       'startPhase1',
       'proposer',
       'received1bs',
     ),
     'counts a promise that comes twice as two': both(
-      lacks('collectPromise', 'it is the first promise from its sender'),
-      leaves('collectPromise', ({ proposer }, before, packet) => {
+      dropsClause('collectPromise', 'it is the first promise from its sender'),
+      editsState('collectPromise', ({ proposer }, before, packet) => {
         const { received1bs } = before.proposer;
         const src = packet?.src ?? '';
         const promise = packet && proposer.received1bs.get(packet.src);
@@ -102,14 +103,17 @@ const leadershipMutations = [
     ),
   }),
   ...mutationGroup(killedBy('R16'), {
-    'does not truncate its log as those who promise have': keeps('collectPromise', 'acceptor'),
+    'does not truncate its log as those who promise have': skipsUpdate(
+      'collectPromise',
+      'acceptor',
+    ),
   }),
   ...mutationGroup(
     withCampaign(STUCK, { hosts: 3, compatible: false, settings: { viewTimeout: 25 } }),
     {
       'goes on leading when its view is over': both(
-        keeps('changeView onHeartbeat', 'proposer', 'phase', 'requestQueue'),
-        lacks(PROPOSE, 'its view is the current view'),
+        skipsUpdate('changeView onHeartbeat', 'proposer', 'phase', 'requestQueue'),
+        dropsClause(PROPOSE, 'its view is the current view'),
       ),
     },
   ),
@@ -138,7 +142,7 @@ const proposalMutations = [
   ...mutationGroup(killedBy('R5 R34'), {
     'begins at the first operation, whatever promises are silent about': both(
       startsPhase2At(() => 0),
-      lacks(PROPOSE, 'every promise covers the operation'),
+      dropsClause(PROPOSE, 'every promise covers the operation'),
     ),
     'begins at the first operation': startsPhase2At(() => 0),
     // Such a leader may be unable to propose anything, though no reply is ever wrong.
@@ -157,27 +161,27 @@ const proposalMutations = [
     })),
   }),
   ...mutationGroup(killedBy('R15'), {
-    'proposes one operation beyond the window': asIf(PROPOSE, (r) =>
+    'proposes one operation beyond the window': misreadsState(PROPOSE, (r) =>
       withParameters(r, ({ maxLogLength }) => ({ maxLogLength: maxLogLength + 1 })),
     ),
   }),
   ...mutationGroup(killedBy('R3 R4 R5'), {
-    'proposes twice for an operation': keeps(PROPOSE, 'proposer', 'nextOperation'),
-    'proposes again, this time nothing': sends('repeat2a', (msg) =>
+    'proposes twice for an operation': skipsUpdate(PROPOSE, 'proposer', 'nextOperation'),
+    'proposes again, this time nothing': editsSent('repeat2a', (msg) =>
       msg.type === '2a' ? { ...msg, batch: [] } : msg,
     ),
-    'proposes again in a new ballot what it proposed in an old one': keeps(
+    'proposes again in a new ballot what it proposed in an old one': skipsUpdate(
       'startPhase1 changeView onHeartbeat',
       'proposer',
       'proposed',
     ),
   }),
   ...mutationGroup(killedBy('R18'), {
-    'asks again for promises, of the next ballot': sends('repeat1a', (msg) =>
+    'asks again for promises, of the next ballot': editsSent('repeat1a', (msg) =>
       msg.type === '1a' ? { ...msg, ballot: { ...msg.ballot, seqno: msg.ballot.seqno + 1 } } : msg,
     ),
   }),
-  ...mutationGroup(STUCK, { 'waits for a full batch': never('startBatchTimer') }),
+  ...mutationGroup(STUCK, { 'waits for a full batch': disables('startBatchTimer') }),
   ...mutationGroup(
     withCampaign(STUCK, {
       hosts: 4,
@@ -186,8 +190,8 @@ const proposalMutations = [
     }),
     {
       'never fills a gap': both(
-        never('fillGap'),
-        allows('proposeBatch', (r, _, isEnabled) => isEnabled && !hasLaterVote(r)),
+        disables('fillGap'),
+        editsGuard('proposeBatch', (r, _, isEnabled) => isEnabled && !hasLaterVote(r)),
       ),
     },
   ),
@@ -197,7 +201,7 @@ const compatible = false;
 const FEW_BYTES = { compatible, settings: { batchBytes: 20 } };
 
 const batchAsIf = (change: Parameters<typeof withParameters>[1]): RslChange =>
-  asIf('proposeBatch', (r) => withParameters(r, change));
+  misreadsState('proposeBatch', (r) => withParameters(r, change));
 
 const batchMutations = [
   ...mutationGroup(killedBy(['R30', ...STUCK.clauses]), {
@@ -209,7 +213,7 @@ const batchMutations = [
     'batch: may have any number of bytes': batchAsIf(() => ({
       maxBatchBytes: Number.POSITIVE_INFINITY,
     })),
-    'batch: has the request that is too much': asIf('proposeBatch', (r) =>
+    'batch: has the request that is too much': misreadsState('proposeBatch', (r) =>
       withParameters(r, ({ maxBatchBytes }) => ({
         maxBatchBytes:
           maxBatchBytes + Math.max(...r.proposer.requestQueue.map((each) => each.request.length)),
@@ -230,7 +234,7 @@ const batchMutations = [
   ...mutationGroup(
     withCampaign(STUCK, { compatible, settings: { application: 'counter', batchBytes: 7 } }),
     {
-      'batch: never has a request that is too long alone': allows(
+      'batch: never has a request that is too long alone': editsGuard(
         'proposeBatch',
         ({ proposer, constants }, _, isEnabled) =>
           isEnabled
@@ -247,7 +251,7 @@ const queueMutations = mutationGroup(killedBy('R27'), {
   'queues a request as its own': misreads('receiveRequest', (_, { constants }) => ({
     src: constants.me,
   })),
-  'proposes a request under an invented number': asIf('proposeBatch', ({ proposer }) => ({
+  'proposes a request under an invented number': misreadsState('proposeBatch', ({ proposer }) => ({
     proposer: {
       ...proposer,
       requestQueue: proposer.requestQueue.map((each) => ({ ...each, seqno: 99 })),

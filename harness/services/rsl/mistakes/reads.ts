@@ -1,7 +1,7 @@
 /** # Mutations that cause stale reads */
 import type { ReadRound, Reads } from '../../../../protocol/rsl/reads.ts';
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import { asIf, leaves } from '../../../simulation/mutation/protocolChanges.ts';
+import { editsState, misreadsState } from '../../../simulation/mutation/protocolChanges.ts';
 import { mutationGroup, type RslChange, STALE_READ, withQuorum } from './builders.ts';
 import { countsAnyReplica } from './membership.ts';
 
@@ -31,7 +31,7 @@ const roundWith = (
   names: string,
   change: (round: ReadRound, reads: Reads, executed: number) => Partial<ReadRound>,
 ): RslChange =>
-  leaves(names, ({ reads, executor }) => {
+  editsState(names, ({ reads, executor }) => {
     const { round } = reads;
     if (round === undefined) return {};
     const changed = { ...round, ...change(round, reads, executor.operationsComplete) };
@@ -40,7 +40,7 @@ const roundWith = (
 
 export const reads = [
   ...mutationGroup(staleRead, {
-    'answers reads when one fewer than a quorum has confirmed': asIf('answerReads', (r) =>
+    'answers reads when one fewer than a quorum has confirmed': misreadsState('answerReads', (r) =>
       withQuorum(r, (quorum) => quorum - 1),
     ),
     'answers reads from before the last write': roundWith(
@@ -49,7 +49,7 @@ export const reads = [
         operation: executed,
       }),
     ),
-    'answers reads that came after members had confirmed': leaves(
+    'answers reads that came after members had confirmed': editsState(
       'receiveRead',
       ({ reads: current }) => {
         const { round, waiting, rounds } = current;

@@ -3,11 +3,11 @@ import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import {
-  keeps,
-  leaves,
-  never,
-  restarts,
-  sends,
+  disables,
+  editsRestart,
+  editsSent,
+  editsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   DECLARED,
@@ -21,22 +21,25 @@ import {
 const mutateSupply = (
   change: (state: Message & { type: 'appStateSupply' }, request: Message | undefined) => object,
 ): RslChange =>
-  sends('supplyState', (msg, _, packet) =>
+  editsSent('supplyState', (msg, _, packet) =>
     msg.type === 'appStateSupply' ? { ...msg, ...change(msg, packet?.msg) } : msg,
   );
 
 const transfers = [
   ...mutationGroup(killedBy('R22 R24'), {
-    'adopts a state and keeps its own decision': keeps('adoptState', 'executor', 'decided'),
-    'adopts a state and keeps its own replies': keeps('adoptState', 'executor', 'replyCache'),
-    'adopts a state and keeps its own ballot': keeps(
+    'adopts a state and keeps its own decision': skipsUpdate('adoptState', 'executor', 'decided'),
+    'adopts a state and keeps its own replies': skipsUpdate('adoptState', 'executor', 'replyCache'),
+    'adopts a state and keeps its own ballot': skipsUpdate(
       'adoptState',
       'executor',
       'maxBallotReflected',
     ),
-    'adopts a state as if it were one operation further': leaves('adoptState', ({ executor }) => ({
-      executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
-    })),
+    'adopts a state as if it were one operation further': editsState(
+      'adoptState',
+      ({ executor }) => ({
+        executor: { ...executor, operationsComplete: executor.operationsComplete + 1 },
+      }),
+    ),
     'supplies its state as if it were one operation further': mutateSupply(({ operation }) => ({
       operation: operation + 1,
     })),
@@ -50,10 +53,12 @@ const transfers = [
 ];
 
 const acceptorAfterRestart = (change: Partial<Replica['acceptor']>): RslChange =>
-  restarts(({ acceptor }) => ({ acceptor: { ...acceptor, ...change } }));
+  editsRestart(({ acceptor }) => ({ acceptor: { ...acceptor, ...change } }));
 
 const executorAfterRestart = (change: (executor: Replica['executor']) => object): RslChange =>
-  restarts(({ executor }, before) => ({ executor: { ...executor, ...change(before.executor) } }));
+  editsRestart(({ executor }, before) => ({
+    executor: { ...executor, ...change(before.executor) },
+  }));
 
 const DURABLE = { settings: { durable: true } };
 
@@ -66,10 +71,12 @@ const restartMutations = [
     }),
   }),
   ...mutationGroup(killedBy(['R4', 'R18', 'R19', 'R20', DECLARED], DURABLE), {
-    'restart: a proposer forgets which ballots it has led': restarts(({ proposer, constants }) => ({
-      proposer: { ...proposer, maxBallotSent1a: { seqno: 0, proposer: constants.index } },
-    })),
-    'restart: a proposer goes on with its ballot from the first operation': restarts(
+    'restart: a proposer forgets which ballots it has led': editsRestart(
+      ({ proposer, constants }) => ({
+        proposer: { ...proposer, maxBallotSent1a: { seqno: 0, proposer: constants.index } },
+      }),
+    ),
+    'restart: a proposer goes on with its ballot from the first operation': editsRestart(
       ({ proposer }, { proposer: { phase, received1bs } }) => ({
         proposer: { ...proposer, phase, received1bs },
       }),
@@ -94,7 +101,7 @@ const restartMutations = [
 ];
 
 const reportsCheckpoint = (checkpoint: (executor: Replica['executor']) => number): RslChange =>
-  sends('sendHeartbeat', (msg, { executor }) => ({ ...msg, checkpoint: checkpoint(executor) }));
+  editsSent('sendHeartbeat', (msg, { executor }) => ({ ...msg, checkpoint: checkpoint(executor) }));
 
 const checkpoints = [
   ...mutationGroup(killedBy('R17', DURABLE), {
@@ -107,7 +114,7 @@ const checkpoints = [
     ),
   }),
   ...mutationGroup(killedBy('R22', DURABLE), {
-    'writes down its state with the replies of the checkpoint before': leaves(
+    'writes down its state with the replies of the checkpoint before': editsState(
       'takeCheckpoint',
       ({ executor }, before) => ({
         executor: {
@@ -121,7 +128,7 @@ const checkpoints = [
     ),
   }),
   ...mutationGroup(withCampaign(STUCK, DURABLE), {
-    'never takes a checkpoint': never('takeCheckpoint'),
+    'never takes a checkpoint': disables('takeCheckpoint'),
   }),
 ];
 

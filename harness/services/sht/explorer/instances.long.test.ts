@@ -7,7 +7,7 @@ import {
   summary,
   systemReportJson,
 } from '../../../search/explorer/results/systemReport.ts';
-import { allows, restarts } from '../../../simulation/mutation/protocolChanges.ts';
+import { editsGuard, editsRestart } from '../../../simulation/mutation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
 import { parametersOf, type ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';
@@ -70,7 +70,7 @@ describe('keys eventually arrive', () => {
 
   test('but not without resending', () => {
     const correct = refinementOf(instanceNamed('lossy'));
-    const mutated = { ...correct, protocol: allows('resend', () => false)(correct.protocol) };
+    const mutated = { ...correct, protocol: editsGuard('resend', () => false)(correct.protocol) };
     const explored = exploreInstance(shtInstance(instanceNamed('lossy'), { refinement: mutated }));
     expect(explored.found.counterexample).toBeUndefined();
     expect(explored.liveness?.holds).toBe(false);
@@ -83,7 +83,7 @@ describe('keys eventually arrive', () => {
 
   test('but not if repeated restarts prevent resending', () => {
     const correct = refinementOf(instanceNamed('lossy'));
-    const forgetful = restarts(() => ({ noted: new Map() }))(correct.protocol);
+    const forgetful = editsRestart(() => ({ noted: new Map() }))(correct.protocol);
     const mutated = { ...correct, protocol: forgetful };
     const explored = exploreInstance(shtInstance(instanceNamed('lossy'), { refinement: mutated }));
     expect(explored.found.counterexample).toBeUndefined();

@@ -3,11 +3,11 @@ import { peerAt, sendTo } from '../../../../protocol/sht/host.ts';
 import { bytesOf, type Content, type Message } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import {
-  asIf,
-  does,
-  keeps,
+  editsSent,
+  editsStep,
   misreads,
-  sends,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   EXECUTED,
@@ -32,7 +32,7 @@ const servesAsIf = (
 
 /** Alters new answers, both in the packets sent and in the queue of unacknowledged messages. */
 const answersWith = (change: (answer: Content) => Content): ShtChange =>
-  does('serve', ({ state, sends: packets }, h, packet) => {
+  editsStep('serve', ({ state, sends: packets }, h, packet) => {
     const id = packet?.src ?? '';
     const last = lastSent(peerAt(h, id));
     const unacked = peerAt(state, id).unacked.map((msg) =>
@@ -75,10 +75,10 @@ const execution: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy([SPEC_STEP]), {
-    'serve: says that a set is done, and does not set': keeps('serve', 'table'),
+    'serve: says that a set is done, and does not set': skipsUpdate('serve', 'table'),
   }),
   ...mutationGroup(killedBy('S17', FEW_PEERS), {
-    'serve: takes any number from a client that may have been forgotten': asIf(
+    'serve: takes any number from a client that may have been forgotten': misreadsState(
       'serve',
       ({ forgotten, peers }, packet) =>
         forgotten > 0 && packet?.msg.type === 'ask' && !peers.has(packet.src)
@@ -95,7 +95,7 @@ const answers: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy('S10'), {
-    'serve: sends only the last answer': sends('serve', (msg) =>
+    'serve: sends only the last answer': editsSent('serve', (msg) =>
       msg.type === 'answer'
         ? { ...msg, seqno: msg.seqno + msg.contents.length - 1, contents: msg.contents.slice(-1) }
         : msg,
@@ -114,7 +114,7 @@ const answers: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S17'), {
-    'serve: gives a new answer to what it has accepted': does('serve', (step, h, packet) => {
+    'serve: gives a new answer to what it has accepted': editsStep('serve', (step, h, packet) => {
       const { accepted, unacked } = peerAt(h, packet?.src ?? '');
       const last = unacked.at(-1);
       if (packet?.msg.type !== 'ask' || packet.msg.seqno > accepted || !last) return step;

@@ -61,10 +61,7 @@ export const killedBy = (
 });
 
 /** Builds mutations that share an expected violation. */
-export const mutationGroup = (
-  expected: ExpectedShtViolation,
-  changes: Readonly<Record<string, ShtChange>>,
-): readonly ShtMutation[] => mutations(expected, changes);
+export const mutationGroup = mutations<Host, Message>;
 
 export const WRONG_REPLY = { refusedBy: 'B4', clauses: [EXECUTED] } as const;
 

@@ -2,15 +2,15 @@
 import type { SingleMessage } from '../../../../protocol/sht/messages.ts';
 import { lastSent, type Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import {
-  allows,
-  asIf,
-  does,
-  keeps,
-  leaves,
-  never,
-  restarts,
-  sends,
-  silent,
+  disables,
+  dropsSent,
+  editsGuard,
+  editsRestart,
+  editsSent,
+  editsState,
+  editsStep,
+  misreadsState,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   DURABLE,
@@ -54,10 +54,12 @@ const acceptMutations: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy(['S4', 'S24', SPEC_STEP], FREQUENT_MOVES), {
-    'accepts while another message is waiting': asIf('accept', () => ({ received: undefined })),
+    'accepts while another message is waiting': misreadsState('accept', () => ({
+      received: undefined,
+    })),
   }),
   ...mutationGroup(killedBy('S19', FREQUENT_MOVES), {
-    'acknowledges what it has not accepted': does('ignore', (step, h, packet) =>
+    'acknowledges what it has not accepted': editsStep('ignore', (step, h, packet) =>
       packet?.msg.type === 'single'
         ? {
             ...step,
@@ -71,7 +73,7 @@ const acceptMutations: readonly ShtMutation[] = [
           }
         : step,
     ),
-    'acknowledges the number after the one that it has accepted': sends('accept', (msg) =>
+    'acknowledges the number after the one that it has accepted': editsSent('accept', (msg) =>
       msg.type === 'ack' ? { ...msg, seqno: msg.seqno + 1 } : msg,
     ),
   }),
@@ -79,7 +81,7 @@ const acceptMutations: readonly ShtMutation[] = [
     'forgets what it has accepted when it answers': altersPeer(ANSWER_ACTIONS, () => ({
       accepted: 0,
     })),
-    'forgets all peers but the one that it hears': leaves('accept', ({ peers }, _, packet) => ({
+    'forgets all peers but the one that it hears': editsState('accept', ({ peers }, _, packet) => ({
       peers: new Map([...peers].filter(([id]) => id === packet?.src)),
     })),
   }),
@@ -92,7 +94,7 @@ const acceptMutations: readonly ShtMutation[] = [
   ...mutationGroup(
     killedBy(['S20', 'S23', 'S24', 'S27', SPEC_STEP], { compatible: false, hosts: 2 }),
     {
-      'processes a message and leaves it waiting': keeps(PROCESSING_ACTIONS, 'received'),
+      'processes a message and leaves it waiting': skipsUpdate(PROCESSING_ACTIONS, 'received'),
     },
   ),
   ...mutationGroup(
@@ -137,15 +139,15 @@ const sendMutations: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S17'), {
-    'forgets a client that it has answered': leaves('get', ({ peers }, { received }) => ({
+    'forgets a client that it has answered': editsState('get', ({ peers }, { received }) => ({
       peers: new Map([...peers].filter(([id]) => id !== received?.src)),
     })),
   }),
   ...mutationGroup(killedBy('S10', FREQUENT_MOVES), {
-    'keeps what it does not send': silent('get redirect delegate'),
+    'keeps what it does not send': dropsSent('get redirect delegate'),
   }),
   ...mutationGroup(killedBy('S10'), {
-    'sends under another number than it keeps': sends(ANSWER_ACTIONS, (msg) => ({
+    'sends under another number than it keeps': editsSent(ANSWER_ACTIONS, (msg) => ({
       ...(msg as SingleMessage),
       seqno: 99,
     })),
@@ -180,7 +182,7 @@ const sendMutations: readonly ShtMutation[] = [
     'says that messages are for others': resends('resend', (msg) => ({ ...msg, dst: 'mallory' })),
   }),
   ...mutationGroup(killedBy('S22', FREQUENT_MOVES), {
-    'notes what it has not sent': leaves('resend', (after) => ({
+    'notes what it has not sent': editsState('resend', (after) => ({
       noted: new Map(
         [...after.noted].map(([id]) => {
           const peer = after.peers.get(id);
@@ -215,7 +217,7 @@ const ackMutations: readonly ShtMutation[] = [
     'forgets one message more than are acknowledged': keepsMore(-1),
   }),
   ...mutationGroup(killedBy('S19', FREQUENT_MOVES), {
-    'takes too much to be acknowledged': leaves('onAck', (after, h, packet) => {
+    'takes too much to be acknowledged': editsState('onAck', (after, h, packet) => {
       const id = packet?.src ?? '';
       const peer = after.peers.get(id);
       return peer?.unacked.length === 0 && isHost(h, id)
@@ -227,10 +229,10 @@ const ackMutations: readonly ShtMutation[] = [
 
 const evictionMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S17', FEW_PEERS), {
-    'forgets clients and the numbers that they have used': keeps('accept', 'forgotten'),
+    'forgets clients and the numbers that they have used': skipsUpdate('accept', 'forgotten'),
   }),
   ...mutationGroup(killedBy('S4 S17 S19', FEW_PEERS), {
-    'forgets other hosts as well as clients': leaves(
+    'forgets other hosts as well as clients': editsState(
       'accept',
       ({ peers, forgotten }, before, packet) =>
         forgotten === before.forgotten
@@ -246,29 +248,31 @@ const evictionMutations: readonly ShtMutation[] = [
 ];
 
 const resetsPeers = (overrides: Partial<Peer>): ShtChange =>
-  restarts(({ peers }) => ({
+  editsRestart(({ peers }) => ({
     peers: new Map([...peers].map(([id, peer]) => [id, { ...peer, ...overrides }])),
   }));
 
 const restartMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S7 S17', DURABLE), {
-    'restart: forgets every peer': restarts(() => ({ peers: new Map() })),
+    'restart: forgets every peer': editsRestart(() => ({ peers: new Map() })),
     'restart: forgets what it has accepted': resetsPeers({ accepted: 0 }),
     'restart: forgets what is unacknowledged': resetsPeers({ unacked: [], unackedBytes: 0 }),
-    'restart: counts its delegations anew': restarts(() => ({ numDelegations: 1 })),
+    'restart: counts its delegations anew': editsRestart(() => ({ numDelegations: 1 })),
   }),
   ...mutationGroup(killedBy('S24 S29', DURABLE), {
-    'restart: forgets the message that it has accepted': restarts(() => ({ received: undefined })),
+    'restart: forgets the message that it has accepted': editsRestart(() => ({
+      received: undefined,
+    })),
   }),
   ...mutationGroup(killedBy(['S1', 'S23', SPEC_STEP], DURABLE), {
-    'restart: forgets its orders': restarts(() => ({ orders: [] })),
-    'restart: forgets that it has handed its keys on': restarts(() => ({ delegationMap: [] })),
-    'restart: forgets its table': restarts(({ table }) => ({ table: table.within(1n, 0n) })),
+    'restart: forgets its orders': editsRestart(() => ({ orders: [] })),
+    'restart: forgets that it has handed its keys on': editsRestart(() => ({ delegationMap: [] })),
+    'restart: forgets its table': editsRestart(({ table }) => ({ table: table.within(1n, 0n) })),
   }),
   ...mutationGroup(
     killedBy('S17', { ...FEW_PEERS, settings: { ...FEW_PEERS.settings, durable: true } }),
     {
-      'restart: forgets the numbers of forgotten clients': restarts(() => ({ forgotten: 0 })),
+      'restart: forgets the numbers of forgotten clients': editsRestart(() => ({ forgotten: 0 })),
     },
   ),
 ];
@@ -276,23 +280,25 @@ const restartMutations: readonly ShtMutation[] = [
 /** Safe protocols that make no progress. */
 export const liveness: readonly ShtMutation[] = [
   ...mutationGroup(STUCK, {
-    'sends nothing again': never('resend'),
-    'notes nothing of what it should send again': leaves('resend', () => ({ noted: new Map() })),
-    'does not acknowledge again': does('acceptAgain', ({ state, sends: packets }) => ({
+    'sends nothing again': disables('resend'),
+    'notes nothing of what it should send again': editsState('resend', () => ({
+      noted: new Map(),
+    })),
+    'does not acknowledge again': editsStep('acceptAgain', ({ state, sends: packets }) => ({
       state,
       sends: packets.filter(({ msg }) => msg.type !== 'ack'),
     })),
     'resends only the first delegations to a full host': usesParameters('resend', () => ({
       resendsAll: false,
     })),
-    'hears no acknowledgement': never('onAck'),
-    'keeps for ever what it can do nothing with': never('discard'),
+    'hears no acknowledgement': disables('onAck'),
+    'keeps for ever what it can do nothing with': disables('discard'),
   }),
   ...mutationGroup(
     { ...STUCK, options: FREQUENT_MOVES },
     {
-      'never carries an order out': never('delegate'),
-      'carries orders out only while nothing was sent to their recipients': allows(
+      'never carries an order out': disables('delegate'),
+      'carries orders out only while nothing was sent to their recipients': editsGuard(
         'delegate',
         (h, _, isEnabled) =>
           isEnabled

@@ -9,12 +9,12 @@ import { KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/messages.ts';
 import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
 import {
-  allows,
   both,
-  does,
-  keeps,
-  lacks,
-  leaves,
+  dropsClause,
+  editsGuard,
+  editsState,
+  editsStep,
+  skipsUpdate,
 } from '../../../simulation/mutation/protocolChanges.ts';
 import {
   FREQUENT_MOVES,
@@ -71,7 +71,7 @@ const commandMutations: readonly ShtMutation[] = [
     settings: { delegationKeys: 2 },
   }),
   ...mutationGroup(killedBy(['S4', 'S18', SPEC_STEP]), {
-    'looks only at the first key of what it gives': allows('shard', (h, _, isEnabled) => {
+    'looks only at the first key of what it gives': editsGuard('shard', (h, _, isEnabled) => {
       const { range, recipient } = pendingContent(h, 'shard') ?? { range: { low: 0n, high: 0n } };
       return (
         isEnabled
@@ -113,7 +113,7 @@ const commandMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S15 S18 S28'), {
     'takes a range from a key to itself for one with keys': both(
       ignores('the range is empty'),
-      leaves('delegate', (after, h) => {
+      editsState('delegate', (after, h) => {
         const { place: index, order } = executedCommand(h, after) ?? {};
         if (order === undefined || after.orders.length === h.orders.length) return {};
         const { high } = order.range;
@@ -123,7 +123,7 @@ const commandMutations: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy('S23'), {
-    'forgets orders': leaves('set', () => ({ orders: [] })),
+    'forgets orders': editsState('set', () => ({ orders: [] })),
   }),
 ];
 
@@ -131,7 +131,7 @@ const commandMutations: readonly ShtMutation[] = [
 const altersRemainder = (
   change: (rest: ShardCommand, order: ShardCommand) => Partial<ShardCommand['range']>,
 ): ShtChange =>
-  leaves('delegate', (after, h) => {
+  editsState('delegate', (after, h) => {
     const { place: index, order } = executedCommand(h, after) ?? {};
     const rest = after.orders[index ?? -1];
     if (order === undefined || index === undefined || rest?.range.high !== order.range.high) {
@@ -143,7 +143,7 @@ const altersRemainder = (
 
 const delegationMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S4'), {
-    'loses a piece on the way': does(MOVE_ACTIONS, ({ state }, { peers }) => ({
+    'loses a piece on the way': editsStep(MOVE_ACTIONS, ({ state }, { peers }) => ({
       state: { ...state, peers },
       sends: [],
     })),
@@ -164,13 +164,13 @@ const delegationMutations: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy(['S4', 'S23', SPEC_STEP]), {
-    'still has what it hands on': keeps(MOVE_ACTIONS, 'delegationMap'),
+    'still has what it hands on': skipsUpdate(MOVE_ACTIONS, 'delegationMap'),
   }),
   ...mutationGroup(killedBy('S5'), {
-    'still stores what it hands on': keeps(MOVE_ACTIONS, 'table'),
+    'still stores what it hands on': skipsUpdate(MOVE_ACTIONS, 'table'),
   }),
   ...mutationGroup(killedBy(['S4', 'S23', SPEC_STEP], FREQUENT_MOVES), {
-    'takes a piece for all of the range': leaves('delegate', (after, h) => {
+    'takes a piece for all of the range': editsState('delegate', (after, h) => {
       const { range, recipient } = executedCommand(h, after)?.order ?? {};
       return range === undefined || recipient === undefined
         ? {}
@@ -204,12 +204,12 @@ const delegationMutations: readonly ShtMutation[] = [
     'does not note how far it is with an order': altersRemainder((_, { range }) => range),
   }),
   ...mutationGroup(killedBy('S18 S23', DEFAULT_MODE), {
-    'carries an order out again': leaves('delegate', (after, { orders }) =>
+    'carries an order out again': editsState('delegate', (after, { orders }) =>
       after.orders.length < orders.length ? { orders } : {},
     ),
   }),
   ...mutationGroup(killedBy('S18 S23', QUEUED_COMMANDS), {
-    'notes how far it is with an order at another': leaves('delegate', (after, { orders }) => {
+    'notes how far it is with an order at another': editsState('delegate', (after, { orders }) => {
       const changedIndex = orders.findIndex((order, index) => after.orders[index] !== order);
       const rest = after.orders[changedIndex];
       return changedIndex > 0 && rest !== undefined && after.orders.length === orders.length
@@ -223,13 +223,13 @@ const delegationMutations: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S15 S24'), {
-    'does not count what it hands on': keeps(MOVE_ACTIONS, 'numDelegations'),
+    'does not count what it hands on': skipsUpdate(MOVE_ACTIONS, 'numDelegations'),
   }),
 ];
 
 const adoptionMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy(['S4', 'S5', SPEC_STEP]), {
-    'adopts keys from strangers': lacks('adopt', 'the sender is a host'),
+    'adopts keys from strangers': dropsClause('adopt', 'the sender is a host'),
   }),
   ...mutationGroup(
     killedBy(['S29', SPEC_STEP], {
@@ -238,7 +238,7 @@ const adoptionMutations: readonly ShtMutation[] = [
       settings: { keys: 12, clients: 4 },
     }),
     {
-      'discards a delegation with more keys than it would hand on itself': leaves(
+      'discards a delegation with more keys than it would hand on itself': editsState(
         'adopt',
         (_, h) => {
           const { table } = pendingContent(h, 'delegate') ?? {};
@@ -249,20 +249,20 @@ const adoptionMutations: readonly ShtMutation[] = [
     },
   ),
   ...mutationGroup(killedBy(['S29', SPEC_STEP]), {
-    'adopts nothing': leaves('adopt', (_, h) => clearPending(h)),
-    'adopts keys and not their values': keeps('adopt', 'table'),
+    'adopts nothing': editsState('adopt', (_, h) => clearPending(h)),
+    'adopts keys and not their values': skipsUpdate('adopt', 'table'),
   }),
   ...mutationGroup(killedBy('S29'), {
-    'adopts values and not their keys': keeps('adopt', 'delegationMap'),
+    'adopts values and not their keys': skipsUpdate('adopt', 'delegationMap'),
     'adopts a key less': reassigns('adopt', ({ high }) => ({ high: high - 1n })),
   }),
   ...mutationGroup(killedBy('S15 S17'), {
-    'forgets how often it has moved keys when it adopts some': leaves('adopt', () => ({
+    'forgets how often it has moved keys when it adopts some': editsState('adopt', () => ({
       numDelegations: 1,
     })),
   }),
   ...mutationGroup(killedBy('S17'), {
-    'counts delegations backwards': leaves('set', () => ({ numDelegations: 1 })),
+    'counts delegations backwards': editsState('set', () => ({ numDelegations: 1 })),
   }),
 ];
 
@@ -279,18 +279,21 @@ const mapMutations: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S1 S15 S29'), {
-    'a map does not join ranges': leaves('adopt', ({ delegationMap }) => ({
+    'a map does not join ranges': editsState('adopt', ({ delegationMap }) => ({
       delegationMap: delegationMap.flatMap(({ low, owner }) => [
         { low, owner },
         ...(low === 0n ? [{ low: 1n, owner }] : []),
       ]),
     })),
-    'a map begins before all keys': leaves('adopt', ({ delegationMap: [first, ...others] }) => ({
-      delegationMap: [{ low: -1n, owner: first?.owner ?? '' }, ...others],
-    })),
+    'a map begins before all keys': editsState(
+      'adopt',
+      ({ delegationMap: [first, ...others] }) => ({
+        delegationMap: [{ low: -1n, owner: first?.owner ?? '' }, ...others],
+      }),
+    ),
   }),
   ...mutationGroup(killedBy('S1'), {
-    'a map has no owner for the first key': leaves('redirect', ({ delegationMap }) => ({
+    'a map has no owner for the first key': editsState('redirect', ({ delegationMap }) => ({
       delegationMap: delegationMap.map(({ low, owner }, index) => ({
         low: index === 0 ? 1n : low,
         owner,
@@ -298,7 +301,7 @@ const mapMutations: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S3'), {
-    'a map names a stranger as owner': leaves('accept', () => ({
+    'a map names a stranger as owner': editsState('accept', () => ({
       delegationMap: singleOwnerMap('mallory'),
     })),
   }),

@@ -1,7 +1,13 @@
 /** # Mutations in executing and answering clients' requests */
 import { ownerOf } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey, sendTo } from '../../../../protocol/sht/host.ts';
-import { asIf, does, keeps, lacks, leaves } from '../../../simulation/mutation/protocolChanges.ts';
+import {
+  dropsClause,
+  editsState,
+  editsStep,
+  misreadsState,
+  skipsUpdate,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import {
   EXECUTED,
   killedBy,
@@ -23,7 +29,7 @@ import {
 
 const writeMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy(['S5', SPEC_STEP]), {
-    'sets a key of others': lacks('set', 'this host owns the key'),
+    'sets a key of others': dropsClause('set', 'this host owns the key'),
   }),
   ...mutationGroup(killedBy('S15', { settings: { valueBytes: 1 } }), {
     'stores values that are too long': usesParameters('set', ({ maxValueBytes }) => ({
@@ -31,25 +37,25 @@ const writeMutations: readonly ShtMutation[] = [
     })),
   }),
   ...mutationGroup(killedBy('S30', { settings: { storeBytes: 80 } }), {
-    'stores what does not fit': lacks('set', 'there is room for the value'),
+    'stores what does not fit': dropsClause('set', 'there is room for the value'),
   }),
   ...mutationGroup(killedBy(['S14', SPEC_STEP]), {
-    'stores the empty value for nothing': leaves('set', ({ table }, h) => {
+    'stores the empty value for nothing': editsState('set', ({ table }, h) => {
       const { key = 0n, value } = pendingContent(h, 'set') ?? {};
       return { table: table.with(key, value ?? '') };
     }),
   }),
   ...mutationGroup(killedBy([SPEC_STEP]), {
-    'stores nothing for the empty value': leaves('set', ({ table }, h) => {
+    'stores nothing for the empty value': editsState('set', ({ table }, h) => {
       const { key = 0n, value } = pendingContent(h, 'set') ?? {};
       return value === '' ? { table: table.without(key) } : {};
     }),
-    'answers without setting': keeps('set', 'table'),
-    'does not set what has a value': leaves('set', (_, h) => {
+    'answers without setting': skipsUpdate('set', 'table'),
+    'does not set what has a value': editsState('set', (_, h) => {
       const { key = 0n } = pendingContent(h, 'set') ?? {};
       return h.table.has(key) ? { table: h.table } : {};
     }),
-    'forgets a key when it is asked for it': leaves('get', ({ table }, h) => ({
+    'forgets a key when it is asked for it': editsState('get', ({ table }, h) => ({
       table: table.without(pendingContent(h, 'get')?.key ?? 0n),
     })),
   }),
@@ -57,7 +63,7 @@ const writeMutations: readonly ShtMutation[] = [
 
 const replyMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy([SPEC_STEP]), {
-    'answers for keys of others': lacks('get', 'this host owns the key'),
+    'answers for keys of others': dropsClause('get', 'this host owns the key'),
     'answers with nothing where a value is empty': altersContent('get', 'reply', ({ value }) => ({
       value: value || undefined,
     })),
@@ -70,7 +76,7 @@ const replyMutations: readonly ShtMutation[] = [
     ),
   }),
   ...mutationGroup(killedBy(['S4', 'S5', 'S23', 'S28', SPEC_STEP]), {
-    'takes the first key of a range for the last of the one before': asIf(
+    'takes the first key of a range for the last of the one before': misreadsState(
       `${ANSWER_ACTIONS} discard`,
       ({ delegationMap }) => ({
         delegationMap: delegationMap.map(({ low, owner }) => ({
@@ -84,14 +90,14 @@ const replyMutations: readonly ShtMutation[] = [
     'answers for another key': altersContent('get', 'reply', ({ key }) => ({ key: key ^ 1n })),
   }),
   ...mutationGroup(killedBy([EXECUTED, SPEC_STEP]), {
-    'answers what was never asked': does('redirect', (_, h) =>
+    'answers what was never asked': editsStep('redirect', (_, h) =>
       sendTo(clearPending(h), h.received?.src ?? '', { type: 'reply', key: 0n, value: undefined }),
     ),
   }),
   ...mutationGroup(
     { ...WRONG_REPLY, options: { settings: { clients: 6, durable: false } } },
     {
-      'answers another client, too': does('get', (step, { peers, received }) => {
+      'answers another client, too': editsStep('get', (step, { peers, received }) => {
         const [answer] = step.sends;
         const other = [...peers.keys()].at(-1);
         if (answer?.msg.type !== 'single' || other === undefined || other === received?.src) {
@@ -105,7 +111,7 @@ const replyMutations: readonly ShtMutation[] = [
   ...mutationGroup(
     { refusedBy: 'B4', clauses: ['a host sends under its own name'] },
     {
-      'answers under the name of the first host': does(
+      'answers under the name of the first host': editsStep(
         ANSWER_ACTIONS,
         ({ state, sends }, { constants: { hosts, me } }) => ({
           state,
@@ -188,7 +194,7 @@ const otherAnswerMutations: readonly ShtMutation[] = [
     'discards what it must refuse': discards(({ type }) => type === 'shard'),
   }),
   ...mutationGroup(killedBy('S2'), {
-    'changes its parameters': leaves('adopt set', ({ constants }) => ({
+    'changes its parameters': editsState('adopt set', ({ constants }) => ({
       constants: { ...constants, parameters: { ...constants.parameters, maxPeers: 9 } },
     })),
   }),

@@ -17,7 +17,12 @@ import { rejectionReason } from '../../../../protocol/sht/moving.ts';
 import type { Peer } from '../../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { withEntry } from '../../../../spec/framework/insertionOrderMap.ts';
-import { allows, asIf, does, leaves } from '../../../simulation/mutation/protocolChanges.ts';
+import {
+  editsGuard,
+  editsState,
+  editsStep,
+  misreadsState,
+} from '../../../simulation/mutation/protocolChanges.ts';
 import type { ShtChange } from './builders.ts';
 
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;
@@ -48,7 +53,7 @@ export const altersPeer = (
   names: string,
   change: (after: Peer, before: Peer, h: Host) => Partial<Peer>,
 ): ShtChange =>
-  leaves(names, (after, h, packet) => {
+  editsState(names, (after, h, packet) => {
     const id = packet?.src ?? h.received?.src ?? '';
     return withPeerAt(after, id, change(peerAt(after, id), peerAt(h, id), h));
   });
@@ -58,7 +63,7 @@ export const altersMessage = (
   names: string,
   change: (msg: SingleMessage, before: Host) => SingleMessage,
 ): ShtChange =>
-  does(names, (step, h): Step<Host, Message> => {
+  editsStep(names, (step, h): Step<Host, Message> => {
     const [packet] = step.sends;
     const dst = packet?.dst ?? '';
     const { unacked, unackedBytes } = peerAt(step.state, dst);
@@ -88,7 +93,7 @@ export const resends = (
   names: string,
   change: (msg: SingleMessage, to: Peer) => SingleMessage,
 ): ShtChange =>
-  does(names, ({ state, sends }, h) => ({
+  editsStep(names, ({ state, sends }, h) => ({
     state,
     sends: sends.map((packet) =>
       packet.msg.type === 'single'
@@ -102,7 +107,7 @@ export const usesConstants = (
   names: string,
   change: (constants: Constants) => Partial<Constants>,
 ): ShtChange =>
-  asIf(names, ({ constants }) => ({ constants: { ...constants, ...change(constants) } }));
+  misreadsState(names, ({ constants }) => ({ constants: { ...constants, ...change(constants) } }));
 
 /** The actions run with altered parameters. */
 export const usesParameters = (
@@ -115,14 +120,14 @@ export const usesParameters = (
 
 /** A host without a pending message also accepts messages that satisfy `predicate`. */
 export const accepts = (predicate: (h: Host, seqno: number, src: EndPoint) => boolean): ShtChange =>
-  allows('accept', (h, packet, isEnabled) => {
+  editsGuard('accept', (h, packet, isEnabled) => {
     if (isEnabled || h.received !== undefined || packet?.msg.type !== 'single') return isEnabled;
     return predicate(h, packet.msg.seqno, packet.src);
   });
 
 /** Accepts shard commands that should be rejected for this reason. */
 export const ignores = (reason: RejectionReason): ShtChange =>
-  allows('shard', (h, _, isEnabled) => {
+  editsGuard('shard', (h, _, isEnabled) => {
     const order = pendingContent(h, 'shard');
     if (isEnabled || order === undefined || !mayDelegate(h)) return isEnabled;
     return rejectionReason(h, order, h.received?.src ?? '') === reason;
@@ -130,7 +135,7 @@ export const ignores = (reason: RejectionReason): ShtChange =>
 
 /** Also discards messages that satisfy `predicate`, instead of processing them. */
 export const discards = (predicate: (content: Content, h: Host) => boolean): ShtChange =>
-  allows('discard', (h, _, isEnabled) => {
+  editsGuard('discard', (h, _, isEnabled) => {
     const content = h.received?.msg.content;
     return isEnabled || (content !== undefined && predicate(content, h));
   });
@@ -150,7 +155,7 @@ export const reassigns = (
   names: string,
   change: (range: KeyRange) => Partial<KeyRange>,
 ): ShtChange =>
-  does(names, ({ state, sends }, h) => {
+  editsStep(names, ({ state, sends }, h) => {
     const [packet] = sends;
     const sent = packet?.msg.type === 'single' ? packet.msg.content : undefined;
     const moved = sent?.type === 'delegate' ? sent : pendingContent(h, 'delegate');
