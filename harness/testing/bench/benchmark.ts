@@ -1,7 +1,6 @@
 /** # What a benchmark is, and the data that it returns */
 import type { Peer } from './peers.ts';
 import type { Stats } from './stats.ts';
-import { WINDOW_MS } from './warmUp.ts';
 
 /** A label, a single figure, the median and range of several, or a ratio. */
 export type Cell = string | number | Stats | { readonly ratio: number };
@@ -47,7 +46,7 @@ export const FULL: Effort = {
   runs: 3,
   times: { warmUpMs: 200, measuredMs: 1_000 },
   warmUp: { warmUpMs: 0, measuredMs: 3_000 },
-  windowMs: WINDOW_MS,
+  windowMs: 1_500,
 };
 
 export const QUICK: Effort = {

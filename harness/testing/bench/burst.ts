@@ -52,7 +52,8 @@ export async function measureBurst(
 }
 
 async function compareAt(megabits: number, runs: number, quick: boolean): Promise<Table> {
-  const { store, etcd } = await compareTrials({ name: 'burst', megabits, quick }, runs);
+  const settings = { name: 'burst', megabits, quick } as const;
+  const { store, etcd } = await compareTrials<typeof measureBurst>(settings, runs);
   const compare = (name: 'seconds' | 'copies' | 'longestWaitMs') =>
     beside(summariseField(store, name), summariseField(etcd, name));
   return {

@@ -72,8 +72,13 @@ export const DEAD_CONNECTION: Benchmark = {
     There is no figure for etcd, because recovery is the work of a client library, and these benchmarks do not use etcd's.`,
   peers: NETWORK_TOOLS,
   async measure({ quick, runs, numbers: [times = runs] }) {
-    const run = () =>
-      runTrial({ name: 'deadConnection', system: 'store', megabits: MEGABITS, quick });
+    const settings = {
+      name: 'deadConnection',
+      system: 'store',
+      megabits: MEGABITS,
+      quick,
+    } as const;
+    const run = () => runTrial<typeof measureDeadConnection>(settings);
     const trials: Awaited<ReturnType<typeof run>>[] = [];
     while (trials.length < times) trials.push(await run());
     const rows = [

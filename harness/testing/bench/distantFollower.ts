@@ -54,7 +54,7 @@ export async function measureDistantFollower(
 
 async function compareUnder(megabytes: number, runs: number, quick: boolean): Promise<Table> {
   const settings = { name: 'distantFollower', megabits: 8 * megabytes, quick } as const;
-  const { store, etcd } = await compareTrials(settings, runs);
+  const { store, etcd } = await compareTrials<typeof measureDistantFollower>(settings, runs);
   return {
     caption: megabytes === 0 ? 'Without writes' : `Under writes of ${megabytes} MB/s`,
     columns: ['figure', 'store', 'etcd', 'ratio'],

@@ -73,7 +73,8 @@ export const ROLLING_RESTART: Benchmark = {
   async measure(options) {
     const { quick, numbers } = options;
     const [runs = options.runs, megabits = MEGABITS] = numbers;
-    const { store, etcd } = await compareTrials({ name: 'rollingRestart', megabits, quick }, runs);
+    const settings = { name: 'rollingRestart', megabits, quick } as const;
+    const { store, etcd } = await compareTrials<typeof measureRollingRestart>(settings, runs);
     const compare = (name: 'longestWaitMs' | 'seconds' | 'megabytes') =>
       beside(summariseField(store, name), summariseField(etcd, name));
     const rows = [

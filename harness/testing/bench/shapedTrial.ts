@@ -23,7 +23,7 @@ const startStore = async () => whenReady(await startShapedStore(network.hosts));
 const startEtcd = async () => whenReady(await startShapedEtcd(network.hosts));
 const start = settings.system === 'store' ? startStore : startEtcd;
 
-export const TRIALS = {
+const TRIALS = {
   burst: async () => measureBurst(await start(), network, settings),
   rollingRestart: async () => measureRollingRestart(await start(), network, settings),
   async distantFollower() {

@@ -9,7 +9,6 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { newFolder } from './machine.ts';
 import type { Peer } from './peers.ts';
-import type { TRIALS } from './shapedTrial.ts';
 
 const PROGRAM = fileURLToPath(new URL('./shapedTrial.js', import.meta.url));
 /** Ends a trial that hangs while it prepares. Its measurement has a shorter limit. */
@@ -18,13 +17,15 @@ const TIMEOUT_MS = 240_000;
 export const NETWORK_TOOLS: readonly Peer[] = ['iproute2', 'unshare'];
 
 export interface TrialSettings {
-  readonly name: keyof typeof TRIALS;
+  readonly name: 'burst' | 'rollingRestart' | 'distantFollower' | 'deadConnection';
   readonly system: 'store' | 'etcd';
   readonly megabits: number;
   readonly quick: boolean;
 }
 
-type ResultOf<Name extends keyof typeof TRIALS> = Awaited<ReturnType<(typeof TRIALS)[Name]>>;
+/** The function that `shapedTrial.ts` calls for a trial. Its result comes back as JSON. */
+type Measurement = (...args: never[]) => Promise<object>;
+type ResultOf<Measure extends Measurement> = Awaited<ReturnType<Measure>>;
 
 /** Returns the arguments of `unshare`. A user other than root gets the rights in a user namespace. */
 function namespaceArguments(): readonly string[] {
@@ -36,9 +37,9 @@ function namespaceArguments(): readonly string[] {
   );
 }
 
-export async function runTrial<Name extends keyof typeof TRIALS>(
-  settings: TrialSettings & { readonly name: Name },
-): Promise<ResultOf<Name>> {
+export async function runTrial<Measure extends Measurement>(
+  settings: TrialSettings,
+): Promise<ResultOf<Measure>> {
   const trial = fork(PROGRAM, [JSON.stringify(settings)], {
     execPath: 'unshare',
     execArgv: [...namespaceArguments(), process.execPath],
@@ -47,8 +48,8 @@ export async function runTrial<Name extends keyof typeof TRIALS>(
     timeout: TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
-  let result: ResultOf<Name> | undefined;
-  trial.once('message', (message) => (result = message as ResultOf<Name>));
+  let result: ResultOf<Measure> | undefined;
+  trial.once('message', (message) => (result = message as ResultOf<Measure>));
   const [code, signal] = await once(trial, 'close');
   if (result !== undefined) return result;
   const reason = trial.killed ? 'timed out' : `exited with ${code ?? signal}`;
@@ -56,15 +57,15 @@ export async function runTrial<Name extends keyof typeof TRIALS>(
 }
 
 /** Alternates trials of the store and of etcd. */
-export async function compareTrials<Name extends keyof typeof TRIALS>(
-  settings: Omit<TrialSettings, 'system'> & { readonly name: Name },
+export async function compareTrials<Measure extends Measurement>(
+  settings: Omit<TrialSettings, 'system'>,
   runs: number,
 ) {
-  const store: ResultOf<Name>[] = [];
-  const etcd: ResultOf<Name>[] = [];
+  const store: ResultOf<Measure>[] = [];
+  const etcd: ResultOf<Measure>[] = [];
   while (store.length < runs) {
-    store.push(await runTrial<Name>({ ...settings, system: 'store' }));
-    etcd.push(await runTrial<Name>({ ...settings, system: 'etcd' }));
+    store.push(await runTrial<Measure>({ ...settings, system: 'store' }));
+    etcd.push(await runTrial<Measure>({ ...settings, system: 'etcd' }));
   }
   return { store, etcd };
 }

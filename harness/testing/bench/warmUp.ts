@@ -3,15 +3,14 @@
  *
  * V8 compiles a function only after many calls, so a fresh server can take tens of seconds to reach its rate.
  */
-import type { LoadTimes } from './benchmark.ts';
+import { FULL, type LoadTimes } from './benchmark.ts';
 
 /** The rate is steady once this many windows in a row have not exceeded the best earlier one by `MIN_GAIN`. */
 const STEADY_WINDOWS = 4;
 const MIN_GAIN = 1.05;
 const MAX_WINDOWS = 20;
-export const WINDOW_MS = 1_500;
 
-export const WARM_UP_METHOD = `Servers warm up until their rate stops rising, for at most ${(MAX_WINDOWS * WINDOW_MS) / 1_000} s.`;
+export const WARM_UP_METHOD = `Servers warm up until their rate stops rising, for at most ${(MAX_WINDOWS * FULL.windowMs) / 1_000} s.`;
 
 /** Repeats a load until its rate is steady. Returns the mean rate of the last windows. */
 export async function warmUntilSteady(

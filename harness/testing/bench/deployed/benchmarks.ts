@@ -1,8 +1,9 @@
 /** # The services as they are deployed, beside etcd and Redis */
 import { showCount } from '../../../../impl/commandLine/counts.ts';
 import type { Benchmark, BenchOptions, Row, Table } from '../benchmark.ts';
+import { FULL } from '../benchmark.ts';
 import { formatNumber } from '../render.ts';
-import { WARM_UP_METHOD, WINDOW_MS } from '../warmUp.ts';
+import { WARM_UP_METHOD } from '../warmUp.ts';
 import type { Deploy } from './deployment.ts';
 import { CLIENTS, measureDeployment, type Plan, SHORT_LOAD_DIVISOR } from './measurement.ts';
 import { deployHashTable, deployStore } from './ownServers.ts';
@@ -51,7 +52,7 @@ const measureBeside =
     ] = numbers;
     const times = {
       milliseconds: 1_000 * seconds,
-      windowMs: WINDOW_MS * Math.min(1, seconds / SECONDS),
+      windowMs: FULL.windowMs * Math.min(1, seconds / SECONDS),
     };
     const tables: Table[] = [];
     for (const dataSet of keys === undefined ? defaults : [{ keys, valueBytes }]) {
