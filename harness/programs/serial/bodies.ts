@@ -2,7 +2,7 @@
  * # Judges the body of a concurrent response that no serial order has
  *
  * A correct handler may read twice, or read after its write, and so return a mixture of states. A value is *foreign*,
- * and a violation, only if that cannot explain it:
+ * and a violation, only if that cannot explain it, as when Ann gets the name of Bob. All of these must hold:
  *
  * - The request gets other values in this field, and the same ones in every serial order.
  * - The request only reads, or all orders leave the same data. Otherwise it may have read what overwrote its write.
@@ -45,6 +45,7 @@ const DURATIONS = /\b\d{1,9}(?:\.\d{1,20})? ?ms\b/g;
 
 const isRead = ({ route }: LabelledBody): boolean => route.startsWith('GET ');
 
+/** The request's index in `concurrent`. */
 const indexOf = ({ request }: LabelledBody): number | undefined => request.planned?.request.index;
 
 const keyOf = ({ field, label }: Leaf): string => `${field} ${label?.replace(DURATIONS, 'ms')}`;
@@ -68,11 +69,12 @@ export function findForeignValue(
   const owners = new Map(bodies.flatMap((body) => body.leaves.map((leaf) => [keyOf(leaf), body])));
   const judged = observed.filter((body) => commutes || isRead(body));
   for (const [index, copies] of groupBy(judged, indexOf)) {
-    const own = bodies.filter((body) => indexOf(body) === index);
-    const expectedLeaves = own[0]?.leaves ?? [];
+    const serial = bodies.filter((body) => indexOf(body) === index);
+    const expectedLeaves = serial[0]?.leaves;
+    if (expectedLeaves === undefined) continue;
     const known = new Set(expectedLeaves.map(keyOf));
     const fields = new Map(expectedLeaves.map((leaf) => [leaf.field, leaf]));
-    const varying = varyingFields(own);
+    const varying = varyingFields(serial);
     const isForeign = (leaf: Leaf, route: string): boolean => {
       const { field } = leaf;
       if (known.has(keyOf(leaf)) || varying.has(field) || leaf.label === undefined) return false;
@@ -81,9 +83,11 @@ export function findForeignValue(
       // A flag may say how the response was made, as by sharing a read with another request.
       const isData = fields.has(field) && typeof leaf.value !== 'boolean';
       if (owner?.route === route || (onlyReads && isData)) return true;
-      return !hasLateWork && (owner !== undefined || (leaf.isNumber && isData));
+      // Work that continues after a response may pass through any transient state.
+      if (hasLateWork) return false;
+      return owner !== undefined || (leaf.isNumber && isData);
     };
-    for (const { request, route, leaves } of own.length > 0 ? copies : []) {
+    for (const { request, route, leaves } of copies) {
       const actual = leaves.find((leaf) => isForeign(leaf, route));
       if (actual === undefined) continue;
       const ownerBody = owners.get(keyOf(actual));

@@ -1,9 +1,12 @@
 /**
- * # Matches the responses of a burst with those of its one serial order
+ * # Decides whether a burst of equal requests has too many favourable responses
  *
- * A server under load may reject requests that it would accept one after the other. The reverse is a violation. A serial
- * run gives its most favourable responses first: 201 until the stock is gone, or 401 until the account is locked. So a
- * burst may not have more of the first kind, nor more of the first two kinds, and so on.
+ * A serial run gives its most favourable responses first, such as 201 until the stock is gone. A server under load may
+ * reject more requests than that, but must not accept more:
+ *
+ *     serial run   201 201 409 409
+ *     burst        201 409 503 503   shed load, which is allowed
+ *     burst        201 201 201 409   an excess: 1.5 times as many 201
  */
 import type { Coroutine } from '../worldThread.ts';
 import type { Outcome, OutcomeMasks } from './outcomes.ts';
@@ -11,9 +14,9 @@ import type { NamedReply } from './requests.ts';
 import type { Order, SerialComparer } from './serialComparer.ts';
 
 export interface BurstOrder {
-  /** All requests, each at the position of an equal serial reply if there is one. */
+  /** The requests, sorted so that their responses line up with those of the serial run as far as possible. */
   readonly order: Order;
-  /** Without the requests that have none. */
+  /** The requests whose responses do line up. */
   readonly matched: Order;
   /** Set if there are too many favourable responses. It is only `possible` if timing may explain that. */
   readonly excess?: 'certain' | 'possible';
@@ -26,33 +29,32 @@ const isSame = (masks: OutcomeMasks, a: NamedReply, b: NamedReply): boolean =>
   masks.mismatches([a], [b]).length === 0;
 
 function align(masks: OutcomeMasks, burst: Order, { replies }: Outcome): BurstOrder {
-  const left = burst.toSorted((a, b) => a.lastStep - b.lastStep);
-  const slots = replies.slice(0, burst.length).map((reply) => {
-    const index = left.findIndex((each) => isSame(masks, each, reply));
-    return index < 0 ? undefined : left.splice(index, 1)[0];
+  const unmatched = burst.toSorted((a, b) => a.lastStep - b.lastStep);
+  const matches = replies.slice(0, burst.length).map((reply) => {
+    const index = unmatched.findIndex((each) => isSame(masks, each, reply));
+    return index < 0 ? undefined : unmatched.splice(index, 1)[0];
   });
   return {
-    order: slots.flatMap((each) => each ?? left.shift() ?? []),
-    matched: slots.flatMap((each) => each ?? []),
+    order: matches.flatMap((match) => match ?? unmatched.shift() ?? []),
+    matched: matches.filter((match) => match !== undefined),
   };
 }
 
-/** The largest factor by which the burst has more of the first kinds of responses. */
-function excessFactor(masks: OutcomeMasks, burst: Order, { replies }: Outcome): number {
+/**
+ * The rank of a response is its first position in the serial run. For each rank, this counts the responses up to it in
+ * the burst and in the serial run. Returns the largest ratio of the two counts.
+ */
+function excessRatio(masks: OutcomeMasks, burst: Order, { replies }: Outcome): number {
   const serial = replies.slice(0, burst.length);
-  const kindOf = (reply: NamedReply): number =>
-    serial.findIndex((each) => isSame(masks, reply, each));
-  const actual = burst.map(kindOf).filter((kind) => kind >= 0);
-  const expected = serial.map(kindOf);
-  const countUpTo = (kinds: readonly number[], max: number): number =>
-    kinds.filter((kind) => kind <= max).length;
-  return Math.max(
-    0,
-    ...expected.map((kind) => countUpTo(actual, kind) / countUpTo(expected, kind)),
-  );
+  const rankOf = (reply: NamedReply) => serial.findIndex((each) => isSame(masks, reply, each));
+  const actual = burst.map(rankOf).filter((rank) => rank >= 0);
+  const expected = serial.map(rankOf);
+  const countUpTo = (ranks: number[], max: number) => ranks.filter((rank) => rank <= max).length;
+  const ratios = expected.map((rank) => countUpTo(actual, rank) / countUpTo(expected, rank));
+  return Math.max(0, ...ratios);
 }
 
-/** `spanMs` is that of the burst's outcome. */
+/** `spanMs` is how long the burst took. */
 export function* orderBurst(
   comparer: SerialComparer,
   burst: Order,
@@ -62,16 +64,17 @@ export function* orderBurst(
   const serial = yield* comparer.run(burst);
   const exact = align(masks, burst, serial);
   if (exact.matched.length === burst.length) return exact;
+  // Two more serial runs, with other random numbers and with longer pauses, teach the masks what is generated.
   const twin = yield* comparer.learnFromTwin(burst);
   const slow = yield* comparer.slowRun(burst);
   const aligned = align(masks, burst, serial);
-  const factorOver = (...runs: readonly Outcome[]): number =>
-    Math.min(...runs.map((run) => excessFactor(masks, burst, run)));
-  if (factorOver(serial) <= 1) return aligned;
-  const isRepeatable =
-    masks.mismatches(serial.replies.slice(0, burst.length), twin.replies).length === 0;
-  const isCertain =
-    (isRepeatable && factorOver(slow) > 1 && spanMs <= slow.spanMs)
-    || (factorOver(serial, twin) > MAX_WINDOWS && spanMs <= twin.spanMs);
-  return { ...aligned, excess: isCertain ? 'certain' : 'possible' };
+  const ratio = excessRatio(masks, burst, serial);
+  if (ratio <= 1) return aligned;
+  // A rate limit admits more in a longer time. So a run is a bound only if it took at least as long as the burst.
+  const exceeds = (run: Outcome, maxRatio: number): boolean =>
+    excessRatio(masks, burst, run) > maxRatio && spanMs <= run.spanMs;
+  const unstable = masks.mismatches(serial.replies.slice(0, burst.length), twin.replies);
+  if (unstable.length === 0 && exceeds(slow, 1)) return { ...aligned, excess: 'certain' };
+  const exceedsTwoWindows = ratio > MAX_WINDOWS && exceeds(twin, MAX_WINDOWS);
+  return { ...aligned, excess: exceedsTwoWindows ? 'certain' : 'possible' };
 }

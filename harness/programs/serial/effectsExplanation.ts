@@ -73,14 +73,9 @@ function formatTable(table: TableDifference): readonly string[] {
   }
   const details = (rows: readonly unknown[]): string =>
     show(rows[0]) === '{}' ? '' : `: ${formatRows(rows)}`;
-  return [
-    ...(extra.length > 0
-      ? [`${name} has ${plural(extra.length, `extra ${NOUNS[kind]}`)}${details(extra)}.`]
-      : []),
-    ...(missing.length > 0
-      ? [`${name} lacks ${plural(missing.length, NOUNS[kind])}${details(missing)}.`]
-      : []),
-  ];
+  const surplus = `${name} has ${plural(extra.length, `extra ${NOUNS[kind]}`)}${details(extra)}.`;
+  const lack = `${name} lacks ${plural(missing.length, NOUNS[kind])}${details(missing)}.`;
+  return [...(extra.length > 0 ? [surplus] : []), ...(missing.length > 0 ? [lack] : [])];
 }
 
 function formatTables(tables: readonly TableDifference[]): readonly string[] {

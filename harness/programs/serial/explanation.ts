@@ -1,5 +1,6 @@
 /** # Explains how concurrent responses differ from serial ones */
 
+import { match } from 'ts-pattern';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { showBoth } from '../../../spec/framework/difference.ts';
@@ -14,7 +15,7 @@ import {
 } from './effectsExplanation.ts';
 import type { Outcome, OutcomeMasks } from './outcomes.ts';
 import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
-import { formatIndex, type HttpReply } from './requests.ts';
+import { formatIndex, type NamedReply } from './requests.ts';
 import type { SerialComparison } from './serialComparer.ts';
 
 const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
@@ -57,9 +58,11 @@ function formatConcurrent(exchanges: readonly HttpExchange[]): string {
 function formatDetail(
   masks: OutcomeMasks,
   request: HttpExchange | undefined,
-  a: HttpReply | undefined,
-  b: HttpReply | undefined,
+  one: NamedReply | undefined,
+  other: NamedReply | undefined,
 ): string {
+  const a = one?.reply;
+  const b = other?.reply;
   if (a === undefined || b === undefined || !(a.text === b.text || a.text.endsWith('…'))) return '';
   const found = request && masks.difference(request, b, a);
   if (found === undefined) return '';
@@ -73,17 +76,17 @@ function formatOrder(
   isOnly: boolean,
   hasRejected: boolean,
 ): string {
-  if (order.length === 0) return 'Without them';
-  if (order.length === 1)
-    return hasRejected
-      ? 'With only the other request'
-      : 'If it ends before the work that it starts';
-  if (isOnly && haveSameName(order)) return 'One after the other';
   const hasCopies = new Set(order.map(({ planned }) => planned.request.host)).size > 1;
   const names = order.map(({ name, planned }) =>
     hasCopies ? `${name} to ${planned.request.host}` : name,
   );
-  return `In the order ${names.join(' → ')}`;
+  return match({ length: order.length, hasRejected, isUniform: isOnly && haveSameName(order) })
+    .with({ length: 0 }, () => 'Without them')
+    .with({ length: 1, hasRejected: true }, () => 'With only the other request')
+    .with({ length: 1 }, () => 'If it ends before the work that it starts')
+    .with({ isUniform: true }, () => 'One after the other')
+    .with({ isUniform: false }, () => `In the order ${names.join(' → ')}`)
+    .exhaustive();
 }
 
 function formatSerial(start: string, comparison: SerialComparison): readonly string[] {
@@ -95,12 +98,7 @@ function formatSerial(start: string, comparison: SerialComparison): readonly str
     const name = observed[index]?.name ?? '';
     const isRepeated = order.filter((each) => each.name === name).length > 1;
     const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
-    const detail = formatDetail(
-      masks,
-      observed[index],
-      observed[index]?.reply,
-      serial.replies[index]?.reply,
-    );
+    const detail = formatDetail(masks, observed[index], observed[index], serial.replies[index]);
     return `${subject} gets ${serialText(serial, index)}${detail}`;
   });
   if (listed.length < mismatches.length)
@@ -162,12 +160,8 @@ export function formatRace(
   ].map(terminalLine);
 }
 
-export function formatForeign({
-  request,
-  actual,
-  expected,
-  owner,
-}: ForeignValue): readonly string[] {
+export function formatForeign(foreign: ForeignValue): readonly string[] {
+  const { request, actual, expected, owner } = foreign;
   const [serial, concurrent] = showBoth(expected?.value, actual.value);
   const name = actual.field.replaceAll('[]', '').replace(/^\.|\.length$/g, '');
   return [
@@ -209,12 +203,7 @@ export function formatInstability(
   masks: OutcomeMasks,
 ): string {
   const { name = '', planned } = observed[index] ?? {};
-  const detail = formatDetail(
-    masks,
-    observed[index],
-    one.replies[index]?.reply,
-    other.replies[index]?.reply,
-  );
+  const detail = formatDetail(masks, observed[index], one.replies[index], other.replies[index]);
   return [
     `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
     `One serial run got ${serialText(one, index)}, and another of the same order got ${serialText(other, index)}${detail}.`,

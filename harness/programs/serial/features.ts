@@ -1,14 +1,17 @@
 /**
- * # What is true of generated values under any renaming
+ * # The features of generated values: what stays true if they are renamed
  *
- * Rows and ids form a graph, and two outcomes are equal up to renaming if their graphs are isomorphic. A few rounds of
- * colour refinement (Weisfeiler and Leman, 1968) approximate that in linear time. Isomorphic graphs always get equal
- * colours, so the approximation causes no false alarm.
+ * Two runs give an order different ids. But "both payments refer to one order" is true in both runs or in neither.
+ *
+ * Rows and ids form a graph, and outcomes are equal up to renaming if their graphs are isomorphic. Colour refinement
+ * (Weisfeiler and Leman, 1968) approximates that: in each round, a node's colour becomes a digest of its own and its
+ * neighbours' colours. Isomorphic graphs always get equal colours, so this causes no false alarm.
  */
 import type { EffectTable } from './effects.ts';
+import { MIN_RANDOM_LENGTH } from './generatedValues.ts';
 import type { GeneratedCell, Mask, MaskedRow } from './mask.ts';
 import { RESPONSE_PREFIX, type SetupIndex } from './setupState.ts';
-import { MIN_RANDOM_LENGTH, RANDOM_DOMAIN } from './valueSource.ts';
+import { RANDOM_DOMAIN } from './valueSource.ts';
 import { UUIDS } from './values.ts';
 
 /** A table, what is compared of the replies to one request, or their bodies. */
@@ -27,6 +30,7 @@ export const FEATURE_KINDS = [
   'lifetime',
   /** Which values are those that `setup` has left. */
   'age',
+  /** How often each id occurs in the field. */
   'equality',
   /** Which rows have the same id, and then to which rows those refer. */
   'references',
@@ -37,7 +41,7 @@ export interface FeatureItem {
   /** Equal for items that correspond under a renaming. */
   readonly label: string;
   readonly text: string;
-  /** Milliseconds, the number of equal values, or 1 for a value from `setup`. */
+  /** By kind: milliseconds for a time, a count for an id, and for `age` 1 if the value is from `setup`. */
   readonly amount: number;
 }
 
@@ -161,7 +165,7 @@ export class Features {
     const time = source?.timeOf(text);
     if (time !== undefined)
       this.#add('time', row, mask, { label: `${row.shape}`, text, amount: time });
-    if (time !== undefined || source?.isAlwaysNew) {
+    if (time !== undefined || (source && source.kind !== 'repeatable')) {
       const amount = Number(this.#isFromSetup(cell));
       this.#add('age', row, mask, { label: `${row.shape} ${amount}`, text, amount });
     }

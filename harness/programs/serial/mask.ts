@@ -4,10 +4,12 @@
  * Two runs of one serial order, the *twins*, differ only in random numbers, clocks and sequences. What differs between
  * them is an id, a time or a token. A mask separates these from the rest, which must be equal; `renaming.ts` compares
  * them. A mask has one node for each path of a JSON value. All items of a list have one path.
+ * After the twins `{id: "k3F", n: 1}` and `{id: "Zt7", n: 1}`, both values have the key `{"id":*,"n":1}`.
  */
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
-import { type Lesson, offsetBetween, ValueSource } from './valueSource.ts';
+import { offsetBetween } from './generatedValues.ts';
+import { type Lesson, ValueSource } from './valueSource.ts';
 import { isFields, MAX_DEPTH, parsed, textOf } from './values.ts';
 
 const MAX_CANDIDATES = 100;
@@ -166,11 +168,8 @@ export class Mask {
     const twin = this.#partsOf(twinValues);
     this.#learnScalars(one.scalars, twin.scalars, lesson);
     this.#learnLists(one.lists, twin.lists, lesson);
-    this.#keys.learn(
-      one.fields.map(([key]) => key),
-      twin.fields.map(([key]) => key),
-      lesson,
-    );
+    const keysOf = ({ fields }: typeof one) => fields.map(([key]) => key);
+    this.#keys.learn(keysOf(one), keysOf(twin), lesson);
     const byChild = new Map<Mask, readonly [unknown[], unknown[]]>();
     for (const [side, { fields }] of [one, twin].entries()) {
       for (const [key, value] of fields) {
@@ -278,13 +277,10 @@ export class Mask {
     const here = { path: this.path, actual, expected };
     if (this.#depth >= MAX_DEPTH) return here;
     if (isFields(actual) && isFields(expected)) {
-      const keys = Object.keys({ ...actual, ...expected }).filter(
-        (key) => !this.#keys.isGenerated(key),
-      );
-      return (
-        keys.map((key) => this.child(key).difference(actual[key], expected[key])).find(Boolean)
-        ?? here
-      );
+      const inFields = Object.keys({ ...actual, ...expected })
+        .filter((key) => !this.#keys.isGenerated(key))
+        .map((key) => this.child(key).difference(actual[key], expected[key]));
+      return inFields.find(Boolean) ?? here;
     }
     if (!Array.isArray(actual) || !Array.isArray(expected)) return here;
     if (actual.length !== expected.length)

@@ -1,8 +1,8 @@
 /**
- * # Turns the messages that are not HTTP calls into tables
+ * # Turns the messages that are not HTTP calls into tables, one for each destination
  *
- * A destination is named instead if a correct program may send it other messages than in a serial run. A larger
- * number of them is then only a warning.
+ * Some destinations get other messages than in a serial run even from a correct program, such as heartbeats. They are
+ * listed as omitted instead. If they get more messages, that is only a warning.
  */
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
@@ -51,11 +51,8 @@ export function messageEffectsOf(
   const omitted = [...(recorded?.omitted ?? [])];
   const messageCounts = new Map<string, number>();
   for (const [name, group] of groupBy(all, (each) => each.name)) {
-    if (!hasCrash)
-      messageCounts.set(
-        name,
-        group.reduce((sum, each) => sum + countOf(each), 0),
-      );
+    const count = group.reduce((sum, each) => sum + countOf(each), 0);
+    if (!hasCrash) messageCounts.set(name, count);
     const reason =
       group.length > MAX_TABLE_ROWS ? TOO_LARGE_REASON : group.map(reasonOf).find(Boolean);
     if (reason === undefined) {

@@ -117,13 +117,8 @@ export class OrderSearch implements SystematicSearch {
     return jobs.map((job) => ({ config: this.#scenarioOf(job), plan }));
   }
 
-  #scenarioOf({
-    task: { kind, calls },
-    order,
-    crash,
-    aloneMs = 0,
-    hasLateWork,
-  }: Job): DeploymentScenario {
+  #scenarioOf({ task, order, crash, aloneMs = 0, hasLateWork }: Job): DeploymentScenario {
+    const { kind, calls } = task;
     const { requests, counts } = this.#deployment;
     const programs = { counts, leftOut: [] };
     const sent = calls.map((request) => ({ request }));
@@ -192,10 +187,8 @@ export class OrderSearch implements SystematicSearch {
         const isLikely = cost === 0 || conflicts.includes(other);
         const isRequired = task.kind !== 'further' && cost <= 1;
         const order = { switches: [...switches, { at, to }] };
-        if (isRequired)
-          this.#add(task, isLikely ? PRIORITY.conflict : PRIORITY.other, order, {
-            preemptions: cost,
-          });
+        const priority = isLikely ? PRIORITY.conflict : PRIORITY.other;
+        if (isRequired) this.#add(task, priority, order, { preemptions: cost });
         else if (isLikely && task.kind !== 'alone' && this.#queue.size < MAX_QUEUED)
           this.#add(this.#furtherTaskOf(task), PRIORITY.reduced, order, { preemptions: cost });
       }
@@ -261,15 +254,8 @@ export class OrderSearch implements SystematicSearch {
 }
 
 /** Equal requests start in the order of their clients, since the other order is the same but for their names. */
-const isMirrored = (
-  calls: readonly Call[],
-  request: number,
-  started: ReadonlySet<number>,
-): boolean =>
-  calls.some(
-    ({ index, copy }, earlier) =>
-      earlier < request
-      && !started.has(earlier)
-      && index === calls[request]?.index
-      && copy === calls[request]?.copy,
-  );
+function isMirrored(calls: readonly Call[], request: number, started: ReadonlySet<number>) {
+  const isEqual = ({ index, copy }: Call) =>
+    index === calls[request]?.index && copy === calls[request]?.copy;
+  return calls.slice(0, request).some((call, earlier) => isEqual(call) && !started.has(earlier));
+}

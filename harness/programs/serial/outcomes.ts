@@ -107,6 +107,7 @@ function exactDifference(expected: unknown, actual: unknown): Difference | undef
   }
 }
 
+/** Has a mask for each table and each request. `learn` updates them from two runs of one order: see `mask.ts`. */
 export class OutcomeMasks {
   readonly #ignore: readonly string[];
   readonly isIgnored: (name: string) => boolean;
@@ -188,11 +189,8 @@ export class OutcomeMasks {
         this.varyingCounts.set(name, kind);
       const hasExpired = first?.lifetimes?.length !== second?.lifetimes?.length;
       const minMs = hasExpired ? minLifetimeOf(one, twin) : 0;
-      this.#tableMask(name).learn(
-        lastingRowsOf(first, minMs),
-        lastingRowsOf(second, minMs),
-        lesson,
-      );
+      const mask = this.#tableMask(name);
+      mask.learn(lastingRowsOf(first, minMs), lastingRowsOf(second, minMs), lesson);
     }
   }
 
@@ -209,13 +207,8 @@ export class OutcomeMasks {
     const isSame = (each: NamedReply, other: HttpReply | undefined): boolean => {
       const { reply } = each;
       if (isDeepStrictEqual(reply?.compared, other?.compared)) return true;
-      if (
-        reply === undefined
-        || other === undefined
-        || reply.isExact
-        || reply.status !== other.status
-      )
-        return false;
+      if (reply === undefined || other === undefined) return false;
+      if (reply.isExact || reply.status !== other.status) return false;
       const mask = this.#replyMask(each);
       return mask.keyOf(reply.compared) === mask.keyOf(other.compared);
     };
@@ -348,12 +341,9 @@ export class OutcomeMasks {
         return [];
       return { mask: this.#replyMask(request, kind), first: reply[field], second: other[field] };
     });
-    return Array.from(
-      groupBy(pairs, ({ mask }) => mask),
-      ([mask, group]) => [
-        { kind, mask, rows: group.map(({ first }) => first) },
-        { kind, mask, rows: group.map(({ second }) => second) },
-      ],
-    );
+    return [...groupBy(pairs, ({ mask }) => mask)].map(([mask, group]) => [
+      { kind, mask, rows: group.map(({ first }) => first) },
+      { kind, mask, rows: group.map(({ second }) => second) },
+    ]);
   }
 }

@@ -31,13 +31,8 @@ function executedCalls(
       if (!call) continue;
       const started = executed.get(call);
       if (started) executed.set(call, { ...started, endStep: step });
-      else if (each.type === 'call')
-        executed.set(call, {
-          call,
-          text: show(each.value),
-          startStep: step,
-          endStep: steps.length,
-        });
+      if (started || each.type !== 'call') continue;
+      executed.set(call, { call, text: show(each.value), startStep: step, endStep: steps.length });
     }
   }
   return [...executed.values()];

@@ -1,8 +1,9 @@
 /**
  * # Compares the generated values of outcomes that are otherwise equal
  *
- * It compares their features: see `features.ts`. A feature in which twins differ cannot show a race, as when a request
- * takes the row with the lowest UUID. It is left out, and the verdict names it.
+ * It compares their features, such as which rows share an id: see `features.ts`. Twins are two runs of one serial order.
+ * A feature in which they differ cannot show a race, as when a request takes the row with the lowest UUID.
+ * It is left out, and the verdict names it.
  */
 import { without } from '../databases/rows.ts';
 import { FEATURE_KINDS, type Feature, type FeatureItem, type Features } from './features.ts';
@@ -48,7 +49,7 @@ function furthestTimes(items: readonly FeatureItem[], others: readonly FeatureIt
     .reduce((a, b) => (b.distanceMs > a.distanceMs ? b : a));
 }
 
-/** Yields every feature, with its difference if it has one. Times always differ. */
+/** Yields every feature, with its difference if it has one. For times, that is their largest distance. */
 function* compareFeatures({ features: [first, second] }: FeaturePair) {
   for (const [key, { kind, part, mask }] of new Map([...second.byKey, ...first.byKey])) {
     const items = first.byKey.get(key)?.items ?? [];
@@ -98,12 +99,17 @@ export class Renaming {
     const rankOf = ({ kind }: ValueDifference): number => FEATURE_KINDS.indexOf(kind);
     return [...compareFeatures(pair)]
       .flatMap(({ key, difference }) =>
-        difference && this.#counts(key, difference, toleranceMs) ? difference : [],
+        difference && this.#isSignificant(key, difference, toleranceMs) ? difference : [],
       )
       .sort((a, b) => rankOf(a) - rankOf(b));
   }
 
-  #counts(key: string, { kind, mask, distanceMs }: ValueDifference, toleranceMs: number): boolean {
+  /** False for a difference that twins have too, or that the lengths of the runs explain. */
+  #isSignificant(
+    key: string,
+    { kind, mask, distanceMs }: ValueDifference,
+    toleranceMs: number,
+  ): boolean {
     const differsInTwins = this.#differing.has(key);
     if (kind === 'value')
       return this.#agreeing.has(key) && !differsInTwins && !this.#unreliable.has(mask);

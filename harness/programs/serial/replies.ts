@@ -14,13 +14,12 @@ import {
   type ReceivedResponse,
   type RequestsPart,
 } from './requests.ts';
+import type { Fields } from './values.ts';
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 
 const hasContent = (value: unknown): boolean =>
-  isFields(value)
+  isObject(value)
     ? Object.keys(value).length > 0
     : value === true || (typeof value === 'string' && value !== '');
 
@@ -35,7 +34,7 @@ const firstText = (...values: readonly unknown[]): string | undefined =>
 
 function describe(error: unknown): BodyError {
   const [first] = [error].flat();
-  if (!isFields(first)) {
+  if (!isObject(first)) {
     const message = firstText(first);
     return { code: /^[\w.-]+$/.test(message ?? '') ? message : undefined, message };
   }
@@ -48,7 +47,7 @@ function describe(error: unknown): BodyError {
 }
 
 function errorInFields(fields: unknown): BodyError | undefined {
-  if (!isFields(fields)) return undefined;
+  if (!isObject(fields)) return undefined;
   const { errors, userErrors, error, errorCode, __typename: type, success, ok, status } = fields;
   const reported = [errors, userErrors, error].find(hasContent);
   if (reported !== undefined) return describe(reported === true ? fields : reported);
@@ -63,7 +62,7 @@ function errorInFields(fields: unknown): BodyError | undefined {
 /** Also looks into the results of GraphQL, where a mutation may return an error as data, and into a batch of results. */
 function errorIn(body: unknown): BodyError | undefined {
   const isResult = (each: unknown): boolean =>
-    isFields(each)
+    isObject(each)
     && Object.keys(each).every((key) =>
       /^(?:data|errors?|result|extensions|id|jsonrpc)$/.test(key),
     );
@@ -83,9 +82,9 @@ function errorIn(body: unknown): BodyError | undefined {
  */
 function memberIn(body: unknown, isGraphql: boolean): string | undefined {
   const onlyFieldOf = (value: unknown): Fields | undefined => {
-    const { __typename: _, ...fields } = isFields(value) && !Array.isArray(value) ? value : {};
+    const { __typename: _, ...fields } = isObject(value) && !Array.isArray(value) ? value : {};
     const [only, ...others] = Object.values(fields);
-    return others.length === 0 && isFields(only) && !Array.isArray(only) ? only : undefined;
+    return others.length === 0 && isObject(only) && !Array.isArray(only) ? only : undefined;
   };
   const nameOf = (result: Fields | undefined): string | undefined =>
     firstText(result?.['__typename'], result && isGraphql && `{${Object.keys(result).sort()}}`);
@@ -164,11 +163,6 @@ export function replyOf(
     const shown = `${status} with ${excerpt(member)}`;
     return { ...common, ...content, member, compared: { status, member }, text: shown };
   }
-  const compared = { status, error: error?.code ?? true };
-  return {
-    ...common,
-    ...content,
-    compared,
-    text: `${status} with the error ${JSON.stringify(excerpt(rejection))}`,
-  };
+  const shown = `${status} with the error ${JSON.stringify(excerpt(rejection))}`;
+  return { ...common, ...content, compared: { status, error: error?.code ?? true }, text: shown };
 }

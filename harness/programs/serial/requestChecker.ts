@@ -181,11 +181,8 @@ export class RequestChecker extends SpecChecker {
     if (output.type === 'request') this.#onRequest(step.program, output.request);
     if (output.type === 'contents') {
       const messages = messageEffectsOf(output.recorded, this.steps, this.#kindOf);
-      this.effects = effectsOf(
-        withStableKeys(output.servers, output.afterSetup),
-        this.#receivedCalls,
-        messages,
-      );
+      const servers = withStableKeys(output.servers, output.afterSetup);
+      this.effects = effectsOf(servers, this.#receivedCalls, messages);
       const bodies = this.exchanges('setup').map(({ reply }) => reply?.content);
       this.#setup = setupStateOf(output.afterSetup, bodies);
       this.contentsStep = this.steps.length - 1;

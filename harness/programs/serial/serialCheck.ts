@@ -13,6 +13,7 @@
  * - A burst may be shed: see `burstOrder.ts`.
  */
 
+import { match } from 'ts-pattern';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
 import type { Coroutine } from '../worldThread.ts';
@@ -81,7 +82,7 @@ const differsOnlyInViews = ({ serial, mismatches, tables, values }: SerialCompar
   && mismatches.length + values.length > 0
   && values.every(({ part }) => part.kind === 'replies');
 
-/** Checks one behaviour. */
+/** Checks one behaviour. Its methods return the differences that remain, or `undefined` once all are explained. */
 export class SerialCheck {
   readonly #checker: RequestChecker;
   readonly #comparer: SerialComparer;
@@ -167,6 +168,7 @@ export class SerialCheck {
     this.#checker.warnings.add(`a burst of ${route} ${predicate}, so it was not fully compared`);
   }
 
+  /** Tries each innocent explanation in turn: generated values, pauses, tolerated differences, and unstable responses. */
   *#checkOrders(orders: readonly Order[]): Coroutine<Comparisons> {
     let all = yield* this.#compare(orders);
     if (all === undefined || (yield* this.#matchesWithoutPauses(orders, all))) return undefined;
@@ -335,7 +337,11 @@ export class SerialCheck {
     const lines = this.#hasCrash
       ? formatCrash(concurrent, closest, checker.steps)
       : formatRace(concurrent, closest);
-    const failed = CLAUSES[this.#hasCrash ? 'crash' : isInResponses ? 'responses' : 'effects'];
+    const failed = match({ hasCrash: this.#hasCrash, isInResponses })
+      .with({ hasCrash: true }, () => CLAUSES.crash)
+      .with({ isInResponses: true }, () => CLAUSES.responses)
+      .with({ isInResponses: false }, () => CLAUSES.effects)
+      .exhaustive();
     const { program: host = '', action = '' } = checker.steps[step] ?? {};
     return new HistoryViolation(
       { host, step, action },

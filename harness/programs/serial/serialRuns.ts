@@ -91,12 +91,8 @@ export class SerialRuns {
   #receive(): void {
     // Node accepts a BroadcastChannel here, although its types do not.
     const port = this.#channel as unknown as MessagePort | undefined;
-    for (
-      let entry = port && receiveMessageOnPort(port);
-      entry;
-      entry = port && receiveMessageOnPort(port)
-    )
-      this.#store(...(entry.message as CacheEntry));
+    const next = () => port && receiveMessageOnPort(port);
+    for (let entry = next(); entry; entry = next()) this.#store(...(entry.message as CacheEntry));
   }
 
   /** `programs` has the programs that run. */

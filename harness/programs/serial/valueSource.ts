@@ -1,162 +1,120 @@
 /**
- * # Learns where the generated values of one field come from
+ * # Decides how the generated values of one field are compared
  *
- * Two ids are equal only if one was copied from the other. Two durations, dice or hashes of the clock may be equal by
- * chance, and so may the numbers of two sequences. So only ids are renamed, each within its *domain*.
+ * A serial order is run again, as a *twin*, with other random numbers, clocks or sequences. A field whose values then
+ * differ is generated. Each twin adds evidence, and the evidence alone determines the field's `kind`:
+ *
+ * | Kind           | Run, and twin        | Two values are equal   | So outcomes must agree in                       |
+ * | -------------- | -------------------- | ---------------------- | ----------------------------------------------- |
+ * | unique         | `k3Fq9x`, `Zt71bm`   | only if one is a copy  | which values are new, and which rows share them |
+ * | from the clock | two hashes of a time | also if made at once   | which values are new since `setup`              |
+ * | repeatable     | `12 ms`, `15 ms`     | also by chance         | neither                                         |
+ *
+ * Times are compared by their distance, whatever the kind.
  */
 import { without } from '../databases/rows.ts';
-import { MAX_SEQUENCES, SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
-import { timeOf, UUIDS } from './values.ts';
+import { areCloseTimes, differRandomly, isUniqueId, offsetBetween } from './generatedValues.ts';
+import { timeOf } from './values.ts';
 
-/**
- * What is learnt from a twin. One with advanced sequences may differ in other ways, as when a request names an id, so
- * it shows only `ids`. One that differs only in its `clock` shows what depends on that.
- */
-export type Lesson = 'all' | 'ids' | 'clock';
+/** What may be learnt from a twin. That depends on how the twin was run. */
+export type Lesson =
+  /** It had other random numbers and another clock. Every difference is a generated value. */
+  | 'all'
+  /** Its sequences were advanced, which may change what requests do. Only numbers of sequences count. */
+  | 'ids'
+  /** Only its clock differed. It shows which values are computed from the time. */
+  | 'clock';
+
+/** What twins have shown of a field. Evidence is only ever added. */
+type Evidence =
+  /** Some differing values are times. */
+  | 'times'
+  /** Some differing values are neither times nor numbers of a sequence. */
+  | 'other values'
+  /** Some of those other values look like random ids. */
+  | 'random ids'
+  /** A generated value has recurred in another run, or the field mixes several generators. */
+  | 'collisions'
+  /** A value that is neither a time nor a unique id has changed with the clock. */
+  | 'clock';
 
 /** The domain of all random ids. That of a sequence is the offset by which a twin advances it. */
 export const RANDOM_DOMAIN = 0;
 
-/** A value with fewer random characters may recur by chance. */
-export const MIN_RANDOM_LENGTH = 5;
-const MAX_SAMPLES = 100;
-/** Numbers that are further apart in twins are random, although they look like times. */
-const MAX_TWIN_DISTANCE_MS = 86_400_000;
-/** ULIDs, CUIDs, object ids and snowflakes contain a time, but are unique. */
-const TIMED_ID = /^(?:[a-z]+_)?[\da-z]{17,27}$/i;
+/** The values that only the serial run has, and those that only its twin has. */
+type Differing = readonly [serial: readonly string[], twin: readonly string[]];
 
-const numbersIn = (texts: readonly string[]): readonly number[] =>
-  texts.flatMap((text) => text.match(/\d+/g) ?? []).map(Number);
-
-const earliestTimeIn = (texts: readonly string[]): number =>
-  texts.reduce((min, text) => Math.min(min, timeOf(text) ?? min), Number.POSITIVE_INFINITY);
-
-const ascending = (a: number, b: number): number => a - b;
-
-/**
- * Returns `undefined` unless the twin has a number of an advanced sequence. Otherwise returns the sequence's offset,
- * or `mixed` if that does not explain all differences.
- */
-export function offsetBetween(
-  texts: readonly string[],
-  twinTexts: readonly string[],
-): number | 'mixed' | undefined {
-  const numbers = numbersIn(texts);
-  const twinNumbers = numbersIn(twinTexts);
-  const original = without(numbers, twinNumbers, String).toSorted(ascending);
-  const advanced = without(twinNumbers, numbers, String).toSorted(ascending);
-  const isOffset = (difference: number): boolean =>
-    difference >= SEQUENCE_OFFSET && difference < SEQUENCE_OFFSET + MAX_SEQUENCES;
-  const [offset = 0, ...others] = new Set(
-    advanced.map((each, index) => each - (original[index] ?? Number.NaN)),
-  );
-  if (isOffset(offset) && others.length === 0) return offset;
-  const samples = original.slice(0, MAX_SAMPLES);
-  const hasAdvanced = advanced.some((each) => samples.some((other) => isOffset(each - other)));
-  return hasAdvanced ? 'mixed' : undefined;
-}
-
-/** The part of `text` that remains without the start and the end that `other` has too. */
-function distinctPart(text: string, other: string): string {
-  let start = 0;
-  while (start < text.length && text[start] === other[start]) start++;
-  let fromEnd = 1;
-  while (fromEnd <= text.length - start && text.at(-fromEnd) === other.at(-fromEnd)) fromEnd++;
-  return text.slice(start, text.length - fromEnd + 1);
-}
-
-/** False for words, and for measurements such as `12.34567 ms`. */
-function looksRandom(text: string, other: string): boolean {
-  if (/^-?\d+\.\d+ ?[a-zµ]{0,2}$/.test(text)) return false;
-  const runs = distinctPart(text, other).match(/[\da-z]+/gi) ?? [];
-  return runs.some((run) => run.length >= MIN_RANDOM_LENGTH && /\d|.[A-Z]/.test(run));
+function only([serial, twin]: Differing, isKept: (text: string) => boolean): Differing {
+  return [serial.filter(isKept), twin.filter(isKept)];
 }
 
 export class ValueSource {
-  #hasTimes = false;
-  #sequence: number | undefined;
-  /** Undefined as long as only times and sequences have differed. */
-  #looksRandom: boolean | undefined;
-  #mayCoincide = false;
-  #dependsOnClock = false;
-  /** The values of serial runs that a twin lacked, and all values of twins. */
+  readonly #evidence = new Set<Evidence>();
+  #sequenceOffset: number | undefined;
+  /** The values that a twin has replaced, and all values of twins. One that is in both has recurred. */
   readonly #replaced = new Set<string>();
   readonly #inTwins = new Set<string>();
 
-  /** Undefined if two values may be equal by chance. */
-  get domain(): number | undefined {
-    if (this.#mayCoincide || this.#dependsOnClock || this.#looksRandom === false) return undefined;
-    return this.#sequence ?? RANDOM_DOMAIN;
+  get kind(): 'unique' | 'from the clock' | 'repeatable' {
+    const evidence = this.#evidence;
+    if (evidence.has('collisions')) return 'repeatable';
+    if (evidence.has('other values') && !evidence.has('random ids')) return 'repeatable';
+    return evidence.has('clock') ? 'from the clock' : 'unique';
   }
 
-  /** True if a new value differs from those of `setup`. */
-  get isAlwaysNew(): boolean {
-    return !this.#mayCoincide && this.#looksRandom !== false;
+  /** Equal values of one domain are the same id. Order 7 and user 7 are not, because their sequences differ. */
+  get domain(): number | undefined {
+    return this.kind === 'unique' ? (this.#sequenceOffset ?? RANDOM_DOMAIN) : undefined;
   }
 
   timeOf(text: string): number | undefined {
-    return this.#hasTimes ? timeOf(text) : undefined;
+    return this.#evidence.has('times') ? timeOf(text) : undefined;
   }
 
-  /** Returns true if the twin shows that some values are generated. */
-  learn(texts: readonly string[], twinTexts: readonly string[], lesson: Lesson): boolean {
-    const replaced = without(texts, twinTexts, String);
-    const replacing = without(twinTexts, texts, String);
-    if (lesson === 'clock') {
-      this.#dependsOnClock ||= this.#withoutTimes(replaced).some(
-        (text) => !TIMED_ID.test(text) && text.search(UUIDS) < 0,
-      );
+  /** Takes the values of the field in a serial run and in its twin. Returns true if they show it to be generated. */
+  learn(serial: readonly string[], twin: readonly string[], lesson: Lesson): boolean {
+    const differing: Differing = [without(serial, twin, String), without(twin, serial, String)];
+    switch (lesson) {
+      case 'clock': {
+        const [changed] = this.#withoutTimes(differing);
+        if (!changed.every(isUniqueId)) this.#evidence.add('clock');
+        return false;
+      }
+      case 'ids':
+        return this.#learnSequence(differing, lesson);
+      case 'all':
+        if (this.#learnSequence(differing, lesson)) return true;
+        if (areCloseTimes(...differing)) this.#evidence.add('times');
+        this.#learnOtherValues(this.#withoutTimes(differing), twin);
+        return differing.flat().length > 0;
+    }
+  }
+
+  #withoutTimes(differing: Differing): Differing {
+    return only(differing, (text) => this.timeOf(text) === undefined);
+  }
+
+  /** Returns true if advanced sequences explain the difference. */
+  #learnSequence(differing: Differing, lesson: Lesson): boolean {
+    if (this.#evidence.has('random ids')) {
+      // The digits within a random id may differ by any offset. Only plain numbers show a sequence among them.
+      const numbers = only(differing, (text) => /^\d+$/.test(text));
+      if (typeof offsetBetween(...numbers) === 'number') this.#evidence.add('collisions');
       return false;
     }
-    const isSequence = this.#learnSequence(replaced, replacing, lesson);
-    if (isSequence || lesson === 'ids') return isSequence;
-    this.#learnTimes(replaced, replacing);
-    this.#learnRandom(this.#withoutTimes(replaced), this.#withoutTimes(replacing), twinTexts);
-    return replaced.length + replacing.length > 0;
-  }
-
-  #withoutTimes(texts: readonly string[]): readonly string[] {
-    return texts.filter((text) => this.timeOf(text) === undefined);
-  }
-
-  #learnSequence(
-    replaced: readonly string[],
-    replacing: readonly string[],
-    lesson: Lesson,
-  ): boolean {
-    // The digits of a random id may differ by any offset.
-    if (this.#looksRandom) {
-      const isNumber = (text: string): boolean => /^\d+$/.test(text);
-      const offset = offsetBetween(replaced.filter(isNumber), replacing.filter(isNumber));
-      this.#mayCoincide ||= typeof offset === 'number';
-      return false;
-    }
-    const offset = offsetBetween(this.#withoutTimes(replaced), this.#withoutTimes(replacing));
+    const offset = offsetBetween(...this.#withoutTimes(differing));
     if (offset === undefined || (offset === 'mixed' && lesson === 'all')) return false;
-    if (offset === 'mixed' || offset !== (this.#sequence ?? offset)) this.#mayCoincide = true;
-    else this.#sequence = offset;
+    if (offset !== 'mixed') this.#sequenceOffset ??= offset;
+    if (offset !== this.#sequenceOffset) this.#evidence.add('collisions');
     return true;
   }
 
-  #learnTimes(replaced: readonly string[], replacing: readonly string[]): void {
-    const distanceMs = Math.abs(earliestTimeIn(replaced) - earliestTimeIn(replacing));
-    this.#hasTimes ||= distanceMs < MAX_TWIN_DISTANCE_MS;
-  }
-
-  #learnRandom(
-    replaced: readonly string[],
-    replacing: readonly string[],
-    twinTexts: readonly string[],
-  ): void {
+  #learnOtherValues([replaced, replacing]: Differing, twin: readonly string[]): void {
     for (const text of replaced) this.#replaced.add(text);
-    for (const text of twinTexts) this.#inTwins.add(text);
-    this.#mayCoincide ||= [...this.#replaced].some((text) => this.#inTwins.has(text));
-    if (replaced.length + replacing.length === 0) return;
-    // Sorting pairs values with a common start, such as the slugs of one title.
-    const others = replacing.toSorted();
-    this.#looksRandom ||= replaced.toSorted().some((text, index) => {
-      const other = others[index] ?? text;
-      return looksRandom(text, other) || looksRandom(other, text);
-    });
+    for (const text of twin) this.#inTwins.add(text);
+    const hasRecurred = [...this.#replaced].some((text) => this.#inTwins.has(text));
+    if (hasRecurred) this.#evidence.add('collisions');
+    if (replaced.length + replacing.length > 0) this.#evidence.add('other values');
+    if (differRandomly(replaced, replacing)) this.#evidence.add('random ids');
   }
 }
