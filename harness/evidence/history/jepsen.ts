@@ -12,6 +12,8 @@
  *
  * A value that the client does not know at invocation is nil, and the completion supplies it.
  */
+
+import { match } from 'ts-pattern';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import { FileReader, readerOf } from '../trace/fileReader.ts';
@@ -155,17 +157,20 @@ export class JepsenReader extends FileReader<OperationFile> {
     this.#isCounter = isCounter;
     this.#hasKeys = hasKeys ?? true;
     this.#hasVersions = !isCounter && (hasVersions ?? false);
-    const store = first.key === undefined ? 'registers' : 'a key-value store';
-    const single = isCounter ? 'a counter' : 'a register';
-    const service = this.#hasKeys || first.key ? (isCounter ? 'counters' : store) : single;
+    const service = match({ isCounter, isKeyed: this.#hasKeys || Boolean(first.key) })
+      .with({ isCounter: true, isKeyed: true }, () => 'counters')
+      .with({ isCounter: true, isKeyed: false }, () => 'a counter')
+      .with({ isKeyed: true }, () => (first.key === undefined ? 'registers' : 'a key-value store'))
+      .with({ isKeyed: false }, () => 'a register')
+      .exhaustive();
     this.header = { service, clock: undefined };
     this.unit = first.time === undefined ? 'events' : 'nanoseconds';
     const value = initial === undefined ? first.key && '""' : parseInitialValue(initial, isCounter);
-    this.model = isCounter
-      ? new CounterCalls(initial && value)
-      : this.#hasVersions
-        ? new VersionedRegisterCalls(value)
-        : new RegisterCalls(value);
+    this.model = match({ isCounter, hasVersions: this.#hasVersions })
+      .with({ isCounter: true }, () => new CounterCalls(initial && value))
+      .with({ hasVersions: true }, () => new VersionedRegisterCalls(value))
+      .with({ hasVersions: false }, () => new RegisterCalls(value))
+      .exhaustive();
   }
 
   /**

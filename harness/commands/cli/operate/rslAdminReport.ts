@@ -1,4 +1,6 @@
 /** # Formats the members of a replicated service, as text or JSON */
+
+import { match } from 'ts-pattern';
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { hostAndPort } from '../../../../impl/identity/hostAddress.ts';
@@ -64,12 +66,11 @@ function describeConfiguration({ members, operation, service }: MemberSurvey): s
   }
   const { number, from, voters, learners } = members;
   const learnerCount = learners.length === 0 ? '' : ` and ${plural(learners.length, 'learner')}`;
-  const changes =
-    number === 0
-      ? 'initial configuration'
-      : operation < from
-        ? `change ${number} takes effect soon`
-        : `after ${plural(number, 'change')}`;
+  const changes = match({ number, isPending: operation < from })
+    .with({ number: 0 }, () => 'initial configuration')
+    .with({ isPending: true }, () => `change ${number} takes effect soon`)
+    .with({ isPending: false }, () => `after ${plural(number, 'change')}`)
+    .exhaustive();
   return `${plural(voters.length, 'voter')}${learnerCount}, ${changes}; operation ${showCount(operation)}`;
 }
 

@@ -5,6 +5,7 @@
  * counterexample.
  */
 
+import { match } from 'ts-pattern';
 import { PatchedBuild } from '../patchedBuild.ts';
 import { PROOF_TRIAL, type ProofResult, proveInThread } from '../proofTrial.ts';
 import { tryAll } from '../tryAll.ts';
@@ -49,14 +50,18 @@ export function complaintOf(
   { isBug, rejectedWith }: Pick<PlantedChange, 'isBug' | 'rejectedWith'>,
   { verdict, cause, detail = '' }: ProofResult,
 ): string | undefined {
-  if (verdict === 'crashed') return 'the prover crashes';
-  if (!isBug) return verdict === 'proved' ? undefined : 'a refactoring is not proved';
-  if (verdict === 'proved') return 'a bug is proved';
   const isRefused =
     rejectedWith === undefined
       ? verdict === 'counterexample' || cause === 'unproved'
       : detail.includes(rejectedWith);
-  return isRefused ? undefined : `the prover has not checked a bug: ${cause ?? verdict}`;
+  return match({ isBug, verdict, isRefused })
+    .with({ verdict: 'crashed' }, () => 'the prover crashes')
+    .with({ isBug: false, verdict: 'proved' }, () => undefined)
+    .with({ isBug: false }, () => 'a refactoring is not proved')
+    .with({ verdict: 'proved' }, () => 'a bug is proved')
+    .with({ isRefused: true }, () => undefined)
+    .with({ isRefused: false }, () => `the prover has not checked a bug: ${cause ?? verdict}`)
+    .exhaustive();
 }
 
 function formatResults(results: ReadonlyMap<PlantedChange, Result>): string {
