@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { TRUSTED_FILES, TRUSTED_FOR_LIVENESS } from './trustedFiles.ts';
@@ -49,4 +49,16 @@ test('an indirect import of a proof is detected', () => {
   expect(imported.filter((file) => PROOF_FILE.test(file))).toContain(
     'refinement/sht/proof/record.ts',
   );
+});
+
+test('the manual says how many lines the proofs trust, to within 5 %', () => {
+  const filesIn = (folder: string) =>
+    readdirSync(new URL(`../../../${folder}`, import.meta.url), { recursive: true })
+      .map((name) => folder + String(name).replaceAll('\\', '/'))
+      .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path));
+  const paths = new Set(LISTS.flatMap(([, trusted]) => trusted));
+  const files = [...paths].flatMap((path) => (isFolder(path) ? filesIn(path) : path));
+  const lines = files.map(read).join('').split('\n').length;
+  const [, thousands] = /about\s(\d+),000\slines/.exec(read('harness/docs/trust.md')) ?? [];
+  expect((Number(thousands) * 1_000) / lines, `${lines} lines`).toBeCloseTo(1, 1);
 });
