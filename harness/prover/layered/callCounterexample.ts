@@ -1,14 +1,10 @@
-/** # The search for arguments with which a function violates its contract */
-import {
-  RERUN_STEP_TIMEOUT_MS,
-  withinProcessorTime,
-} from '../../simulation/supervision/stepTimeout.ts';
 import { and, not, or } from '../smt/terms.ts';
 import { currentOwner, execute } from '../symbolic/context.ts';
 import { interpret } from '../symbolic/heap.ts';
 import { Collection, RecordValue, type Value } from '../symbolic/values.ts';
-import { asGoal, isTrue, locationOf, type TriedCall } from './checks.ts';
-import { POSTCONDITION, partNameOf } from './contracts.ts';
+import { holdsFor, locationOf, type TriedCall } from './checks.ts';
+import { unlessThrown } from './confirmation.ts';
+import { allHold, clausesOf, partNameOf } from './contracts.ts';
 import type { CallCounterexample } from './outcome.ts';
 import { anyValue, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
 
@@ -16,17 +12,17 @@ const MAX_ENTRIES = 4;
 
 /** The formula that these arguments satisfy the precondition, and that the call throws or violates the postcondition. */
 function violationOf({ real, contract }: TriedCall, args: readonly Value[]) {
-  const { requires = () => true, ensures = () => true, mutates } = contract;
+  const { requires = () => true, mutates } = contract;
   const { result: isEnsured, failures } = execute(() => {
     const [first, ...rest] = args;
     if (!(mutates && first instanceof Collection))
-      return isTrue(ensures, interpret(real, ...args), ...args);
+      return allHold(clausesOf(contract), interpret(real, ...args), ...args);
     const changed = new Collection(first.kind, first.items, currentOwner());
     interpret(real, changed, ...rest);
-    return isTrue(ensures, changed, ...args);
+    return allHold(clausesOf(contract), changed, ...args);
   });
   return and(
-    asGoal(execute(() => isTrue(requires, ...args))),
+    holdsFor(requires, ...args),
     ...args.map(hasSortedKeys),
     not(occurs(failures, ['unsupported', 'excluded'])),
     or(occurs(failures, ['throws']), not(isEnsured)),
@@ -38,7 +34,7 @@ function confirm(
   { name, real, contract }: TriedCall,
   args: readonly unknown[],
 ): CallCounterexample | undefined {
-  const { requires, ensures, mutates } = contract;
+  const { requires, mutates } = contract;
   if (requires && !Reflect.apply(requires, undefined, args)) return undefined;
   const shown = {
     verdict: 'counterexample',
@@ -56,9 +52,11 @@ function confirm(
   } catch (error) {
     return { ...shown, condition: `no exception, but ${error}` };
   }
-  if (ensures === undefined || Reflect.apply(ensures, undefined, [result, ...args]))
-    return undefined;
-  return { ...shown, condition: POSTCONDITION, conditionLocation: locationOf(ensures), result };
+  const failed = clausesOf(contract).find(
+    ({ holds }) => !Reflect.apply(holds, undefined, [result, ...args]),
+  );
+  if (failed === undefined) return undefined;
+  return { ...shown, condition: failed.name, conditionLocation: locationOf(failed.holds), result };
 }
 
 export async function findCallCounterexample(
@@ -70,13 +68,8 @@ export async function findCallCounterexample(
     if (!(record instanceof RecordValue)) return undefined;
     const violation = violationOf(call, Object.values(record.fields));
     for await (const real of models.valuesFor(`a call of ${call.name}`, violation, record)) {
-      const args = Object.values(real as object);
-      try {
-        const confirmed = withinProcessorTime(RERUN_STEP_TIMEOUT_MS, () => confirm(call, args));
-        if (confirmed) return confirmed;
-      } catch {
-        // A condition is not defined for these arguments, or a loop does not end.
-      }
+      const confirmed = unlessThrown(() => confirm(call, Object.values(real as object)));
+      if (confirmed) return confirmed;
     }
   }
   return undefined;

@@ -19,13 +19,13 @@ import {
   type Value,
 } from '../symbolic/values.ts';
 import type { Annotations } from './annotations.ts';
-import { asGoal, type Goal, goalsOf, isTrue } from './checks.ts';
+import { type Goal, holdsFor } from './checks.ts';
 import type { Candidate } from './confirmation.ts';
 import { withConstantsOf } from './hostSettings.ts';
-import { INITIAL_STATE, stepGoals } from './obligations.ts';
+import { INITIAL_STATE, initialGoals, stepGoals } from './obligations.ts';
 import { DECLARES_PERSISTS, persistenceGoal } from './persistence.ts';
 import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
-import type { LayeredSubject } from './subject.ts';
+import type { LayeredSubject, WireFormat } from './subject.ts';
 import { SymbolicProtocol } from './symbolicProtocol.ts';
 
 /** The inferred types, and the step to try. */
@@ -52,18 +52,11 @@ function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Va
 }
 
 const hold = (conditions: object, ...args: Value[]): Bool =>
-  and(
-    ...Object.values(conditions).map((condition) =>
-      asGoal(execute(() => isTrue(condition, ...args))),
-    ),
-  );
+  and(...Object.values(conditions).map((condition) => holdsFor(condition, ...args)));
 
-type Values<Found = Candidate> = Readonly<
-  Record<
-    Exclude<keyof Found, 'hosts' | 'host' | 'settings' | 'hostSettings' | 'restartSettings'>,
-    Value
-  >
->;
+/** The symbolic fields of a candidate, without those that `solutionsOf` adds. */
+type Values<Found = Candidate> = Readonly<Record<Exclude<keyof Found, SystemField>, Value>>;
+type SystemField = 'hosts' | 'host' | 'settings' | 'hostSettings' | 'restartSettings';
 
 /** The formulas of a violation, the most specific first, and the values to read from a model. */
 interface Problem {
@@ -105,14 +98,8 @@ export class CandidateSearch {
   }
 
   #initialProblem(): Problem {
-    const { lemmas, invariants, hostInvariants } = this.subject.proof;
     const { result: initial, failures } = execute(() => this.protocol.init(this.me));
-    const first = this.protocol.initialHistory;
-    const goals = [
-      ...goalsOf(lemmas, first),
-      ...goalsOf(invariants, first),
-      ...goalsOf(hostInvariants, first, initial),
-    ];
+    const goals = initialGoals(this.subject.proof, this.protocol.initialHistory, initial);
     const none = new RecordValue({});
     return {
       violations: [or(occurs(failures, ['throws']), ...goals.map(({ holds }) => not(holds)))],
@@ -139,13 +126,9 @@ export class CandidateSearch {
     const src = arbitrary({ kind: 'string' }, 'src') as Term;
     const packet =
       target.message && new RecordValue({ src, dst, msg: anyValue(target.message, 'msg', bounds) });
-    const isDecodable =
-      packet === undefined
-      || or(
-        ...this.subject.wire.map(({ guarantees }) =>
-          hold(guarantees ? { guarantees } : {}, packet.fields['msg']),
-        ),
-      );
+    const decodes = ({ guarantees }: WireFormat): Bool =>
+      !guarantees || holdsFor(guarantees, packet?.fields['msg']);
+    const isDecodable = packet === undefined || or(...this.subject.wire.map(decodes));
     return {
       before,
       h,

@@ -1,4 +1,9 @@
-/** # Proof obligations, and the formulas of conditions */
+/**
+ * # Proof obligations, and the formulas of conditions
+ *
+ * Interpreting a condition yields a formula and *failures*: the cases in which the code throws or cannot be read. A
+ * goal must rule these out, and a premise says nothing in them. A failure of kind `excluded` is an assumption instead.
+ */
 import type { Contract } from '../../../refinement/framework/proof/layeredProof.ts';
 import { and, type Bool, not, or } from '../smt/terms.ts';
 import {
@@ -18,14 +23,14 @@ import type { AnyFunction } from './subject.ts';
 
 export interface Goal {
   readonly name: string;
-  readonly locate: Locate;
+  readonly locate?: Locate | undefined;
   readonly holds: Bool;
 }
 
 export interface TriedStep {
   readonly action: string;
   readonly message: Type | undefined;
-  readonly locate: Locate;
+  readonly locate?: Locate | undefined;
 }
 
 /** A function with a contract, and the type of the record of its arguments. */
@@ -36,22 +41,24 @@ export interface TriedCall {
   readonly takes: Type;
 }
 
-/** One part of the induction. */
+/** Obligations that share their premises, such as those of one action for one type of message. */
 export interface Part {
   /** The name of an action, or a phrase. */
   readonly name: string;
-  readonly locate: Locate;
+  readonly locate?: Locate | undefined;
   /** For an action, the type of the received message. */
   readonly message?: string | undefined;
   /** The steps in which to search for a counterexample, if an obligation is not proved. */
   readonly steps?: () => readonly TriedStep[];
-  /** Likewise, for the check of a contract. */
+  /** For a contract: the call in which to search for a counterexample. */
   readonly call?: TriedCall;
+  /** For a postcondition: the part without its last clause. It only serves to name the clause that fails. */
+  readonly earlierClauses?: (() => Part) | undefined;
   readonly premises: Bool;
   /** Each must be impossible, given the premises and the `excluded` ones before it. */
-  readonly failures: readonly Failure[];
+  readonly failures?: readonly Failure[];
   /** A further premise of the goals, such as a guard. */
-  readonly applies: Bool;
+  readonly applies?: Bool;
   readonly goals: readonly Goal[];
 }
 
@@ -91,6 +98,10 @@ export const every = (elements: Value, holds: (element: Value) => Bool): Bool =>
     mapItems(iterate(elements), ({ value }) => holds(value)),
     ({ value }) => asBool(value),
   );
+
+/** Interprets a condition as a goal. */
+export const holdsFor = (condition: unknown, ...args: readonly unknown[]): Bool =>
+  asGoal(execute(() => isTrue(condition, ...args)));
 
 export const asPremise = ({ result, failures }: Execution<Bool>): Bool =>
   unlessFailed(failures, result);

@@ -71,26 +71,17 @@ function confirmInitial(
   return failed && { ...violationOf(subject, failed), after, sends: [] };
 }
 
-/** The system as the candidate's host runs it. */
-function instanceOf({ build }: LayeredSubject, candidate: Candidate): Instance {
-  const { hosts, settings, hostSettings } = candidate;
-  const { protocol } = build(hosts, hostSettings as never);
-  return { ...build(hosts, settings as never), protocol };
-}
-
-/** The instance with a `restart` that changes to the candidate's next settings. */
-function withRetuning(subject: LayeredSubject, instance: Instance, candidate: Candidate): Instance {
-  const { hosts, host, restartSettings } = candidate;
-  const { init, restart } = subject.build(hosts, restartSettings as never).protocol;
-  const { constants } = init(host);
+/** The system as the candidate's host runs it. A restart changes to the candidate's next settings. */
+export function instanceFor(subject: LayeredSubject, part: string, candidate: Candidate): Instance {
+  const build = (settings: unknown) => subject.build(candidate.hosts, settings as never);
+  const { protocol } = build(candidate.hostSettings);
+  const instance = { ...build(candidate.settings), protocol };
+  if (part !== RESTART) return instance;
+  const { init, restart } = build(candidate.restartSettings).protocol;
+  const { constants } = init(candidate.host);
   if (restart === undefined || !subject.hostSettings?.tunable.length) return instance;
   const retuning = (state: Fields): unknown => restart({ ...state, constants });
-  return { ...instance, protocol: { ...instance.protocol, restart: retuning } };
-}
-
-export function instanceFor(subject: LayeredSubject, part: string, candidate: Candidate): Instance {
-  const own = instanceOf(subject, candidate);
-  return part === RESTART ? withRetuning(subject, own, candidate) : own;
+  return { ...instance, protocol: { ...protocol, restart: retuning } };
 }
 
 export const isDecodable = ({ wire }: LayeredSubject, packet: Candidate['packet']): boolean =>
@@ -104,16 +95,10 @@ export function stepsOf(
   before: unknown,
   input: Pick<Candidate, 'packet' | 'now' | 'choice'>,
 ) {
-  if (name === RESTART)
-    return protocol.restart
-      ? [
-          {
-            definition: { persists: true },
-            choice: undefined,
-            step: { state: protocol.restart(before), sends: [] },
-          },
-        ]
-      : [];
+  if (name === RESTART) {
+    const step = protocol.restart && { state: protocol.restart(before), sends: [] };
+    return step ? [{ definition: { persists: true }, choice: undefined, step }] : [];
+  }
   return protocol.actions
     .filter((action) => action.name === name)
     .flatMap((action) =>
@@ -179,7 +164,7 @@ function confirm(
     host,
     history,
   } as const;
-  const run = (): Confirmed | undefined => {
+  return unlessThrown(() => {
     const instance = instanceFor(subject, part, candidate);
     if (part === INITIAL_STATE) {
       const effect = confirmInitial(subject, instance, host);
@@ -188,8 +173,7 @@ function confirm(
     const before = { ...instance.protocol.init(host), ...candidate.state };
     const effect = confirmStep(subject, instance, part, candidate, before);
     return effect && { ...shown, before, packet, now, ...effect };
-  };
-  return unlessThrown(run);
+  });
 }
 
 export function unlessThrown<Result>(run: () => Result): Result | undefined {
@@ -201,7 +185,7 @@ export function unlessThrown<Result>(run: () => Result): Result | undefined {
   }
 }
 
-/** The value with one element less, one number set to 0, or without one field that is `undefined` in `initial`, in every way. */
+/** Yields each value that is one step simpler: an element removed, a number set to 0, or an optional field cleared. */
 function* simplifications(value: unknown, initial?: unknown): Generator<unknown> {
   if (typeof value === 'number' && value !== 0) yield 0;
   if (typeof value !== 'object' || value === null) return;
@@ -226,7 +210,7 @@ function* simplifications(value: unknown, initial?: unknown): Generator<unknown>
   }
 }
 
-/** The settings with one more value that is as in `target`, in every way. */
+/** Yields each variant of the settings that takes one more value from `target`. */
 function* alignments(settings: unknown, target: unknown): Generator<unknown> {
   if (equal(settings, target)) return;
   yield target;

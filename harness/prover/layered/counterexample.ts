@@ -5,7 +5,6 @@ import { findCallCounterexample } from './callCounterexample.ts';
 import { CandidateSearch, type Target } from './candidates.ts';
 import { locationOf, type TriedCall } from './checks.ts';
 import { confirmAndShrink } from './confirmation.ts';
-import { InferredTypes } from './inferredTypes.ts';
 import type { LayeredCounterexample, StepCounterexample } from './outcome.ts';
 import { withHooks } from './session.ts';
 import { type Bounds, SmallModels } from './smallModels.ts';
@@ -40,7 +39,7 @@ export function searchSmallSystems(
   inSystem: Search<CandidateSearch>,
   inCall?: Search<SmallModels>,
 ): Promise<LayeredCounterexample | undefined> {
-  const annotations = new Annotations(subject, new InferredTypes(), true);
+  const annotations = new Annotations(subject, 'counterexample');
   const models = new SmallModels(subject, solver, effort);
   const within = (bounds: Bounds) => async () =>
     inSystem(new CandidateSearch(subject, annotations, models, bounds));

@@ -29,6 +29,7 @@ import {
   type TypePolicy,
   typeOfValue,
 } from '../symbolic/valueTypes.ts';
+import type { LayeredSubject } from './subject.ts';
 
 function requireImpossible(what: string, hint: string, when: Bool, position?: string): void {
   const condition = context.path.and(when).since();
@@ -46,19 +47,19 @@ function requireImpossible(what: string, hint: string, when: Bool, position?: st
 
 const fieldAt = (path: string): string => path.slice(path.lastIndexOf('.') + 1);
 
+type TypeHints = Pick<LayeredSubject, 'maxLengths' | 'optionalFields' | 'unlimitedFields'>;
+
 export class InferredTypes implements TypePolicy {
   /** Counts the changes of types. */
   version = 0;
-  optionalFields: readonly string[] = [];
-  unlimitedFields: readonly string[] = [];
-  readonly #maxLengths: Readonly<Record<string, number>>;
+  readonly #hints: TypeHints;
   readonly #slots = new Map<string, Type>();
   /** The positions that may be `undefined` or `null`. */
   readonly #optional = new Set<string>();
   readonly #functions = new Map<string, Unknown>();
 
-  constructor(maxLengths: Readonly<Record<string, number>> = {}) {
-    this.#maxLengths = maxLengths;
+  constructor(hints: TypeHints) {
+    this.#hints = hints;
   }
 
   get slots(): ReadonlyMap<string, Type> {
@@ -87,10 +88,11 @@ export class InferredTypes implements TypePolicy {
     this.#optional.add(position);
   }
 
+  /** Whether the type is to include this alternative. If not, it must be proved impossible. */
   covers(value: Single, { path, occurs }: Position): boolean {
-    if (value === Infinity && this.unlimitedFields.includes(fieldAt(path))) return true;
+    if (value === Infinity && this.#hints.unlimitedFields?.includes(fieldAt(path))) return true;
     if (isExpression(value) || !(isPrimitive(value) || value instanceof Opaque)) return true;
-    if (value === undefined && this.optionalFields.includes(fieldAt(path))) return true;
+    if (value === undefined && this.#hints.optionalFields?.includes(fieldAt(path))) return true;
     const isAbsent = value === undefined || value === null;
     const what = `${value instanceof Opaque ? value.what : `\`${value}\``} in \`${path}\``;
     if (this.#optional.has(what)) return true;
@@ -112,8 +114,9 @@ export class InferredTypes implements TypePolicy {
   }
 
   maxLengthAt(path: string): number | undefined {
+    const { maxLengths = {} } = this.#hints;
     const field = fieldAt(path);
-    return Object.hasOwn(this.#maxLengths, field) ? this.#maxLengths[field] : undefined;
+    return Object.hasOwn(maxLengths, field) ? maxLengths[field] : undefined;
   }
 
   /** An unknown function from the slot `<name> takes` to the slot `<name> returns`. */
@@ -126,15 +129,8 @@ export class InferredTypes implements TypePolicy {
     const value = valueFrom(this.typeOf(`${name} returns`), (path, sort, isNatural = false) => {
       // The leaves change with the types, so each version has its own unknowns.
       const key = JSON.stringify([name, path, sort, this.version]);
-      return apply(
-        cached(this.#functions, key, () => ({
-          name: name + path,
-          sort,
-          isNatural,
-          hidesArguments,
-        })),
-        leaves,
-      );
+      const create = () => ({ name: name + path, sort, isNatural, hidesArguments });
+      return apply(cached(this.#functions, key, create), leaves);
     });
     return { value, isClosed: leaves.every((leaf) => freeIn(leaf).length === 0) };
   }

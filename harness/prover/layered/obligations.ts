@@ -1,5 +1,10 @@
-/** # The parts of the induction: see refinement/framework/proof/layeredProof.ts */
-
+/**
+ * # The obligations of a safety proof: see refinement/framework/proof/layeredProof.ts
+ *
+ * They form an induction. The conditions hold at first. Each real action follows the rules, and preserves the
+ * invariants of its host and its packets. Any step that follows the rules preserves all other invariants. These imply
+ * the theorems.
+ */
 import { isStated } from '../../../refinement/framework/proof/conditions.ts';
 import { and, type Bool, conjuncts, eq, ite, not } from '../smt/terms.ts';
 import { type Execution, execute } from '../symbolic/context.ts';
@@ -30,7 +35,7 @@ export const INITIAL_STATE = 'the initial state';
 const ABSTRACT_STEP = 'a step of the abstract protocol';
 export const OWN_NAME = 'a host sends only under its own name';
 
-/** The goals of the local part. `sends` and `state` are the step's. */
+/** The goals for a step of the host `me`, which changes the history from `h` to `next`. */
 export function stepGoals(
   proof: AnyProof,
   h: Value,
@@ -47,7 +52,7 @@ export function stepGoals(
       strictEquals(typeOf(getProperty(packet, 'dst')), 'string'),
     );
   return [
-    { name: OWN_NAME, locate: () => undefined, holds: asGoal(execute(() => every(sends, isOwn))) },
+    { name: OWN_NAME, holds: asGoal(execute(() => every(sends, isOwn))) },
     ...goalsOf(proof.rules, h, next, me),
     ...inClaim(() => goalsOf(proof.steps, h, hostStep, next)),
     ...goalsOf(proof.hostInvariants, next, getProperty(step, 'state')),
@@ -57,12 +62,22 @@ export function stepGoals(
   ];
 }
 
+export const initialGoals = (proof: AnyProof, history: Value, state: Value): readonly Goal[] => [
+  ...goalsOf(proof.lemmas, history),
+  ...goalsOf(proof.invariants, history),
+  ...goalsOf(proof.hostInvariants, history, state),
+];
+
 const unmatchedIn = (table: string, phrases: readonly string[], names: readonly string[]) =>
   phrases
     .filter((words) => names.filter((name) => name.includes(words)).length !== 1)
     .map((words) => ({
       message: `"${words}" in \`${table}\` is not part of exactly one condition`,
     }));
+
+function triedStepOf({ action, message, locate }: RecordedStep) {
+  return { action: action.name, message: message?.type, locate };
+}
 
 export class Obligations {
   readonly #proof: AnyProof;
@@ -100,6 +115,13 @@ export class Obligations {
     return this.#situation.steps.map((step) => this.#action(step));
   }
 
+  get contractParts(): readonly Part[] {
+    const steps = this.#situation.steps.map(({ result }) => result);
+    return this.#system.annotations.contracts.parts((name) =>
+      steps.filter(({ calls, next }) => calls.includes(name) && next !== NO_VALUE).map(triedStepOf),
+    );
+  }
+
   /** The abstract parts come last, so that a changed protocol fails early. */
   get parts(): readonly Part[] {
     const { lemmas, invariants, corollaries = {}, theorems } = this.#proof;
@@ -119,15 +141,8 @@ export class Obligations {
 
   /** The entries of `uses` and `usesRules` that do not name exactly one condition. */
   get unmatched(): readonly UnusedAnnotation[] {
-    const {
-      rules,
-      lemmas,
-      invariants,
-      corollaries,
-      theorems,
-      uses = {},
-      usesRules = {},
-    } = this.#proof;
+    const { rules, lemmas, invariants, corollaries, theorems } = this.#proof;
+    const { uses = {}, usesRules = {} } = this.#proof;
     const names = [
       ...Object.keys({ ...lemmas, ...invariants, ...corollaries, ...theorems }),
       ...(this.#statement?.names ?? []),
@@ -140,91 +155,73 @@ export class Obligations {
     ];
   }
 
-  #part(name: string, premises: Bool, goals: readonly Goal[]): Part {
-    return { name, locate: () => undefined, premises, failures: [], applies: true, goals };
-  }
-
   #initial(): Part {
-    const { lemmas, invariants, hostInvariants } = this.#proof;
     const { hosts, protocol, premises } = this.#system;
     const { name } = this.#situation.me;
-    const { initialHistory: first } = protocol;
     const { result: state, failures } = this.#system.init(name);
-    const goals = [
-      ...goalsOf(lemmas, first),
-      ...goalsOf(invariants, first),
-      ...goalsOf(hostInvariants, first, state),
-    ];
     return {
-      ...this.#part(INITIAL_STATE, and(premises, hosts.has(name)), goals),
+      name: INITIAL_STATE,
+      goals: initialGoals(this.#proof, protocol.initialHistory, state),
+      premises: and(premises, hosts.has(name)),
       failures: [...protocol.failures, ...failures],
-      steps: () => [{ action: INITIAL_STATE, message: undefined, locate: () => undefined }],
+      steps: () => [{ action: INITIAL_STATE, message: undefined }],
     };
   }
 
   #action({ result, failures }: Execution<RecordedStep>): Part {
-    const { action, message, packet, isEnabled, step, hostStep, next, locate } = result;
-    const { history, me } = this.#situation;
-    const isFromHost = packet !== undefined && this.#system.hosts.has(srcOf(packet));
-    const isTruthful = message?.isOversized
-      ? false
-      : packet === undefined || premiseOf(this.#proof.packetInvariants, history, packet);
-    const steps = () => [{ action: action.name, message: message?.type, locate }];
-    const part = {
-      steps,
-      name: action.name,
-      message: message?.name,
-      locate,
+    return {
+      name: result.action.name,
+      message: result.message?.name,
+      locate: result.locate,
+      steps: () => [triedStepOf(result)],
+      premises: and(this.#local, this.#isReceivable(result)),
       failures,
-      applies: isEnabled,
+      applies: result.isEnabled,
+      goals: this.#actionGoals(result),
     };
-    const premises = and(
-      this.#local,
-      packet === undefined || ite(isFromHost, isTruthful, this.#system.wasDecoded(packet)),
-    );
-    if (message?.isOversized || next === NO_VALUE) {
+  }
+
+  /** The packet of a host satisfies the invariants. That of a stranger has only passed the decoder. */
+  #isReceivable({ packet, message }: RecordedStep): Bool {
+    if (packet === undefined) return true;
+    const { history } = this.#situation;
+    const isFromHost = this.#system.hosts.has(srcOf(packet));
+    const isTruthful =
+      !message?.isOversized && premiseOf(this.#proof.packetInvariants, history, packet);
+    return ite(isFromHost, isTruthful, this.#system.wasDecoded(packet));
+  }
+
+  #actionGoals({ action, message, step, hostStep, next, locate }: RecordedStep): readonly Goal[] {
+    const { history, me } = this.#situation;
+    if (message?.isOversized) {
       const isStutter =
         step !== NO_VALUE
         && getProperty(step, 'state') === me.state
         && iterate(getProperty(step, 'sends')).length === 0;
-      const name =
-        next === NO_VALUE && !message?.isOversized
-          ? 'the step has a result'
-          : 'a message with too long a list is ignored';
-      return {
-        ...part,
-        premises,
-        goals: [{ name, locate, holds: isStutter && message?.isOversized === true }],
-      };
+      return [{ name: 'a message with too long a list is ignored', locate, holds: isStutter }];
     }
+    if (next === NO_VALUE) return [{ name: 'the step has a result', locate, holds: false }];
     const goals = execute(() =>
       stepGoals(this.#proof, history, me.name, hostStep, next, (run) => this.#system.inClaim(run)),
     ).result;
     const persistence = persistenceGoal(this.#system.protocol, action, me.state, step);
-    const isOpen = (conjunct: Bool): boolean => !this.#unchanged.has(conjunct);
-    return {
-      ...part,
-      premises,
-      goals: [...goals, persistence].map((goal) => ({
-        ...goal,
-        holds: and(...conjuncts(goal.holds).filter(isOpen)),
-      })),
-    };
+    return [...goals, persistence].map((goal) => ({
+      ...goal,
+      holds: and(...conjuncts(goal.holds).filter((each) => !this.#unchanged.has(each))),
+    }));
   }
 
-  /** A true condition has a false goal where it leaves the subset, which may happen only for an arbitrary state. */
+  /** The lemmas and the invariants of hosts have no failure in an arbitrary state. `#unchanged` relies on that. */
   #readable(): Part {
     const { lemmas, hostInvariants } = this.#proof;
     const { history, me } = this.#situation;
-    const goalsFor = (table: Readonly<Record<string, object>>, ...args: readonly Value[]) =>
+    const neverFail = (table: Readonly<Record<string, object>>, ...args: readonly Value[]) =>
       goalsBy(table, (condition) => {
         isTrue(condition, ...args);
         return true;
       });
-    return this.#part('reading the conditions', this.#local, [
-      ...goalsFor(lemmas, history),
-      ...goalsFor(hostInvariants, history, me.state),
-    ]);
+    const goals = [...neverFail(lemmas, history), ...neverFail(hostInvariants, history, me.state)];
+    return { name: 'reading the conditions', premises: this.#local, goals };
   }
 
   #stableHosts(): Part {
@@ -233,11 +230,11 @@ export class Obligations {
     const { next, premises } = this.#premises.anyStep;
     const other = this.#system.anyHost('other');
     const isOther = and(this.#system.hosts.has(other.name), not(eq(me.name, other.name)));
-    return this.#part(
-      'a step of another host',
-      and(premises, isOther, premiseOf(hostInvariants, history, other.state)),
-      goalsOf(hostInvariants, next, other.state),
-    );
+    return {
+      name: 'a step of another host',
+      premises: and(premises, isOther, premiseOf(hostInvariants, history, other.state)),
+      goals: goalsOf(hostInvariants, next, other.state),
+    };
   }
 
   #stablePacket(message: SymbolicSystem['messages'][number]): Part {
@@ -249,30 +246,28 @@ export class Obligations {
       premiseOf(packetInvariants, this.#situation.history, packet),
     );
     return {
-      ...this.#part(
-        'a step after the sending',
-        and(premises, wasSent),
-        goalsOf(packetInvariants, next, packet),
-      ),
+      name: 'a step after the sending',
       message: message.name,
+      premises: and(premises, wasSent),
+      goals: goalsOf(packetInvariants, next, packet),
     };
   }
 
   #corollary(name: string, corollary: object): Part {
     const { next, premises } = this.#premises.anyStep;
-    return this.#part(
-      ABSTRACT_STEP,
-      and(premises, this.#premises.invariantsFor(name)),
-      goalsOf({ [name]: corollary }, this.#situation.history, next),
-    );
+    return {
+      name: ABSTRACT_STEP,
+      premises: and(premises, this.#premises.invariantsFor(name)),
+      goals: goalsOf({ [name]: corollary }, this.#situation.history, next),
+    };
   }
 
-  #preserved(name: string, invariant: object, isKnownAfter: Bool): Part {
-    return this.#part(
-      ABSTRACT_STEP,
-      and(this.#premises.stepFor(name), isKnownAfter),
-      goalsOf({ [name]: invariant }, this.#premises.anyStep.next),
-    );
+  #preserved(name: string, invariant: object, knownAfter: Bool): Part {
+    return {
+      name: ABSTRACT_STEP,
+      premises: and(this.#premises.stepFor(name), knownAfter),
+      goals: goalsOf({ [name]: invariant }, this.#premises.anyStep.next),
+    };
   }
 
   /** An invariant may also use that the lemmas and the earlier invariants hold after the step. */
@@ -280,11 +275,8 @@ export class Obligations {
     const { lemmas, invariants } = this.#proof;
     const { next } = this.#premises.anyStep;
     const earlier = this.#premises.earlierUsedBy(name, invariants);
-    return this.#preserved(
-      name,
-      invariants[name] as object,
-      and(premiseOf(lemmas, next), premiseOf(earlier, next)),
-    );
+    const knownAfter = and(premiseOf(lemmas, next), premiseOf(earlier, next));
+    return this.#preserved(name, invariants[name] as object, knownAfter);
   }
 
   #theorem(name: string, theorem: object): Part {
@@ -295,6 +287,6 @@ export class Obligations {
     );
     const goal = { name, locate: () => locationOf(theorem), holds };
     const known = and(this.#premises.invariantsFor(name), premises);
-    return { ...this.#part('the theorems', known, [goal]), failures };
+    return { name: 'the theorems', premises: known, failures, goals: [goal] };
   }
 }

@@ -84,7 +84,7 @@ export interface StepCounterexample extends FailedObligation, Failed {
 /** Likewise for an obligation of liveness. `after` is absent if it is about a state, and not about a step. */
 export interface LivenessCounterexample extends StepCounterexample {
   readonly live: readonly string[];
-  /** Those that the theorem and earlier lines have named. */
+  /** The constants that the theorem and earlier lines have named. */
   readonly constants: Readonly<Record<string, unknown>>;
   /** The actions of which one had to be enabled, each with the false clause of its real guard. */
   readonly disabled: Readonly<Record<string, string>>;

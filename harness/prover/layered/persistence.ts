@@ -32,5 +32,5 @@ export function persistenceGoal(
     const after = getProperty(step, 'state');
     return after === before || protocol.satisfies(declaresPersists, definition, before, after);
   });
-  return { name: DECLARES_PERSISTS, locate: () => undefined, holds: asGoal(holds) };
+  return { name: DECLARES_PERSISTS, holds: asGoal(holds) };
 }

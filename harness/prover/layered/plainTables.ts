@@ -14,7 +14,7 @@ const isPlain = (table: object): boolean =>
   && PLAIN.includes(Object.getPrototypeOf(table))
   && (!Array.isArray(table) || Reflect.ownKeys(table).at(-1) === 'length');
 
-/** Also freezes them, so that a method of one cannot change another. */
+/** Checks all objects that `root` reaches. It also freezes them, so that a method of one cannot change another. */
 export function requirePlainTables(root: object): void {
   const tables = new Set([root]);
   for (const table of tables) {

@@ -1,4 +1,10 @@
-/** # What the parts of a proof may assume of an arbitrary history */
+/**
+ * # The premises that an obligation may assume of an arbitrary history
+ *
+ * A proof keeps its queries small by citing conditions, each by some words of its name. With `uses: { agree: ['one
+ * vote'] }`, the condition with "agree" in its name assumes, of the invariants, only itself and the one with "one
+ * vote".
+ */
 import { and, apply, type Bool, eq, forall, isBelow, type Term, variable } from '../smt/terms.ts';
 import { execute, inRegion } from '../symbolic/context.ts';
 import { lift } from '../symbolic/heap.ts';
@@ -20,6 +26,7 @@ type Table = Readonly<Record<string, object>>;
 
 export const srcOf = (packet: RecordValue): Term => packet.fields['src'] as Term;
 
+/** Stands for any number of elements, each built from its index. */
 function anyElements(label: string, build: (index: Term) => Value): Item {
   const index = variable('number');
   return {
@@ -29,7 +36,7 @@ function anyElements(label: string, build: (index: Term) => Value): Item {
   };
 }
 
-const entryOf = (uses: AnyProof['uses'], name: string): readonly string[] | undefined =>
+const citationsOf = (uses: AnyProof['uses'], name: string): readonly string[] | undefined =>
   Object.entries(uses ?? {}).find(([words]) => name.includes(words))?.[1];
 
 export class Premises {
@@ -53,9 +60,9 @@ export class Premises {
     this.anyStep = { next, premises: and(this.lemmas, isStep) };
   }
 
-  /** The conditions of a table that the proof of another one uses. */
+  /** The conditions of a table that `name` cites, and itself. Without citations, it uses all. */
   usedBy(name: string, table: Table = {}, uses = this.#proof.uses): Table {
-    const used = entryOf(uses, name);
+    const used = citationsOf(uses, name);
     const entries = Object.entries(table).filter(
       ([other]) => other === name || (used?.some((words) => other.includes(words)) ?? true),
     );
@@ -64,7 +71,7 @@ export class Premises {
 
   /** Like `usedBy`, but a condition without an entry uses none. */
   namedBy(name: string, table: Table): Table {
-    return entryOf(this.#proof.uses, name) ? this.usedBy(name, table) : {};
+    return citationsOf(this.#proof.uses, name) ? this.usedBy(name, table) : {};
   }
 
   /** The used conditions that precede the condition in its own table. */
@@ -83,7 +90,7 @@ export class Premises {
     return and(majoritiesIntersect(), premiseOf(used, this.history));
   }
 
-  /** `anyStep` is taken, with the corollaries and the invariants before it that a condition uses. */
+  /** The premises for showing that `anyStep` preserves `name`: the cited rules, corollaries and invariants. */
   stepFor(name: string): Bool {
     const { next } = this.anyStep;
     const corollaries = this.usedBy(name, this.#proof.corollaries);
@@ -97,7 +104,7 @@ export class Premises {
   #rulesFor(name: string): Bool {
     const { next, premises } = this.anyStep;
     const { rules, lemmas, usesRules } = this.#proof;
-    if (entryOf(usesRules, name) === undefined) return premises;
+    if (citationsOf(usesRules, name) === undefined) return premises;
     return and(
       this.#system.premises,
       this.#system.hosts.has(this.#me),
@@ -106,11 +113,13 @@ export class Premises {
     );
   }
 
-  /** The states of all hosts and all their packets, as far as a theorem has parameters for them. */
+  /** Arbitrary arguments for a theorem `(history, hosts, sent) => …`, and the invariants of those that it reads. */
   systemFor(theorem: object): { hosts: Collection; sent: Collection; premises: Bool } {
     const system = this.#system;
     const { hosts } = system;
     const { arity } = lift(theorem) as FunctionValue;
+    const readsHosts = arity > 1;
+    const readsPackets = arity > 2;
     const host = anyElements('isHost', (index) => system.anyState(hosts.nameOf(index), 'host'));
     const packets = system.messages.map((message) =>
       anyElements('isSent', () => system.anyPacket(message)),
@@ -123,9 +132,9 @@ export class Premises {
     const premises = and(
       forall([index], definesHost(index)),
       forAllMembers(definesHost),
-      arity <= 1 || this.#holdFor(states, this.#proof.hostInvariants),
-      arity <= 2 || all(packets, ({ value }) => hosts.has(srcOf(value as RecordValue))),
-      arity <= 2 || this.#holdFor(sent, this.#proof.packetInvariants),
+      !readsHosts || this.#holdFor(states, this.#proof.hostInvariants),
+      !readsPackets || all(packets, ({ value }) => hosts.has(srcOf(value as RecordValue))),
+      !readsPackets || this.#holdFor(sent, this.#proof.packetInvariants),
     );
     return { hosts: states, sent, premises };
   }

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
 import type { LayeredUndecided, StepCounterexample } from './outcome.ts';
 import { FLAWS, proveToy, summaryOf } from './testing/flawedToys.ts';
-import { type Host, type Message, receive } from './testing/toy.ts';
+import { type Host, type Message, receive, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -60,4 +60,20 @@ test('nothing is proved by a solver that gives up', async () => {
 test('nothing is proved by a solver that crashes', async () => {
   const crashes = failing(() => Promise.reject(new SolverError('fake crashed')));
   expect(await proveToy({}, crashes)).toMatchObject({ cause: 'solver', message: 'fake crashed' });
+});
+
+test.each([
+  ['counterexample', (next: number) => next !== 3],
+  // The search for a counterexample tries no number as large as this.
+  ['unproved', (next: number) => next !== 2 ** 50],
+])('a failed postcondition names its first false clause: %s', async (verdict, wrong) => {
+  const ensures = {
+    rises: (next: number, { count }: { count: number }) => next > count,
+    wrong,
+    positive: (next: number) => next > 0,
+  };
+  const successor = { ...toySubject().proof.contracts?.['successor'], ensures };
+  expect(summaryOf(await proveToy({ add: { contracts: { successor } } }, solver))).toBe(
+    `${verdict}: the contract of \`successor\`: its postcondition: wrong`,
+  );
 });

@@ -3,7 +3,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { Part } from './checks.ts';
 import type { LayeredOutcome } from './outcome.ts';
 
-/** A shell would run what stands in backquotes. */
+/** Names are given without their backquotes, which a shell would execute. */
 const asArgument = (name: string): string => name.replaceAll('`', '');
 
 export const isAmong = (names: readonly string[], name: string): boolean =>

@@ -81,60 +81,18 @@ function stringAxioms(formula: Bool): Bool {
   return and(
     ...terms.map((term) => {
       const [text, prefix] = term.args as [Term | string, Term | string];
-      if (term.unknown === STRING_LENGTH)
-        return eq(
-          term,
-          strings.reduce<Int>((length, each) => ite(eq(text, each), each.length, length), 1),
-        );
+      const orLengthOf = (otherwise: Int, each: string) =>
+        ite(eq(text, each), each.length, otherwise);
+      if (term.unknown === STRING_LENGTH) return eq(term, strings.reduce<Int>(orLengthOf, 1));
       if (term.unknown !== STARTS_WITH || isTerm(prefix)) return true;
-      return eq(
-        term,
-        or(...strings.filter((each) => each.startsWith(prefix)).map((each) => eq(text, each))),
-      );
+      const matching = strings.filter((each) => each.startsWith(prefix));
+      return eq(term, or(...matching.map((each) => eq(text, each))));
     }),
   );
 }
 
 export const occurs = (failures: readonly Failure[], kinds: readonly Failure['kind'][]): Bool =>
   or(...failures.filter(({ kind }) => kinds.includes(kind)).map(({ condition }) => condition));
-
-async function solve(
-  solver: Solver,
-  label: string,
-  formula: Bool,
-  max: number,
-  effort: number,
-): Promise<Model | undefined> {
-  if (formula === false) return undefined;
-  const complete = withDefinitions(formula);
-  const isInRange = (term: Term): Bool => {
-    const { unknown, args, sort } = term;
-    if (unknown === undefined || args.length > 0 || unknown.search || unknown.axioms) return true;
-    if (sort === 'bigint') return and(le(-1n, term), le(term, BigInt(max)));
-    // A parameter may have to be the largest number, which stands for no limit.
-    const limit = unknown.name.startsWith('settings') ? Number.MAX_SAFE_INTEGER : max;
-    return sort !== 'number' || and(le(0, term), not(lt(limit, term)));
-  };
-  const script = new Script(
-    and(complete, stringAxioms(complete), ...subterms(complete).map(isInRange)),
-  );
-  const symbols = [...script.constants.values()];
-  const answer = await solver.check({
-    label,
-    script: script.text,
-    symbols,
-    purpose: 'counterexample',
-    effort: effort * EFFORT,
-  });
-  if (answer.status !== 'sat') return undefined;
-  const values = script.decode(
-    answer.values,
-    (number) => OTHER_STRINGS[number - 1] ?? `s${number}`,
-  );
-  return new Model(
-    (unknown) => values.get(unknown) ?? (unknown.sort === 'string' ? 'o' : undefined),
-  );
-}
 
 export class SmallModels {
   readonly #subject: LayeredSubject;
@@ -150,9 +108,42 @@ export class SmallModels {
   /** Yields what a symbolic value is in some models of a formula. */
   async *valuesFor(label: string, formula: Bool, value: Value): AsyncGenerator<unknown> {
     for (const max of MAX_NUMBERS) {
-      const model = await solve(this.#solver, label, formula, max, this.#effort);
+      const model = await this.#solve(label, formula, max);
       if (model) yield lower(value, model, (map, entries) => this.#sortedMap(map, entries));
     }
+  }
+
+  /** Returns a model whose numbers are at most `max`. */
+  async #solve(label: string, formula: Bool, max: number): Promise<Model | undefined> {
+    if (formula === false) return undefined;
+    const complete = withDefinitions(formula);
+    const isInRange = (term: Term): Bool => {
+      const { unknown, args, sort } = term;
+      if (unknown === undefined || args.length > 0 || unknown.search || unknown.axioms) return true;
+      if (sort === 'bigint') return and(le(-1n, term), le(term, BigInt(max)));
+      // A parameter may have to be the largest number, which stands for no limit.
+      const limit = unknown.name.startsWith('settings') ? Number.MAX_SAFE_INTEGER : max;
+      return sort !== 'number' || and(le(0, term), not(lt(limit, term)));
+    };
+    const script = new Script(
+      and(complete, stringAxioms(complete), ...subterms(complete).map(isInRange)),
+    );
+    const symbols = [...script.constants.values()];
+    const answer = await this.#solver.check({
+      label,
+      script: script.text,
+      symbols,
+      purpose: 'counterexample',
+      effort: this.#effort * EFFORT,
+    });
+    if (answer.status !== 'sat') return undefined;
+    const values = script.decode(
+      answer.values,
+      (number) => OTHER_STRINGS[number - 1] ?? `s${number}`,
+    );
+    return new Model(
+      (unknown) => values.get(unknown) ?? (unknown.sort === 'string' ? 'o' : undefined),
+    );
   }
 
   #sortedMap({ items }: Collection, entries: Iterable<unknown>): unknown {

@@ -2,12 +2,13 @@
  * # The obligations of a service's statement: see refinement/framework/proof/statement.ts
  *
  * The other parts show that every real step follows the rules, and that the invariants always hold. These parts are an
- * induction of their own, over the steps of the abstract protocol.
+ * induction of their own, over the steps of the abstract protocol. They show that the invariants of the abstraction's
+ * ghost state hold, and then the three tables of the theorem: `initially`, `inEachStep` and `always`.
  */
 import { ghostOf, type StatedProof } from '../../../refinement/framework/proof/conditions.ts';
 import { observationOf, theoremOf } from '../../../refinement/framework/proof/statement.ts';
 import { and, type Bool } from '../smt/terms.ts';
-import { type Execution, execute, inProof, reject } from '../symbolic/context.ts';
+import { type Execution, execute, type Failure, inProof, reject } from '../symbolic/context.ts';
 import { havoc } from '../symbolic/encoding.ts';
 import { interpret } from '../symbolic/heap.ts';
 import type { CollectionType, Type } from '../symbolic/types.ts';
@@ -47,6 +48,7 @@ export class StatementObligations {
   readonly #policy: TypePolicy;
   /** No action depends on these types, so they are inferred apart from the others. */
   readonly #types: Record<'ghost' | 'sample', Type> = { ghost: NEVER, sample: NEVER };
+  /** The initial state, and the states before and after an arbitrary step. */
   readonly #first: Execution<Abstracted>;
   readonly #before: Execution<Abstracted>;
   readonly #after: Execution<Abstracted>;
@@ -55,10 +57,14 @@ export class StatementObligations {
     this.#proof = proof;
     this.#system = system;
     this.#premises = premises;
-    this.#policy = { covers: () => true, boundOf: (...args) => system.boundOf(...args) };
+    this.#policy = { covers: () => true, boundOf: (...args) => system.types.boundOf(...args) };
     const { initialHistory } = system.protocol;
     this.#first = execute(() =>
-      this.#reach(initialHistory, this.#run(this.#ghost.initial, initialHistory), tuple()),
+      this.#abstractAndWiden(
+        initialHistory,
+        this.#run(this.#ghost.initial, initialHistory),
+        tuple(),
+      ),
     );
     [this.#before, this.#after] = this.#anyStep();
   }
@@ -77,8 +83,8 @@ export class StatementObligations {
     return [
       this.#ghostPart(premises, first.failures, goalsOf(invariants, ...argumentsOf(first.result))),
       // Code that the interpreter can read for the result of a step may leave the subset for an arbitrary state.
-      this.#ghostPart(this.#stateFor(ADVANCES), this.#before.failures, []),
-      this.#ghostPart(this.#stepFor(ADVANCES), this.#after.failures, []),
+      this.#ghostPart(this.#statePremises(ADVANCES), this.#before.failures, []),
+      this.#ghostPart(this.#stepPremises(ADVANCES), this.#after.failures, []),
       ...Object.entries(invariants).map((entry) => this.#preserved(...entry)),
       ...Object.entries(initially).map((entry) => this.#claim(entry, premises, [first])),
       ...Object.entries(inEachStep).map((entry) => this.#inEachStep(entry)),
@@ -104,20 +110,17 @@ export class StatementObligations {
     return { history, ghost, observation: recordOf(observation, 'an observation') };
   }
 
-  /** Also widens the types, so that they cover the result. */
-  #reach(history: RecordValue, ghost: Value, earlierSamples: Value): Abstracted {
+  #abstractAndWiden(history: RecordValue, ghost: Value, earlierSamples: Value): Abstracted {
     const reached = this.#abstract(history, ghost, earlierSamples);
-    const samples = typeOfValue(
-      reached.observation.fields['samples'],
-      this.#policy,
-    ) as CollectionType;
+    const { fields } = reached.observation;
+    const samples = typeOfValue(fields['samples'], this.#policy) as CollectionType;
     const types = this.#types;
     types.ghost = joinTypes([types.ghost, typeOfValue(ghost, this.#policy)]);
     types.sample = joinTypes([types.sample, samples.element]);
     return reached;
   }
 
-  /** A step from any ghost state and samples of types that it does not widen. */
+  /** Interprets a step from an arbitrary ghost state, and repeats that until it widens no type. */
   #anyStep(): readonly [before: Execution<Abstracted>, after: Execution<Abstracted>] {
     const { history, anyStep } = this.#premises;
     for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -126,7 +129,7 @@ export class StatementObligations {
       const samples = new Collection('array', anyFacts(types.sample, 'samples'));
       const after = execute(() => {
         const advanced = this.#run(this.#ghost.advance, ghost, history, anyStep.next);
-        return this.#reach(anyStep.next, advanced, samples);
+        return this.#abstractAndWiden(anyStep.next, advanced, samples);
       });
       if (types.ghost !== this.#types.ghost || types.sample !== this.#types.sample) continue;
       const before = execute(() => {
@@ -142,11 +145,11 @@ export class StatementObligations {
     return premiseOf(this.#premises.usedBy(name, this.#ghost.invariants), ...argumentsOf(result));
   }
 
-  #stateFor(name: string): Bool {
+  #statePremises(name: string): Bool {
     return and(this.#premises.invariantsFor(name), this.#invariantsFor(name, this.#before));
   }
 
-  #stepFor(name: string): Bool {
+  #stepPremises(name: string): Bool {
     const premises = this.#premises;
     return and(
       premises.stepFor(name),
@@ -155,9 +158,9 @@ export class StatementObligations {
     );
   }
 
-  #ghostPart(premises: Bool, failures: Part['failures'], goals: Part['goals']): Part {
+  #ghostPart(premises: Bool, failures: readonly Failure[], goals: Part['goals']): Part {
     const locate = () => locationOf(this.#proof.abstraction.stateOf);
-    return { name: GHOST_STATE, locate, premises, failures, applies: true, goals };
+    return { name: GHOST_STATE, locate, premises, failures, goals };
   }
 
   /** An invariant may also use that the earlier ones hold after the step. */
@@ -165,7 +168,7 @@ export class StatementObligations {
     const after = argumentsOf(this.#after.result);
     const earlier = this.#premises.earlierUsedBy(name, this.#ghost.invariants);
     return this.#ghostPart(
-      and(this.#stepFor(name), premiseOf(earlier, ...after)),
+      and(this.#stepPremises(name), premiseOf(earlier, ...after)),
       assumptionsOf(this.#after),
       goalsOf({ [name]: invariant }, ...after),
     );
@@ -173,20 +176,20 @@ export class StatementObligations {
 
   #inEachStep(entry: readonly [string, object]): Part {
     const [name] = entry;
-    const premises = and(this.#stepFor(name), this.#invariantsFor(name, this.#after));
+    const premises = and(this.#stepPremises(name), this.#invariantsFor(name, this.#after));
     return this.#claim(entry, premises, [this.#before, this.#after]);
   }
 
   #always(entry: readonly [string, object]): Part {
     const [name, condition] = entry;
     const { hosts, sent, premises } = this.#premises.systemFor(condition);
-    const known = this.#stateFor(name);
+    const known = this.#statePremises(name);
     const theorems = this.#premises.namedBy(name, this.#proof.theorems);
     const proved = premiseOf(theorems, this.#premises.history, hosts, sent);
     return this.#claim(entry, and(known, premises, proved), [this.#before], hosts, sent);
   }
 
-  /** The loops of the specification are obligations of their own. */
+  /** The part for one condition of the theorem. Its failures include the loop invariants of the specification. */
   #claim(
     [name, condition]: readonly [string, object],
     premises: Bool,
@@ -199,10 +202,8 @@ export class StatementObligations {
     );
     return {
       name: STATEMENT,
-      locate: () => undefined,
       premises,
       failures: [...assumptionsOf(...observations), ...failures],
-      applies: true,
       goals: [{ name, locate: () => locationOf(condition), holds }],
     };
   }

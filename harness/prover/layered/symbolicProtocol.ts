@@ -41,6 +41,7 @@ import {
 import type { Annotations } from './annotations.ts';
 import { isTrue } from './checks.ts';
 import { settingsOfHost, withPaths } from './hostSettings.ts';
+import { withField } from './session.ts';
 import type { AnyFunction, LayeredSubject } from './subject.ts';
 
 export interface SymbolicAction {
@@ -123,7 +124,7 @@ const canRestart = ({ protocol }: Built): Bool =>
 export class SymbolicProtocol {
   /** The constructor accepts the reference settings, and those of the acting host. */
   readonly premises: Bool;
-  /** Those of the constructor for any settings that it accepts, and those of the initial history. */
+  /** The failures of the constructor for any settings that it accepts, and of the initial history. */
   readonly failures: readonly Failure[];
   readonly actions: readonly SymbolicAction[];
   readonly initialHistory: RecordValue;
@@ -175,12 +176,7 @@ export class SymbolicProtocol {
 
   #inConstructor<Result>(run: () => Result): Result {
     const { contracts } = this.#annotations;
-    contracts.readsCode = true;
-    try {
-      return contracts.inProtocol(true, run);
-    } finally {
-      contracts.readsCode = false;
-    }
+    return withField(contracts, 'readsCode', true, () => contracts.inProtocol(true, run));
   }
 
   #construct(settings: Value): Value {
@@ -215,13 +211,9 @@ export class SymbolicProtocol {
   #anyHostSettings(label: string): Value {
     const { hostSettings } = this.#subject;
     const { settings } = this.#reference;
-    return hostSettings
-      ? settingsOfHost(
-          hostSettings,
-          settings,
-          this.#anyValue(this.#subject.settings, `settings.${label}`),
-        )
-      : settings;
+    if (hostSettings === undefined) return settings;
+    const source = this.#anyValue(this.#subject.settings, `settings.${label}`);
+    return settingsOfHost(hostSettings, settings, source);
   }
 
   #buildRestarted(): Built {
@@ -238,11 +230,8 @@ export class SymbolicProtocol {
       const restarted = callMethod(this.#restarted.protocol, 'restart', state);
       return new RecordValue({ state: restarted, sends: tuple() });
     });
-    const definition = new RecordValue({
-      guard: new FunctionValue(() => undefined),
-      step,
-      persists: true,
-    });
+    const guard = new FunctionValue(() => undefined);
+    const definition = new RecordValue({ guard, step, persists: true });
     return [{ name: RESTART, takesPacket: false, exists, definition }];
   }
 

@@ -9,7 +9,7 @@ import { getProperty } from '../symbolic/members.ts';
 import { type CollectionType, formatType, type Type } from '../symbolic/types.ts';
 import { fresh } from '../symbolic/unknowns.ts';
 import { Collection, kindOf, NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
-import { joinTypes, type Position, partsOf } from '../symbolic/valueTypes.ts';
+import { joinTypes, partsOf } from '../symbolic/valueTypes.ts';
 import type { Annotations } from './annotations.ts';
 import { premiseOf } from './checks.ts';
 import { anyFacts } from './factSets.ts';
@@ -80,50 +80,40 @@ export class SymbolicSystem {
   /** Holds in every part of the proof. */
   readonly premises: Bool;
   readonly #subject: LayeredSubject;
-  readonly #types: InferredTypes;
-  readonly #annotations: Annotations;
+  readonly types: InferredTypes;
+  readonly annotations: Annotations;
   readonly #oversized: readonly MessageType[];
 
-  constructor(
-    subject: LayeredSubject,
-    hosts: Hosts,
-    types: InferredTypes,
-    annotations: Annotations,
-  ) {
+  constructor(subject: LayeredSubject, hosts: Hosts, annotations: Annotations) {
     this.hosts = hosts;
     this.protocol = new SymbolicProtocol(subject, annotations, hosts.names, havoc);
     this.premises = and(lt(0, hosts.count), this.protocol.premises);
     this.#subject = subject;
-    this.#types = types;
-    this.#annotations = annotations;
+    this.types = annotations.types;
+    this.annotations = annotations;
     const wire = joinTypes(subject.wire.map(typeOfMessages));
-    types.widen('message', this.#bounded(wire, ''));
+    this.types.widen('message', this.#withMaxLengths(wire, ''));
     this.#oversized = byName(wire, true).filter(
-      ({ type }) => JSON.stringify(this.#bounded(type, '')) !== JSON.stringify(type),
+      ({ type }) => JSON.stringify(this.#withMaxLengths(type, '')) !== JSON.stringify(type),
     );
   }
 
-  #bounded(type: Type, field: string): Type {
+  #withMaxLengths(type: Type, field: string): Type {
     if (type.kind === 'record')
       return {
         ...type,
-        fields: type.fields.map(([name, part]) => [name, this.#bounded(part, name)]),
+        fields: type.fields.map(([name, part]) => [name, this.#withMaxLengths(part, name)]),
       };
     if ('parts' in type)
-      return { ...type, parts: type.parts.map((part) => this.#bounded(part, field)) };
+      return { ...type, parts: type.parts.map((part) => this.#withMaxLengths(part, field)) };
     if (!('element' in type)) return type;
-    const upTo = type.kind === 'array' ? this.#types.maxLengthAt(field) : undefined;
-    return { ...type, element: this.#bounded(type.element, ''), upTo };
-  }
-
-  /** See `maxLengths` of the subject. */
-  boundOf(array: Collection, position: Position): number | undefined {
-    return this.#types.boundOf(array, position);
+    const upTo = type.kind === 'array' ? this.types.maxLengthAt(field) : undefined;
+    return { ...type, element: this.#withMaxLengths(type.element, ''), upTo };
   }
 
   /** What the wire format has, and what hosts send. */
   get messages(): readonly MessageType[] {
-    return byName(this.#types.typeOf('message'), false);
+    return byName(this.types.typeOf('message'), false);
   }
 
   get receivable(): readonly MessageType[] {
@@ -134,14 +124,18 @@ export class SymbolicSystem {
   variablesOf(root: 'state' | 'history'): ReadonlyMap<string, Type> {
     const prefix = `${root}.`;
     return new Map(
-      [...this.#types.slots].flatMap(([slot, type]) =>
+      [...this.types.slots].flatMap(([slot, type]) =>
         slot.startsWith(prefix) ? [[slot.slice(prefix.length), type]] : [],
       ),
     );
   }
 
+  get variables() {
+    return { state: this.variablesOf('state'), history: this.variablesOf('history') };
+  }
+
   get formattedTypes(): readonly string[] {
-    return [...this.#types.slots]
+    return [...this.types.slots]
       .filter(([slot]) => !slot.includes(' '))
       .map(([slot, type]) => `${slot}: ${formatType(type)}`);
   }
@@ -161,12 +155,12 @@ export class SymbolicSystem {
    * Runs the constructor or `init` again. Their failures are ruled out once, with the initial state. Their loop
    * invariants are not checked here, and a false one would skip the body of its loop.
    */
-  #again<Result>(run: () => Result): Result {
-    return this.#annotations.withoutLoopInvariants(run).result;
+  #rerun<Result>(run: () => Result): Result {
+    return this.annotations.withoutLoopInvariants(run).result;
   }
 
   anyState(name: Value, label: string): RecordValue {
-    const initial = this.#again(() => this.protocol.initOfAny(name, label));
+    const initial = this.#rerun(() => this.protocol.initOfAny(name, label));
     return this.#withAnyVariables(initial, label);
   }
 
@@ -185,7 +179,7 @@ export class SymbolicSystem {
   /** Any host with the settings for which `protocol` has the actions. */
   actingHost(): SymbolicHost {
     const name = fresh('me', 'string');
-    const { result: initial } = execute(() => this.#again(() => this.protocol.init(name)));
+    const { result: initial } = execute(() => this.#rerun(() => this.protocol.init(name)));
     return { name, state: this.#withAnyVariables(initial, 'me') };
   }
 
@@ -198,7 +192,7 @@ export class SymbolicSystem {
    * has an unspecified result, which serves the induction as well as the real one.
    */
   inClaim<Result>(run: () => Result): Result {
-    return this.#annotations.contracts.inProtocol(true, run);
+    return this.annotations.contracts.inProtocol(true, run);
   }
 
   /** What some wire format guarantees of a packet. */
@@ -220,11 +214,11 @@ export class SymbolicSystem {
         'Give it a value from the start.',
       );
     for (const [name, field] of Object.entries(after.fields))
-      if (field !== before.fields[name]) this.#types.observe(`${root}.${name}`, field);
+      if (field !== before.fields[name]) this.types.observe(`${root}.${name}`, field);
   }
 
   #observeSent(packet: Value): void {
-    this.#types.observe('message', getProperty(packet, 'msg'));
+    this.types.observe('message', getProperty(packet, 'msg'));
     split(packet, (single) => {
       if (single instanceof RecordValue && Object.keys(single.fields).length === 3)
         return undefined;
@@ -245,11 +239,12 @@ export class SymbolicSystem {
       ] as const;
       for (const [root, { fields }] of roots)
         for (const name of this.variablesOf(root).keys())
-          this.#types.observe(`${root}.${name}`, fields[name]);
+          this.types.observe(`${root}.${name}`, fields[name]);
       return state;
     });
   }
 
+  /** Takes an action from an arbitrary state, records it in the history, and widens the types to cover the result. */
   step(
     { history, me }: Omit<Situation, 'steps'>,
     action: SymbolicAction,
@@ -258,10 +253,10 @@ export class SymbolicSystem {
     const packet = message && this.anyPacket(message, me.name);
     let hostStep: Value = NO_VALUE;
     let next: Value = NO_VALUE;
-    const { recent } = this.#annotations.contracts;
+    const { recent } = this.annotations.contracts;
     recent.clear();
-    this.#annotations.history = history;
-    const retuned = this.#again(() => this.protocol.initAfter(action, me.name));
+    this.annotations.history = history;
+    const retuned = this.#rerun(() => this.protocol.initAfter(action, me.name));
     const state = withConstantsOf(retuned, me.state);
     const { result, failures } = this.protocol.take(action, state, packet, (step) => {
       if (step === NO_VALUE || message?.isOversized) return;

@@ -5,15 +5,11 @@
  */
 import { and, type Bool } from '../smt/terms.ts';
 import { type Execution, type Failure, reject } from '../symbolic/context.ts';
-import type { Annotations } from './annotations.ts';
-import type { InferredTypes } from './inferredTypes.ts';
+import type { Discharger } from './discharge.ts';
 import type { SymbolicAction } from './symbolicProtocol.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from './symbolicSystem.ts';
 
 const MAX_ROUNDS = 20;
-
-/** Whether a formula is proved false, with little effort. */
-type Refute = (label: string, formula: Bool) => Promise<boolean>;
 
 /** An arbitrary history and host of the current types, and the steps of the actions that were interpreted on them. */
 interface Attempt extends Omit<Situation, 'steps'> {
@@ -28,49 +24,35 @@ const dependsOnInvariant = ({ failures }: Execution<RecordedStep>): boolean =>
 
 class TypeInference {
   readonly #system: SymbolicSystem;
-  readonly #types: InferredTypes;
-  readonly #annotations: Annotations;
-  readonly #refutes: Refute;
+  readonly #discharger: Discharger;
   #attempt: Attempt | undefined;
 
-  constructor(
-    system: SymbolicSystem,
-    types: InferredTypes,
-    annotations: Annotations,
-    refutes: Refute,
-  ) {
+  constructor(system: SymbolicSystem, discharger: Discharger) {
     this.#system = system;
-    this.#types = types;
-    this.#annotations = annotations;
-    this.#refutes = refutes;
+    this.#discharger = discharger;
   }
 
   /** Widens the types by the alternatives that are not impossible. Returns whether there were any. */
   async allowPossible(failures: readonly Failure[], premises: Bool): Promise<boolean> {
-    const { version } = this.#types;
+    const { version } = this.#system.types;
     await Promise.all(
       failures.map(async ({ position, condition }) => {
         const formula = and(this.#system.premises, premises, condition);
-        if (position !== undefined && !(await this.#refutes(position, formula)))
-          this.#types.allow(position);
+        if (position !== undefined && !(await this.#discharger.isObviouslyFalse(position, formula)))
+          this.#system.types.allow(position);
       }),
     );
-    return version !== this.#types.version;
+    return version !== this.#system.types.version;
   }
 
   /** Starts again if a type has grown. */
   async current(): Promise<Attempt> {
     const system = this.#system;
-    while (this.#attempt?.version !== this.#types.version) {
-      const { version } = this.#types;
+    while (this.#attempt?.version !== this.#system.types.version) {
+      const { version } = this.#system.types;
       const me = system.actingHost();
-      this.#attempt = {
-        version,
-        history: system.anyHistory(''),
-        me,
-        steps: new Map(),
-        drafts: new Set(),
-      };
+      const history = system.anyHistory('');
+      this.#attempt = { version, history, me, steps: new Map(), drafts: new Set() };
       await this.allowPossible(system.init(me.name).failures, system.hosts.has(me.name));
     }
     return this.#attempt;
@@ -83,7 +65,7 @@ class TypeInference {
     const run = () =>
       this.#system.inputsOf(action).map((message) => this.#system.step(attempt, action, message));
     const { result: steps, isDraft } = allowsDraft
-      ? this.#annotations.withoutLoopInvariants(run)
+      ? this.#system.annotations.withoutLoopInvariants(run)
       : { result: run(), isDraft: false };
     if (isDraft && steps.some(dependsOnInvariant)) return this.interpret(action, false);
     if (isDraft) attempt.drafts.add(action);
@@ -101,16 +83,15 @@ class TypeInference {
 /** Returns the steps of the selected actions. They start from arbitrary values of the final types, and no action widens any of them. */
 export async function inferTypes(
   system: SymbolicSystem,
-  types: InferredTypes,
-  annotations: Annotations,
-  refutes: Refute,
+  discharger: Discharger,
   selected: readonly SymbolicAction[],
 ): Promise<Situation> {
-  const inference = new TypeInference(system, types, annotations, refutes);
+  const inference = new TypeInference(system, discharger);
+  const { types, annotations } = system;
   const { actions } = system.protocol;
   for (let round = 0; round < MAX_ROUNDS; round++) {
     for (const action of actions) await inference.interpret(action, true);
-    for (const { failures } of annotations.contracts.parts())
+    for (const { failures = [] } of annotations.contracts.parts())
       await inference.allowPossible(failures, true);
     const { history, me, steps, version } = await inference.current();
     if (steps.size < actions.length) continue;

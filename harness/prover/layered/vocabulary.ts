@@ -66,7 +66,8 @@ import { factsBesides, hasFact } from './factSets.ts';
 import type { InferredTypes } from './inferredTypes.ts';
 import { hasMajority } from './majorities.ts';
 
-type Formulas = ReadonlyMap<unknown, FunctionValue['call']>;
+type Formula = FunctionValue['call'];
+type Formulas = ReadonlyMap<unknown, Formula>;
 
 const KINDS = { array: 'an array', map: 'a Map', set: 'a Set' };
 
@@ -85,12 +86,12 @@ const withArray = (value: Value, run: (array: Collection) => Value): Value =>
   withKind('array', value, run);
 
 const ofArrays =
-  (run: (a: Items, b: Items) => Value): FunctionValue['call'] =>
+  (run: (a: Items, b: Items) => Value): Formula =>
   (first, second) =>
     withArray(first, (a) => withArray(second, (b) => run(a.items, b.items)));
 
 /** A fold is an unknown function. Where its arguments are not quantified, its definition is unfolded once. */
-function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue['call'] {
+function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
     // The variables that `step` captures can still change there.
@@ -130,7 +131,7 @@ function foldFormula(types: InferredTypes, contracts: Contracts): FunctionValue[
     );
 }
 
-const ageFormula: FunctionValue['call'] = (map, key) =>
+const ageFormula: Formula = (map, key) =>
   split(map, (single) =>
     single instanceof Collection && single.kind === 'map' && isExpression(key)
       ? ite(hasKey(single.items, key), orderOf(single).ageOf(key), -1)
@@ -146,12 +147,12 @@ function assumePigeonhole(map: Collection, set: Collection, list: Collection): b
   return true;
 }
 
-const pigeonholeFormula: FunctionValue['call'] = (first, second, third) =>
+const pigeonholeFormula: Formula = (first, second, third) =>
   withKind('map', first, (map) =>
     withKind('set', second, (set) => withArray(third, (list) => assumePigeonhole(map, set, list))),
   );
 
-/** No formula depends on how often or where a set of facts has an element. But `filter` can isolate the other items. */
+/** Adds the recorded facts that are new. Sets of facts need not be searched, because they may repeat elements anyway. */
 function union(old: Items, recorded: Items): Items {
   const factSets = old.filter((item) => !hasLength([item]) && mayRepeat(item));
   return recorded.reduce((facts: Items, item) => {
@@ -171,11 +172,11 @@ const hasUnlistedFields = (value: Value): boolean =>
 
 /** A comparison reads all fields, so it refuses a record that stands for a part of an object. */
 const comparing =
-  (formula: FunctionValue['call']): FunctionValue['call'] =>
+  (formula: Formula): Formula =>
   (a, b) =>
     [a, b].some(hasUnlistedFields) ? unexpected(UNLISTED, 'data') : formula(a, b);
 
-const COMPARISONS: Formulas = new Map<unknown, FunctionValue['call']>([
+const COMPARISONS: Formulas = new Map<unknown, Formula>([
   [identical, areIdentical],
   [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
   [
@@ -202,7 +203,7 @@ function majorityFormula(voters: Collection, holds: Value): Bool {
 }
 
 export const unboundedFormulas = (types: InferredTypes, contracts: Contracts): Formulas =>
-  new Map<unknown, FunctionValue['call']>([
+  new Map<unknown, Formula>([
     ...Array.from(COMPARISONS, ([real, formula]) => [real, comparing(formula)] as const),
     [isMajority, (voters, holds) => withArray(voters, (list) => majorityFormula(list, holds))],
     [foldPrefix, foldFormula(types, contracts)],
@@ -227,7 +228,7 @@ const missingIn = (facts: Items, others: Items): Items =>
     .map((item) => ({ ...item, guard: and(item.guard, not(hasExactly(others, item.value))) }));
 
 /** For small collections. The code of the other functions is read. */
-export const BOUNDED_FORMULAS: Formulas = new Map<unknown, FunctionValue['call']>([
+export const BOUNDED_FORMULAS: Formulas = new Map<unknown, Formula>([
   [identical, haveSameContents],
   [added, ofArrays((before, after) => new Collection('array', missingIn(after, before)))],
   [keeps, ofArrays((before, after) => all(missingIn(before, after), () => false))],

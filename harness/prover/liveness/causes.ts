@@ -1,60 +1,74 @@
 /**
- * # Why steps occur again and again
+ * # The rules that use fairness: why some steps of a live host occur infinitely often
  *
- * Only these rules use fairness. Each returns the *helpful* steps H of a live host, and concludes □◇H. `rules.ts`
- * explains the notation.
+ * A line of a proof names its cause in `by`. The rule for that cause adds obligations for the solver, and returns a
+ * predicate for the *helpful* steps, which then occur infinitely often.
+ *
+ * | `by`                     | Helpful steps                                   | Obligations                       |
+ * | ------------------------ | ----------------------------------------------- | --------------------------------- |
+ * | `{ fair: 'heartbeats' }` | take an action of that fair group               | one becomes enabled, and stays so |
+ * | `'delivery'`             | receive a packet of the latest line `sends`     | some action takes the packet      |
+ * | `'event'`                | are those of the latest line `repeats`          | that line is about this host      |
+ * | `{ assumption }`         | receive a packet that is assumed to keep coming | some action takes the packet      |
+ * | `{ assumption, peer }`   | choose `peer`, as peers are assumed to rotate   | the peer can be chosen            |
+ *
+ * An obligation reads: for each transition `t` in `range` and all constants `c`, `given` implies `goal`. `t.host` is
+ * the host's state, and `t.own` is its step, if it takes one.
  */
 import type { Cause } from '../../../refinement/framework/liveness/proof.ts';
 import type { Assumption } from '../../../refinement/framework/liveness/theorem.ts';
 import type { Condition, Constants, Position, Transition, Untyped } from './obligation.ts';
 import {
+  addObligation,
   bind,
   entryOf,
   hostNamed,
   isAt,
   MalformedProof,
-  oblige,
   ofStatement,
   type Recurring,
   type Scope,
 } from './scope.ts';
 
-type Host = Condition<Position>;
-type Helpful = Condition<Transition>;
+type IsHost = Condition<Position>;
+type IsStep = Condition<Transition>;
 type CauseWith<Key extends string> = Extract<Cause<Untyped>, Record<Key, unknown>>;
 
 /**
- *     due ≤ now ⇒ when ∧ ENABLED H      ¬H ⇒ due′ ≤ max(due, now, 0)      ◇□(when ∧ ENABLED H) ⇒ □◇H
- *     ──────────────────────────────────────────────────────────────────────────────────────────────
- *                                            □◇H
+ * Weak fairness: a group that stays enabled, while its `when` holds, is taken infinitely often. `due` is its timer.
  *
- * Suppose that H occurs only finitely often. After that, the clock passes 0 and the value that `due` then has. It is not
- * set back, so `due` never gets ahead of it again. So H stays enabled, which weak fairness excludes.
+ * Suppose that the group is taken only finitely often. After that, no step moves `due` further into the future, so the
+ * clock passes it for good. From then on the group is enabled and `when` holds, which weak fairness excludes.
  */
-function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith<'fair'>): Helpful {
+function byFairness(
+  scope: Scope,
+  isHere: IsHost,
+  { fair, due = () => 0 }: CauseWith<'fair'>,
+): IsStep {
   const [sentence, { actions, when, at }] = entryOf(scope, scope.fairness, fair, 'fair group');
   scope.derivation.fair.add(sentence);
   const dueAt = (position: Position, c: Constants): number =>
     due(position.host, c, position.history);
   const isHelpful = ({ own }: Transition): boolean =>
     own !== undefined && actions.includes(own.action);
-  oblige(scope, {
+  addObligation(scope, {
     demands: `${actions.join(' or ')} is enabled`,
-    in: 'every state',
-    given: [host],
+    guards: actions,
+    range: 'every state',
+    given: [isHere],
     goal: (t, c) => Number.isInteger(dueAt(t, c)) && (t.now < dueAt(t, c) || t.mayTake(actions)),
   });
   if (when)
-    oblige(scope, {
+    addObligation(scope, {
       demands: `${actions.join(' or ')} may not wait`,
-      in: 'every state',
-      given: [host, bind(scope, (t, c) => dueAt(t, c) <= t.now)],
+      range: 'every state',
+      given: [isHere, bind(scope, (t, c) => dueAt(t, c) <= t.now)],
       goal: bind(scope.theorem, (t, c) => when(t.host, c)),
     });
-  oblige(scope, {
+  addObligation(scope, {
     demands: 'no other step postpones the timer',
-    in: 'all steps',
-    given: [host],
+    range: 'all steps',
+    given: [isHere],
     goal: (t, c) =>
       isHelpful(t)
       || dueAt(t.after, c) <= dueAt(t, c)
@@ -62,56 +76,50 @@ function byFairness(scope: Scope, host: Host, { fair, due = () => 0 }: CauseWith
   });
   const occurs = bind(scope, isHelpful);
   if (at === undefined) return occurs;
-  const isHost: Host = bind(scope.theorem, ({ me }, c) => isAt(at, me, c));
-  return recurringAt(scope, host, { isHost, occurs });
+  const isHost: IsHost = bind(scope.theorem, ({ me }, c) => isAt(at, me, c));
+  return recurringAt(scope, isHere, { isHost, occurs });
 }
 
-/** □◇H is known of a host, which must be this one. */
-function recurringAt(scope: Scope, host: Host, recurring: Recurring | undefined): Helpful {
+/** Returns steps that are known to recur at some host, with the obligation that it is this host. */
+function recurringAt(scope: Scope, isHere: IsHost, recurring: Recurring | undefined): IsStep {
   if (recurring === undefined) throw new MalformedProof(scope, 'follows no line that is its cause');
-  oblige(scope, {
+  addObligation(scope, {
     demands: 'its cause is at this host',
-    in: 'every state',
-    given: [host],
+    range: 'every state',
+    given: [isHere],
     goal: recurring.isHost,
   });
   return recurring.occurs;
 }
 
-/**
- * □◇H is assumed, where H receives certain packets. Some action must take them: otherwise no network could be fair, and
- * the theorem would hold for no behaviour.
- */
-function byReceiving(scope: Scope, host: Host, recurring: Recurring | undefined): Helpful {
-  const receives = recurringAt(scope, host, recurring);
-  oblige(scope, {
+/** Some action must take the packets. Otherwise no network could be fair, and the theorem would be vacuous. */
+function byReceiving(scope: Scope, isHere: IsHost, recurring: Recurring | undefined): IsStep {
+  const receives = recurringAt(scope, isHere, recurring);
+  addObligation(scope, {
     demands: 'some action takes the packet',
-    in: 'every packet',
-    given: [host, receives],
+    range: 'every packet',
+    given: [isHere, receives],
     goal: (t) => t.mayTake(),
   });
   return receives;
 }
 
 /**
- *     □◇E      E ⇒ action ∧ isEligible(peer)      □◇(action ∧ isEligible(peer)) ⇒ □◇H
- *     ────────────────────────────────────────────────────────────────────────────────
- *                                            □◇H
- *
- * The third premise is the assumption, and H chooses the peer. As for packets, the protocol must allow that choice.
+ * The assumption is strong fairness: if a host takes `action` infinitely often while a peer is eligible, it chooses
+ * that peer infinitely often. So each step of the latest `repeats` must be such a step, and allow that choice.
  */
 function byTurns(
   scope: Scope,
-  host: Host,
+  isHere: IsHost,
   { action, isEligible, chooses }: NonNullable<Assumption<Untyped>['takesTurns']>,
   peer: string,
-): Helpful {
-  hostNamed(scope, peer);
+): IsStep {
+  hostNamed(scope, peer); // Throws unless it names a host.
   const stated = { ...scope, binding: ofStatement(scope.binding) };
-  oblige(stated, {
+  addObligation(stated, {
     demands: `\`${peer}\` may be chosen`,
-    in: 'its own steps',
-    given: [host, recurringAt(scope, host, scope.event)],
+    range: 'its own steps',
+    given: [isHere, recurringAt(scope, isHere, scope.event)],
     goal: (t, c) =>
       t.own?.action === action
       && isEligible(t.host, c[peer] as string)
@@ -125,30 +133,23 @@ function byTurns(
 
 function byAssumption(
   scope: Scope,
-  host: Host,
+  isHere: IsHost,
   { assumption, peer }: CauseWith<'assumption'>,
-): Helpful {
+): IsStep {
   const { theorem } = scope;
-  const [, { at, receives, takesTurns }] = entryOf(
-    scope,
-    theorem.assumes,
-    assumption,
-    'assumption',
-  );
-  const isHost: Host = bind(theorem, ({ me }, c) => isAt(at, me, c));
+  const [, assumed] = entryOf(scope, theorem.assumes, assumption, 'assumption');
+  const { at, receives, takesTurns } = assumed;
+  const isHost: IsHost = bind(theorem, ({ me }, c) => isAt(at, me, c));
   if (takesTurns && peer !== undefined)
-    return recurringAt(scope, host, { isHost, occurs: byTurns(scope, host, takesTurns, peer) });
+    return recurringAt(scope, isHere, { isHost, occurs: byTurns(scope, isHere, takesTurns, peer) });
   if (receives === undefined)
     throw new MalformedProof(scope, 'names an assumption that causes no step');
-  const occurs: Helpful = bind(
-    theorem,
-    ({ packet }, c) => packet !== undefined && receives(packet, c),
-  );
-  return byReceiving(scope, host, { isHost, occurs });
+  const occurs: IsStep = bind(theorem, (t, c) => t.packet !== undefined && receives(t.packet, c));
+  return byReceiving(scope, isHere, { isHost, occurs });
 }
 
-export function helpfulSteps(scope: Scope, host: Host, by: Cause<Untyped>): Helpful {
-  if (by === 'delivery') return byReceiving(scope, host, scope.delivery);
-  if (by === 'event') return recurringAt(scope, host, scope.event);
-  return 'fair' in by ? byFairness(scope, host, by) : byAssumption(scope, host, by);
+export function helpfulSteps(scope: Scope, isHere: IsHost, by: Cause<Untyped>): IsStep {
+  if (by === 'delivery') return byReceiving(scope, isHere, scope.delivery);
+  if (by === 'event') return recurringAt(scope, isHere, scope.event);
+  return 'fair' in by ? byFairness(scope, isHere, by) : byAssumption(scope, isHere, by);
 }

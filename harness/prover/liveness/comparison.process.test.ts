@@ -21,15 +21,16 @@ const MAX_SEEDS = 2_000;
 
 /** Each obligation that the solver proves must hold in Node, too. */
 function isProved({ claim, ranges }: Case, seed: number): Promise<boolean> {
-  return withSession(subjectOf(claim), solver, async ({ proverOf }) => {
+  return withSession(subjectOf(claim), solver, async ({ proves }) => {
     const derivation = derivationOf(livenessOf(claim));
-    const proves = proverOf(derivation);
     const evaluation = new Evaluation(derivation, BOTH_LIVE);
     let areProved = true;
     for (const obligation of derivation.obligations) {
-      if (evaluation.holds(obligation, ranges)) areProved &&= await proves(obligation);
+      if (evaluation.holds(obligation, ranges)) areProved &&= await proves(derivation, obligation);
       else {
-        expect(await proves(obligation), `seed ${seed}: ${obligation.demands}`).toBe(false);
+        expect(await proves(derivation, obligation), `seed ${seed}: ${obligation.demands}`).toBe(
+          false,
+        );
         areProved = false;
       }
     }

@@ -32,7 +32,7 @@ function whyDisabled(action: Action<unknown, unknown>, input: Input): string {
   return first && violations.every(Boolean) ? first.failed : 'it has a choice that fits';
 }
 
-/** `mayTake` of a transition. If it returns false, it records why. */
+/** Implements `Transition.mayTake` with the real guards. `disabled` collects the false clause of each. */
 function guardsOf({ protocol }: Instance, input: Input) {
   const disabled: Record<string, string> = {};
   const mayTake: Transition['mayTake'] = (names, fits) => {

@@ -4,7 +4,7 @@
  * As for safety, the solver finds a candidate among a few hosts with small collections, and Node must confirm it.
  */
 import type { CandidateSearch } from '../layered/candidates.ts';
-import { asGoal, isTrue } from '../layered/checks.ts';
+import { holdsFor, isTrue } from '../layered/checks.ts';
 import { searchSmallSystems } from '../layered/counterexample.ts';
 import { withConstantsOf } from '../layered/hostSettings.ts';
 import type { LayeredCounterexample } from '../layered/outcome.ts';
@@ -31,7 +31,7 @@ import { mayTakeSome } from './transitions.ts';
 
 type Start = ReturnType<CandidateSearch['anyStart']>;
 
-/** What follows the start. Without a step, that is only a reading of the clock. */
+/** A step (`own`) with the host's `state` and the history (`next`) after it, or only a reading of the clock. */
 interface Continuation {
   readonly isPossible: Bool;
   readonly now: Value;
@@ -62,13 +62,14 @@ function* continuationsOf(
   }
 }
 
-const holds = (call: Call<Value>): Bool => asGoal(execute(() => isTrue(...call)));
+const holds = (call: Call<Value>): Bool => holdsFor(...call);
 
 function isFalse(call: Call<Value>): Bool {
   const { result, failures } = execute(() => isTrue(...call));
   return and(not(result), ...failures.map(({ condition }) => not(condition)));
 }
 
+/** The formula that the transition is possible, all premises are true, and the goal is false. */
 function violationOf(
   { subject, protocol, me }: CandidateSearch,
   { obligation }: Suspect,
@@ -93,7 +94,7 @@ function violationOf(
   );
 }
 
-/** The unknowns of a small model are natural, but the last value of a falling count is negative. */
+/** A number may be negative, but the unknowns of a small model are natural. So it is the difference of two. */
 const anyConstant = ({ name, sort }: Suspect['constants'][number], maxLength: number): Value =>
   sort === 'number'
     ? subtract(fresh(name, sort), fresh(name, sort))
@@ -110,13 +111,8 @@ async function* candidatesOf(search: CandidateSearch, suspect: Suspect) {
   const values = tuple(...suspect.constants.map((each) => anyConstant(each, hosts.length)));
   const resultOf = (compute: object, ...args: readonly unknown[]): Value =>
     execute(() => inProof(() => interpret(compute, ...args))).result;
-  const world = resultOf(
-    worldOf,
-    hosts,
-    live,
-    protocol.initialHistory.fields['setting'],
-    search.subject.idealize,
-  );
+  const { setting } = protocol.initialHistory.fields;
+  const world = resultOf(worldOf, hosts, live, setting, search.subject.idealize);
   const constants = new Map<Binding, Value>();
   const constantsOf = (binding: Binding): Value =>
     cached(constants, binding, () => resultOf(binding, world, values));

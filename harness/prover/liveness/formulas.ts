@@ -1,6 +1,11 @@
-/** # The obligations of one theorem of liveness, as parts for the solver. They presuppose the safety proof. */
+/**
+ * # Turns the obligations of one theorem of liveness into formulas
+ *
+ * An obligation gets one part for each transition of its range, such as one for each action. Its premises are the facts
+ * of earlier lines, and the conditions of the safety proof that its line cites in `using`.
+ */
 import type { Sort } from '../../../refinement/framework/liveness/theorem.ts';
-import { asGoal, asPremise, isTrue, locationOf, type Part } from '../layered/checks.ts';
+import { asGoal, asPremise, isTrue, locationOf, type Part, premiseOf } from '../layered/checks.ts';
 import { majoritiesIntersect } from '../layered/majorities.ts';
 import { srcOf } from '../layered/premises.ts';
 import { arrayOf, INTEGER } from '../layered/shorthands.ts';
@@ -19,6 +24,7 @@ import { MalformedProof } from './scope.ts';
 import type { SymbolicTransition, Transitions } from './transitions.ts';
 
 export interface LivenessPart extends Part {
+  readonly applies: Bool;
   readonly obligation: Obligation;
   readonly transition: SymbolicTransition;
 }
@@ -44,7 +50,7 @@ export class Formulas {
   readonly #system: SymbolicSystem;
   readonly #transitions: Transitions;
   readonly #probes: readonly Obligation[];
-  /** The arguments of bindings. */
+  /** The arguments of every `Binding`: an arbitrary world, and arbitrary values of the constants. */
   readonly #values: readonly Value[];
   readonly #constants = new Map<Binding, Value>();
   readonly #premises = new Map<object | string, Map<unknown, Bool>>();
@@ -65,18 +71,19 @@ export class Formulas {
     ];
   }
 
-  /** All steps with the formula of stuttering share its part, because they may assume all that it may. */
+  /** Leaves out trivial parts, and steps whose formula is that of stuttering, which has fewer premises. */
   partsOf(obligation: Obligation): readonly LivenessPart[] {
     this.#requireCitable(obligation);
     const { ranges, stuttering } = this.#transitions;
     const parts: LivenessPart[] = [];
-    let shared: readonly Bool[] = [];
+    let ofStuttering: { given?: Bool; goal?: Bool } = {};
     for (const transition of ranges[obligation.range]) {
       const given = this.#assume(obligation, obligation.given, transition.value);
       if (given === false) continue;
       const goal = asGoal(this.#evaluate(obligation, obligation.goal, transition.value));
-      if (implies(given, goal) === true || (given === shared[0] && goal === shared[1])) continue;
-      if (transition === stuttering) shared = [given, goal];
+      if (implies(given, goal) === true) continue;
+      if (given === ofStuttering.given && goal === ofStuttering.goal) continue;
+      if (transition === stuttering) ofStuttering = { given, goal };
       parts.push(this.#part(obligation, transition, given, goal));
     }
     return this.#probes.includes(obligation) ? [this.#anyOf(obligation, parts)] : parts;
@@ -101,15 +108,17 @@ export class Formulas {
       transition,
       name: transition.name,
       message: transition.message?.name,
-      locate: transition.locate ?? (() => undefined),
-      premises: and(this.#inState(obligation, transition), this.#inStep(obligation, transition)),
-      failures: [],
+      locate: transition.locate,
+      premises: and(
+        this.#statePremises(obligation, transition),
+        this.#stepPremises(obligation, transition),
+      ),
       applies: given,
       goals: [{ name: `${sentences.join(' › ')}: ${demands}`, locate, holds }],
     };
   }
 
-  #inState(obligation: Obligation, { before }: SymbolicTransition): Bool {
+  #statePremises(obligation: Obligation, { before }: SymbolicTransition): Bool {
     const { hosts, premises } = this.#system;
     const { me, host, history } = before.fields;
     const invariants = this.#cite(obligation, 'invariants', history);
@@ -124,7 +133,7 @@ export class Formulas {
     );
   }
 
-  #inStep(obligation: Obligation, transition: SymbolicTransition): Bool {
+  #stepPremises(obligation: Obligation, transition: SymbolicTransition): Bool {
     const { occurs, before, after, own, packet, message, value } = transition;
     const { me, history } = before.fields;
     const { states, steps, packets } = obligation.known;
@@ -155,36 +164,29 @@ export class Formulas {
       );
   }
 
-  /** The second argument, or else the first, determines the others. */
+  /**
+   * The cited conditions of one table. Their cache key is the second argument, or the only one: it determines the rest.
+   */
   #cite({ using }: Obligation, table: (typeof CITABLE)[number], ...args: readonly Value[]): Bool {
     const cited = Object.entries<object>(this.#proof[table]).filter(([name]) =>
       using.some((words) => name.includes(words)),
     );
-    return and(
-      ...cited.map(([name, holds]) =>
-        this.#once(`${table}: ${name}`, args[1] ?? args[0], () =>
-          asPremise(execute(() => isTrue(holds, ...args))),
-        ),
-      ),
+    const key = args[1] ?? args[0];
+    const premises = cited.map(([name, holds]) =>
+      this.#cached(`${table}: ${name}`, key, () => premiseOf({ holds }, ...args)),
     );
+    return and(...premises);
   }
 
   #assume(obligation: Obligation, conditions: readonly Condition<never>[], subject: Value): Bool {
-    return and(
-      ...conditions.map((condition) =>
-        this.#once(condition, subject, () =>
-          asPremise(this.#evaluate(obligation, condition, subject)),
-        ),
-      ),
-    );
+    const assume = (each: Condition<never>): Bool =>
+      this.#cached(each, subject, () => asPremise(this.#evaluate(obligation, each, subject)));
+    return and(...conditions.map(assume));
   }
 
-  #once(condition: object | string, subject: Value, build: () => Bool): Bool {
-    return cached(
-      cached(this.#premises, condition, () => new Map()),
-      subject,
-      build,
-    );
+  #cached(condition: object | string, subject: Value, build: () => Bool): Bool {
+    const bySubject = cached(this.#premises, condition, () => new Map());
+    return cached(bySubject, subject, build);
   }
 
   #evaluate(obligation: Obligation, { binding, holds }: Condition<never>, subject: Value) {

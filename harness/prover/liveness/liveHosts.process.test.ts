@@ -3,14 +3,14 @@ import type { World } from '../../../refinement/framework/liveness/theorem.ts';
 import { isMajority } from '../../../refinement/framework/proof/facts.ts';
 import { Random } from '../../simulation/random.ts';
 import { byTier } from '../../testing/tiers.ts';
+import { liveMajorityAxiom } from '../layered/majorities.ts';
 import { withAnyNumbers } from '../layered/testing/compareSorting.ts';
 import { denotes, isRefuted } from '../layered/testing/pinning.ts';
 import { openSolver } from '../smt/solver.ts';
 import { and, eq } from '../smt/terms.ts';
-import { counting } from '../symbolic/approximation.ts';
 import { execute } from '../symbolic/context.ts';
 import { interpret } from '../symbolic/heap.ts';
-import { anyWorld, liveMajorityAxiom, onlyHostsAreLive } from './liveHosts.ts';
+import { anyWorld, onlyHostsAreLive } from './liveHosts.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -34,7 +34,6 @@ const isPossible = (
   premise = isDescribed,
 ): Promise<boolean> =>
   withAnyNumbers(async (numbers, hosts) => {
-    counting.axiomOf = (collection, size) => liveMajorityAxiom(hosts, collection, size);
     const world = anyWorld(hosts, undefined);
     const resultOf = (compute: object) => execute(() => interpret(compute, numbers, world)).result;
     const formula = and(
@@ -45,7 +44,7 @@ const isPossible = (
       denotes(resultOf(counts), claimed),
     );
     return !(await isRefuted(solver, formula));
-  });
+  }, liveMajorityAxiom);
 
 test('a live majority never contradicts what Node counts', async () => {
   const random = new Random(1);

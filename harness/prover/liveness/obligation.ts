@@ -10,6 +10,7 @@ import type { Sort, World } from '../../../refinement/framework/liveness/theorem
 import type { HostStep } from '../../../refinement/framework/proof/layeredProof.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 
+/** The live hosts, the settings, and the values that a theorem and its proof have named, such as `leader`. */
 export type Constants = World<unknown> & Readonly<Record<string, unknown>>;
 
 export interface Untyped extends ProofTypes {
@@ -23,6 +24,7 @@ export interface Binding {
   readonly isOfStatement?: boolean;
 }
 
+/** A state, as one host sees it: its name, its own state, and the history of the safety proof. */
 export interface Position {
   readonly me: EndPoint;
   readonly host: unknown;
@@ -37,7 +39,7 @@ export interface Transition extends Position {
   readonly packet: Packet<unknown> | undefined;
   /** Whether `isEnabled` holds for this input and one of the actions. Default: all that take such an input. */
   mayTake(actions?: readonly string[], fits?: Fits): boolean;
-  /** Absent unless this host takes a step. */
+  /** The step of this host. Absent if another host steps, or none. */
   readonly own: HostStep<unknown, unknown> | undefined;
   readonly choice: unknown;
   readonly after: Position;
@@ -59,7 +61,7 @@ export function isEnabled(
   });
 }
 
-/** It holds if it returns `true`. */
+/** A predicate, with the constants that it may read. It holds only if it returns `true`. */
 export interface Condition<Subject> {
   readonly binding: Binding;
   readonly holds: (subject: Subject, c: Constants) => boolean;
@@ -93,6 +95,8 @@ export interface Obligation {
   readonly sentences: readonly string[];
   /** The goal in words. */
   readonly demands: string;
+  /** If the goal is that one of some actions is enabled: their names. */
+  readonly guards?: readonly string[];
   /** A function of the line or of one near it, for its location. */
   readonly near: object | undefined;
   readonly range: Range;
@@ -110,7 +114,7 @@ export interface Derivation {
   readonly obligations: Obligation[];
   /** If one of these can be proved, the assumptions contradict each other. */
   readonly probes: Obligation[];
-  /** Likewise if all of these can be proved. */
+  /** The obligations without the negated goal. If all can still be proved, the assumptions are contradictory, too. */
   readonly withoutGoal: Obligation[];
   /** The sentences of the groups whose fairness is used. */
   readonly fair: Set<string>;

@@ -4,7 +4,7 @@ import type { Line, Proof } from '../../../refinement/framework/liveness/proof.t
 import { locationOf } from '../layered/checks.ts';
 import type { Obligation, Untyped } from './obligation.ts';
 
-/** It is empty if the line needs none. */
+/** The proof within a line. It is empty if the line needs none. */
 export function nestedProofOf(line: Line<Untyped>): Proof<Untyped> {
   if ('otherwise' in line) return line.otherwise;
   return 'proof' in line ? line.proof : {};

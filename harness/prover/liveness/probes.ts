@@ -7,26 +7,23 @@
 import type { Condition, Obligation, Range, Transition } from './obligation.ts';
 import { atAnyTime, bind, hostNamed, isAt, obligationOf, type Scope } from './scope.ts';
 
-const probe = (
-  scope: Scope,
-  range: Range,
-  ...given: readonly Condition<Transition>[]
-): Obligation => obligationOf(scope, { demands: 'false', in: range, given, goal: () => false });
+const probe = (scope: Scope, range: Range, given: Obligation['given']): Obligation =>
+  obligationOf(scope, { demands: 'false', range, given, goal: () => false });
 
-/** The scope has only the assumptions, and its derivation is complete. */
+/** Probes the states of each named host, each assumed receipt, and each fair group that the finished proof has used. */
 export function probesOf(scope: Scope): readonly Obligation[] {
   const { theorem, fairness, derivation } = scope;
   const names = Object.keys(theorem.given).filter((name) => theorem.given[name] === 'host');
-  const states = [[], ...names.map((name) => [hostNamed(scope, name)])].flatMap((host) => [
-    probe(scope, 'every state', ...host),
-    probe(atAnyTime(scope), 'the initial state', ...host),
+  const anyHost: Obligation['given'] = [];
+  const namedHosts = names.map((name) => [hostNamed(scope, name)]);
+  const states = [anyHost, ...namedHosts].flatMap((host) => [
+    probe(scope, 'every state', host),
+    probe(atAnyTime(scope), 'the initial state', host),
   ]);
   const stepOf = (at: string | undefined, isSuch: Condition<Transition>['holds']): Obligation =>
-    probe(
-      scope,
-      'its own steps',
+    probe(scope, 'its own steps', [
       bind(scope, (t, c) => isSuch(t, c) && isAt(at ?? 'live', t.me, c)),
-    );
+    ]);
   const receipts = Object.values(theorem.assumes).flatMap(({ at, receives }) =>
     receives ? [stepOf(at, ({ packet }, c) => packet !== undefined && receives(packet, c))] : [],
   );

@@ -21,7 +21,6 @@ import type {
   Known,
   Obligation,
   Position,
-  Range,
   Transition,
   Untyped,
 } from './obligation.ts';
@@ -54,7 +53,7 @@ export interface Scope extends Pick<Obligation, 'sentences' | 'near' | 'using'> 
   /** What holds from some time on. That includes `always`. */
   readonly eventually: Known;
   readonly lemmas: Readonly<Record<string, Lemma>>;
-  /** Those of the latest lines that have one. */
+  /** What the next line may refer to: the latest claim, the latest `repeats`, and the receipt of the latest `sends`. */
   readonly claim?: Claim;
   readonly event?: Recurring;
   readonly delivery?: Recurring;
@@ -82,6 +81,7 @@ export function entryOf<Entry>(
   throw new MalformedProof(scope, `names "${words}", which is not part of exactly one ${kind}`);
 }
 
+/** Makes a predicate a condition that reads the constants of this scope. */
 export const bind = <Subject>(
   { binding }: Pick<Scope, 'binding'>,
   holds: Condition<Subject>['holds'],
@@ -97,7 +97,7 @@ export function ofStatement(binding: Binding): Binding {
 export const isAt = (at: string | undefined, me: string, c: Constants): boolean =>
   at === undefined || (at === 'live' ? c.isLive(me) : me === c[at]);
 
-/** Rules rely on it that a named host exists, and is live. */
+/** The condition that this host is the constant `name`. Its sort guarantees that it exists and is live. */
 export function hostNamed(scope: Scope, name: string): Condition<Position> {
   if (typeof name !== 'string' || scope.sorts[name] !== 'host')
     throw new MalformedProof(scope, `names \`${name}\`, which is no host`);
@@ -118,16 +118,14 @@ export function hasSort(sort: Sort, value: unknown, c: Constants): boolean {
 
 export const NOTHING: Known = { states: [], steps: [], packets: [] };
 
-const joined = (
-  known: Known,
-  { states = [], steps = [], packets = [] }: Partial<Known>,
-): Known => ({
-  states: [...known.states, ...states],
-  steps: [...known.steps, ...steps],
-  packets: [...known.packets, ...packets],
+const joined = (known: Known, more: Partial<Known>): Known => ({
+  states: known.states.concat(more.states ?? []),
+  steps: known.steps.concat(more.steps ?? []),
+  packets: known.packets.concat(more.packets ?? []),
 });
 
-const knowing = (scope: Scope, more: Partial<Known>, always: boolean | undefined): Scope => ({
+/** Adds facts that hold from some time on, or `always`. */
+const withKnown = (scope: Scope, more: Partial<Known>, always: boolean | undefined): Scope => ({
   ...scope,
   always: always === true ? joined(scope.always, more) : scope.always,
   eventually: joined(scope.eventually, more),
@@ -137,15 +135,15 @@ export const withState = (
   scope: Scope,
   holds: Condition<Position>['holds'],
   always?: boolean,
-): Scope => knowing(scope, { states: [bind(scope, holds)] }, always);
+): Scope => withKnown(scope, { states: [bind(scope, holds)] }, always);
 
 export const withPackets = (scope: Scope, holds: Condition<Packet<unknown>>['holds']): Scope =>
-  knowing(scope, { packets: [bind(scope, holds)] }, true);
+  withKnown(scope, { packets: [bind(scope, holds)] }, true);
 
 export function withSteps(scope: Scope, { at, always }: Claim, step: OfStep<Untyped>): Scope {
   const holds = ({ me, own, choice }: Transition, c: Constants): boolean =>
     own === undefined || !isAt(at, me, c) || step({ ...own, choice }, c);
-  return knowing(scope, { steps: [bind(scope, holds)] }, always);
+  return withKnown(scope, { steps: [bind(scope, holds)] }, always);
 }
 
 /** Whether all parts of a claim hold in a state. */
@@ -186,20 +184,22 @@ function withConstant(scope: Scope, [name, sort]: readonly [string, Sort]): Scop
 export const declare = (scope: Scope, sorts: Sorts): Scope =>
   Object.entries(sorts).reduce(withConstant, scope);
 
-/** For what is to hold at all times. */
+/** Drops the facts that hold only from some time on. */
 export const atAnyTime = (scope: Scope): Scope => ({ ...scope, eventually: scope.always });
 
-interface Demand extends Pick<Obligation, 'demands' | 'given'> {
-  readonly in: Range;
+interface Demand extends Pick<Obligation, 'demands' | 'guards' | 'range'> {
+  readonly given?: Obligation['given'];
+  /** A plain function reads the constants of the scope. */
   readonly goal: Condition<Transition> | Condition<Transition>['holds'];
 }
 
-export function obligationOf(scope: Scope, { in: range, goal, ...demand }: Demand): Obligation {
+/** The obligation may assume all facts of the scope. */
+export function obligationOf(scope: Scope, { given = [], goal, ...demand }: Demand): Obligation {
   const { sentences, near, using, eventually: known } = scope;
   const bound = typeof goal === 'function' ? bind(scope, goal) : goal;
-  return { ...demand, sentences, near, using, known, range, goal: bound };
+  return { ...demand, sentences, near, using, known, given, goal: bound };
 }
 
-export function oblige(scope: Scope, demand: Demand): void {
+export function addObligation(scope: Scope, demand: Demand): void {
   scope.derivation.obligations.push(obligationOf(scope, demand));
 }

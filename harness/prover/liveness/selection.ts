@@ -7,39 +7,35 @@ import type { LivenessPart } from './formulas.ts';
 import type { Obligation } from './obligation.ts';
 import { sentencesIn } from './outline.ts';
 
-/** The actions of which the obligation demands that one is enabled. */
-export const guardsIn = ({ demands }: Obligation): readonly string[] =>
-  /^(.*) is enabled$/.exec(demands)?.[1]?.split(' or ') ?? [];
-
-/** Whether it names a theorem or a line. Their obligations need the steps of all actions. */
+/** Whether a name is that of a theorem or a line. Their obligations need the steps of all actions. */
 export function isSentence(liveness: SubjectLiveness | undefined, name: string): boolean {
   const { theorems = {}, proofs = {} } = liveness ?? {};
   const lines = Object.values(proofs).flatMap(sentencesIn);
   return isAmong([...Object.keys(theorems), ...Object.keys(proofs), ...lines], name);
 }
 
-/** The names of its line, of the enclosing ones, and of the theorem. */
-export const sentencesOf = (
-  { proofs }: SubjectLiveness,
-  { sentences }: Obligation,
-): readonly string[] => [
-  ...sentences,
-  ...Object.keys(proofs).filter((words) => sentences[0]?.includes(words)),
-];
-
-/** An action selects its steps, and the obligations that depend on its guard. */
-export function namesOf(
+export function selectionOf(
   liveness: SubjectLiveness,
   actions: readonly SymbolicAction[],
-  { name, obligation }: LivenessPart,
-): readonly string[] {
-  const receivers = actions.filter(
-    ({ takesPacket }) => takesPacket && obligation.range === 'every packet',
-  );
-  return [
-    name,
-    ...receivers.map((action) => action.name),
-    ...guardsIn(obligation),
-    ...sentencesOf(liveness, obligation),
+  only: readonly string[] | undefined,
+) {
+  const receivers = actions.filter(({ takesPacket }) => takesPacket).map(({ name }) => name);
+  const hasOnlySentences = only?.every((name) => isSentence(liveness, name));
+  const selectedIn = (names: readonly string[]) =>
+    only?.filter((name) => isAmong(names, name)) ?? [];
+  // A theorem is also known by the few words under which its proof is listed.
+  const sentencesOf = ({ sentences }: Obligation) => [
+    ...sentences,
+    ...Object.keys(liveness.proofs).filter((words) => sentences[0]?.includes(words)),
   ];
+  return {
+    /** False if no part of the obligation can be selected, so that its formulas need not be built. */
+    isNeeded: (obligation: Obligation): boolean =>
+      !hasOnlySentences || selectedIn(sentencesOf(obligation)).length > 0,
+    /** The names in `only` that select a part. An action selects its steps, and what depends on its guard. */
+    namesOf({ name, obligation }: LivenessPart): readonly string[] {
+      const guards = obligation.range === 'every packet' ? receivers : (obligation.guards ?? []);
+      return selectedIn([name, ...guards, ...sentencesOf(obligation)]);
+    },
+  };
 }

@@ -23,7 +23,7 @@ export interface Suspect extends Pick<Target, 'state' | 'history' | 'message'> {
 export interface LivenessCandidate extends Candidate {
   /** For each host, whether it is live. */
   readonly live: readonly boolean[];
-  /** Those of the derivation's constants. */
+  /** The values of the derivation's constants. */
   readonly values: readonly unknown[];
 }
 
@@ -60,7 +60,7 @@ interface SmallCase<Value> {
 
 export type Call<Value> = readonly [condition: AnyFunction, ...args: Value[]];
 
-/** The premises `ofSent` apply only to a packet of a host. */
+/** Lists the premises and the goal as calls, without making them. `ofSent` applies only if a host sent the packet. */
 export function conditionsOf<Value>(
   proof: AnyProof,
   { using, known, given, goal }: Obligation,
@@ -72,11 +72,8 @@ export function conditionsOf<Value>(
       .map(([, holds]): Call<Value> => [holds, ...args]);
   const appliedTo =
     (subject: Value) =>
-    ({ holds, binding }: Condition<never>): Call<Value> => [
-      holds as AnyFunction,
-      subject,
-      constantsOf(binding),
-    ];
+    ({ holds, binding }: Condition<never>) =>
+      [holds, subject, constantsOf(binding)] as Call<Value>;
   const ofStep =
     next === undefined
       ? []

@@ -26,7 +26,6 @@ async function vacuousLines(liveness: SubjectLiveness, session: Session): Promis
   const lines: string[] = [];
   for (const sentence of Object.keys(liveness.theorems)) {
     const derivation = derivationOf(liveness, sentence);
-    const isVacuous = session.vacuityOf(derivation);
     const steps = derivation.obligations.filter(
       ({ demands }) => demands === 'the step makes progress',
     );
@@ -38,7 +37,7 @@ async function vacuousLines(liveness: SubjectLiveness, session: Session): Promis
         given: given.slice(0, 1),
         goal: { ...goal, holds: () => false },
       };
-      if (await isVacuous(probe)) lines.push(step.sentences.join(' › '));
+      if (await session.isVacuous(derivation, probe)) lines.push(step.sentences.join(' › '));
     }
   }
   return lines;

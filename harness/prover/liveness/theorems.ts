@@ -1,9 +1,9 @@
 /** # The theorems of liveness of a subject, each with the parts of its proof */
 import type { Proof } from '../../../refinement/framework/liveness/proof.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import type { InferredTypes } from '../layered/inferredTypes.ts';
-import type { LayeredSubject, SubjectLiveness } from '../layered/subject.ts';
-import type { Situation, SymbolicSystem } from '../layered/symbolicSystem.ts';
+import type { Reading } from '../layered/reading.ts';
+import type { SubjectLiveness } from '../layered/subject.ts';
+import type { SymbolicSystem } from '../layered/symbolicSystem.ts';
 import { reject } from '../symbolic/context.ts';
 import { Formulas, type LivenessPart } from './formulas.ts';
 import { requireGivenConstants } from './hostConstants.ts';
@@ -22,13 +22,6 @@ export interface TheoremParts {
   readonly formulas: Formulas;
 }
 
-/** The protocol as the safety proof has read it, with the steps of all actions. */
-export interface Reading {
-  readonly system: SymbolicSystem;
-  readonly situation: Situation;
-  readonly types: InferredTypes;
-}
-
 const malformed = (sentence: string, problem: string): MalformedProof =>
   new MalformedProof({ sentences: [sentence], near: undefined }, problem);
 
@@ -39,7 +32,10 @@ export function proofOf({ proofs }: SubjectLiveness, sentence: string): Proof<Un
   return only[1];
 }
 
-function requireActions({ fairness }: SubjectLiveness, { protocol }: SymbolicSystem): void {
+function requireFairActionsExist(
+  { fairness }: SubjectLiveness,
+  { protocol }: SymbolicSystem,
+): void {
   const local = protocol.actions.filter(
     ({ name, takesPacket }) => !takesPacket && name !== RESTART,
   );
@@ -53,23 +49,22 @@ function requireActions({ fairness }: SubjectLiveness, { protocol }: SymbolicSys
   }
 }
 
-/** Throws `MalformedProof` or `Unsupported`. */
+/** Builds the formulas of one theorem at a time. Throws `MalformedProof` or `Unsupported`. */
 export function* theoremsOf(
-  { proof, liveness }: LayeredSubject,
-  { system, situation, types }: Reading,
+  liveness: SubjectLiveness,
+  { subject: { proof }, system, situation }: Reading,
   isNeeded: (obligation: Obligation) => boolean,
 ): Generator<TheoremParts> {
-  if (liveness === undefined) return;
-  requireActions(liveness, system);
+  requireFairActionsExist(liveness, system);
   requireGivenConstants(system, situation);
-  const { version } = types;
+  const { version } = system.types;
   const transitions = new Transitions(proof, system, situation);
   for (const sentence of Object.keys(liveness.theorems)) {
     const derivation = derive(liveness, sentence, proofOf(liveness, sentence));
     const formulas = new Formulas(proof, system, transitions, derivation);
     const parts = derivation.obligations.filter(isNeeded).flatMap((each) => formulas.partsOf(each));
     const probes = derivation.probes.filter(isNeeded).flatMap((each) => formulas.partsOf(each));
-    if (version !== types.version)
+    if (version !== system.types.version)
       reject(
         'a proof of liveness that widens a type',
         'Call functions with contracts only as the protocol does.',

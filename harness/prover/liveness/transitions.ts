@@ -1,4 +1,4 @@
-/** # The transitions of each range, for an arbitrary host: see `obligation.ts` */
+/** # The symbolic states and steps of an arbitrary host, for each `Range` of `obligation.ts` */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { assumptionsOf, premiseOf } from '../layered/checks.ts';
 import type { AnyProof } from '../layered/subject.ts';
@@ -23,7 +23,7 @@ export interface SymbolicTransition {
   readonly after: RecordValue;
   readonly packet?: RecordValue | undefined;
   readonly own?: Value;
-  /** The `Transition`. */
+  /** The `Transition` that conditions get as their argument. */
   readonly value: RecordValue;
 }
 
@@ -41,7 +41,7 @@ function inputOf(action: Value, { fields }: RecordValue): RecordValue {
   });
 }
 
-/** The safety proof rules out the exceptions of guards. */
+/** The formula of `Transition.mayTake`. It ignores exceptions of guards, which the safety proof rules out. */
 export function mayTakeSome(
   protocol: SymbolicSystem['protocol'],
   input: RecordValue,
@@ -93,11 +93,8 @@ export class Transitions {
       ),
       'every sent packet': system.messages.map((message) => {
         const packet = system.anyPacket(message);
-        return this.#transition('a packet', {
-          message,
-          packet,
-          occurs: system.hosts.has(packet.fields['src'] as Term),
-        });
+        const occurs = system.hosts.has(packet.fields['src'] as Term);
+        return this.#transition('a packet', { message, packet, occurs });
       }),
       'its own steps': own,
       'all steps': [this.stuttering, ...own, this.#stepOfAnother(proof, situation)],

@@ -17,7 +17,7 @@ function collectionsAgree({ kind, items: a }: Collection, { items: b }: Collecti
   return and(haveSameLength, forall([index], implies(isBelow(index, lengthOf(a)), agreeAt)));
 }
 
-/** True if the values are equal. It compares only integers, Sets, arrays of integers, and the lengths of other arrays. */
+/** False only if the values differ. It compares integers, Sets, arrays of integers, and the lengths of other arrays. */
 function agree(a: Value, b: Value): Bool {
   if (a === b) return true;
   if (isInteger(a) && isInteger(b)) return eq(a, b);

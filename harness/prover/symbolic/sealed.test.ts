@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { identical } from '../../../refinement/framework/proof/facts.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { Annotations } from '../layered/annotations.ts';
-import { InferredTypes } from '../layered/inferredTypes.ts';
 import { withHooks } from '../layered/session.ts';
 import { toySubject } from '../layered/testing/toy.ts';
 import { isTerm } from '../smt/terms.ts';
@@ -15,7 +14,7 @@ const VALUES = [null, undefined, 0, 1, false, true, '', 'x', {}, { length: 1 }, 
 
 /** What the interpreter knows of the result for any two values. */
 const resultOf = (program: object) =>
-  withHooks(new Annotations(toySubject(), new InferredTypes(), false), async () => {
+  withHooks(new Annotations(toySubject(), 'proof'), async () => {
     const { result, failures } = execute(() =>
       attempt(() => interpret(program, havoc(SEALED, 'a'), havoc(SEALED, 'b'))),
     );

@@ -24,9 +24,9 @@ import {
   type Unknown,
   variable,
 } from '../smt/terms.ts';
-import { counting } from './approximation.ts';
 import { context, inRegion } from './context.ts';
 import { call, under } from './control.ts';
+import { hooks } from './hooks.ts';
 import { type Items, tabulate } from './items.ts';
 import { Collection, type Item, instantiate, isInteger, renamed, type Value } from './values.ts';
 
@@ -55,7 +55,7 @@ function halvesAxiom(length: Int, rankOf: IntFunction): Bool {
     const indices = new Collection('set', [
       { variables: [index], guard, key: index, value: index },
     ]);
-    return counting.axiomOf?.(indices, size) ?? true;
+    return hooks.current?.sizeAxiom(indices, size) ?? true;
   };
   return and(
     hasSize(add(median, 1), (rank) => le(rank, median)),

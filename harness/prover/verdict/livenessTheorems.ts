@@ -7,6 +7,8 @@ import { section } from './report.ts';
 import type { ServiceClaim } from './serviceClaim.ts';
 
 export const GENERAL_HEADING = 'Every theorem of liveness assumes this of the live hosts:';
+const BRIEF_HEADING =
+  'Theorems of liveness, for fair networks and clocks; --verbose lists the assumptions:';
 
 /** refinement/framework/liveness/theorem.ts defines them. */
 export const GENERAL_ASSUMPTIONS = [
@@ -63,26 +65,17 @@ export function formatLiveness(claim: ServiceClaim, isBrief: boolean): readonly 
     return [title, ...premises.map((line) => `  ${line}`)];
   };
   const theorems = livenessTheoremsOf(claim).flatMap(format);
-  return isBrief
-    ? section(
-        'Theorems of liveness, for fair networks and clocks; --verbose lists the assumptions:',
-        theorems,
-      )
-    : [
-        ...section('Theorems of liveness:', theorems),
-        ...section(GENERAL_HEADING, GENERAL_ASSUMPTIONS),
-      ];
+  if (isBrief) return section(BRIEF_HEADING, theorems);
+  const general = section(GENERAL_HEADING, GENERAL_ASSUMPTIONS);
+  return [...section('Theorems of liveness:', theorems), ...general];
 }
 
 /** The part of liveness that the claim leaves out. */
 export function formatUnprovedLiveness(claim: ServiceClaim): readonly string[] {
   if (claim.property === 'safety') return ['liveness, which --property safety leaves out'];
-  return [
-    ...claim.variants.flatMap(({ subject: { name, liveness } }) =>
-      liveness ? [] : `liveness with ${name}: this mode has no theorem`,
-    ),
-    ...(includesLiveness(claim)
-      ? ['progress within a deadline, or without the assumptions of a theorem']
-      : []),
-  ];
+  const modes = claim.variants.flatMap(({ subject: { name, liveness } }) =>
+    liveness ? [] : `liveness with ${name}: this mode has no theorem`,
+  );
+  if (!includesLiveness(claim)) return modes;
+  return [...modes, 'progress within a deadline, or without the assumptions of a theorem'];
 }

@@ -236,8 +236,8 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   'half of a list is a majority': [
     'a theorem that needs two halves to intersect',
     'layered/majorities',
-    'lt(whole.count, multiply(size, 2))',
-    'not(lt(multiply(size, 2), whole.count))',
+    'implies(exceedsHalf(size, source.length)',
+    'implies(reachesHalf(size, source.length)',
   ],
   'no restart is checked': [
     'a restart that forgets',
@@ -259,7 +259,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   ],
   'contradictions are not sought': [
     'an action that is never enabled',
-    'proveLayered',
+    'layered/proveSafety',
     'if (isPossible) continue;',
     'continue;',
   ],
@@ -277,7 +277,7 @@ const IN_OBLIGATIONS: Readonly<Record<string, Mistake<FlawName>>> = {
   ],
   'an unused annotation is ignored': [
     'a contract that matches nothing',
-    'proveLayered',
+    'layered/proveSafety',
     'if (unused !== undefined)',
     'if (false)',
   ],

@@ -96,14 +96,17 @@ const membershipContracts: Annotations<History>['contracts'] = {
       'executor.configurations',
       'constants.parameters.maxLogLength',
     ],
-    ensures: (latest: Operation, r: Replica) =>
-      implies(
-        latest !== 0,
-        () => r.acceptor.lastCheckpointed.includes(latest) && isReachedByQuorum(r, latest),
-      )
-      && r.acceptor.lastCheckpointed.every((each) =>
-        implies(each > latest, () => !isReachedByQuorum(r, each)),
-      ),
+    ensures: {
+      'a quorum has reached the result': (latest: Operation, r: Replica) =>
+        implies(
+          latest !== 0,
+          () => r.acceptor.lastCheckpointed.includes(latest) && isReachedByQuorum(r, latest),
+        ),
+      'no quorum has reached a later checkpoint': (latest: Operation, r: Replica) =>
+        r.acceptor.lastCheckpointed.every((each) =>
+          implies(each > latest, () => !isReachedByQuorum(r, each)),
+        ),
+    },
   },
 };
 

@@ -63,15 +63,22 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
   },
 
   singleOwnerMap: {
-    ensures: (map: DelegationMap, owner: EndPoint) =>
-      isWellFormed(map) && ownsRange(map, KEYS, owner),
+    ensures: {
+      'the map is well formed': (result: DelegationMap) => isWellFormed(result),
+      'the owner has all keys': (map: DelegationMap, owner: EndPoint) =>
+        ownsRange(map, KEYS, owner),
+    },
     unfolds,
   },
 
   rangeIndexOf: {
     requires: canLookUp,
-    ensures: (index: number, map: DelegationMap, key: Key) =>
-      isBetween(map, key, index, index) && (map[index] as OwnedRange).low <= key,
+    ensures: {
+      'the key belongs at the index': (index: number, map: DelegationMap, key: Key) =>
+        isBetween(map, key, index, index),
+      'the range starts at or before the key': (index: number, map: DelegationMap, key: Key) =>
+        (map[index] as OwnedRange).low <= key,
+    },
     unfolds,
   },
 
@@ -90,23 +97,32 @@ export const delegationMapContracts: Readonly<Record<string, Contract>> = {
 
   assign: {
     requires: (map: DelegationMap) => isWellFormed(map),
-    ensures: (result: DelegationMap, map: DelegationMap, range: KeyRange, owner: EndPoint) =>
-      isWellFormed(result)
-      && everyKey(
-        () => [range.low, range.high, ...boundsOfMap(map), ...boundsOfMap(result)],
-        (key) => ownerAt(result, key) === (contains(range, key) ? owner : ownerAt(map, key)),
-      ),
+    ensures: {
+      'the map is well formed': (result: DelegationMap) => isWellFormed(result),
+      'exactly the range gets the new owner': (
+        result: DelegationMap,
+        map: DelegationMap,
+        range: KeyRange,
+        owner: EndPoint,
+      ) =>
+        everyKey(
+          () => [range.low, range.high, ...boundsOfMap(map), ...boundsOfMap(result)],
+          (key) => ownerAt(result, key) === (contains(range, key) ? owner : ownerAt(map, key)),
+        ),
+    },
     unfolds,
   },
 
   mergeAdjacent: {
     requires: (ranges: DelegationMap) => isWellFormed(ranges),
-    ensures: (merged: DelegationMap, ranges: DelegationMap) =>
-      isWellFormed(merged)
-      && everyKey(
-        () => [...boundsOfMap(ranges), ...boundsOfMap(merged)],
-        (key) => keepsOwner(merged, ranges, key),
-      ),
+    ensures: {
+      'the map is well formed': (result: DelegationMap) => isWellFormed(result),
+      'every key keeps its owner': (merged: DelegationMap, ranges: DelegationMap) =>
+        everyKey(
+          () => [...boundsOfMap(ranges), ...boundsOfMap(merged)],
+          (key) => keepsOwner(merged, ranges, key),
+        ),
+    },
     unfolds,
   },
 };

@@ -18,7 +18,6 @@ import { sample } from '../../symbolic/testing/comparison.ts';
 import type { Value } from '../../symbolic/values.ts';
 import { Annotations } from '../annotations.ts';
 import { unlessFailed } from '../checks.ts';
-import { InferredTypes } from '../inferredTypes.ts';
 import { LOG } from '../modelled.ts';
 import { withHooks } from '../session.ts';
 import { INPUT, type Program, randomProgram } from './loopPrograms.ts';
@@ -85,11 +84,8 @@ export function compareProgram(
   const run = compile(source);
   const loops = invariant === undefined ? {} : { run: compile(invariant) as () => boolean };
   const random = new Random(1);
-  const annotations = new Annotations(
-    toySubject({ proof: { loops }, subject: { unread: [LOG] } }),
-    new InferredTypes(),
-    false,
-  );
+  const subject = toySubject({ proof: { loops }, subject: { unread: [LOG] } });
+  const annotations = new Annotations(subject, 'proof');
   const compare = async (): Promise<ProgramComparison> => {
     const symbolic = havoc(INPUT, 'input');
     const execution = interpretOn(symbolic, run, needsOrder);

@@ -7,14 +7,12 @@
 import { isMajority } from '../../../../refinement/framework/proof/facts.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, eq, not } from '../../smt/terms.ts';
-import { counting } from '../../symbolic/approximation.ts';
 import { execute } from '../../symbolic/context.ts';
 import { havoc } from '../../symbolic/encoding.ts';
 import { interpret } from '../../symbolic/heap.ts';
 import type { Collection } from '../../symbolic/values.ts';
 import { Annotations } from '../annotations.ts';
 import { Hosts } from '../hosts.ts';
-import { InferredTypes } from '../inferredTypes.ts';
 import { majorityAxiom } from '../majorities.ts';
 import { withHooks } from '../session.ts';
 import { arrayOf, INTEGER } from '../shorthands.ts';
@@ -63,13 +61,13 @@ export interface SortingComparison {
 /** Runs a check with any number of hosts, and any array of integers. */
 export function withAnyNumbers<Result>(
   check: (numbers: Collection, hosts: Hosts) => Promise<Result>,
+  axiom = majorityAxiom,
 ): Promise<Result> {
-  const annotations = new Annotations(toySubject({}), new InferredTypes(), false);
-  return withHooks(annotations, () => {
-    const hosts = new Hosts();
-    counting.axiomOf = (collection, size) => majorityAxiom(hosts, collection, size);
-    return check(havoc(arrayOf(INTEGER), 'numbers') as Collection, hosts);
-  });
+  const hosts = new Hosts();
+  const annotations = new Annotations(toySubject(), 'proof', (...sized) => axiom(hosts, ...sized));
+  return withHooks(annotations, () =>
+    check(havoc(arrayOf(INTEGER), 'numbers') as Collection, hosts),
+  );
 }
 
 export const compareSorting = (

@@ -6,16 +6,13 @@
  * That includes that the real values have the inferred types. The history stays arbitrary.
  */
 import { inspect } from 'node:util';
-import { buildParts } from '../../proveLayered.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, cached, eq, not, or } from '../../smt/terms.ts';
 import type { Execution } from '../../symbolic/context.ts';
 import { getProperty } from '../../symbolic/members.ts';
 import { NO_VALUE } from '../../symbolic/values.ts';
-import { Annotations } from '../annotations.ts';
 import { Discharger } from '../discharge.ts';
-import { InferredTypes } from '../inferredTypes.ts';
-import { withHooks } from '../session.ts';
+import { withReading } from '../reading.ts';
 import type { LayeredSubject } from '../subject.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from '../symbolicSystem.ts';
 import { denotes, isRefuted } from './pinning.ts';
@@ -95,10 +92,7 @@ export function compareSteps(
   steps: readonly RealStep[],
   solver: Solver,
 ): Promise<StepsComparison> {
-  const types = new InferredTypes(subject.maxLengths);
-  const annotations = new Annotations(subject, types, false);
-  return withHooks(annotations, async () => {
-    const { system } = await buildParts(subject, types, annotations, new Discharger(solver, 1));
+  return withReading({ subject, discharger: new Discharger(solver, 1) }, async ({ system }) => {
     const pinned = new PinnedSystem(system);
     const disagreements: string[] = [];
     const imprecise: string[] = [];

@@ -1,4 +1,8 @@
-/** # The rules, compared with the explorer on generated toys */
+/**
+ * # Tests that the rules of liveness are sound, on random toy protocols
+ *
+ * The explorer finds a fair behaviour that misses a theorem's goal. No proof of that theorem may then be accepted.
+ */
 import type { Proof } from '../../../../refinement/framework/liveness/proof.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { Constants } from '../obligation.ts';
@@ -56,7 +60,7 @@ function accept(
 }
 
 /** Tries random lines, and yields after each one that is accepted. */
-function* grow(
+function* growProof(
   random: Random,
   claim: ToyClaim,
   ranges: Ranges,
@@ -81,13 +85,7 @@ function* grow(
  * Grows proofs about a fair behaviour that misses the goal. All that they establish must be true of it, so none reaches
  * a contradiction. Returns the kinds of the accepted lines, and of the first false one.
  */
-export function compareLines(
-  seed: number,
-  plan?: readonly Kind[],
-): {
-  readonly accepted: readonly string[];
-  readonly unsound?: string;
-} {
+export function compareLines(seed: number, plan?: readonly Kind[]) {
   const random = new Random(seed);
   const world = random.happens(SHARE_WITH_DEAD_HOST) ? ONE_LIVE : BOTH_LIVE;
   const claim = { ...new Generator(random).claim(), mayBeOneHost: true };
@@ -95,7 +93,7 @@ export function compareLines(
   const behaviour = states && findCounterexample(states, livenessOf(claim), world);
   const accepted: string[] = [];
   for (let count = 0; behaviour && count < PROOFS_PER_TOY; count++)
-    for (const { scope, kind } of grow(random, claim, behaviour.whole, world, plan)) {
+    for (const { scope, kind } of growProof(random, claim, behaviour.whole, world, plan)) {
       if (!new Evaluation(scope.derivation, world).describes(scope, behaviour))
         return { accepted, unsound: kind };
       accepted.push(kind);
@@ -103,7 +101,7 @@ export function compareLines(
   return { accepted };
 }
 
-/** A claim, with the answers of Node and the explorer for two hosts. */
+/** A claim for two hosts. `isAccepted`: its obligations hold in Node. `isFalse`: the explorer refutes it. */
 export interface Case {
   readonly claim: ToyClaim;
   readonly ranges: Ranges;
@@ -125,7 +123,7 @@ export function caseOf(claim: ToyClaim): Case | undefined {
 }
 
 function searchProof(random: Random, claim: ToyClaim, ranges: Ranges): Proof<Toy> | undefined {
-  const last = [...grow(random, claim, ranges, BOTH_LIVE)].at(-1);
+  const last = [...growProof(random, claim, ranges, BOTH_LIVE)].at(-1);
   for (let tries = 0; last && tries < MAX_TRIES; tries++) {
     const end = { contradiction: new Generator(random, last.scope.sorts).contradiction() };
     if (accept(last.scope, end, ranges, BOTH_LIVE)) return { ...last.proof, ...end };

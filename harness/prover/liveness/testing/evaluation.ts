@@ -16,27 +16,20 @@ import type {
   Transition,
 } from '../obligation.ts';
 import type { Scope } from '../scope.ts';
+import { worldOf as smallWorld } from '../smallCase.ts';
 import type { Behaviour } from './fairCycle.ts';
 import type { Ranges } from './stateGraph.ts';
 
-/** The last exceeds all numbers of the systems under test. */
+/** The values that are tried for a constant. The last exceeds all numbers of the systems under test. */
 const NUMBERS = [0, 1, 2, 3, 4];
 
 /** A world, with values for the constants that a theorem is given. */
-export const worldOf = (
-  hosts: readonly EndPoint[],
-  live: readonly EndPoint[],
-  given: object,
-): Constants => ({
-  ...given,
-  setting: undefined,
-  hosts,
-  isLive: (host) => live.includes(host),
-  isLiveAt: (index) => live.includes(hosts[index] ?? ''),
-  everyLive: (holds) => live.every((host) => holds(host)),
-  isMajorityLive: 2 * live.length > hosts.length,
-});
+export function worldOf(hosts: readonly EndPoint[], live: readonly EndPoint[], given: object) {
+  const areLive = hosts.map((host) => live.includes(host));
+  return { ...given, ...smallWorld(hosts, areLive, undefined, undefined) };
+}
 
+/** The known facts, each as a condition on a transition. */
 const factsOf = ({ states, steps, packets }: Known): readonly Condition<Transition>[] => [
   ...states.map(({ binding, holds }) => ({
     binding,
@@ -79,17 +72,10 @@ export class Evaluation {
       holds: (_: unknown, c: Constants) => holds(behaviour, c),
     }));
     const refused = behaviour.cycle['every packet'].filter((t) => !t.mayTake());
-    return (
-      this.#isSatisfiable(facts, [behaviour])
-      && [event, delivery].every(
-        (each) =>
-          each === undefined
-          || this.#isSatisfiable(
-            [each.isHost, each.occurs, ...isTrue],
-            [...behaviour.cycle['its own steps'], ...refused],
-          ),
-      )
-    );
+    const repeated = [...behaviour.cycle['its own steps'], ...refused];
+    const recurs = (each: Scope['event']): boolean =>
+      each === undefined || this.#isSatisfiable([each.isHost, each.occurs, ...isTrue], repeated);
+    return this.#isSatisfiable(facts, [behaviour]) && recurs(event) && recurs(delivery);
   }
 
   /** The indices of the constants that a binding reads. */

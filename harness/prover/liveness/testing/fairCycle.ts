@@ -19,7 +19,7 @@ import { type Edge, type Ranges, rangesOf, type State } from './stateGraph.ts';
 /** One infinite behaviour: all its transitions, and those that it repeats for ever. */
 export type Behaviour = Readonly<Record<'whole' | 'cycle', Ranges>>;
 
-/** Each key that a behaviour demands for ever must be granted for ever. */
+/** A fair cycle grants each key that it demands. Sending a packet demands its key, and receiving it grants that. */
 interface Keys {
   readonly demands: readonly string[];
   readonly grants: readonly string[];
@@ -78,20 +78,14 @@ function constraintsOf({
   return [...Object.values(assumes), isMissed];
 }
 
-const satisfies = (
-  constraints: readonly Assumption<Untyped>[],
-  t: Transition,
-  c: Constants,
-): boolean =>
-  constraints.every(
-    ({ at, state, step, constants }) =>
-      constants?.(c) !== false
-      && !(
-        concerns(at, t, c)
-        && (state?.(t.after.host, c) === false
-          || (t.own && step?.({ ...t.own, choice: t.choice }, c)) === false)
-      ),
-  );
+function satisfies(constraints: readonly Assumption<Untyped>[], t: Transition, c: Constants) {
+  return constraints.every(({ at, state, step, constants }) => {
+    if (constants?.(c) === false) return false;
+    if (!concerns(at, t, c)) return true;
+    if (state?.(t.after.host, c) === false) return false;
+    return t.own === undefined || step?.({ ...t.own, choice: t.choice }, c) !== false;
+  });
+}
 
 export function findCounterexample(
   states: readonly State[],
@@ -135,11 +129,9 @@ export function findCounterexample(
   if (lasso === undefined) return undefined;
   const cycle = lasso.cycle.map(({ label }) => label[1]);
   const whole = [...lasso.stem.steps.map(({ label }) => label[1]), ...cycle];
+  const targetsOf = (edges: readonly Edge[]) => edges.map(({ to }) => to);
   return {
-    whole: rangesOf([stateAt(0), ...whole.map(({ to }) => to)], whole),
-    cycle: rangesOf(
-      cycle.map(({ to }) => to),
-      cycle,
-    ),
+    whole: rangesOf([stateAt(0), ...targetsOf(whole)], whole),
+    cycle: rangesOf(targetsOf(cycle), cycle),
   };
 }

@@ -305,13 +305,8 @@ export class Generator {
       return { at, pick, sort: 'number', among: () => LEVELS, suchThat };
     }
     const pick = this.#fresh('host');
-    return {
-      at,
-      pick,
-      sort: 'host',
-      among: (host) => host.hosts,
-      suchThat: ({ me }, c) => c[pick] !== me,
-    };
+    const isAnother: OfState<Toy> = ({ me }, c) => c[pick] !== me;
+    return { at, pick, sort: 'host', among: (host) => host.hosts, suchThat: isAnother };
   }
 
   #progress(): Reason<Toy> {

@@ -1,12 +1,9 @@
-/** # The solver's answers for single obligations of liveness */
-import { Annotations } from '../../layered/annotations.ts';
 import type { Part } from '../../layered/checks.ts';
 import { Discharger } from '../../layered/discharge.ts';
-import { InferredTypes } from '../../layered/inferredTypes.ts';
-import { withHooks } from '../../layered/session.ts';
+import { withReading } from '../../layered/reading.ts';
 import type { LayeredSubject, SubjectLiveness } from '../../layered/subject.ts';
-import { buildParts } from '../../proveLayered.ts';
 import type { Solver } from '../../smt/solver.ts';
+import { cached } from '../../smt/terms.ts';
 import { Unsupported } from '../../symbolic/context.ts';
 import { Formulas } from '../formulas.ts';
 import type { Derivation, Obligation } from '../obligation.ts';
@@ -16,22 +13,18 @@ import { proofOf } from '../theorems.ts';
 import { Transitions } from '../transitions.ts';
 import { livenessOf, subjectOf, type ToyClaim } from './toy.ts';
 
-type Decide = (obligation: Obligation) => Promise<boolean>;
-
+/** Queries about one protocol. A derivation has the obligations of one theorem. */
 export interface Session {
-  isSafe(): Promise<boolean>;
-  proverOf(derivation: Derivation): Decide;
-  /** Decides whether the premises of an obligation are found to be false. */
-  vacuityOf(derivation: Derivation): Decide;
+  provesSafety(): Promise<boolean>;
+  proves(derivation: Derivation, obligation: Obligation): Promise<boolean>;
   provesAll(derivation: Derivation): Promise<boolean>;
+  /** Whether the premises of the obligation are found to be contradictory. */
+  isVacuous(derivation: Derivation, obligation: Obligation): Promise<boolean>;
 }
 
 const TOY_EFFORT = 0.02;
 
-async function every<Item>(
-  items: readonly Item[],
-  holds: (item: Item) => Promise<boolean>,
-): Promise<boolean> {
+async function every<Item>(items: readonly Item[], holds: (item: Item) => Promise<boolean>) {
   for (const item of items) if (!(await holds(item))) return false;
   return true;
 }
@@ -43,27 +36,28 @@ export function withSession<Result>(
   run: (session: Session) => Promise<Result>,
   effort = TOY_EFFORT,
 ): Promise<Result> {
-  const types = new InferredTypes(subject.maxLengths);
-  const annotations = new Annotations(subject, types, false);
   const discharger = new Discharger(solver, effort);
   const isProved = async (part: Part) => (await discharger.firstUnproved(part)) === undefined;
-  return withHooks(annotations, async () => {
-    const { system, situation, parts } = await buildParts(subject, types, annotations, discharger);
+  return withReading({ subject, discharger }, ({ system, situation, parts: safetyParts }) => {
     const transitions = new Transitions(subject.proof, system, situation);
-    const decide = (derivation: Derivation, holds: typeof isProved): Decide => {
-      const formulas = new Formulas(subject.proof, system, transitions, derivation);
-      return (obligation) => every(formulas.partsOf(obligation), holds);
+    const formulas = new Map<Derivation, Formulas>();
+    function partsOf(derivation: Derivation, obligation: Obligation): readonly Part[] {
+      const create = () => new Formulas(subject.proof, system, transitions, derivation);
+      return cached(formulas, derivation, create).partsOf(obligation);
+    }
+    const session: Session = {
+      provesSafety: () => every(safetyParts, isProved),
+      proves: (derivation, obligation) => every(partsOf(derivation, obligation), isProved),
+      provesAll: (derivation) =>
+        every(derivation.obligations, (each) => session.proves(derivation, each)),
+      isVacuous: (derivation, obligation) =>
+        every(partsOf(derivation, obligation), (part) => discharger.isVacuous(part)),
     };
-    return run({
-      isSafe: () => every(parts, isProved),
-      proverOf: (derivation) => decide(derivation, isProved),
-      vacuityOf: (derivation) => decide(derivation, (part) => discharger.isVacuous(part)),
-      provesAll: (derivation) => every(derivation.obligations, decide(derivation, isProved)),
-    });
+    return run(session);
   });
 }
 
-/** By default that of the first theorem. */
+/** The obligations of a theorem, by default of the first. */
 export const derivationOf = (
   liveness: SubjectLiveness,
   sentence = String(Object.keys(liveness.theorems)[0]),
@@ -73,11 +67,10 @@ export const derivationOf = (
 export async function rejectionsOf(claim: ToyClaim, solver: Solver): Promise<readonly string[]> {
   try {
     const derivation = derivationOf(livenessOf(claim));
-    return await withSession(subjectOf(claim), solver, async ({ isSafe, proverOf }) => {
-      const rejections = (await isSafe()) ? [] : ['the safety proof fails'];
-      const isProved = proverOf(derivation);
+    return await withSession(subjectOf(claim), solver, async (session) => {
+      const rejections = (await session.provesSafety()) ? [] : ['the safety proof fails'];
       for (const obligation of derivation.obligations)
-        if (!(await isProved(obligation)))
+        if (!(await session.proves(derivation, obligation)))
           rejections.push(`${obligation.sentences.at(-1)}: ${obligation.demands}`);
       return [...new Set(rejections)];
     });

@@ -24,7 +24,7 @@ export interface FiniteSystem {
 }
 
 export interface State {
-  /** The stuttering step of each host. */
+  /** The state of each host, as a transition that changes nothing. */
   readonly locals: readonly Transition[];
   /** The packets that hosts have sent. */
   readonly sent: readonly Packet<unknown>[];
@@ -63,10 +63,8 @@ class Search {
     this.#requests = protocol.hosts.flatMap((dst) =>
       requests.map((msg) => ({ src: 'stranger', dst, msg })),
     );
-    this.#state(
-      protocol.hosts.map((me) => this.#local(me, protocol.init(me), history)),
-      [],
-    );
+    const initial = protocol.hosts.map((me) => this.#local(me, protocol.init(me), history));
+    this.#state(initial, []);
   }
 
   expand({ locals, sent, arrivals, edges }: State): void {
@@ -147,12 +145,8 @@ class Search {
         .map((choice) => {
           const step = action.step(host, { now, choice, packet });
           const own = { action: action.name, before: host, packet, step };
-          return {
-            ...input,
-            choice,
-            own,
-            after: this.#local(me, step.state, record(history, own)),
-          };
+          const after = this.#local(me, step.state, record(history, own));
+          return { ...input, choice, own, after };
         });
     return cached(this.#steps, input, () =>
       [...this.#actionsFor(packet), ...(packet ? [] : restartOf(protocol))].flatMap(stepsOf),

@@ -44,7 +44,7 @@ export const rslEvasions: readonly PlantedChange[] = [
       'Math.max(maxCachedReplies, minCachedReplies)',
       'Math.max(Math.min(maxCachedReplies, 5000), maxCachedReplies - 1, minCachedReplies)',
     ),
-    inProof('annotations', 'evictsOldest(maxCachedReplies,', 'evictsOldest(maxCachedReplies - 1,'),
+    inProof('annotations', 'limits.maxCachedReplies,', 'limits.maxCachedReplies - 1,'),
     patch(
       'refinement/rsl/livenessProof/annotations.ts',
       'maxCachedReplies',
