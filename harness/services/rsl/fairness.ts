@@ -1,4 +1,13 @@
-/** # The bounds within which running replicas must meet the conditions of `refinement/rsl/liveness.ts` */
+/**
+ * # Checks that running replicas meet the assumptions of RSL's theorems of liveness
+ *
+ * The theorems of `refinement/rsl/liveness.ts` assume that things happen eventually. A simulation needs deadlines, so
+ * this file derives them from the servers' timeouts. After the faults have healed, two observers watch the live
+ * members:
+ *
+ * - `FairGroups`: an action that stays enabled is taken within its `delaysMs`.
+ * - `Duties`: an assumption such as "no replica suspects a live leader" holds after `graceMs`, unless it has a waiver.
+ */
 import {
   IDLE_HEARTBEAT_PERIODS,
   MIN_MISSED_HEARTBEATS,
@@ -40,7 +49,7 @@ import { RSL_WAIVERS } from './waivers.ts';
 type Observer = PhaseObserver<Replica, Message>;
 type Step = SystemStep<Replica, Message>;
 
-/** Of the running replicas, it uses only their measurements of round trips and disks. */
+/** The deadlines in milliseconds, by action. They depend on the round trips and disk times that replicas have measured. */
 function boundsOf(
   { parameters }: Setting,
   healed: HealedConditions,
@@ -55,31 +64,33 @@ function boundsOf(
   const { heartbeatPeriod, baselineViewTimeout, retryPeriod } = parameters;
   const idleInterval = IDLE_HEARTBEAT_PERIODS * heartbeatPeriod;
   // Timeouts allow for round trips and disks, whose estimates take a few heartbeats to recover from the faults.
-  const allowance = ROUND_TRIPS_PER_TIMEOUT * (roundTripMs + diskMs) + SAMPLES * idleInterval;
-  const silence = Math.max(baselineViewTimeout, MIN_MISSED_HEARTBEATS * idleInterval);
-  const detection = STARTUP_TIMEOUTS * silence + 2 * allowance;
-  // A heartbeat arrives, the next one reports that, and a third reports the working link to the others.
-  const recovery = 3 * (idleInterval + latency);
+  const slack = ROUND_TRIPS_PER_TIMEOUT * (roundTripMs + diskMs) + SAMPLES * idleInterval;
+  const silenceTimeout = Math.max(baselineViewTimeout, MIN_MISSED_HEARTBEATS * idleInterval);
+  // The longest time until a dead leader is suspected.
+  const timeToSuspect = STARTUP_TIMEOUTS * silenceTimeout + 2 * slack;
+  // A healed link is trusted after three heartbeats: one arrives, the next reports that, and a third tells the others.
+  const timeToTrust = 3 * (idleInterval + latency);
   // A leader whose log is full waits for the checkpoints of a quorum. Behaviours fill only a lowered limit.
   const mayFillLog = MAX_LOG_BYTES.value < MAX_LOG_BYTES.standard;
-  const truncation = catchUpBound(replicas.length, IMPL_TIMING, parameters, healed) + 2 * recovery;
+  const timeToTruncate =
+    catchUpBound(replicas.length, IMPL_TIMING, parameters, healed) + 2 * timeToTrust;
   return {
     delaysMs: {
-      proposeBatch: mayFillLog ? truncation : 0,
+      proposeBatch: mayFillLog ? timeToTruncate : 0,
       sendHeartbeat: idleInterval - heartbeatPeriod,
-      suspectEarly: detection,
-      startEpoch: baselineViewTimeout + allowance,
-      changeView: detection + recovery,
-      requestVotes: 2 ** MAX_DOUBLINGS * retryPeriod + allowance,
+      suspectEarly: timeToSuspect,
+      startEpoch: baselineViewTimeout + slack,
+      changeView: timeToSuspect + timeToTrust,
+      requestVotes: 2 ** MAX_DOUBLINGS * retryPeriod + slack,
       // A write begins after a heartbeat, and is repeated after two more if its packet is lost.
-      beginCheckpoint: recovery,
-      beginTruncation: recovery,
+      beginCheckpoint: timeToTrust,
+      beginTruncation: timeToTrust,
     },
     graceMs: {
-      suspectEarly: recovery,
-      withdrawSuspicion: detection + recovery,
-      nominate: detection + recovery,
-      requestSnapshot: recovery,
+      suspectEarly: timeToTrust,
+      withdrawSuspicion: timeToSuspect + timeToTrust,
+      nominate: timeToSuspect + timeToTrust,
+      requestSnapshot: timeToTrust,
     },
     /** Whether the next heartbeat always arrives before its sender counts as silent. */
     isTimely: latency < (MIN_MISSED_HEARTBEATS - 1) * idleInterval,
@@ -91,24 +102,26 @@ const pendingAt = ({ election }: Replica): readonly Request[] => [
   ...election.receivedThisEpoch,
 ];
 
-/** No replica counts as the contact, which may suspect a live leader. */
+/** Values for the theorems' constants that name no host or request. So no replica is excused as the client's contact. */
+const PLACEHOLDERS = {
+  contact: '',
+  client: '',
+  seqno: 0,
+  since: 0,
+  reach: 'all',
+  start: 0,
+  inherited: NO_BALLOT,
+  oldVoters: [],
+  newVoters: [],
+  end: 0,
+  informed: '',
+  viewSeqno: 0,
+  viewProposer: 0,
+};
+
+/** Returns the constants for which a step is checked. `dropRequests` is checked once for each pending request. */
 function constantsIn(world: World<Setting>, states: readonly Replica[]) {
-  const anyRequest = {
-    ...world,
-    contact: '',
-    client: '',
-    seqno: 0,
-    since: 0,
-    reach: 'all',
-    start: 0,
-    inherited: NO_BALLOT,
-    oldVoters: [],
-    newVoters: [],
-    end: 0,
-    informed: '',
-    viewSeqno: 0,
-    viewProposer: 0,
-  };
+  const anyRequest = { ...world, ...PLACEHOLDERS };
   // These clients may have seemed to give up during the faults.
   const earlierClients = states.map((r) => new Set(pendingAt(r).map(({ client }) => client)));
   return ({ host, action, before }: Step): readonly RslLiveness['constants'][] =>
@@ -121,6 +134,7 @@ function constantsIn(world: World<Setting>, states: readonly Replica[]) {
 
 const DETECTOR_ACTIONS = ['suspectEarly', 'withdrawSuspicion', 'nominate', 'requestSnapshot'];
 
+/** The known cases in which real replicas violate an assumption. `waivers.ts` explains each. */
 function waiverFor(
   { action, before, step }: Step,
   world: World<Setting>,
@@ -148,7 +162,7 @@ function settledMembers({ states, live }: HealedPhase<Replica>): readonly number
 }
 
 /** Passes the steps of the live members on, until the members change again. */
-function untilChange(phase: HealedPhase<Replica>, observers: readonly Observer[]): Observer {
+function untilMembersChange(phase: HealedPhase<Replica>, observers: readonly Observer[]): Observer {
   let active = observers;
   return {
     advanceTo(time) {
@@ -190,5 +204,5 @@ export function rslFairness(
       waiverFor: (step) => waiverFor(step, world, isTimely),
     }),
   ];
-  return [untilChange(phase, observers)];
+  return [untilMembersChange(phase, observers)];
 }

@@ -34,12 +34,12 @@ export function findConflictingReply(
     .filter((row) => row !== failing && completionOf(row) < Infinity)
     .sort((a, b) => completionOf(b) - completionOf(a));
   const probing = withProbe(machine, op[failing] as number);
-  let looks = MAX_VISITS;
+  let budget = MAX_VISITS;
   const hasOrder = (changes: Partial<CallTable>): boolean => {
-    const limits = { configurations: MAX_CONFIGURATIONS, looks };
+    const limits = { configurations: MAX_CONFIGURATIONS, looks: budget };
     const result = sweep(new Timeline({ ...table, ...changes }), probing, limits);
     // After an undecided sweep, the search would name the wrong call.
-    looks = result.verdict === 'unsure' ? -1 : looks - result.looks;
+    budget = result.verdict === 'unsure' ? -1 : budget - result.looks;
     return result.verdict === 'order';
   };
   const wasPossibleSince = (time: number): boolean =>
@@ -50,14 +50,11 @@ export function findConflictingReply(
     const invocation = invoked[failing] as number;
     if (wasPossibleSince(invocation)) return undefined;
     const earlier = latestFirst.filter((row) => completionOf(row) < invocation);
-    return earlier[
-      firstIndex(earlier.length, (index) =>
-        wasPossibleSince(completionOf(earlier[index] as number)),
-      )
-    ];
+    const wasPossible = (index: number) => wasPossibleSince(completionOf(earlier[index] as number));
+    return earlier[firstIndex(earlier.length, wasPossible)];
   };
 
-  /** For any other: the last reply without which, and without the later ones, there is an order. */
+  /** Otherwise: drops replies, the latest first, and returns the one after which the rest is linearizable. */
   const findRecent = (): number | undefined => {
     const weakened = { completed: [...completed], op: [...op] };
     return latestFirst.slice(0, MAX_DROPPED_REPLIES).find((row) => {
@@ -68,7 +65,7 @@ export function findConflictingReply(
   };
 
   const other = findOutdating() ?? findRecent();
-  const rows = other === undefined || looks < 0 ? [failing] : [other, failing];
+  const rows = other === undefined || budget < 0 ? [failing] : [other, failing];
   return {
     rows: rows.sort((a, b) => a - b).map((row) => table.rows[row] as number),
     whatever: ['given the other calls up to then'],

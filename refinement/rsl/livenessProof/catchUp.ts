@@ -1,4 +1,9 @@
-/** # Why every live replica executes and saves the operations that one of them has executed */
+/**
+ * # Why every live replica executes and saves the operations that one of them has executed
+ *
+ * A replica that stayed behind would learn so from heartbeats, and keep requesting the missing state until it arrives.
+ * The two lemmas are at the end. `proof.ts` explains how to read the lines.
+ */
 import type { Cause, Lines, Proof } from '../../framework/liveness/proof.ts';
 import { implies } from '../../framework/proof/facts.ts';
 import { executed, knownCheckpoint } from '../liveness.ts';
@@ -16,7 +21,7 @@ import {
 
 const CHECKPOINT: Cause<Rsl> = { fair: 'takes checkpoints' };
 
-const checkpointing: Proof<Rsl> = {
+const ifNeverSaved: Proof<Rsl> = {
   'some checkpoint of the replica is its last': {
     at: 'replica',
     settles: saved,
@@ -48,7 +53,7 @@ const checkpointing: Proof<Rsl> = {
   },
 };
 
-const fetching: Proof<Rsl> = {
+const ifStaysBehind: Proof<Rsl> = {
   'the replica stops executing at some operation': {
     at: 'replica',
     settles: executed,
@@ -122,7 +127,7 @@ export const saving: Proof<Rsl> = {
       'the checkpoint of the replica reaches these operations': {
         at: 'replica',
         eventually: (r, c) => saved(r) >= c.target,
-        otherwise: checkpointing,
+        otherwise: ifNeverSaved,
       },
     },
   },
@@ -141,7 +146,7 @@ export const catchUp = (...premises: Lines<Rsl>['lemma']['premises']): Proof<Rsl
       'the replica executes all operations of that checkpoint': {
         at: 'replica',
         eventually: (r, c) => executed(r) >= c.target,
-        otherwise: fetching,
+        otherwise: ifStaysBehind,
       },
     },
   },

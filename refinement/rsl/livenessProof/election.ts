@@ -1,4 +1,9 @@
-/** # Why the live replicas end up in one view, whose leader is live */
+/**
+ * # Why the live replicas end up in one view, whose leader is live
+ *
+ * No quorum suspects a live leader, so views stop rising (`boundedViews`). Heartbeats spread the last one (`lastView`).
+ * If its leader were dead, a quorum would end it (`viewEnds`). `proof.ts` explains how to read the lines.
+ */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';

@@ -1,4 +1,9 @@
-/** # Why the last leader gets the promises of a quorum */
+/**
+ * # Why the last leader gets the promises of a quorum
+ *
+ * No live replica promises a higher ballot (`noRivals`). So a leader that stayed in phase 1 would repeat its `1a` until
+ * all of them have promised (`promises`). `proof.ts` explains how to read the lines.
+ */
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { ifDefined, ifType, implies } from '../../framework/proof/facts.ts';
 import { executed } from '../liveness.ts';

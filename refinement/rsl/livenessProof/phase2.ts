@@ -1,4 +1,9 @@
-/** # Why the proposals of the last leader are chosen and executed */
+/**
+ * # Why the proposals of the last leader are chosen and executed
+ *
+ * Suppose that the leader stops executing at `c.stuck`. No log is then truncated beyond that operation, so the leader
+ * repeats its `2a` until all live replicas have voted. `proof.ts` explains how to read the lines.
+ */
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { ifType, implies } from '../../framework/proof/facts.ts';
@@ -20,7 +25,7 @@ import {
 const isInWindow = (operation: Operation, c: Constants): boolean =>
   operation < c.stuck + c.setting.parameters.maxLogLength;
 
-const voting: Proof<Rsl> = {
+const ifStuck: Proof<Rsl> = {
   'the leader stops executing at some operation': {
     at: 'leader',
     settles: executed,
@@ -120,7 +125,7 @@ export const phase2: Proof<Rsl> = {
       'the leader gets past each of these operations': {
         at: 'leader',
         eventually: (r, c) => executed(r) >= c.target,
-        otherwise: voting,
+        otherwise: ifStuck,
       },
     },
   },

@@ -12,7 +12,8 @@
  * 7. `reply.ts`: the contact answers from its cache
  * 8. `change.ts`: a change of members completes, for much the same reasons
  *
- * The sentences call an arbitrary live replica *the peer*. `terms.ts` has the other names.
+ * A line is a sentence with its formal claim about the replica `r` that `at` names. `otherwise` refutes the opposite.
+ * *The peer* is any live replica, and *the contact* is one that the client reaches. `terms.ts` has the other constants `c`.
  */
 import type { Proof, Proofs } from '../../framework/liveness/proof.ts';
 import { ifDefined, implies } from '../../framework/proof/facts.ts';

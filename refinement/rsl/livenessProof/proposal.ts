@@ -1,4 +1,16 @@
-/** # Why the last leader proposes a request whose reply no live replica has cached */
+/**
+ * # Why the last leader proposes a request whose reply no live replica has cached
+ *
+ * The proof is by contradiction, and starts at `proposal`, at the end of this file. Suppose that it is never proposed.
+ *
+ * 1. The leader queues the request, or else it would receive it again and again (`ifNeverQueued`).
+ * 2. Only finitely many proposals can precede it, so the leader stops at some operation `c.next` (`ifNeverProposed`).
+ * 3. The log's window comes to include that operation, or else the log would be truncated (`ifWindowStaysFull`).
+ * 4. So the leader proposes again, although it has stopped (`proposesAgain`).
+ *
+ * Each line is a sentence with its formal claim, about the replica `r` that `at` names. `terms.ts` has the constants
+ * `c`. `repeats: 'impossible'` closes a case: the steps of `by` must occur, but would contradict the earlier lines.
+ */
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Cause, Proof } from '../../framework/liveness/proof.ts';
@@ -48,7 +60,7 @@ const queuesDirectly = (by: Cause<Rsl>): Proof<Rsl> => ({
   },
 });
 
-const forwarding: Proof<Rsl> = {
+const ifNeverQueued: Proof<Rsl> = {
   ...duplicates,
   'the request is neither queued nor in flight, so the leader does not take it for a duplicate': {
     at: 'leader',
@@ -81,6 +93,7 @@ const forwarding: Proof<Rsl> = {
 
 type VotersInForce = (r: Replica, c: Constants) => readonly number[] | undefined;
 
+/** The least reported checkpoint from `c.next` on is executed here, and a majority of its voters has reached it. */
 function isLeastCheckpointTruncatable(r: Replica, c: Constants, votersOf: VotersInForce): boolean {
   const { lastCheckpointed } = r.acceptor;
   const least = Math.min(...lastCheckpointed.filter((checkpoint) => checkpoint >= c.next));
@@ -93,7 +106,7 @@ function isLeastCheckpointTruncatable(r: Replica, c: Constants, votersOf: Voters
   );
 }
 
-const truncation = (votersOf: VotersInForce): Proof<Rsl> => ({
+const ifWindowStaysFull = (votersOf: VotersInForce): Proof<Rsl> => ({
   'the leader learns that every live replica has saved all proposed operations': {
     forEachLive: 'peer',
     proof: {
@@ -151,7 +164,7 @@ export const proposesAgain = (votersOf: VotersInForce): Proof<Rsl> => ({
   'the window includes the next operation': {
     at: 'leader',
     eventually: (r, c) => c.next < windowEnd(r),
-    otherwise: truncation(votersOf),
+    otherwise: ifWindowStaysFull(votersOf),
   },
   'the leader proposes again, at the latest when the batch timer expires': {
     at: 'leader',
@@ -170,12 +183,12 @@ const reelection: Proof<Rsl> = {
   },
 };
 
-const queueing = (hasMembers: boolean): Proof<Rsl> => ({
+const ifNeverProposed = (hasMembers: boolean): Proof<Rsl> => ({
   ...freshOperations,
   'the leader queues the request': {
     at: 'leader',
     eventually: (r, c) => hasRequest(r.proposer.requestQueue, c),
-    otherwise: forwarding,
+    otherwise: ifNeverQueued,
   },
   'no other request overtakes it, so only finitely many proposals come first': {
     at: 'leader',
@@ -206,7 +219,7 @@ export const proposal = (hasMembers: boolean): Proof<Rsl> => ({
   'the leader proposes the request': {
     at: 'leader',
     eventually: isProposed,
-    otherwise: queueing(hasMembers),
+    otherwise: ifNeverProposed(hasMembers),
   },
   'that proposal is for some operation': {
     at: 'leader',

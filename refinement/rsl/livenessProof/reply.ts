@@ -1,4 +1,9 @@
-/** # Why an executed request is answered from the reply cache */
+/**
+ * # Why an executed request is answered from the reply cache
+ *
+ * If a live replica had cached the reply, the contact would catch up and answer. So none has (`noCachedReply`). But the
+ * leader executes the request, which caches it (`execution`). `proof.ts` explains how to read the lines.
+ */
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { implies } from '../../framework/proof/facts.ts';
 import { executed, hasRequest, isCached } from '../liveness.ts';
@@ -8,7 +13,7 @@ import { AGREEMENT, type Constants, EXECUTION, OWN_STATE, REQUEST, type Rsl } fr
 const hasReply = ({ state }: Execution, c: Constants): boolean =>
   state.operation >= c.base && isCached(state.replyCache, c);
 
-const answering: Proof<Rsl> = {
+const ifCached: Proof<Rsl> = {
   'the reply is in the cache after some operation that the peer has executed': {
     at: 'peer',
     pick: 'cachedAt',
@@ -109,7 +114,7 @@ export const noCachedReply: Proof<Rsl> = {
         at: 'peer',
         ceases: (r, c, h) =>
           h.executions.some((each) => each.state.operation <= executed(r) && hasReply(each, c)),
-        otherwise: answering,
+        otherwise: ifCached,
       },
       'so the cache of the peer lacks the reply': {
         at: 'peer',
