@@ -121,7 +121,7 @@ test('code lines are not clipped, and the menu works without scripts', async () 
   const plain = await open('protocol/rsl/proposer.html', { ...PHONE, javaScriptEnabled: false });
   await plain.getByRole('link', { name: 'Menu' }).click();
   const { y = -1 } =
-    (await plain.getByRole('link', { name: 'Your first model' }).boundingBox()) ?? {};
+    (await plain.getByRole('link', { name: 'Run a campaign' }).boundingBox()) ?? {};
   expect(y).toBeGreaterThan(0);
   expect(y).toBeLessThan(1_500);
 });
