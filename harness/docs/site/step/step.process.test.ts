@@ -58,7 +58,7 @@ test('the lock is handed over by keyboard, though a packet is lost', async () =>
   // The button is gone, so the focus moves to the step that it enabled.
   expect(await focusedText(page)).toBe('deliver to B');
   await press(page, 'lose');
-  expect(await status.textContent()).toBe('transfer(2) from a to b is lost.');
+  expect(await status.textContent()).toBe('transfer(2) from A to B is lost.');
   expect(await focusedText(page)).toBe('offer it again');
   await page.keyboard.press('Enter');
   await page.keyboard.press('Enter');
