@@ -76,7 +76,7 @@ describe('the simulator', () => {
     ['a stranger lied', { stranger: 0.5 }],
     ['a host was started again', { restart: 0.5 }],
     ['a host stopped right after it had sent', { restartAfterSending: 0.1 }],
-    ['a host was cut off', { restart: 0.5, followUp: 1 }],
+    ['a host was cut off', { restart: 0.1, stranger: 0.5, followUp: 1 }],
     ['a packet met a host that was down', { restart: 0.5, latency: 100, duplication: 0.5 }],
   ])('injects a planned fault at the protocol level: %s', (fault, faults) => {
     const behaviours = protocolBehavioursOf(pingService());
