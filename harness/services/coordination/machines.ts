@@ -65,7 +65,7 @@ export function machinesOf({ setup, calls, healsAt, latency }: ServerScenario): 
     { name: OPERATOR, script: 'operator', config: configOf(OPERATOR) },
     ...clients.map((name) => ({
       name,
-      script: `${SHARED}/${CLIENT_SCRIPTS[CLIENTS[name] ?? 'locks']}`,
+      script: `${SHARED}/${CLIENT_SCRIPTS[CLIENTS[name] ?? 'locks'] ?? 'client'}`,
       config: configOf(name),
     })),
   ];

@@ -13,7 +13,7 @@ import { limitsIn, scopesOf } from '../servers/limits.ts';
 import { OUTAGE_MS, SMALL_CHANGES_BYTES } from '../servers/locks/calls.ts';
 import { LOCK_FAULTS, withLockClients } from '../servers/locks/workload.ts';
 import { canLiveLong, TERM_MS, TERMS, withLongLives } from '../servers/longLife.ts';
-import type { ServerScenario } from '../servers/scenario.ts';
+import { nextId, type ServerScenario } from '../servers/scenario.ts';
 import type { SessionSetup } from '../servers/sessions/actions.ts';
 import { FOCUSES, type Focus } from '../servers/sessions/randomActions.ts';
 import { ROUND_MS, withSessions } from '../servers/sessions/workload.ts';
@@ -196,5 +196,14 @@ export function randomSessionScenario(
     ...({ kind: 'partition', program, at: 0, by: 0 } as const),
     for: START_MS + random.pick([1, 2, 4]) * ROUND_MS,
   }));
-  return { ...calm, faults: [...faults, ...restarts, ...cuts, ...absences] };
+  return withStranger(random, { ...calm, faults: [...faults, ...restarts, ...cuts, ...absences] });
+}
+
+function withStranger(random: Random, base: ServerScenario): ServerScenario {
+  if (!random.happens(0.5)) return base;
+  const firstId = nextId(base.calls);
+  const visits = ROUND_TIMES.map(
+    (at, index) => ({ client: 'stranger', at, op: 'probe', id: firstId + index }) as const,
+  );
+  return { ...base, calls: [...base.calls, ...visits] };
 }

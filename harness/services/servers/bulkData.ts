@@ -22,6 +22,9 @@ const FOR_REAL_LIMITS: readonly Bulk[] = [
   { keys: 20, lengths: [0, 8, 8, 8, 5_000, 20_000, 70_000, 300_000] },
 ];
 
+/** A Redis port gives up on a half-closed connection after this many packet delays without a reply. A pipe takes longer. */
+const WITHDRAWAL_PACKETS = 30;
+
 /** Without faults, the first keys are stored by then. */
 const FILLED_MS = 250;
 
@@ -36,10 +39,11 @@ export function withBulkData(
   kinds: readonly FaultKind[] = FAULT_KINDS,
 ): ServerScenario {
   const { limits = {}, ...rest } = base.setup;
+  const withdrawalMs = WITHDRAWAL_PACKETS * base.latency;
   // Without `limits`, hosts have no twins. Those and traces would copy all data many times.
   const setup =
     Object.keys(limits).length > 0
-      ? { ...base.setup, bulk: FOR_SMALL_LIMITS }
+      ? { ...base.setup, limits: { ...limits, withdrawalMs }, bulk: FOR_SMALL_LIMITS }
       : { ...rest, trace: false, bulk: random.pick(FOR_REAL_LIMITS) };
   const count = 2 + random.below(3);
   const until = Math.min(base.healsAt, EPISODE_MS);

@@ -13,6 +13,7 @@
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
+import { forgetClients } from '../../../protocol/sht/forgetting.ts';
 import { type Host, mayDelegate, maySendTo, ownsKey, peerAt } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Message, Request } from '../../../protocol/sht/messages.ts';
@@ -156,11 +157,18 @@ export const expectHostsIdle =
         states
           .flatMap((h, index) => [
             ...unackedBy(h, [...hosts, ...clients]),
+            ...(mustForgetClients(h)
+              ? [`${h.constants.me}'s excess over its budget for clients`]
+              : []),
             ...(healed.backlogOf?.(index) ?? []).map((item) => `${h.constants.me}'s ${item}`),
           ])
           .slice(0, 1),
     });
   };
+
+/** The protocol may put that off for ever, but a host may not. */
+const mustForgetClients = (h: Host): boolean =>
+  forgetClients.guard(h) === undefined && forgetClients.step(h).state.peers.size < h.peers.size;
 
 const unackedBy = (h: Host, peers: readonly EndPoint[]): readonly string[] =>
   peers.flatMap((peer) => {

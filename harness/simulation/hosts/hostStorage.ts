@@ -77,6 +77,11 @@ export class HostStorage implements Storage {
     return this.hasStopped ? this.#wasLong : this.#store.isLong;
   }
 
+  /** Refuses whenever a store may. A real one does so only once in its life, and for a moment. */
+  requireFormat(): boolean {
+    return this.hasStopped || this.pendingSnapshot === undefined;
+  }
+
   write(record: RecordParts): void {
     if (this.hasStopped) return;
     this.#wasLong = this.#store.isLong;

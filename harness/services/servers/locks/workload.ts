@@ -253,6 +253,8 @@ const ISOLATED_HOLDER = {
   /** The partition begins before the pause ends, and outlasts the TTL, so that no further renewal succeeds. */
   partitionDelayMs: 150,
   partitionMs: 800,
+  /** Only an isolated holder depends on its clock. That is set this long after the pause. */
+  jumpDelayMs: 20,
 };
 
 /** Sometimes a holder receives an answer late, and then no more. It must give up before a waiter gets the lock. */
@@ -271,6 +273,19 @@ function randomIsolatedHolder(
   const { pauseStarts, pauseMs, partitionDelayMs, partitionMs } = ISOLATED_HOLDER;
   const lock = { op: 'lock', key: LOCKS[1] as string, ttl } as const;
   const at = random.pick(pauseStarts);
+  const jumpAt = at + pauseMs + ISOLATED_HOLDER.jumpDelayMs;
+  const jumps: readonly Fault[] =
+    kinds.includes('jump') && random.happens(0.6)
+      ? [
+          {
+            kind: 'jump',
+            program: holder,
+            at: jumpAt,
+            for: 0,
+            by: random.pick([-5_000, -1_000, 1_000]),
+          },
+        ]
+      : [];
   return {
     drafts: [
       { ...lock, client: holder, at: 0, holdMs },
@@ -279,6 +294,7 @@ function randomIsolatedHolder(
     faults: [
       { kind: 'pause', program: holder, at, for: pauseMs, by: 0, afterSending: true },
       { kind: 'partition', program: holder, at: at + partitionDelayMs, for: partitionMs, by: 0 },
+      ...jumps,
     ],
   };
 }

@@ -13,9 +13,11 @@ import { refuseIfAny } from '../audit/verdicts.ts';
 import { BULK_PREFIX, bulkKeys, SERVICES, serviceFile } from '../deployments.ts';
 import { connectLibrary, type KeyRequest, type ScriptConnection } from './library.ts';
 import { connectRedis } from './redis.ts';
+import { RespClient } from './respClient.ts';
 import {
   awaitDeployment,
   connectOptions,
+  directory,
   isBug,
   pick,
   randomBelow,
@@ -29,11 +31,17 @@ import { Suspension } from './suspension.ts';
 
 type Value = string | undefined;
 
+/** Impatient callers all give up soon, as in an overload. Of careless ones, a few do, and a few make invalid calls. */
+const CALLERS = ['patient', 'patient', 'careless', 'careless', 'impatient'] as const;
+type Callers = (typeof CALLERS)[number];
+
 /** A phase writes its keys in this many bursts. */
 const BURSTS = 3;
 
+const PIPED_READS = 40;
+
 /** A caller that gives up does so within this many packet delays. */
-const TIMEOUT_PACKETS = 8;
+const TIMEOUT_PACKETS = 10;
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   await awaitDeployment(script);
@@ -44,6 +52,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   }
   if (script.setup.audit) await pauseForAudit();
   await client.readAll();
+  if (script.served.type !== 'IronSHT') await client.readThroughPipe();
   client.close();
 }
 
@@ -81,7 +90,7 @@ class BulkClient {
       const requests = keys
         .filter((_, index) => index % BURSTS === burst)
         .flatMap((key) => this.#randomOperations(op).map((each) => this.#request(each, key)));
-      await this.#burst(op, requests, randomBelow(3) === 0);
+      await this.#burst(op, requests, pick(CALLERS) ?? 'patient');
     }
   }
 
@@ -102,7 +111,7 @@ class BulkClient {
     const reads = this.#keys.map((key) => this.#request('get', key));
     await recordCall(this.#shell, ['be served again'], { op: 'probe' }, () =>
       retryUntilSuccess(async () => {
-        if (!(await this.#burst('get', reads, false))) throw new Error('no reply');
+        if (!(await this.#burst('get', reads, 'patient'))) throw new Error('no reply');
       }),
     );
     const store = this.#connection?.store;
@@ -116,33 +125,60 @@ class BulkClient {
     });
   }
 
+  /** A pipe closes its side of a Redis connection, and then waits for all replies. */
+  async readThroughPipe(): Promise<void> {
+    const { service, resp } = directory();
+    if (resp.length === 0) return;
+    const keys = Array.from({ length: PIPED_READS }, () => pick(this.#keys) ?? '');
+    const read = async (): Promise<void> => {
+      const client = await RespClient.connect(pick(resp) ?? '', SERVICES[service].resp);
+      const replies = keys.map(async (key) =>
+        this.#apply(this.#request('get', key), await client.send(['GET', key])),
+      );
+      client.end();
+      await Promise.all(replies).finally(() => client.close());
+    };
+    await recordCall(this.#shell, ['read through a pipe'], { op: 'probe' }, () =>
+      retryUntilSuccess(read),
+    );
+  }
+
   /** A value repeats the number of its write, so that a part of another value shows. */
   #request(op: ScriptRequest['op'], key: string): KeyRequest {
     const length = op === 'set' ? (pick(this.#script.setup.bulk?.lengths ?? []) ?? 0) : 0;
     return { op, key, value: ''.padEnd(length, `b${++this.#writes}`) };
   }
 
-  /** Returns false if a call has failed, although no caller gave up. */
-  async #burst(verb: string, requests: readonly KeyRequest[], givesUp: boolean): Promise<boolean> {
+  /** Returns false if a call has failed, although its caller was patient. */
+  async #burst(verb: string, requests: readonly KeyRequest[], callers: Callers): Promise<boolean> {
     if (this.#connection?.isLost) this.close();
     this.#connection ??= await retryUntilSuccess(() => this.#connect());
     const connection = this.#connection;
-    return recordCall(
-      this.#shell,
-      [verb, `in ${requests.length} calls`],
-      { op: 'bulk' },
-      async () => {
-        const outcomes = await Promise.all(
-          requests.map((request) =>
-            connection
-              .execute(request, givesUp ? this.#randomDeadline() : {})
-              .catch((error: Error) => error),
-          ),
-        );
-        for (const [index, request] of requests.entries()) this.#apply(request, outcomes[index]);
-        const error = outcomes.find((outcome) => outcome instanceof Error);
-        if (error && !givesUp && connection === this.#connection) throw error;
-      },
+    const execute = async (): Promise<void> => {
+      const outcomes = await this.#callAll(connection, requests, callers);
+      for (const [index, request] of requests.entries()) this.#apply(request, outcomes[index]);
+      const error = outcomes.find((outcome) => outcome instanceof Error);
+      if (error && callers === 'patient' && connection === this.#connection) throw error;
+    };
+    return recordCall(this.#shell, [verb, `in ${requests.length} calls`], { op: 'bulk' }, execute);
+  }
+
+  /** Returns the reply or the error of each request. */
+  #callAll(
+    connection: ScriptConnection,
+    requests: readonly KeyRequest[],
+    callers: Callers,
+  ): Promise<unknown[]> {
+    return Promise.all(
+      requests.map((request) => {
+        // The store rejects this call. That must not affect the others.
+        if (callers === 'careless' && randomBelow(8) === 0)
+          connection.store?.execute({ type: 'expire', key: request.key, ttl: 0 }).catch(() => {});
+        const givesUp = callers === 'impatient' || (callers === 'careless' && randomBelow(8) === 0);
+        return connection
+          .execute(request, givesUp ? this.#randomDeadline() : {})
+          .catch((error: Error) => error);
+      }),
     );
   }
 
@@ -159,9 +195,8 @@ class BulkClient {
   }
 
   #randomDeadline(): SubmitOptions {
-    if (randomBelow(4) > 0) return {};
     const timeout = 1 + randomBelow(TIMEOUT_PACKETS * this.#script.latency);
-    return randomBelow(2) === 0 ? { timeout } : { signal: AbortSignal.timeout(timeout) };
+    return randomBelow(4) > 0 ? { timeout } : { signal: AbortSignal.timeout(timeout) };
   }
 
   /** Takes the outcomes in the order of their calls. */
@@ -173,7 +208,11 @@ class BulkClient {
       if (op !== 'get' && !isExcluded)
         this.#unknown.set(key, [...(this.#unknown.get(key) ?? []), written]);
     } else if (op === 'get') this.#check(key, outcome as Value);
-    else this.#acknowledged.set(key, written);
+    else {
+      // A deletion that is executed twice reports that it has found no value.
+      if (outcome === false) this.#check(key, undefined);
+      this.#acknowledged.set(key, written);
+    }
   }
 
   #check(key: string, found: Value): void {

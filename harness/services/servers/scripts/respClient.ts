@@ -76,6 +76,11 @@ export class RespClient {
     setTimeout(() => this.#socket.resume(), durationMs);
   }
 
+  /** Ends the output, as a pipe does, and still reads replies. */
+  end(): void {
+    this.#socket.end();
+  }
+
   close(): void {
     this.onLost = () => {};
     this.#socket.destroy();

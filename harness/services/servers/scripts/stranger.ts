@@ -16,15 +16,12 @@ import { pick, randomBelow } from './script.ts';
 const KEY_FRAME = `\0\0\0\0\0\0\0\x20${'s'.repeat(32)}`;
 const LONG_FRAME = `${KEY_FRAME}\0\0\0\0\0\x70\0\0`;
 
-/** Empty; the start of a TLS handshake; a key, and then a long frame's header or none; a long Redis command; HTTP. */
-const PREFIXES = [
-  '',
-  '\x16\x03\x01\x02\x00\x01',
-  LONG_FRAME,
-  KEY_FRAME,
-  '*3\r\n$3\r\nSET\r\n$1000000\r\n',
-  'GET /metrics HTTP/1.1\r\n',
-];
+/** For each port, the beginnings of its protocol. */
+const PREFIXES = {
+  port: ['', '\x16\x03\x01\x02\x00\x01', KEY_FRAME, LONG_FRAME],
+  resp: ['*3\r\n$3\r\nSET\r\n$1000000\r\n', 'AUTH stranger wrong\r\nPING\r\n'],
+  http: ['GET /metrics HTTP/1.1\r\n'],
+};
 
 /** More than any service has. */
 const MESSAGE_TYPES = 20;
@@ -38,11 +35,12 @@ export async function sendInvalidInput(
   const ports = SERVICES[service];
   const overflowsInboxes = HELD_BYTES.value < HELD_BYTES.standard && randomBelow(2) === 0;
   if (overflowsInboxes)
-    sendAndDisconnect(host, ports.port, LONG_FRAME, Buffer.alloc(HELD_BYTES.value));
-  else {
-    const rest = randomBytes(pick([0, 3, 40, 2_000]) ?? 0);
-    sendAndDisconnect(host, pick(Object.values(ports)) ?? 0, pick(PREFIXES) ?? '', rest);
-  }
+    return sendAndDisconnect(host, ports.port, LONG_FRAME, Buffer.alloc(HELD_BYTES.value));
+  const port = pick(['port', 'port', 'resp', 'resp', 'http'] as const) ?? 'port';
+  const prefix = pick(randomBelow(4) > 0 ? PREFIXES[port] : Object.values(PREFIXES).flat()) ?? '';
+  // Of several connections, some close while they wait for the others.
+  for (let count = pick([1, 3]) ?? 1; count > 0; count--)
+    sendAndDisconnect(host, ports[port], prefix, randomBytes(pick([0, 3, 40, 2_000]) ?? 0));
 }
 
 /** Closes the connection in a random way. */
