@@ -38,8 +38,8 @@ const TASKS: readonly OperatorTask[] = [
   'move',
 ];
 
-/** Servers take 10 s to recover from these. */
-const SLOW_FAULTS: readonly FaultKind[] = ['powerCut', 'dns'];
+/** After each power cut a server waits 10 s for its lease, so only this share of the scenarios has any. */
+const POWER_CUT_SHARE = 0.1;
 
 /** A connection counts as silent after 2.5 s, and as dead after 4.5 s. */
 const SILENCES_MS = [3_000, 3_500, 5_200];
@@ -51,9 +51,9 @@ export function randomBriefScenario(
   servers = 3,
 ): ServerScenario {
   const task = random.pick(TASKS.filter((each) => served.tasks.includes(each)));
-  const kinds = random.happens(0.1)
+  const kinds = random.happens(POWER_CUT_SHARE)
     ? allKinds
-    : allKinds.filter((kind) => !SLOW_FAULTS.includes(kind));
+    : allKinds.filter((kind) => kind !== 'powerCut');
   const tasks = random.happens(0.8) ? [task] : [];
   const options = { kinds, tasks, duration: DURATION_MS, pace: PACE, servers, earlier: undefined };
   const base = randomScenario(random, served, options);
