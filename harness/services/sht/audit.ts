@@ -168,7 +168,8 @@ export const expectHostsIdle =
 
 /** The protocol may put that off for ever, but a host may not. */
 const mustForgetClients = (h: Host): boolean =>
-  forgetClients.guard(h) === undefined && forgetClients.step(h).state.peers.size < h.peers.size;
+  forgetClients.guard(h, 0) === undefined
+  && forgetClients.step(h, 0).state.peers.size < h.peers.size;
 
 const unackedBy = (h: Host, peers: readonly EndPoint[]): readonly string[] =>
   peers.flatMap((peer) => {

@@ -16,8 +16,7 @@ import {
 } from '../deployments.ts';
 import type { ScheduledCall } from '../scheduledCall.ts';
 import type { Coordination } from './coordination.ts';
-import type { ScriptConnection } from './library.ts';
-import type { KeyRequest } from './library.ts';
+import type { KeyRequest, ScriptConnection } from './library.ts';
 import {
   awaitDeployment,
   checkExitCode,

@@ -2,8 +2,7 @@
 import { APP_PASSWORD, APP_USER, PREFIX } from '../deployments.ts';
 import type { SessionSetup } from '../sessions/actions.ts';
 import { SERVER_PASSWORD } from '../sessions/history.ts';
-import type { ScriptConnection } from './library.ts';
-import type { KeyRequest } from './library.ts';
+import type { KeyRequest, ScriptConnection } from './library.ts';
 import { RespClient, type RespReply } from './respClient.ts';
 import type { ScriptReply } from './script.ts';
 
