@@ -1,4 +1,4 @@
-/** # Adds names that time out to a scenario. They matter only while a server is redialled, so they follow other faults. */
+/** # Adds DNS timeouts at the moment at which a server is killed or reset, because the others then redial it */
 import { FAULT_KINDS, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { serverNames } from './deployments.ts';
@@ -6,9 +6,13 @@ import type { ServerScenario } from './scenario.ts';
 
 const BEHAVIOUR_SHARE = 0.3;
 
-/** The default of glibc, and the time for which the name server is silent. */
+/** The default of glibc. */
 const TIMEOUT_MS = 10_000;
+/** How long the name server is silent. */
 const OUTAGE_MS = 3_000;
+
+/** One client has the same faults as the servers. */
+const CLIENT = 'library1';
 
 export function withDeadNames(
   random: Random,
@@ -22,9 +26,12 @@ export function withDeadNames(
   if (!kinds.includes('dns') || losses.length === 0 || !random.happens(BEHAVIOUR_SHARE))
     return base;
   const { program: lost, at } = random.pick(losses);
-  const names = random.happens(0.5) && { peer: lost };
-  const added = [...servers.filter((server) => server !== lost), 'library1'].map(
-    (program): Fault => ({ kind: 'dns', program, ...names, at, for: OUTAGE_MS, by: TIMEOUT_MS }),
+  // Without a peer, no name resolves.
+  const onlyLost = random.happens(0.5) && { peer: lost };
+  const added = [...servers.filter((server) => server !== lost), CLIENT].map(
+    (program): Fault => ({ kind: 'dns', program, ...onlyLost, at, for: OUTAGE_MS, by: TIMEOUT_MS }),
   );
-  return { ...base, faults: [...base.faults, ...added] };
+  // All faults end at `healsAt`, which in a brief scenario would come before any look-up is slow.
+  const healsAt = Math.max(base.healsAt, base.setup.isBrief ? at + OUTAGE_MS : 0);
+  return { ...base, healsAt, faults: [...base.faults, ...added] };
 }

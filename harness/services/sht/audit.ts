@@ -166,10 +166,12 @@ export const expectHostsIdle =
     });
   };
 
+const NO_INPUT = { now: 0, choice: undefined };
+
 /** The protocol may put that off for ever, but a host may not. */
 const mustForgetClients = (h: Host): boolean =>
-  forgetClients.guard(h, 0) === undefined
-  && forgetClients.step(h, 0).state.peers.size < h.peers.size;
+  forgetClients.guard(h, NO_INPUT) === undefined
+  && forgetClients.step(h, NO_INPUT).state.peers.size < h.peers.size;
 
 const unackedBy = (h: Host, peers: readonly EndPoint[]): readonly string[] =>
   peers.flatMap((peer) => {

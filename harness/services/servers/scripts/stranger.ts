@@ -36,11 +36,12 @@ export async function sendInvalidInput(
   const overflowsInboxes = HELD_BYTES.value < HELD_BYTES.standard && randomBelow(2) === 0;
   if (overflowsInboxes)
     return sendAndDisconnect(host, ports.port, LONG_FRAME, Buffer.alloc(HELD_BYTES.value));
-  const port = pick(['port', 'port', 'resp', 'resp', 'http'] as const) ?? 'port';
-  const prefix = pick(randomBelow(4) > 0 ? PREFIXES[port] : Object.values(PREFIXES).flat()) ?? '';
-  // Of several connections, some close while they wait for the others.
-  for (let count = pick([1, 3]) ?? 1; count > 0; count--)
-    sendAndDisconnect(host, ports[port], prefix, randomBytes(pick([0, 3, 40, 2_000]) ?? 0));
+  for (const port of ['port', 'resp', 'http'] as const) {
+    const prefix = pick(randomBelow(4) > 0 ? PREFIXES[port] : Object.values(PREFIXES).flat()) ?? '';
+    // Logins are checked one at a time, so some of these connections close while they wait.
+    for (let count = port === 'resp' ? 4 : 1; count > 0; count--)
+      sendAndDisconnect(host, ports[port], prefix, randomBytes(pick([0, 3, 40, 2_000]) ?? 0));
+  }
 }
 
 /** Closes the connection in a random way. */
