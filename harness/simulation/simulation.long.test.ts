@@ -76,7 +76,6 @@ describe('the simulator', () => {
     ['a stranger lied', { stranger: 0.5 }],
     ['a host was started again', { restart: 0.5 }],
     ['a host stopped right after it had sent', { restartAfterSending: 0.1 }],
-    ['a host was cut off', { restart: 0.1, stranger: 0.5, followUp: 1 }],
     ['a packet met a host that was down', { restart: 0.5, latency: 100, duplication: 0.5 }],
   ])('injects a planned fault at the protocol level: %s', (fault, faults) => {
     const behaviours = protocolBehavioursOf(pingService());
@@ -87,11 +86,19 @@ describe('the simulator', () => {
     expect(behaviours.never).not.toContain(fault);
   });
 
+  test('aims faults at recoveries', () => {
+    const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, restart: 0.1, stranger: 0.5 } };
+    const { faults } = protocolBehavioursOf({ ...pingService(), followUpRate: 1 }).run(plan);
+    expect(faults['a host was cut off']).toBeGreaterThan(0);
+  });
+
   test('aims faults at hand-overs, and at no other step', () => {
-    const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, followUp: 1 } };
+    const plan = { seed: 1, steps: 300, faults: NO_FAULTS };
     const service = pingService();
     const cutsAfter = (handOvers: readonly string[]) =>
-      protocolBehavioursOf({ ...service, handOvers }).run(plan).faults['a host was cut off'];
+      protocolBehavioursOf({ ...service, handOvers, followUpRate: 1 }).run(plan).faults[
+        'a host was cut off'
+      ];
     expect(cutsAfter([])).toBe(0);
     expect(cutsAfter(service.refinement.protocol.actions.map(({ name }) => name))).toBeGreaterThan(
       0,

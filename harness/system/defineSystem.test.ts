@@ -235,7 +235,7 @@ describe('in a test suite', () => {
 
   test('check() reports the shrunk counterexample', () => {
     defineSystem(counting()).check({ runs: 20 });
-    const expected = /counting's protocol in 4 events.*a countOn.*all are low/s;
+    const expected = /counting's protocol in 4 events.*A countOn.*all are low/s;
     expect(() => defineSystem(counting(wrong)).check()).toThrow(expected);
   });
 

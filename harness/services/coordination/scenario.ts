@@ -200,7 +200,9 @@ export function randomSessionScenario(
 }
 
 function withStranger(random: Random, base: ServerScenario): ServerScenario {
-  if (!random.happens(0.5)) return base;
+  // The model of sessions does not know what a stranger uses of these limits.
+  const { logins, respHeldBytes } = base.setup.limits ?? {};
+  if (logins || respHeldBytes || !random.happens(0.5)) return base;
   const firstId = nextId(base.calls);
   const visits = ROUND_TIMES.map(
     (at, index) => ({ client: 'stranger', at, op: 'probe', id: firstId + index }) as const,

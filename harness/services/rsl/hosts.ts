@@ -218,6 +218,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     hasPendingRequest,
     recoversAfter: [completeCheckpoint.name, completeTruncation.name, adoptState.name],
     handOvers: ['startPhase2', 'handOver', adoptState.name],
+    followUpRate: config.followUpRate,
     disks: config.disks,
     overloadedHost: config.overloadedHost,
     backlogOf,

@@ -109,7 +109,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
 
   /** May plan a fault for one of the host's next steps. Some damage of a hand-over or a recovery shows only then. */
   aimAt(host: number): void {
-    if (!this.#countdowns.has(host) && this.#random.happens(this.#plan.followUp ?? 0))
+    if (!this.#countdowns.has(host) && this.#random.happens(this.#world.followUpRate))
       this.#countdowns.set(host, this.#random.pick(FOLLOW_UP_STEPS));
   }
 

@@ -34,7 +34,10 @@ test.each([
   ['sht', shtProof],
 ])('the tables of the proof of %s have every condition of its modules', (service, proof) => {
   const tables = [...TABLES.map((table) => proof[table]), proof.abstraction.ghost?.invariants];
-  const entries = tables.flatMap((table) => Object.entries<unknown>(table ?? {}));
+  const postconditions = Object.values(proof.contracts).map(({ ensures }) => ensures);
+  const entries = [...tables, ...postconditions].flatMap((table) =>
+    Object.entries<unknown>(table ?? {}),
+  );
   // One condition may be in two tables.
   const merged = entries
     .filter((entry, index) => entries.findIndex((other) => isSame(entry, other)) === index)

@@ -99,10 +99,9 @@ const FOLLOW_UP = { salt: 0x7f4a_7c15, share: 0.25, rates: [0.1, 0.3, 0.6] };
 /** In a share of the behaviours, faults also follow hand-overs and recoveries. */
 export const withFollowUpFaults =
   (options: CampaignOptions) =>
-  <Case extends { readonly plan: Plan }>(testCase: Case): Case => {
-    const { plan } = testCase;
+  <Case extends { readonly config: object; readonly plan: Plan }>(testCase: Case): Case => {
+    const { config, plan } = testCase;
     const random = new Random(plan.seed ^ FOLLOW_UP.salt);
     if (!fixesNothing(options) || !random.happens(FOLLOW_UP.share)) return testCase;
-    const faults = { ...plan.faults, followUp: random.pick(FOLLOW_UP.rates) };
-    return { ...testCase, plan: { ...plan, faults } };
+    return { ...testCase, config: { ...config, followUpRate: random.pick(FOLLOW_UP.rates) } };
   };
