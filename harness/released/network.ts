@@ -1,4 +1,4 @@
-/** # Classes of the transport, with the members that they had in earlier releases */
+/** # Classes of the transport with the members of earlier releases. Only deprecated import paths export them. */
 import { Inboxes as CurrentInboxes, type Inbox } from '../../impl/network/inboxes.ts';
 import { PeerTransfers as CurrentTransfers } from '../../impl/network/peerTransfers.ts';
 

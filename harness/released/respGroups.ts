@@ -1,4 +1,9 @@
-/** # The released classes that grouped the commands of a Redis connection */
+/**
+ * # The released classes that grouped the commands of a Redis connection
+ *
+ * Only deprecated import paths export these; the servers do not use them. `execute` queues a request, and the sender
+ * takes the queued ones with `nextGroup`. When all of a group are settled, `onSettled` delivers or retries each.
+ */
 
 import {
   isReadOnly,
@@ -22,7 +27,7 @@ const MAX_MERGED_OPERATIONS = 100;
 const MAX_MERGED_VALUE_BYTES = 4096;
 
 /** The number of requests that a connection sends unmerged after causing an abort. */
-const SLOW_REQUESTS = 100;
+const UNMERGED_AFTER_ABORT = 100;
 
 /** The maximum number of attempts for a read. */
 const MAX_TRIES = 5;
@@ -103,7 +108,7 @@ export class StoreConnection implements Keyspace {
   /** Requests for later groups. */
   #waiting: PendingStoreRequest[] = [];
   /** How many more requests are sent unmerged, and whether they are also sent one at a time. */
-  #slowRequestsLeft = 0;
+  #unmergedLeft = 0;
   #isSequential = false;
 
   constructor(sender: GroupSender) {
@@ -118,21 +123,21 @@ export class StoreConnection implements Keyspace {
   /** Starts the next group. Requires a waiting request, and none in flight. */
   nextGroup(): RequestGroup {
     const waiting = this.#waiting;
-    const isSlow = this.#slowRequestsLeft > 0 || !this.#sender.hasTransactions;
-    const isTogether = !isSlow && waiting[0]?.mergeable !== undefined;
-    const limit = this.#slowRequestsLeft > 0 && this.#isSequential ? 1 : MAX_GROUP_OPERATIONS;
+    const isUnmerged = this.#unmergedLeft > 0 || !this.#sender.hasTransactions;
+    const isTogether = !isUnmerged && waiting[0]?.mergeable !== undefined;
+    const limit = this.#unmergedLeft > 0 && this.#isSequential ? 1 : MAX_GROUP_OPERATIONS;
     const user = waiting[0]?.user;
     let end = 0;
     let operations = 0;
     while (end < waiting.length && operations < limit && waiting[end]?.user === user) {
       const mergeable = waiting[end]?.mergeable;
-      if (!isSlow && (mergeable !== undefined) !== isTogether) break;
+      if (!isUnmerged && (mergeable !== undefined) !== isTogether) break;
       operations += mergeable?.length ?? 1;
       end++;
     }
     this.#group = waiting.splice(0, end);
     this.#unsettled = end;
-    this.#slowRequestsLeft = Math.max(0, this.#slowRequestsLeft - end);
+    this.#unmergedLeft = Math.max(0, this.#unmergedLeft - end);
     return { asked: this.#group, isTogether, operations, user };
   }
 
@@ -154,7 +159,7 @@ export class StoreConnection implements Keyspace {
     this.#isSequential = retries.some(({ fate }) => fate === 'lost');
     if (this.#isSequential && !retries.every(({ request }) => isReadOnly(request))) return [];
     const hasCausedAbort = retries.some(({ causedAbort }) => causedAbort);
-    this.#slowRequestsLeft = hasCausedAbort ? SLOW_REQUESTS : retries.length;
+    this.#unmergedLeft = hasCausedAbort ? UNMERGED_AFTER_ABORT : retries.length;
     return retries;
   }
 }

@@ -1,4 +1,4 @@
-/** # Released adapters for the RSL protocol mutants in `harness/services/rsl/mistakes.ts` */
+/** # Helpers that define mutants (deliberate bugs) of the RSL protocol. Only deprecated import paths export them. */
 import type { Step } from '../../protocol/framework/action.ts';
 import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
@@ -30,11 +30,13 @@ export const restarting = (
   change: (state: Replica, before: Replica) => Partial<Replica>,
 ): RslMutant => ({ name, of: 'durable', change: editsRestart(change) });
 
+/** Changes a guard, so that the action is enabled if this clause is the first to fail. */
 export const unless =
   (clause: string) =>
   (_r: Replica, _input: unknown, original: Verdict): Verdict =>
     original?.failed === clause ? undefined : original;
 
+/** Changes the state after a step. */
 export const after =
   (change: (state: Replica, before: Replica) => Partial<Replica>) =>
   (before: Replica, _input: unknown, original: () => RslStep): RslStep => {
@@ -42,6 +44,7 @@ export const after =
     return { state: { ...state, ...change(state, before) }, sends };
   };
 
+/** Changes each message that a step sends. */
 export const saying =
   (change: (msg: Message, r: Replica) => Message) =>
   (r: Replica, _input: unknown, original: () => RslStep): RslStep => {

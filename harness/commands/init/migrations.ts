@@ -1,23 +1,25 @@
-/** # Detects how a project's tables are created */
+/** # Detects how a project's tables are created, for the `prepare` option of the database that `ironfleet init` adds */
 
 import { posix } from 'node:path';
 import { posixQuote } from '../../../impl/commandLine/shellQuote.ts';
 import type { NodeProject } from './project.ts';
 import { commandsOf } from './scripts.ts';
 
+/** A shell command that creates the tables, or the path of an SQL file or of a folder of them. */
 export type Preparation = { readonly command: string } | { readonly path: string };
 
 const MIGRATE_SCRIPT =
   /^(?:(?:db|typeorm|knex|orm)[:-])?(?:migrat(?:e|ions?)(?:[:-](?:up|run|latest|deploy))?|run[:-]migrations?)$/;
 const MIGRATE_COMMAND =
   /(?:migration:(?:run|up)|migrate:latest|sequelize(?:-cli)? db:migrate)(?![\w:])/;
-/** A script named `migration` may create one, or need an argument. */
-const OTHER_COMMAND = /(?:migrat\w+|kit)[: ](?:generate|create|make)\b|typeorm\S*(?: -d \S+)?$/;
+/** Commands that generate a migration or lack a subcommand, although their script may be named `migration`. */
+const NON_MIGRATING_COMMAND =
+  /(?:migrat\w+|kit)[: ](?:generate|create|make)\b|typeorm\S*(?: -d \S+)?$/;
 
 /** These cannot connect to the server of `prepare`, which runs their SQL files instead. */
 const ISOLATED_TOOL = /(?:^|&& )(?:dbmate|goose|migrate|atlas|docker(?:-compose)?) /;
 
-/** Compares the first numbers in a dependency's range with a version. */
+/** True if the first version in a dependency's range is below `major.minor`. */
 export function isOlder(project: NodeProject, name: string, major: number, minor = 0): boolean {
   const { dependencies, devDependencies } = project.manifest;
   const [, first, second = 0] =
@@ -71,12 +73,12 @@ function scriptCommand(project: NodeProject): string | undefined {
         loadsEnvFile: commands.some((each) => each.loadsEnvFile),
       };
     })
-    .filter(({ text }) => !OTHER_COMMAND.test(text) && !ISOLATED_TOOL.test(text));
+    .filter(({ text }) => !NON_MIGRATING_COMMAND.test(text) && !ISOLATED_TOOL.test(text));
   const script =
     candidates.find(({ name }) => MIGRATE_SCRIPT.test(name))
     ?? candidates.find(({ text }) => MIGRATE_COMMAND.test(text));
   if (script === undefined) return undefined;
-  // The file may be missing, or override `env` with the user's own database.
+  // Bypass a script that loads .env: the file may be missing, or override `env` with the user's own database.
   const command = script.loadsEnvFile ? script.text : `npm run ${posixQuote(script.name)}`;
   return /(?:node-pg|db)-migrate$/.test(script.text) ? `${command} up` : command;
 }

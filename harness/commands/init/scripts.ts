@@ -1,4 +1,4 @@
-/** # Reduces a script of package.json to the commands that it runs */
+/** # Reduces a script of package.json to its commands, in which `ironfleet init` looks for the server and migrations */
 import { posix } from 'node:path';
 
 export interface Command {
@@ -39,7 +39,7 @@ class Expansion {
     this.#scripts = new Map(Object.entries(scripts));
   }
 
-  /** The words of `outer` are appended to the last command, as npm does. */
+  /** Splits shell text at its operators, and expands each command. The last gets the words of `outer`, as in npm. */
   ofText(text: string, outer: Command): readonly Command[] {
     const lists: string[][] = [[]];
     for (const token of text.match(TOKEN) ?? [])
@@ -57,32 +57,33 @@ class Expansion {
     });
   }
 
+  /** Removes one wrapper, such as `A=1`, `npx`, `npm run` or `nodemon --exec`, and recurses until none is left. */
   #ofCommand(command: Command): readonly Command[] {
     if (++this.#count > MAX_EXPANSIONS) return [];
     const [first = '', ...args] = command.words;
     const tool = first.replace(/^.*node_modules\/\.bin\//, '');
-    const next = (words: readonly string[], change: Partial<Command> = {}) =>
+    const expandWords = (words: readonly string[], change: Partial<Command> = {}) =>
       this.#ofCommand({ ...command, words, ...change });
-    const inner = (text: string) => this.ofText(text, { ...command, words: [] });
+    const expandText = (text: string) => this.ofText(text, { ...command, words: [] });
     const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
-    if (name !== undefined) return next(args, { env: { ...command.env, [name]: value } });
-    if (tool !== first) return next([tool, ...args]);
-    if (PREFIX.test(tool)) return next(args);
-    if (ENV_LOADER.test(tool)) return next(afterLoader(args), { loadsEnvFile: true });
+    if (name !== undefined) return expandWords(args, { env: { ...command.env, [name]: value } });
+    if (tool !== first) return expandWords([tool, ...args]);
+    if (PREFIX.test(tool)) return expandWords(args);
+    if (ENV_LOADER.test(tool)) return expandWords(afterLoader(args), { loadsEnvFile: true });
     if (PACKAGE_MANAGER.test(tool)) {
       const [script = '', ...rest] = args.filter(
         (word) => !/^(?:run(?:-script)?|exec|--|-s|--silent)$/.test(word),
       );
       const text = this.#scripts.get(script);
       return text === undefined
-        ? next([script, ...rest])
+        ? expandWords([script, ...rest])
         : this.ofText(text, { ...command, words: rest });
     }
     const operands = args.filter((word) => !word.startsWith('-'));
     if (/^(?:run-[sp]|npm-run-all)$/.test(tool))
-      return operands.flatMap((each) => next(['npm', each]));
+      return operands.flatMap((each) => expandWords(['npm', each]));
     if (tool === 'concurrently' || (/^(?:ba)?sh$/.test(tool) && args[0] === '-c'))
-      return operands.flatMap((each) => inner(each.replace(/^(npm|pnpm|yarn):/, '$1 ')));
+      return operands.flatMap((each) => expandText(each.replace(/^(npm|pnpm|yarn):/, '$1 ')));
     const exec = args.findIndex((word) => /^(?:--exec|-x|--onSuccess)$/.test(word));
     if (exec >= 0 && /^(?:nodemon|tsc-watch|tsup)$/.test(tool)) {
       const files = args.slice(0, exec).filter((word) => /^[^*-][^*]*\.[cm]?[jt]s$/.test(word));

@@ -1,9 +1,12 @@
 /**
- * # Writing entries to a store
+ * # Writing entries to a store, for `ironfleet kv import`
+ *
+ * `write` checks the entries and splits them into batches. `#attempt` reads a batch's existing keys, and gives each
+ * write a *guard*: a condition that fails if the key has become a held lock since; see `guards.ts`. `#submit` sends the
+ * batch, and `#writeBatch` retries the writes whose guards failed.
  *
  * One transaction sets a key and its time to live, so an interruption never leaves a key permanent. One batch of
- * transactions is in flight at a time, so the entries of a key take effect in order. Each transaction has a condition
- * that protects locks; see `guards.ts`.
+ * transactions is in flight at a time, so the entries of a key take effect in order.
  */
 
 import type { StoreOperation, StoreReply, Transaction } from '../../../impl/apps/storeMessages.ts';
@@ -32,7 +35,7 @@ type Write = SourceEntry & { readonly ttl: number };
 type GuardedWrite = readonly [write: Write, guard: Guard];
 type Requests = Pick<StoreRequests, 'ask'>;
 
-/** Why an entry is not written. It is listed if it has a `problem`. */
+/** Why an entry is not written: the counter to increment and, if the user gets a warning, its text. */
 interface Skip {
   readonly count: 'outsidePrefix' | 'unknownTtl' | 'locks' | 'invalid';
   readonly problem?: string;
@@ -153,7 +156,7 @@ export class Importer {
     if (problem !== undefined) this.warn(`Skipped ${entryError(entry, problem).message}`);
   }
 
-  #reject(entry: SourceEntry, problem: string): void {
+  #skipOrThrow(entry: SourceEntry, problem: string): void {
     this.#skip(entry, this.#invalid(entry, problem));
   }
 
@@ -175,7 +178,7 @@ export class Importer {
         );
       }
       for (const write of failed)
-        this.#reject(write, 'clients keep changing it; stop them, or add --if-missing');
+        this.#skipOrThrow(write, 'clients keep changing it; stop them, or add --if-missing');
     }
   }
 
@@ -200,8 +203,9 @@ export class Importer {
       else if (namesHolder(write.value))
         this.#skip(write, { count: 'locks', problem: 'it is a lock that is held' });
       else {
+        // Write the earlier entries before the import stops at this one.
         if (!this.#rules.skipInvalid) await this.#submit(guarded, send);
-        this.#reject(write, 'the store has a held lock of this name; wait for its release');
+        this.#skipOrThrow(write, 'the store has a held lock of this name; wait for its release');
       }
     }
     return this.#submit(guarded, send);
@@ -221,10 +225,10 @@ export class Importer {
     const reply = await send(request);
     counts.inFlight = 0;
     if (reply.type === 'batched')
-      return reply.holds ? this.#count(batch, reply.replies) : batch.map(([write]) => write);
+      return reply.holds ? this.#countReplies(batch, reply.replies) : batch.map(([write]) => write);
     if (reply.type !== 'denied') throw errorOf(request, reply);
     if (batch.length === 1) {
-      this.#reject(
+      this.#skipOrThrow(
         first[0],
         'the user may not write it; add --prefix, or see `ironfleet users grant`',
       );
@@ -236,7 +240,7 @@ export class Importer {
     return [...failed, ...(await this.#submit(batch.slice(middle), send))];
   }
 
-  async #count(
+  async #countReplies(
     batch: readonly GuardedWrite[],
     replies: readonly StoreReply[],
   ): Promise<readonly Write[]> {

@@ -3,6 +3,8 @@
  *
  * The server may not have started yet, and may be killed and restarted. If the file is lost, the other traces are still
  * checked as far as their steps do not depend on this one.
+ *
+ * `LiveCheck` has one `FollowedTrace` for each server. Its `TailReader` yields lines, which its `TraceReader` parses.
  */
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -79,6 +81,7 @@ export class FollowedTrace implements CheckedSource {
     return this.#reader?.ended ?? false;
   }
 
+  /** The reason why the server stopped recording but kept running, if it did. */
   get early(): string | undefined {
     return this.#reader?.early;
   }
@@ -91,6 +94,7 @@ export class FollowedTrace implements CheckedSource {
     return this.#lines?.isPipe ?? false;
   }
 
+  /** True if the server may have recorded steps that cannot be read yet. */
   get isBehind(): boolean {
     if (this.#failure !== undefined || this.#reader === undefined) return true;
     return (
@@ -174,7 +178,7 @@ export class FollowedTrace implements CheckedSource {
 
 const CLOSED = 'its pipe is closed';
 
-/** A change to a file while it is being read. */
+/** A change to a file while it is being read. `CHANGE_MESSAGES` explains each. */
 export type FileChange = 'deleted' | 'continued' | 'replaced' | 'cut';
 
 /** The start of the file that a server creates after its trace was moved away. */

@@ -1,3 +1,10 @@
+/**
+ * # Checking traces while their servers still write them
+ *
+ * `ironfleet monitor` calls `advance` repeatedly, and then `end`. A step that receives another server's packet can be
+ * checked only after the send, so one trace may wait for another. The server at the end of such a chain of waits is the
+ * *blocker*. A server that does not wait is its own blocker.
+ */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { TraceHeader } from '../../../impl/trace/traceFormat.ts';
 import { isFolder, pathsIn } from '../folders.ts';

@@ -1,7 +1,10 @@
 /**
  * # Recording a simulated behaviour
  *
- * Listens to the events of a simulated world and builds a behaviour record from them.
+ * Listens to a simulated world and builds a behaviour record, from which reports show steps, packets and faults. For a
+ * host's step, the world calls `event` before it happens, `told` before it is checked, `passed` if the checks allow it,
+ * and `sent` with its packets. The simulator calls `trouble` for each fault, and `passes` when virtual time advances.
+ * Steps, packets and faults are mutable *drafts* until `finish`.
  */
 
 import { RESTART, type SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
@@ -86,7 +89,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   #queued: DraftPacket[] = [];
   /** Virtual time, if any. The simulator resets its time when the network heals, but this one continues. */
   #time: number | undefined;
-  #healedAt = 0;
+  #timeOffset = 0;
   #activeFaults: ActiveFault[] = [];
   /** For each step that wrote a log record, the number of the batch that holds it. */
   readonly #batches = new WeakMap<DraftStep, number>();
@@ -148,8 +151,8 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     const { src } = simPacket;
     const kind = this.#kindOf(src);
     this.#builder.addParticipant({ name: src, kind });
-    const step = this.#add({ participant: src, sent: [] });
-    const packet = this.#draft(simPacket, step);
+    const step = this.#addStep({ participant: src, sent: [] });
+    const packet = this.#draftPacket(simPacket, step);
     if (repeated !== undefined) packet.repeats = this.#packets.get(repeated);
     else if (kind === 'stranger') packet.forged = true;
     step.sent.push(packet);
@@ -160,7 +163,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     const { host, action, packet, now, choice, io, recorded, recovery } = report;
     const note = report.note ?? recovery?.note ?? (recorded?.saves ? SNAPSHOT_STARTED : undefined);
     const name = this.#nameOf(host);
-    const step = this.#add({
+    const step = this.#addStep({
       participant: name,
       number: this.#world.seen.steps,
       action,
@@ -182,7 +185,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     let latest: Packet<Payload> | undefined;
     for (const sent of report.step.sends) {
       const sameMessage = sent.msg === latest?.msg ? step.sent.at(-1) : undefined;
-      step.sent.push(this.#draft(sent, step, sameMessage));
+      step.sent.push(this.#draftPacket(sent, step, sameMessage));
       latest = sent;
     }
     if (action !== RESTART) return;
@@ -220,7 +223,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   }
 
   passes(time: number): void {
-    this.#time = this.#healedAt + time;
+    this.#time = this.#timeOffset + time;
   }
 
   trouble(event: FaultEvent<P>): void {
@@ -265,7 +268,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
       const isKept = inFlight?.isReliable && inFlight.covers({ src: packet.from, dst: packet.to });
       if (!arrives && !isKept) packet.fate ??= 'lost';
     }
-    this.#healedAt = this.#time ?? 0;
+    this.#timeOffset = this.#time ?? 0;
     this.#builder.healed = count;
     for (const host of silent) {
       this.#extendFault(this.#addFault('host paused', [host]), Number.POSITIVE_INFINITY);
@@ -274,7 +277,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
 
   /** Called after a quiet phase, with the time at which the simulator continues. */
   onFaultsResumed(now: number): void {
-    this.#healedAt = (this.#time ?? 0) - now;
+    this.#timeOffset = (this.#time ?? 0) - now;
     this.#builder.healed = undefined;
   }
 
@@ -306,11 +309,12 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   #violatingStep(violation: BoundaryViolation): DraftStep | undefined {
     const { boundary, place: location } = violation;
     const { action, step: number } = location;
-    // An application does not know on which host it runs.
+    // B6 checks the application, which does not know on which host it runs.
     const host = boundary === 'B6' ? (this.#currentHost ?? location.host) : location.host;
     const last = this.#builder.steps.at(-1);
-    // Replies are checked after the step has passed.
+    // B7 checks that replies are linearizable, after the step has passed.
     if (boundary === 'B7') return last?.participant === host ? last : undefined;
+    // A step without `spec` was reported, but has not passed.
     if (last !== undefined && last.spec === undefined && last.participant === host) {
       last.number ??= number;
       if (violation instanceof HostViolation) last.after = violation.after;
@@ -323,7 +327,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     const before = this.#world.stateOf(index);
     const received = this.#delivered?.to === host ? this.#delivered : undefined;
     const fields = { participant: host, number, action, received, before };
-    const step = this.#add({
+    const step = this.#addStep({
       ...fields,
       sent: [],
       ...(this.#world.level === 'impl' && { io: [] }),
@@ -349,7 +353,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     if (allowed?.chose !== undefined) step.chose = allowed.chose;
   }
 
-  #add(step: DraftStep): DraftStep {
+  #addStep(step: DraftStep): DraftStep {
     const time = this.#time;
     if (time !== undefined) {
       step.time = time;
@@ -377,7 +381,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
 
   /** Makes a fault last until the given virtual time. */
   #extendFault(fault: DraftFault, until: number): void {
-    this.#activeFaults.push({ fault, until: this.#healedAt + until });
+    this.#activeFaults.push({ fault, until: this.#timeOffset + until });
   }
 
   /** The cast is safe: only implementations do IO, and their payloads are bytes. */
@@ -410,11 +414,11 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   /** Drafts a packet that was never sent, but injected into a host in an arbitrary state. */
   #draftWithoutSend(packet: Packet<Payload>): DraftPacket {
     this.#builder.addParticipant({ name: packet.src, kind: this.#kindOf(packet.src) });
-    return this.#draft(packet);
+    return this.#draftPacket(packet);
   }
 
   /** The packets of a broadcast share the message and text of `sameMessage`. */
-  #draft(
+  #draftPacket(
     { src, dst, msg }: Packet<Payload>,
     sentBy?: DraftStep,
     sameMessage?: DraftPacket,

@@ -13,9 +13,10 @@ type Rename = (text: string) => string;
 const QUOTED = /"(?:[^"\\]|\\.)*"?/;
 const PHRASE = /\bbytes? [\da-f]+|\ba reply to\b/;
 const FIELD = /(?<=[({](?:.*, )?)[a-z]\w*[: ]/;
-/** These match as a whole, so what looks like a name in them is not replaced. */
+/** A string, phrase or field name is one token, so that the `a` of `a reply to` or `{a: 1}` is not taken for a host. */
 const TOKEN = new RegExp(`${QUOTED.source}|${PHRASE.source}|${FIELD.source}|[\\w.-]+`, 'g');
 
+/** Where hosts have hexadecimal names such as `a0`, so do administrators and strangers, who forge packets. */
 const HEX_OTHERS = { ad: 'admin1', ae: 'admin2', bad1: 'stranger1', bae1: 'stranger2' };
 
 /** Returns a function that replaces generated names in a formatted step, message or state. It is not for sentences. */

@@ -1,4 +1,9 @@
-/** # The table of sessions on a terminal */
+/**
+ * # The table of database sessions on a terminal
+ *
+ * Shows a backend's counterexample with the statements of each session in a column, and time running downwards.
+ * `sessionTableOf` selects the rows, `rowsOf` shortens their texts, and `layOut` wraps them to the terminal's width.
+ */
 import { basename } from 'node:path';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import type { BehaviourRecord } from './record.ts';

@@ -3,6 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100;
 const PAGE_BYTES = 4_096;
+/** Field numbers of proc_pid_stat(5). `state` is the first after the command's name, which may contain spaces. */
+const STAT = { state: 3, utime: 14, stime: 15, cutime: 16, cstime: 17, rss: 24 };
 
 /** Returns an empty list if the process has exited in the meantime. */
 function unlessExited<Item>(read: () => readonly Item[]): readonly Item[] {
@@ -23,23 +25,25 @@ export function processTree(pid = String(process.pid)): readonly string[] {
   return [pid, ...children.flatMap((child) => processTree(child))];
 }
 
-/** The sum of these fields of proc_pid_stat(5), numbered as there. */
+/** Sums these fields over a process and its descendants. */
 function sumStatFields(numbers: readonly number[], root?: string): number {
   return processTree(root)
     .flatMap((pid) =>
       unlessExited(() => {
         const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
         const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-        return numbers.map((number) => Number(fields[number - 3]));
+        return numbers.map((number) => Number(fields[number - STAT.state]));
       }),
     )
     .reduce((sum, each) => sum + each, 0);
 }
 
 /** Includes descendants that have exited. */
-export const treeCpuSeconds = (): number => sumStatFields([14, 15, 16, 17]) / TICKS_PER_SECOND;
+export const treeCpuSeconds = (): number =>
+  sumStatFields([STAT.utime, STAT.stime, STAT.cutime, STAT.cstime]) / TICKS_PER_SECOND;
 
-export const treeResidentBytes = (root?: string): number => sumStatFields([24], root) * PAGE_BYTES;
+export const treeResidentBytes = (root?: string): number =>
+  sumStatFields([STAT.rss], root) * PAGE_BYTES;
 
 /** The sum of the peak resident sizes of a process and its live descendants. */
 export const treePeakBytes = (root: string): number =>

@@ -1,4 +1,4 @@
-/** # What benchmarks need of a cluster of the store or of etcd on a shaped network */
+/** # What benchmarks need of a cluster of the store or of etcd on a shaped network: one with slowed links */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** The store's default. */

@@ -1,4 +1,4 @@
-/** # etcd on a shaped network */
+/** # etcd as the store's peer in the benchmarks on a shaped network: one with limited bandwidth or added delay */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachConcurrently } from '../../load/program.ts';

@@ -21,7 +21,7 @@ export interface WiredCluster {
   term(): Promise<number>;
   /** Repeated until it succeeds. */
   set(): Promise<unknown>;
-  /** Needs the first leader. */
+  /** Not repeated. In etcd it goes to the member that led at the start, as does `get`. */
   setOnce(): Promise<unknown>;
   get(): Promise<unknown>;
   stop(): Promise<unknown>;

@@ -1,10 +1,12 @@
 /**
  * # Witnesses for theorems of liveness
  *
- * A theorem whose assumptions no real behaviour satisfies says nothing about the servers. A witness is a part of a healed
- * phase of running hosts: the goal is false at its start and true at its end, and all assumptions hold until then.
+ * A theorem whose assumptions no real behaviour satisfies says nothing about the servers. So a test looks for a
+ * *witness* of each: consecutive steps of simulated hosts in a healed phase, when faults have stopped. The theorem's
+ * goal is false at the start and true at the end, and all assumptions hold until then. `c` has the theorem's constants.
  *
- * It is finite, so `receives` requires one packet. `takesTurns` and fairness are left to the behaviour's own checks.
+ * A witness is finite, so one packet satisfies `receives`, the assumption that such packets arrive again and again. The
+ * assumptions `takesTurns` and fairness are left to the behaviour's own checks.
  */
 
 import type { Host } from '../../../impl/framework/io.ts';
@@ -28,7 +30,7 @@ export interface ServiceTypes extends Types {
 export interface RecordedStep<T extends Types> extends SystemStep<T['host'], T['message']> {
   /** The states of all hosts before the step. */
   readonly states: readonly T['host'][];
-  /** The same object throughout a healed phase, and absent outside one. */
+  /** The hosts, and which are live. It is the same object throughout a healed phase, and absent outside one. */
   readonly world: World<unknown> | undefined;
 }
 
@@ -95,11 +97,11 @@ export function isWitness<T extends ServiceTypes>(
 ): boolean {
   const { world, states = [] } = steps[start] ?? {};
   if (world === undefined) return false;
-  const isGiven = ([name, sort]: [string, unknown]): boolean =>
+  const hasValueOfSort = ([name, sort]: [string, unknown]): boolean =>
     sort === 'host'
       ? world.isLive(`${values[name]}`)
       : typeof values[name] === (typeof sort === 'object' || sort === 'numbers' ? 'object' : sort);
-  if (!Object.entries(given).every(isGiven)) return false;
+  if (!Object.entries(given).every(hasValueOfSort)) return false;
   const c: T['constants'] = { ...values, ...world };
   const hosts = hostsOf(goal, c);
   if (hosts.some((host) => goal.state?.(states[host], c))) return false;

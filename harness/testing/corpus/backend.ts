@@ -1,4 +1,9 @@
-/** # A backend of the corpus that tests the comparison of outcomes, and its campaign */
+/**
+ * # Small backends that test the detection of races
+ *
+ * A campaign reports a race if concurrent requests have an outcome that no serial order has. `races.ts` and
+ * `falseAlarms.ts` list backends that test this comparison. `verdictOf` writes one as a project, and runs its campaign.
+ */
 import type { RequestsDescription } from '../../programs/serial/requests.ts';
 import { backendWith, serverWith, verdictIn } from '../backends.ts';
 
@@ -19,7 +24,7 @@ export interface CorpusBackend {
   readonly worker?: string;
   /** Must be JSON, so no request is a function. */
   readonly requests: Omit<RequestsDescription, 'to'>;
-  /** The number of orders that run after the pairs in turns and the bursts. */
+  /** How many interleavings to try beyond the fixed behaviours that `runsOf` counts. */
   readonly orders?: number;
   /** Matches the green verdict of a racy form whose outcome a correct program may have too. */
   readonly warning?: RegExp;
@@ -93,7 +98,7 @@ function projectOf(backend: CorpusBackend, form: Form): string {
   return backendWith(files, `...${JSON.stringify(parts)}`);
 }
 
-/** Each request runs alone and in a burst, and each pair in turns. */
+/** Each request runs alone and in a burst of copies. Each pair runs once with its two requests taking turns. */
 function runsOf({ requests, orders = DEFAULT_ORDERS }: CorpusBackend): number {
   const { length } = requests.concurrent;
   const pairs = (length * (length + 1)) / 2;

@@ -1,4 +1,9 @@
-/** # A written mutation of a protocol, as the subject of a proof */
+/**
+ * # Giving the prover a mutated protocol
+ *
+ * A *subject* is a protocol with its proof. Tests apply a hand-written bug to it, to see that the proof fails. The
+ * prover interprets code symbolically, and cannot read three helpers that such bugs use. `FORMULAS` replaces them.
+ */
 import { assuming, clause } from '../../../spec/framework/verdict.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
 import { reject } from '../../prover/symbolic/context.ts';
@@ -8,6 +13,7 @@ import { withRecord } from '../../prover/symbolic/members.ts';
 import { type FunctionValue, RecordValue, type Value } from '../../prover/symbolic/values.ts';
 import { type AnyProtocolChange, undoOverride } from '../../simulation/mutation/protocolChanges.ts';
 
+/** The name of the clause that counts as true while `interpretAssuming` evaluates a relation. */
 let assumedClause: Value;
 
 const plainClause = (failed: string, holds: unknown) => (holds === true ? undefined : { failed });
@@ -21,6 +27,7 @@ function interpretAssuming(name: Value, relation: Value): Value {
   }
 }
 
+/** Restores a host's constants after a step that the mutation has run with other values for them. */
 function restoreConstants(after: Value, overridden: Value, before: Value): Value {
   const { constants, ...variables } = (before as RecordValue).fields;
   if (
@@ -32,7 +39,6 @@ function restoreConstants(after: Value, overridden: Value, before: Value): Value
   return withRecord(after, ({ fields }) => new RecordValue({ ...fields, constants }));
 }
 
-/** The helpers of mutations that are outside of the prover's subset. */
 const FORMULAS = new Map<unknown, FunctionValue['call']>([
   [assuming, interpretAssuming],
   [clause, (name, holds) => interpret(plainClause, name, name === assumedClause || holds)],

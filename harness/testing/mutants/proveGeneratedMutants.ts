@@ -1,7 +1,12 @@
 /**
- * # Generated mutants of a protocol, against the prover
+ * # Testing that the prover proves no broken protocol
  *
- * A mutant is harmful if a campaign finds a violation of a proved property. The prover must not prove it in that mode.
+ * `npm run mutants -- --ordinary protocol/rsl --prove harmful` generates mutants, such as `<=` for `<`, and runs each
+ * in a short campaign. A mutant is *harmful* if that finds a violation of a proved property. The prover then gets the
+ * mutant, and the command fails if it proves it. With `--prove all`, the prover gets the other mutants too.
+ *
+ * A *subject* is a protocol in one mode, such as with durable hosts, and its proof. A harmful mutant goes to the prover
+ * with the subject whose campaign found the violation.
  */
 
 import { readFileSync } from 'node:fs';
@@ -45,9 +50,10 @@ interface ProvedService {
   readonly invariants?: readonly string[];
 }
 
-const derivedIn = ({ derivations }: NumberedInvariants): readonly string[] =>
+const provedInAllModes = ({ derivations }: NumberedInvariants): readonly string[] =>
   Object.entries(derivations).flatMap(([number, { omitsModes }]) => (omitsModes ? [] : number));
 
+/** In this many first steps of each behaviour, the campaign also evaluates the conditions of the proof. */
 const PROOF_STEPS = 300;
 
 const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
@@ -62,23 +68,26 @@ const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
       const members = subject.name === 'changing members';
       return { subject, options: { settings: { members, proofSteps: PROOF_STEPS } } };
     }),
-    invariants: derivedIn(rslNumbered),
+    invariants: provedInAllModes(rslNumbered),
   },
   sht: {
     variants: shtSubjects.map((subject) => ({
       subject,
       options: { settings: { proofSteps: PROOF_STEPS } },
     })),
-    invariants: derivedIn(shtNumbered),
+    invariants: provedInAllModes(shtNumbered),
   },
 };
 
-const SAMPLE = { level: 'protocol', count: 30, maxSteps: 10_000 } as const;
+const BEHAVIOUR_SAMPLE = { level: 'protocol', count: 30, maxSteps: 10_000 } as const;
 const NO_MUTANT = -1;
-const MAX_SAMPLES = 8;
+const MAX_SELECTIONS = 8;
 
-/** The prefixes of the violations that the proof excludes. A `RangeError` may be a rejected configuration. */
-function harmsOf(
+/**
+ * The prefixes of the violations that the proof excludes: a packet that contradicts the specification (B4), a crash,
+ * and a proved condition on steps or states (B3). A `RangeError` does not count: it may be a rejected configuration.
+ */
+function harmfulPrefixes(
   invariants: ProvedService['invariants'],
   subject: LayeredSubject,
 ): readonly string[] {
@@ -94,7 +103,7 @@ function harmsOf(
   return ['B4', 'TypeError', ...clauses.map((clause) => `B3, ${clause}`)];
 }
 
-/** A behaviour ends at its first violation, so the other numbered invariants would hide harm. */
+/** Patches campaigns to check only these invariants. Another could end a behaviour before it shows the harm. */
 function withOnlyInvariants(numbers: readonly string[]): readonly [file: string, source: string] {
   const all = '.flatMap((module) => Object.entries(module))';
   const some = `${all}.filter(([number]) => ${JSON.stringify(numbers)}.includes(number))`;
@@ -102,7 +111,10 @@ function withOnlyInvariants(numbers: readonly string[]): readonly [file: string,
   return [file, applyPatch(patch(file, all, some), readFileSync(join(ROOT, file), 'utf8'))];
 }
 
-/** The prover rejects mutable state, so each mutant gets a build in which the switches are constant. */
+/**
+ * The source of the two functions that instrumented code calls to learn which mutant is active. The prover rejects
+ * mutable state, so each mutant gets a build in which its id is a constant.
+ */
 const switchesFor = (id: number): string =>
   `const isActive = (id) => id === ${id}, forceCondition = (id, forced, value) => isActive(id) ? forced : value;`;
 
@@ -121,6 +133,7 @@ interface Result {
   readonly complaint: string | undefined;
 }
 
+/** Why this mutant fails the command, if it does. In a `mismatch`, the prover's formulas disagree with the code. */
 function complaintOf(harm: string | undefined, proof: ProofResult | undefined): string | undefined {
   if (proof?.cause === 'mismatch' || proof?.verdict === 'crashed') return proof.detail;
   return harm && proof?.verdict === 'proved' ? `is proved, but violates ${harm}` : undefined;
@@ -143,7 +156,10 @@ function formatResults(results: readonly Result[]): string {
 async function sampleBehaviours(main: URL, service: ServiceName, seed: number) {
   const behaviours = new Map<LayeredSubject, SampledBehaviours>();
   for (const { subject, options } of SERVICES[service].variants)
-    behaviours.set(subject, await measureSamples(main, [{ ...SAMPLE, service, seed, options }]));
+    behaviours.set(
+      subject,
+      await measureSamples(main, [{ ...BEHAVIOUR_SAMPLE, service, seed, options }]),
+    );
   return behaviours;
 }
 
@@ -156,31 +172,32 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
     throw new RangeError(
       '--prove takes "planted", or else "harmful" or "all" with --ordinary protocol/lock, rsl or sht',
     );
-  const proofs = new PatchedBuild(PROOF_TRIAL);
-  const files = proofs.filesIn(folder);
+  const proofBuild = new PatchedBuild(PROOF_TRIAL);
+  const files = proofBuild.filesIn(folder);
   const proveMutant = (id: number, subject: LayeredSubject | undefined) =>
-    proofs.withSources(instrumentAll(files, switchesFor(id)).sources, (main) =>
+    proofBuild.withSources(instrumentAll(files, switchesFor(id)).sources, (main) =>
       proveInThread(main, { service, subject: subject?.name, solver, property: 'safety' }),
     );
   const { invariants, variants } = SERVICES[service];
-  const widest = variants.at(-1)?.subject;
-  const control = await proveMutant(NO_MUTANT, widest);
-  if (control.verdict !== 'proved')
-    throw new Error(`${service} is not proved without a mutant: ${control.detail}`);
+  const defaultSubject = variants.at(-1)?.subject;
+  const unmutated = await proveMutant(NO_MUTANT, defaultSubject);
+  if (unmutated.verdict !== 'proved')
+    throw new Error(`${service} is not proved without a mutant: ${unmutated.detail}`);
 
   const { all, sources } = instrumentAll(files);
   if (invariants) sources.set(...withOnlyInvariants(invariants));
-  const campaigns = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
+  const campaignBuild = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
   let triedProofs = 0;
-  await campaigns.withSources(sources, async (main) => {
+  await campaignBuild.withSources(sources, async (main) => {
     const behaviours = await sampleBehaviours(main, service, seed);
     async function findHarm(thread: MutantThread, mutant: GeneratedMutant) {
       for (const [subject, samples] of behaviours) {
-        const harms = harmsOf(invariants, subject);
+        const harms = harmfulPrefixes(invariants, subject);
         const harm = await tryToKill(thread, main, mutant, samples, harms);
+        // The proof does not cover this clause, about the validity of membership changes.
         if (harm !== undefined && !harm.endsWith(COMMAND_RESULT)) return { harm, subject };
       }
-      return { harm: undefined, subject: prove === 'all' ? widest : undefined };
+      return { harm: undefined, subject: prove === 'all' ? defaultSubject : undefined };
     }
     const createRunner = () => {
       const thread = new MutantThread();
@@ -193,10 +210,10 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
       };
       return { run, close: () => thread.terminate() };
     };
-    // Few mutants are harmful, so a sample may have none. Then the next one is taken.
-    for (let sample = 0; sample < Math.min(every, MAX_SAMPLES) && triedProofs === 0; sample++)
+    // `--every N` selects every Nth mutant. Few are harmful, so shift the selection until a proof has been tried.
+    for (let offset = 0; offset < Math.min(every, MAX_SELECTIONS) && triedProofs === 0; offset++)
       await tryAll(
-        all.filter(({ id }) => (id + seed + sample) % every === 0),
+        all.filter(({ id }) => (id + seed + offset) % every === 0),
         createRunner,
         (results) => (json ? JSON.stringify : formatResults)([...results.values()]),
       );

@@ -1,9 +1,12 @@
 /**
  * # Running generated mutants
  *
- * One build contains all mutants of the selected modules. Each mutant runs in the behaviours that reach it, at every
- * level that uses the module. A survivor marks code that campaigns do not check. `survivors.txt` lists the known
- * survivors. They would dominate the running time, so they run only when that list is regenerated.
+ * `npm run mutants -- --ordinary PATH` makes small changes to the code, such as `<=` for `<`. Such a mutant is *killed*
+ * if a campaign or a test then fails. One build contains all mutants of the selected modules, with one active at a
+ * time. Each runs in the behaviours that reach it, at every level that uses the module.
+ *
+ * A survivor marks code that campaigns do not check. `survivors.txt` lists the known survivors. They would dominate the
+ * running time, so they run only with `--thorough`, or when that list is regenerated.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -139,6 +142,7 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
     );
   }
   const { all, sources } = instrumentAll(files);
+  // Simulated programs see the active mutant only if their thread has loaded `activeMutant.ts`.
   if (inPrograms)
     sources.set(
       WORLD,
@@ -220,7 +224,9 @@ async function checksOf(
   };
 }
 
-/** Without a `switches` declaration, the instrumented modules import them. */
+/**
+ * Returns all mutants, and sources that contain them. `switches` is code to replace the import of `activeMutant.ts`.
+ */
 export function instrumentAll(files: readonly string[], switches?: string) {
   const all: GeneratedMutant[] = [];
   const sources = new Map<string, string>();
@@ -284,7 +290,7 @@ export async function measureSamples(
   return measured;
 }
 
-/** With `prefixes`, other violations and crashes of the thread do not count. */
+/** Returns the violation or crash that kills the mutant, if any. With `prefixes`, it must begin with one of them. */
 export async function tryToKill(
   thread: MutantThread,
   main: URL,

@@ -1,8 +1,9 @@
 /**
- * # Pairs of a right and a wrong system
+ * # Pairs of a right and a wrong system, for tests of the prover
  *
  * There is one for each thing that a proof covers. The bugs act only from 1,000 on, where no random behaviour gets, so
- * only the formulas can find them.
+ * only the formulas can find them. Most pairs replace parts of `counter`: one host whose action `tick` increments `n`,
+ * with the invariant `seen <= n`. That invariant is named `SAFE`, and `always` replaces it.
  */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { CORRESPONDS, FORGE, NO_EXCEPTION, REFINES } from '../../prover/systems/subject.ts';

@@ -42,6 +42,7 @@ import {
 /** The running hosts, by end point. */
 const hosts = new Map<string, DurableHost>();
 
+// The servers run in this process. This patch makes their snapshots frequent, and collects their hosts.
 const open = DurableStore.open;
 DurableStore.open = (disk, identity, id) => {
   const store = open.call(DurableStore, disk, identity, id, { longLogBytes: 1_500 });

@@ -1,8 +1,9 @@
 /**
  * # Campaigns that take turns
  *
- * `campaign store` also runs `coordination` and `availability`. Their batches alternate on the same cores, so all have
- * run whenever the command stops. Each has the behaviours that it would have alone.
+ * `campaign store` also runs its *companions*, the campaigns `coordination` and `availability`. Their batches of
+ * behaviours alternate on the same cores, so each has had its share however early the command stops. Taking turns does
+ * not change which behaviours a campaign runs.
  */
 import { availableParallelism } from 'node:os';
 import { plural } from '../../../../impl/commandLine/counts.ts';
@@ -87,10 +88,10 @@ export async function runInTurns(
 ): Promise<CombinedResult> {
   const { jobs = availableParallelism(), keepGoing } = request;
   const cores = new Cores(jobs);
-  const stopOwn = new AbortController();
+  const stopMain = new AbortController();
   const turns = companions.map((companion) => ({ companion, stop: new AbortController() }));
   const stopAllBut = (spared?: AbortController): void => {
-    for (const each of [stopOwn, ...turns.map(({ stop }) => stop)])
+    for (const each of [stopMain, ...turns.map(({ stop }) => stop)])
       if (each !== spared) each.abort();
   };
   const stopAll = (): void => stopAllBut();
@@ -120,10 +121,10 @@ export async function runInTurns(
     const [parts, result] = await Promise.all([
       Promise.all(turns.map(runCompanion)),
       runCampaign(request, {
-        ...hooksFor(request, stopOwn),
+        ...hooksFor(request, stopMain),
         onProgress(...args) {
           [tally] = args;
-          if (signal?.aborted || !stopOwn.signal.aborted) onProgress?.(...args);
+          if (signal?.aborted || !stopMain.signal.aborted) onProgress?.(...args);
         },
       }),
     ]);
@@ -134,7 +135,11 @@ export async function runInTurns(
   }
 }
 
-/** Returns the part that decides the verdict, and notes about the others. */
+/**
+ * Returns the campaign that decides the verdict, and notes about the others. That is the first with a violation, or
+ * else the main one. If that is green, a companion that is not green decides if it was interrupted or coverage is
+ * required.
+ */
 export function decisivePart(
   request: CampaignRequest,
   { companions = [], ...result }: CombinedResult,

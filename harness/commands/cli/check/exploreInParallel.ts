@@ -1,4 +1,4 @@
-/** # Exploring several instances in parallel, one thread each */
+/** # `ironfleet explore` for several instances (small configurations of a system) in parallel, one thread each */
 
 import type { InstanceJob } from '../../../registry/instanceThread.ts';
 import type { CampaignSettings } from '../../../search/campaign/generation/settings.ts';
@@ -44,6 +44,7 @@ export async function exploreInParallel(
   const { maxStates, maxMemory, signal, time, json = false } = options;
   const jobs = Math.min(options.jobs, instances);
   const stop = new StopFlag();
+  // Shared with the threads: for each instance, the number of states found so far, and the id of its thread.
   const [states, threads] = [0, 1].map(
     () => new Int32Array(new SharedArrayBuffer(instances * Int32Array.BYTES_PER_ELEMENT)),
   ) as [Int32Array, Int32Array];

@@ -1,4 +1,4 @@
-/** # The phases of measuring one deployed system with one data set */
+/** # The phases of benchmarking one deployed system with one data set. Mix A has 50% sets, and mix B 5%. */
 import { rmSync } from 'node:fs';
 import { diskUsage } from '../machine.ts';
 import { processorSeconds, watchProcessors } from '../processors.ts';

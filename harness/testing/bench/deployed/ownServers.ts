@@ -1,4 +1,4 @@
-/** # The store and the hash table, deployed */
+/** # The store and the hash table with TLS and disks, as the benchmarks of deployed services start and use them */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ConnectionOptions } from '../../../../impl/client/caller.ts';
@@ -35,8 +35,8 @@ const snapshotsIn = (folder: string): readonly number[] =>
   });
 
 /**
- * Servers have no command to write a snapshot. So this counts the large writes from one snapshot to the next, and
- * repeats all but the last few.
+ * Extends the log until a snapshot is almost due, so that one falls into the measured period. Servers have no command
+ * for that. So this counts the large writes from one snapshot to the next, and repeats all but the last few.
  */
 async function padLog(folder: string, client: Client, period: SnapshotPeriod): Promise<void> {
   const padding = Buffer.alloc(PADDING_BYTES, 'a');
@@ -44,7 +44,7 @@ async function padLog(folder: string, client: Client, period: SnapshotPeriod): P
   const latest = () => Math.max(0, ...snapshotsIn(folder));
   const sizeOf = (number: number): number =>
     statSync(join(folder, snapshotFile(number)), { throwIfNoEntry: false })?.size ?? 0;
-  /** Returns the predicted length of the log at the snapshot after that. */
+  /** Writes until a snapshot begins, and waits for it. Predicts how many bytes of log will cause the next one. */
   const padUntilSnapshot = async (): Promise<number> => {
     let logBytes = 0;
     let previousBytes = 0;

@@ -1,4 +1,4 @@
-/** # Bugs of `protocol/rsl`, each with a proof that is edited to fit. Only the statement stands in their way. */
+/** # Bugs of `protocol/rsl`, each with a proof that is edited to hide it. The unchanged theorem must still fail. */
 import { type Edit, type Patch, patch } from '../mutant.ts';
 import type { PlantedChange } from './change.ts';
 
