@@ -1,4 +1,9 @@
-/** # Base class of the checkers for the steps of programs */
+/**
+ * # Base class of the checkers for the steps of programs
+ *
+ * `behaviour.ts` calls `checkStep` for each step, `advanceTo` as time passes, and `finish` at the end. This class
+ * records steps and clients' calls. Subclasses check a user's description or this project's servers.
+ */
 
 import { stripVTControlCharacters } from 'node:util';
 import { withSlashes } from '../../impl/commandLine/slashes.ts';
@@ -70,7 +75,7 @@ export function logLineOf(text: string): readonly string[] {
 /** A non-linearizable history with at most this many calls is shown in full. */
 const FEW_CALLS = 5;
 
-/** Returns a predicate of the step's program if the output shows a departure from a real machine. */
+/** If the output shows a departure from a real machine, returns a phrase to follow the program's name. */
 export function limitationIn(output: StepOutput): string | undefined {
   if (output.type === 'limitation') return output.text;
   if (output.type !== 'wire' || output.event.type !== 'result') return undefined;
@@ -257,6 +262,7 @@ export abstract class ProgramChecker {
       const undecided = +(outcome.verdict === 'undecided');
       return { calls: history.calls - history.unanswered, undecided };
     }
+    // The rest explains the violation: it maps the rows of the history's table back to calls and their steps.
     const { refusal: violation } = outcome;
     const { clients, partitions, impossible } = history.content;
     const callInvokedAt = (

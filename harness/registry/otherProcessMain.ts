@@ -1,4 +1,4 @@
-/** # The program of `otherProcess.ts`: replaces the sequences in a file with their transcripts */
+/** # The child of `otherProcess.ts`: runs a user's service on a file's events, and writes its outputs back */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { asDeployed } from '../services/apps/userClass/classCampaign.ts';

@@ -21,10 +21,11 @@ export interface LabelledBody {
 }
 
 export interface SerialBodies {
-  /** The bodies of all serial orders and their twins. */
+  /** The bodies of all serial orders, and of their reruns with other random numbers and clocks. */
   readonly bodies: readonly LabelledBody[];
   /** True if all orders are known to leave the same data. */
   readonly commutes: boolean;
+  /** True if work has continued after a response in one of these runs. */
   readonly hasLateWork: boolean;
 }
 

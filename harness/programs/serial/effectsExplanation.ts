@@ -1,4 +1,4 @@
-/** # Explains how the effects of requests differ from those of a serial order */
+/** # Explains how the stored data and outgoing calls of concurrent requests differ from those of a serial order */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { show, showBoth } from '../../../spec/framework/difference.ts';
 import type { DifferingTable } from '../../evidence/record/record.ts';

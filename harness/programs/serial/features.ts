@@ -1,11 +1,12 @@
 /**
  * # The features of generated values: what stays true if they are renamed
  *
- * Two runs give an order different ids. But "both payments refer to one order" is true in both runs or in neither.
+ * Two runs give a purchase different ids. But "both payments refer to one purchase" holds in both or in neither.
  *
  * Rows and ids form a graph, and outcomes are equal up to renaming if their graphs are isomorphic. Colour refinement
  * (Weisfeiler and Leman, 1968) approximates that: in each round, a node's colour becomes a digest of its own and its
  * neighbours' colours. Isomorphic graphs always get equal colours, so this causes no false alarm.
+ * `renaming.ts` compares the features. A `Mask` stands for one field, and a *cell* is one generated value in it.
  */
 import type { EffectTable } from './effects.ts';
 import { MIN_RANDOM_LENGTH } from './generatedValues.ts';

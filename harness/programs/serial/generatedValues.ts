@@ -1,4 +1,8 @@
-/** # Heuristics that recognise sequences, times and random ids, from the values of a field in a run and in its twin */
+/**
+ * # Heuristics by which `valueSource.ts` recognises sequences, times and random ids
+ *
+ * They compare a field's values in a run and in its *twin*: a rerun with other random numbers, clocks or sequences.
+ */
 import { without } from '../databases/rows.ts';
 import { MAX_SEQUENCES, SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { timeOf, UUIDS } from './values.ts';

@@ -7,6 +7,10 @@
  *
  * Then come triples and further preemptions, but only before conflicting statements. That reduction misses races in a
  * program's memory and within a statement, so the verdict claims nothing for it.
+ *
+ * A campaign calls `take` for scenarios, and `record` with each result, which queues more. A *choice* is a point at
+ * which `../world/gate.ts` picks the request that continues. An order lists its *switches*: the choices that depart
+ * from the default. After its run alone, a request is also tried in a burst, and with crashes if those are enabled.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { SystematicSearch, TestCase } from '../../search/campaign/services.ts';
@@ -150,11 +154,12 @@ export class OrderSearch implements SystematicSearch {
     task.isTruncated ||= feedback.isTruncated;
     if (task.kind === 'burst' || task.kind === 'crash' || order.alternates) return;
     for (const program of feedback.unordered) this.#unordered.add(program);
-    if (task.kind === 'alone' && order.switches.length === 0) this.#afterAlone(task, feedback);
+    if (task.kind === 'alone' && order.switches.length === 0)
+      this.#addBurstAndCrashes(task, feedback);
     this.#addAlternatives(job, feedback);
   }
 
-  #afterAlone(
+  #addBurstAndCrashes(
     { calls: [call] }: Task,
     { choices, sleeps, responseMs, hasLateWork }: OrderFeedback,
   ): void {
@@ -170,7 +175,7 @@ export class OrderSearch implements SystematicSearch {
     }
   }
 
-  /** Adds the orders that leave this one after its last switch. Each order so has exactly one parent. */
+  /** Queues the orders that add one switch after this order's last. So each order has exactly one parent. */
   #addAlternatives(
     { task, order: { switches }, preemptions }: Job,
     { choices }: OrderFeedback,

@@ -1,4 +1,10 @@
-/** # Compares the outcomes of two runs, up to a renaming of what is generated */
+/**
+ * # Compares the outcomes of two runs, up to a renaming of what is generated
+ *
+ * `serialComparer.ts` uses it to compare concurrent requests with a serial run. A *twin* repeats a serial run with
+ * other random numbers, clocks or sequences, so what differs in it is generated. `learn` records that in *masks*.
+ * `mismatches` (replies) and `differences` (tables) skip masked values, and `valueDifferences` compares those.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { type Difference, difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
@@ -85,7 +91,7 @@ function* tablePairs({ effects: a }: Outcome, { effects: b }: Outcome) {
   }
 }
 
-const changedTables = (a: Outcome, b: Outcome) =>
+const differingTablePairs = (a: Outcome, b: Outcome) =>
   [...tablePairs(a, b)].filter(({ first, second }) => first?.rows !== second?.rows);
 
 const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
@@ -180,7 +186,7 @@ export class OutcomeMasks {
 
   learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     this.#renaming = undefined;
-    for (const { name, kind, first, second } of changedTables(one, twin)) {
+    for (const { name, kind, first, second } of differingTablePairs(one, twin)) {
       const isCounted =
         kind !== 'expiring keys'
         && !this.isIgnored(name)
@@ -218,7 +224,7 @@ export class OutcomeMasks {
   /** A key that expires may be missing from the first outcome, as an entry may be missing from any cache. */
   differences(a: Outcome, b: Outcome): readonly TableDifference[] {
     const minMs = minLifetimeOf(a, b);
-    return changedTables(a, b).flatMap(({ name, kind, first, second }) => {
+    return differingTablePairs(a, b).flatMap(({ name, kind, first, second }) => {
       const mask = this.#tableMask(name);
       if (mask.isLeftOut) return [];
       const keyed = (rows: readonly unknown[]) =>

@@ -1,5 +1,5 @@
 /**
- * # What a response means
+ * # Reduces an HTTP response to the part that is compared with serial runs
  *
  * GraphQL and many other APIs report an error with the status 200, and forms report their result by a redirect. The
  * world's thread loads this module.

@@ -1,4 +1,9 @@
-/** # Records the outcome of `requests`, and ends a behaviour when it is complete */
+/**
+ * # Records the outcome of `requests`, and ends a behaviour when it is complete
+ *
+ * The outcome has the responses, the databases' contents and the calls to other programs. `serialCheck.ts` judges it.
+ * The only check added here is that a *burst*, many equal requests at once, makes progress.
+ */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { accessOf } from '../../evidence/record/accesses.ts';
 import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';

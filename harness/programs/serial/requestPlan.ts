@@ -18,10 +18,10 @@ import {
   type RequestsPart,
 } from './requests.ts';
 
-/** More than three times the default size of common connection pools. */
+/** How many equal requests a burst sends at once: over three times the default size of common connection pools. */
 export const BURST_SIZE = 32;
 
-/** It sends `setup` and `after`. Each other client sends one request of `concurrent`. */
+/** The client that sends `setup` and `after`. Each other client sends one request of `concurrent`. */
 const SEQUENTIAL_CLIENT = 'client0';
 export const REQUEST_CLIENTS = Array.from(
   { length: BURST_SIZE + 1 },
@@ -42,7 +42,7 @@ const firstSentAt = (requests: RequestsDescription): number =>
 
 export interface PlannedCall<Task extends ClientTask = ClientTask> {
   readonly client: string;
-  /** A call without a round delays no other client. */
+  /** A round starts when all calls of earlier rounds have ended. A call without a round delays no other client. */
   readonly round?: number;
   readonly wait: number;
   readonly request: Task;

@@ -1,10 +1,11 @@
-/** # The orders, bursts and crashes that a search has yet to run */
+/** # The orders, bursts and crashes that `orderSearch.ts` has yet to run */
 import type { GateOrder, ScenarioCall } from '../scenario.ts';
 
 export type Call = NonNullable<ScenarioCall['request']>;
 
 /** The runs of one kind with the same requests. */
 export interface Task {
+  /** `further` is for triples, several preemptions, and pairs that take turns. It is not searched exhaustively. */
   readonly kind: 'alone' | 'pair' | 'burst' | 'crash' | 'further';
   readonly calls: readonly Call[];
   /** The numbers of its jobs so far, and of those that have passed. */

@@ -10,7 +10,10 @@
  * - Work may continue after a response, so a serial run pauses between requests. A rate limit does not survive such
  *   pauses, so a run without them is accepted too, unless it may have damaged data by a race of its own.
  * - A request that a crash has interrupted was executed once or not at all.
- * - A burst may be shed: see `burstOrder.ts`.
+ * - A server under load may reject a part of a burst: see `burstOrder.ts`.
+ *
+ * A *burst* is many equal requests at once. *Late work* continues after a response. A *twin* repeats a serial run with
+ * other random numbers or clocks, to reveal generated values. `Deployment.review` calls `check`.
  */
 
 import { match } from 'ts-pattern';
@@ -75,7 +78,7 @@ const showsData = ({ order, observed, serial }: SerialComparison): boolean =>
   observed.length > order.length || hasRows(serial);
 
 /** True if the databases were read in full and are equal, although a response differs. */
-const differsOnlyInViews = ({ serial, mismatches, tables, values }: SerialComparison): boolean =>
+const differsOnlyInReplies = ({ serial, mismatches, tables, values }: SerialComparison): boolean =>
   hasRows(serial)
   && !serial.effects?.hasUnreadState
   && tables.length === 0
@@ -175,7 +178,7 @@ export class SerialCheck {
     if (this.#isBurst) all = yield* this.#comparer.compareWithFurtherTwins(orders[0] ?? [], orders);
     if (all === undefined || (yield* this.#tolerates(all))) return undefined;
     // Which rows are on the first page of a list depends on their times and ids.
-    if (this.#isBurst && all.some(differsOnlyInViews))
+    if (this.#isBurst && all.some(differsOnlyInReplies))
       return this.#warnOfBurst('stores the same rows as a serial run, but `after` differs');
     for (const comparison of all.slice(0, MAX_TWINNED_ORDERS)) {
       const instability = yield* this.#findInstability(comparison);
@@ -211,24 +214,27 @@ export class SerialCheck {
     return this.#comparer.compareAll(orders, this.#comparer.unpausedTiming);
   }
 
-  /** With late work, the requests of a run without pauses overlap. It then excuses other data only by rejections. */
+  /**
+   * True if a serial run without pauses matches. With late work, such a run can itself race. It then counts only if a
+   * paused run has the same data, or if more requests were rejected than in each paused run, as by a rate limit.
+   */
   *#matchesWithoutPauses(
     orders: readonly Order[],
     paused: readonly SerialComparison[],
   ): Coroutine<boolean> {
     if (this.#counted.length < 2 || this.#hasCrash) return false;
     const hasLateWork = paused.some(({ serial }) => serial.hasLateWork);
-    const isLimited = paused.every(
+    const isRateLimited = paused.every(
       ({ observed, serial }) => rejectionsIn(observed) > rejectionsIn(serial.replies),
     );
-    if (hasLateWork && !isLimited && !paused.some(hasSameData)) return false;
+    if (hasLateWork && !isRateLimited && !paused.some(hasSameData)) return false;
     const unpaused = yield* this.#compareUnpaused(orders);
     for (const { order, serial, masks } of unpaused ?? []) {
       for (const table of masks.differences(serial, yield* this.#comparer.run(order)))
         if (mayDependOnPauses(table)) this.#dependsOnPauses.add(table.name);
     }
     if (unpaused && !(yield* this.#tolerates(unpaused))) return false;
-    if (hasLateWork || !isLimited) this.#checker.warnings.add(PAUSES_WARNING);
+    if (hasLateWork || !isRateLimited) this.#checker.warnings.add(PAUSES_WARNING);
     return true;
   }
 

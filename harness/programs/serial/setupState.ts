@@ -1,4 +1,4 @@
-/** # What `setup` has left, which shows whether the concurrent requests have changed a generated value */
+/** # The data after `requests.setup`, by which `features.ts` distinguishes old ids and times from new ones */
 import type { ServerContents } from '../worldMessages.ts';
 import { isFields, MAX_DEPTH, parsed, textOf } from './values.ts';
 

@@ -2,6 +2,8 @@
  * # Injects the faults of a scenario
  *
  * Many faults are passive: the network and the disk look them up with `findActive`.
+ * A fault starts at its time `at`, or at a trigger (see `../scenario.ts`) that the world reports through `mark` and the
+ * `before…` and `after…` methods. All lead to `#inject`, which records the fault as a step and calls `#apply`.
  */
 
 import { Random } from '../../simulation/random.ts';
@@ -43,6 +45,7 @@ export class ScenarioFaults implements WorldFaults {
         continue;
       }
       const hasTrigger = fault.afterSending || fault.atWrite !== undefined;
+      // With `fromStart`, no write counts until `beforeStart` resets the count.
       const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
       world.runAfter(fault.at, () => {
         if (hasTrigger) this.#armed.set(fault, writes);
@@ -142,6 +145,7 @@ export class ScenarioFaults implements WorldFaults {
 
   beforeWrite({ machine, result }: SimProgram): void {
     const world = this.#world;
+    // Only a command that runs beside the machine's program has a `result`. Its writes trigger nothing.
     for (const [fault, writes] of result ? [] : this.#armedOn(machine)) {
       if (fault.atWrite === undefined) continue;
       this.#armed.set(fault, writes + 1);
@@ -153,6 +157,7 @@ export class ScenarioFaults implements WorldFaults {
     }
   }
 
+  /** Shortens the fault to end by `healsAt`. Drops it if that time has passed, or if it has no target. */
   #inject(planned: Fault, healsAt = this.#world.config.healsAt): void {
     const world = this.#world;
     const { time, machines } = world;

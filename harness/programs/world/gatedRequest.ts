@@ -1,5 +1,5 @@
 /**
- * # The pending work of one request at the gate
+ * # The pending work of one request at the gate, which orders concurrent requests (`gate.ts`)
  *
  * An event belongs to a request if the request began its chain of causes. While the gate prefers another request, the
  * timers of this one stand still, so that a preemption causes no timeout.
@@ -15,7 +15,7 @@ import type {
 
 /** An event that is due later than this is not waited for. */
 const MAX_WORK_MS = 150;
-/** Limits on the sleeps of a request. Node closes a connection whose request is held for a minute. */
+/** Limits on *sleeps*, the timers that fire when a request runs alone. Node closes a connection held for a minute. */
 const MAX_SLEEPS = 32;
 const MAX_SLEEP_SPAN_MS = 20_000;
 

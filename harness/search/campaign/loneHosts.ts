@@ -1,8 +1,9 @@
 /**
  * # Lone hosts in campaigns
  *
- * A lone host (see `harness/simulation/loneHost.ts`) is a behaviour with its own kind of configuration. So it is shrunk, saved and
- * replayed like any other. The `steps` of its plan count rounds of invented packets.
+ * A *lone host* is one real host that receives invented packets, without peers: see `harness/simulation/loneHost.ts`.
+ * Its run is a behaviour with its own kind of configuration, so it is shrunk, saved and replayed like any other. The
+ * `steps` of its plan count rounds of invented packets.
  */
 import fc from 'fast-check';
 import type { Host } from '../../../impl/framework/io.ts';

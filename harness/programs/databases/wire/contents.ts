@@ -1,4 +1,4 @@
-/** # Reads all data of a server, within limits */
+/** # Reads all data of a database server, within limits, to compare concurrent requests with serial runs */
 import { requireValue } from './monitor.ts';
 import type { DatabaseContents, DatabaseMonitor, MonitorExchange, StoredTable } from './wire.ts';
 
@@ -8,7 +8,7 @@ export const MAX_TABLE_BYTES = 1024 * 1024;
 /** The limit for all tables of a server. */
 export const MAX_CONTENTS_BYTES = 8 * MAX_TABLE_BYTES;
 
-/** A twin advances each sequence by this offset plus its number. The sum fits into a 16-bit column. */
+/** To reveal generated ids, a second run advances the nth sequence by this plus n. The sum fits into 16 bits. */
 export const SEQUENCE_OFFSET = 20_000;
 export const MAX_SEQUENCES = 1_000;
 

@@ -1,8 +1,9 @@
 /**
- * # Decodes a connection to Redis or Valkey
+ * # Decodes a program's connection to Redis or Valkey into statements and results (see `wire.ts`)
  *
  * Each command has one reply, in order. The exceptions are subscriptions, which have one for each channel, and the
  * commands after `CLIENT REPLY OFF` or `SKIP`, which have none.
+ * `#onCommand` queues each command. `#onReply` matches a reply with the oldest one, or reports it as a push.
  */
 import { BaseDecoder, PendingQueue, type ResultEvent, setBounded } from './decoder.ts';
 import { commandText, MAX_ITEMS_SHOWN, replyText, scriptText } from './redisText.ts';
@@ -11,13 +12,14 @@ import { sha1 } from './sha1.ts';
 import { MAX_PARAMETERS, ResultSummary } from './text.ts';
 
 const MAX_SCRIPT_BYTES = 256 * 1024;
-const COMMANDS = {
+const COMMAND_LIMITS = {
   values: MAX_PARAMETERS,
   itemsPerAggregate: MAX_PARAMETERS,
   bytes: MAX_SCRIPT_BYTES,
 };
-const REPLIES = { values: 200, itemsPerAggregate: 2 * MAX_ITEMS_SHOWN, bytes: 0 };
+const REPLY_LIMITS = { values: 200, itemsPerAggregate: 2 * MAX_ITEMS_SHOWN, bytes: 0 };
 
+/** Commands whose replies the seed does not determine, such as memory statistics. */
 const VOLATILE = /^(INFO|MEMORY|CLIENT LIST|CLIENT INFO)$/;
 const WITH_SOURCE = /^(EVAL|SCRIPT LOAD|FUNCTION)$/;
 const PUBLISH_CALL = /\(\s*["']s?publish["']/i;
@@ -33,8 +35,8 @@ interface Command {
 }
 
 export class RedisDecoder extends BaseDecoder {
-  readonly #client = new RespReader('commands', COMMANDS);
-  readonly #server = new RespReader('replies', REPLIES);
+  readonly #client = new RespReader('commands', COMMAND_LIMITS);
+  readonly #server = new RespReader('replies', REPLY_LIMITS);
   readonly #pending = new PendingQueue<Command>();
   /** Excerpts of the scripts sent on this connection, by SHA-1. */
   readonly #scripts = new Map<string, string>();
@@ -89,7 +91,7 @@ export class RedisDecoder extends BaseDecoder {
     this.emit({ type: 'statement', text, parameters: [], ...(mayPublish && { mayPublish }) });
     this.#pending.push({
       name,
-      isSilent: this.#isSilent(name, command.length === 3 ? keywordOf(third) : ''),
+      isSilent: this.#advanceReplyMode(name, command.length === 3 ? keywordOf(third) : ''),
       isVolatile: VOLATILE.test(name),
       unconfirmed: command.length - 1,
     });
@@ -110,7 +112,8 @@ export class RedisDecoder extends BaseDecoder {
     return { index, text };
   }
 
-  #isSilent(name: string, argument: string): boolean {
+  /** Returns true if the server will not reply to this command. */
+  #advanceReplyMode(name: string, argument: string): boolean {
     const before = this.#replyMode;
     const mode = name === 'CLIENT REPLY' ? argument : '';
     if (before === 'SKIP' || name === 'RESET' || mode === 'ON') this.#replyMode = 'ON';

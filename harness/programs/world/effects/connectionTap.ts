@@ -1,5 +1,5 @@
 /**
- * # Decodes a connection between two Node programs
+ * # Decodes a connection between two Node programs, so that `effectRecorder.ts` can report its messages
  *
  * In an unknown protocol, a read looks like a write, and a pool's handshake like a call. A correct program sends more of
  * both under concurrency. So lines and WebSocket messages are counted only if the connection is older than the requests,
@@ -29,8 +29,8 @@ export class ConnectionTap {
   clientWrites = 0;
   /** The ends that have sent something during the requests. */
   readonly #senders = new Set<ConnectionEnd>();
-  readonly #clock: StepClock;
-  readonly #isNew: boolean;
+  readonly #currentStep: StepClock;
+  readonly #isOpenedDuringRequests: boolean;
   readonly #lines = new LineReader();
   readonly #frames = { client: new WebSocketReader(), server: new WebSocketReader() };
   readonly #smtp = new SmtpDecoder((mail) => {
@@ -39,8 +39,8 @@ export class ConnectionTap {
   #isEncrypted = false;
 
   constructor(clock: StepClock) {
-    this.#clock = clock;
-    this.#isNew = clock() !== undefined;
+    this.#currentStep = clock;
+    this.#isOpenedDuringRequests = clock() !== undefined;
   }
 
   get isUsed(): boolean {
@@ -52,7 +52,7 @@ export class ConnectionTap {
     const { protocol, mails, messageSteps } = this;
     if (mails.length + messageSteps.length > MAX_TABLE_ROWS) return TOO_LARGE_REASON;
     if (protocol === 'SMTP' && !this.#smtp.hasStopped) return undefined;
-    const isOneWay = !this.#isNew && this.#senders.size === 1;
+    const isOneWay = !this.#isOpenedDuringRequests && this.#senders.size === 1;
     const hasMessages = protocol !== 'binary' && messageSteps.length > 0;
     return isOneWay && hasMessages ? undefined : 'unknown protocol';
   }
@@ -72,7 +72,7 @@ export class ConnectionTap {
 
   #onPlaintext(from: ConnectionEnd, bytes: Buffer): void {
     if (bytes.length === 0) return;
-    if (from === 'client' && this.#clock() !== undefined) this.clientWrites++;
+    if (from === 'client' && this.#currentStep() !== undefined) this.clientWrites++;
     if (this.protocol === 'WebSocket') {
       this.#addMessages(from, this.#frames[from].count(bytes));
       return;
@@ -89,7 +89,12 @@ export class ConnectionTap {
 
   #onText(from: ConnectionEnd, bytes: Buffer, start: string): void {
     if (isBinary(start)) this.protocol = 'binary';
-    if (this.protocol === 'binary' || this.#isNew || this.#clock() === undefined) return;
+    if (
+      this.protocol === 'binary'
+      || this.#isOpenedDuringRequests
+      || this.#currentStep() === undefined
+    )
+      return;
     for (const _ of this.#lines.read(bytes)) {
       if (this.messageSteps.length > MAX_TABLE_ROWS) return;
       this.#addMessages(from, 1);
@@ -103,11 +108,11 @@ export class ConnectionTap {
   }
 
   #addSender(from: ConnectionEnd): void {
-    if (this.#clock() !== undefined) this.#senders.add(from);
+    if (this.#currentStep() !== undefined) this.#senders.add(from);
   }
 
   #addMessages(from: ConnectionEnd, count: number): void {
-    const step = this.#clock();
+    const step = this.#currentStep();
     if (step === undefined || count === 0) return;
     this.#senders.add(from);
     for (let index = 0; index < count && this.messageSteps.length <= MAX_TABLE_ROWS; index++)

@@ -1,5 +1,5 @@
 /**
- * # Operations on files
+ * # The file operations of simulated programs
  *
  * The synchronous, callback and promise APIs of `node:fs` share one binding, so each operation is implemented once.
  * None reaches the real disk.
@@ -88,7 +88,7 @@ function beforeChange(inode?: Inode): MemoryDisk {
 const faultOf = (kind: 'slowDisk' | 'fullDisk') =>
   currentProgram().world.faults.findActive([kind], currentProgram().machine);
 
-/** Programs may share their modules, so their calls on the project's files depend on earlier behaviours. */
+/** False for devices and unchanged project files: modules may be shared, so those reads vary with earlier runs. */
 const isData = ({ real, device, entries }: Inode): boolean =>
   !device && (real === undefined || entries !== undefined);
 

@@ -1,4 +1,9 @@
-/** # One run of a behaviour: its schedule, its digest, its record and its outcome */
+/**
+ * # One run of a behaviour: its schedule, its digest, its record and its outcome
+ *
+ * The events come from a random plan (`simulate`), a recorded schedule (`replay`) or a callback (`drive`). Each of
+ * these methods returns a violation as the outcome's `refusal`, instead of throwing it.
+ */
 
 import { HistoryViolation } from '../../../../refinement/framework/linearizability.ts';
 import type { MonitorStats } from '../../../../refinement/framework/monitor.ts';
@@ -155,7 +160,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     simulation.onHeal = (fairness) => this.#recordHeal(fairness);
     simulation.onResume = (now) => this.#recorder?.onFaultsResumed(now);
     const refusal = this.#catchViolation(() => {
-      this.#warmUp(plan);
+      this.#checkArbitraryStates(plan);
       this.#hasStarted = true;
       simulation.run();
     });
@@ -216,7 +221,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   }
 
   /** Checks single steps from arbitrary states before the behaviour starts. They do not count as its steps. */
-  #warmUp({ seed }: Plan): void {
+  #checkArbitraryStates({ seed }: Plan): void {
     const recorder = this.#recorder;
     const recordStep = (step: StepReport<Payload>): void => {
       recorder?.clear();

@@ -52,7 +52,7 @@ export const DEFAULT_STEPS = 1_000;
 
 /** One in this many behaviours has no idle limit, because some bugs show only after a long stall. */
 const UNLIMITED_EVERY = 4;
-/** The lower digits of a seed select other variations. */
+/** The seed is divided by this, because its lowest six bits select other variations. */
 const LOWER_DIGITS = 64;
 
 /**
@@ -64,7 +64,7 @@ export const mayCutIdling = (options: CampaignOptions, { seed }: Plan): boolean 
   && options.steps === undefined
   && Math.floor((seed >>> 0) / LOWER_DIGITS) % UNLIMITED_EVERY !== 0;
 
-/** Of this many behaviours, `count` have long-lived hosts. It is coprime to the other periods, so it thins them evenly. */
+/** Of this many behaviours, `count` have long-lived hosts. A prime, so that it is independent of other choices. */
 const LONG_LIVED_PERIOD = 7;
 
 export const isLongLived = (options: CampaignOptions, { seed }: Plan, count = 1): boolean =>

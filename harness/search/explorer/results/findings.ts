@@ -1,5 +1,5 @@
 /**
- * # An instance's results, in a form that can be sent between threads
+ * # The explorer's results for one instance (a small configuration), in a form that can be sent between threads
  *
  * They comprise the text and JSON reports, the statistics for the summary, and the record of the counterexample.
  */

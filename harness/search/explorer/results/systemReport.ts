@@ -1,7 +1,7 @@
 /**
  * # Reports on all instances of a system
  *
- * Text for each instance, an overall summary, and JSON.
+ * An *instance* is one small configuration that the explorer searches. This formats each, their summary, and JSON.
  */
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { BOUNDARIES, formatBoundary } from '../../../../refinement/framework/violation.ts';
@@ -113,6 +113,7 @@ export interface InstanceStatistics {
     Exploration<unknown, unknown>,
     'distinctStates' | 'seconds' | 'coverage' | 'bounds'
   > & { readonly counterexample?: unknown };
+  /** The number of states without symmetry reduction, if known. */
   readonly standFor: number | undefined;
   readonly liveness: { readonly seconds: number; readonly holds: boolean | undefined } | undefined;
   readonly whyNotLiveness?: string | undefined;
