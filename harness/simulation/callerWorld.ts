@@ -1,6 +1,9 @@
 /**
  * # A cluster with callers that use the client library
  *
+ * A *caller* is a simulated program that uses the real client library. Its *moves* are calls, aborts, reconnections
+ * and the like. Callers are indexed after the hosts.
+ *
  * The simulator treats callers like hosts: messages and deadlines wake them, they pause, their clocks drift, links to
  * them are cut, and schedules record their steps.
  *

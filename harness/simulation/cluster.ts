@@ -6,6 +6,9 @@
  *
  * Every packet goes through the real framing code: it is framed when it is sent, and parsed by a frame reader when it
  * is delivered.
+ *
+ * A step goes from `step` through `deliver` to `observe`, which runs and checks it; `takeSent` collects its packets.
+ * For a host with a disk, `DurableHosts` calls those two. `again` replays a recorded step.
  */
 
 import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework/durable.ts';

@@ -3,6 +3,9 @@
  *
  * Every call has a deadline, and servers have a budget of bytes and of elections. The scripts check what only they can
  * see: readiness, locks and values.
+ *
+ * The operator's script announces what to expect (`#onReport`): a *disruption* postpones deadlines, and a *calm* period
+ * tightens them. `requirements.ts` computes the bounds.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
@@ -34,7 +37,7 @@ const MAX_IDLE_MS = 60_000;
 const MIB = 1024 * 1024;
 
 const { isServer } = SERVER_ROLES;
-const isData = ({ op }: TimedCall): boolean => op === 'get' || op === 'set';
+const isGetOrSet = ({ op }: TimedCall): boolean => op === 'get' || op === 'set';
 const sumOf = (calls: readonly TimedCall[]): number =>
   calls.reduce((sum, { bytes }) => sum + bytes, 0);
 
@@ -49,7 +52,7 @@ export class AvailabilityChecker extends ProgramChecker {
   /** The end of the latest disruption's recovery, and of the latest calm period. */
   #recoveredAt = 0;
   #calmUntil = 0;
-  #candidates: Candidates = 'any';
+  #allowedCandidates: Candidates = 'any';
   #leader: string | undefined;
   /** How many more ballots the current change of members may take. */
   #ballotsLeft = Number.POSITIVE_INFINITY;
@@ -110,18 +113,19 @@ export class AvailabilityChecker extends ProgramChecker {
 
   #onReport(report: Report, time: number): void {
     if (report.type === 'calm') this.#calmUntil = time + report.durationMs;
-    else if (report.type === 'elections') this.#candidates = report.candidates;
+    else if (report.type === 'elections') this.#allowedCandidates = report.candidates;
     else if (report.type === 'change')
       this.#ballotsLeft = report.isOver ? Number.POSITIVE_INFINITY : MAX_BALLOTS;
     else this.#recoveredAt = Math.max(this.#recoveredAt, time + report.recoveryMs);
   }
 
+  /** Adds the call to the budget of bytes, and to the load of the pending calls, which may extend their deadlines. */
   #begin({ program: client, time }: ProgramStep, request: TimedCall, text: string): PendingCall {
     const pending = [...this.#pending.values()];
-    const own = pending.filter((each) => each.client === client && isData(each));
-    const others = pending.filter((each) => each.client !== client && isData(each));
+    const own = pending.filter((each) => each.client === client && isGetOrSet(each));
+    const others = pending.filter((each) => each.client !== client && isGetOrSet(each));
     this.#allowedBytes += this.#requirements.bytesFor(request);
-    for (const each of isData(request) ? pending : []) {
+    for (const each of isGetOrSet(request) ? pending : []) {
       each.otherBytes += request.bytes;
       each.largestBytes = Math.max(each.largestBytes, request.bytes);
       each.isConcurrent ||= each.client === client;
@@ -132,7 +136,7 @@ export class AvailabilityChecker extends ProgramChecker {
       text,
       step: this.steps.length - 1,
       calledAt: time,
-      isCalm: time < this.#calmUntil && isData(request) && request.route !== 'followers',
+      isCalm: time < this.#calmUntil && isGetOrSet(request) && request.route !== 'followers',
       isConcurrent: own.length > 0,
       ownBytes: sumOf([request, ...own]),
       otherBytes: sumOf(others),
@@ -163,7 +167,7 @@ export class AvailabilityChecker extends ProgramChecker {
     const role = server === this.#leader ? 'leader' : 'follower';
     this.#leader = server;
     this.#ballotsLeft--;
-    const isCandidate = this.#candidates === 'any' || this.#candidates === role;
+    const isCandidate = this.#allowedCandidates === 'any' || this.#allowedCandidates === role;
     if (isCandidate && this.#ballotsLeft >= 0) return;
     const violation = this.runtimeViolation(isCandidate ? FEW_BALLOTS : CLAUSES.stable, []);
     this.addEvents(violation, server, 0, this.steps.length - 1);
@@ -195,7 +199,7 @@ export class AvailabilityChecker extends ProgramChecker {
   }
 
   #meetGoalsOf(call: PendingCall, time: number): void {
-    if (!isData(call)) return;
+    if (!isGetOrSet(call)) return;
     const isSmall = call.bytes <= SMALL_BYTES;
     const isOvertaken = ({ client, bytes, step }: PendingCall): boolean =>
       client !== call.client && client !== OPERATOR && bytes > SMALL_BYTES && step < call.step;

@@ -1,4 +1,4 @@
-/** # Lone hosts of the lock: see `harness/simulation/loneHost.ts` */
+/** # A campaign of one host of the lock that receives invented packets; see `harness/simulation/loneHost.ts` */
 import type { Storage } from '../../../impl/framework/durable.ts';
 import type { FlowControl } from '../../../impl/framework/io.ts';
 import { DEFAULT_OPTIONS, LockHost } from '../../../impl/lock/host.ts';

@@ -1,7 +1,8 @@
 /**
  * # The audit of running replicas
  *
- * A write repairs much: it reveals a gap, restarts timers and clears caches. So the audit makes none. It requires that:
+ * The audit is a sequence of liveness checks that looks for lasting damage after the faults have stopped. It makes no
+ * write, because a write would repair much: it reveals a gap, restarts timers and clears caches. It requires that:
  *
  * 1. every pending request ends, and the replicas agree on a view;
  * 2. every member executes all that was decided. The invariants then require equal states;
@@ -52,7 +53,7 @@ const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch'];
 /** A timer may wake an idle replica this often for each heartbeat or epoch. */
 const STEPS_PER_TIMER = 3;
 
-/** What replicas keep doing and holding for an orphaned vote. */
+/** What replicas keep doing and holding for a vote that the new leader has not learned of (`hasOrphanedVote`). */
 const ORPHAN_ACTIONS = ['requestVotes', 'repeatVotes', 'requestSnapshot'];
 const ORPHAN_BACKLOG = /retry timer|unfinished vote count/;
 
@@ -93,6 +94,7 @@ class Audit {
     this.#members = requiredReplicas(live, service.states);
   }
 
+  /** The simulator runs each yielded check until it passes, and resumes with the conditions at that time. */
   *checks(start: HealedConditions): CheckSequence<Message> {
     const { states, config } = this.#service;
     let healed = yield expectQuiescence(states, start, IMPL_TIMING);

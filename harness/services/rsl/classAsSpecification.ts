@@ -1,9 +1,10 @@
 /**
  * # A service class as its own specification
  *
- * Runs the class on its serialised state. If the class breaks a rule, the trace checker sees a replica that deviates from
- * the protocol. Such a violation is reported as the service's if it concerns a reply or the service's state, or if a
- * recent request has another result when it is executed again.
+ * The trace checker needs a pure application. If a user's module exports none, `application` makes one by running the
+ * class on its serialised state. A bug in the class then looks like a replica that deviates from the protocol. So
+ * `blame` reports a violation as the service's if it concerns a reply or the service's state, or if a recent request
+ * threw or has another result when it is executed again.
  */
 import type { ServiceClass } from '../../../impl/apps/service.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
@@ -69,7 +70,9 @@ export class ClassAsSpecification {
 
   blame(error: unknown, step: number): BoundaryViolation | undefined {
     const violation = error instanceof BoundaryViolation ? error : undefined;
-    const suspects = this.#recent.filter((each) => !each.result || (violation && !repeats(each)));
+    const suspects = this.#recent.filter(
+      (each) => !each.result || (violation && !isReproducible(each)),
+    );
     if (suspects.length === 0 && !concernsService(error)) return undefined;
     const broken = [...suspects, ...this.#recent].map(brokenRule).find(Boolean);
     const subject = new GuardedClass(this.#service);
@@ -98,7 +101,7 @@ function execute({ service, state, request }: Execution): HandleResult<Bytes> {
   return { state: toBytes(instance.serialize()), reply };
 }
 
-function repeats(execution: Execution): boolean {
+function isReproducible(execution: Execution): boolean {
   try {
     return equal(execute(execution), execution.result);
   } catch {

@@ -19,7 +19,7 @@ import { executesOnce } from './hosts.ts';
 
 type RslTestCase = TestCase<RslConfig>;
 
-/** Each variation has random numbers of its own. */
+/** Mixed into the seed, so that each variation has random numbers of its own. */
 const STREAMS = {
   parameters: 0x51ed_270b,
   mix: 0x2c1b_3c6d,
@@ -51,7 +51,7 @@ const CATCH_UP_BYTES = [
   DEFAULT.maxCatchUpBytes,
 ];
 
-/** The share of behaviours with quiet phases, among those with fixed members. */
+/** Among behaviours with fixed members, the share with *quiet phases*, in which the faults pause for an audit. */
 const QUIET_RATE = 0.4;
 const MAX_QUIET_PHASES = 3;
 /** More transactions have too many interleavings for the linearizability check. */
@@ -64,7 +64,7 @@ const STEPS_PER_PHASE = [150, 300, 600];
 const steadyClientsFor = ({ application }: RslConfig) =>
   application === 'store' ? {} : ({ steadyClients: true } as const);
 
-/** Three replicas with few faults. Each of their parameters is tight or not, independently. */
+/** A *roomy* service has three replicas, few faults, and the default parameters except for a random few. */
 function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCase {
   const tight = Object.entries(TIGHT_VALUES)
     .filter(() => random.happens(TIGHT_RATE))
@@ -83,7 +83,7 @@ function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCas
   };
 }
 
-/** Some behaviours get a roomy service: with quiet phases, or for client libraries that could not use the generated one. */
+/** Uses a roomy service for quiet phases, and for client libraries if the generated one may execute a request twice. */
 export const withRoomyService =
   (options: CampaignOptions) =>
   (testCase: RslTestCase): RslTestCase => {

@@ -3,6 +3,9 @@
  *
  * A request, an answer or a change of role lasts milliseconds, and a fault at a random time seldom falls there. These
  * faults wait for the event. Times are in milliseconds.
+ *
+ * A fault with `after` waits for an event of a call, given as a regular expression for `MACHINE TEXT`. A fault with
+ * `aim` waits for a *probe*, with which the implementation marks a rare state.
  */
 import { POLL_FRAME } from '../../../impl/rsl/pollFrames.ts';
 import { randomAimedFault } from '../../programs/aimedFaults.ts';
@@ -38,7 +41,7 @@ const SERVER_FAULTS: readonly FaultKind[] = [
 const CLIENT_FAULTS: readonly FaultKind[] = ['reset', 'reset', 'partition', 'pause'];
 
 /** The faults that a probe may trigger on a client. */
-const CLIENT_VICTIMS: readonly FaultKind[] = [
+const CLIENT_PROBE_FAULTS: readonly FaultKind[] = [
   ...CLIENT_FAULTS,
   'cut',
   'delay',
@@ -54,6 +57,7 @@ const PROBE_FAULTS = [
   ),
 ];
 
+/** An `after` that fires at the next event of any server, and hits the server that last became the leader. */
 export const AT_LEADER = {
   name: 'a step of a server',
   event: SERVER,
@@ -109,7 +113,7 @@ export function randomAimedFaults(
     const possible = PROBE_FAULTS.filter(isPossible);
     if (possible.length === 0) return [];
     const kind = random.pick(possible);
-    const victims = [...servers, ...(CLIENT_VICTIMS.includes(kind) ? clients : [])];
+    const victims = [...servers, ...(CLIENT_PROBE_FAULTS.includes(kind) ? clients : [])];
     // Roles change only when the leader goes, and only a stopped server starts.
     const cause = random.happens(0.4)
       ? randomFault(['stop', 'crash'], random.pick(servers), at, AT_LEADER)

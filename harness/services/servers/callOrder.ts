@@ -35,6 +35,7 @@ const hasOverlap = (calls: readonly Call[]): boolean =>
 const readsFrom = (read: Call, write: Call): boolean =>
   read.request.op === 'get' && write.request.op === 'set' && read.reply === write.request.value;
 
+/** Returns earlier calls whose order a reply contradicts: by a higher count, a read of a later set, or a stale read. */
 function conflictWith(earlier: readonly Call[], call: Call): readonly Call[] {
   if (call.request.op === 'increment')
     return earlier.filter(

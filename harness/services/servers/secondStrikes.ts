@@ -1,5 +1,5 @@
 /**
- * # Second strikes
+ * # Second strikes: faults that follow a hand-over or a recovery
  *
  * A hand-over or a recovery may do damage that shows only at the next fault. So a fault waits for the end of one, and the
  * audit resets all connections once more. Times are in milliseconds.
@@ -70,7 +70,7 @@ export function withSecondStrikes(
   return { ...base, faults: [...faults, ...strikes] };
 }
 
-/** Lets the audit reset all connections, and makes one of the calls after that long. */
+/** Lets the audit reset all connections, and makes one client write a long value afterwards. */
 export function withLastStrike(
   random: Random,
   base: ServerScenario,

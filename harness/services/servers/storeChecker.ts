@@ -1,9 +1,13 @@
 /**
- * # The checks of a store
+ * # The checks of `campaign store`
  *
- * Each group of clients has an oracle of its own. The requests of the key clients and the lock clients are linearizable,
- * as in any service. The lock clients' calls also have the properties of `locks/properties.ts`. The session clients'
- * calls match the model in `sessions`.
+ * `ServerChecker` checks that the requests of key clients and lock clients are linearizable. After a run, this subclass
+ * also checks:
+ *
+ * - *lock clients*, which use locks and watches, against `locks/properties.ts`. During the run, `checkStep` and
+ *   `onOutput` record their calls, the faults and the elections in `timeline`;
+ * - *session clients*, which use Redis commands, transactions and users, against the model in `sessions/`;
+ * - *ticks*, the requests with which the leader advances the store's time: none may come early.
  */
 
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
@@ -31,10 +35,9 @@ import { clockRates } from './timeScenario.ts';
 
 export class StoreChecker extends ServerChecker {
   protected readonly timeline: Timeline;
-  /** The lock clients' calls in flight, keyed like `calls`. */
-  readonly #pending = new Map<string, ObservedCall>();
-  /** The operator's tasks that are done. */
-  readonly #tasks = new Set<string>();
+  /** By client and call number. */
+  readonly #pendingLockCalls = new Map<string, ObservedCall>();
+  readonly #finishedTasks = new Set<string>();
 
   /** `hasDeadlines` is true if the servers are fast enough for the deadlines of the lock clients. */
   constructor(
@@ -60,12 +63,13 @@ export class StoreChecker extends ServerChecker {
     super.onOutput(step, output);
     const { program, time } = step;
     if (output.type === 'line' && output.text === LEADER_LINE) this.timeline.elections.push(time);
-    if (output.type === 'reply') this.#noteMeetings(`${program} ${output.text}`);
+    if (output.type === 'reply') this.#evaluateAfterTaskGoals(`${program} ${output.text}`);
     if (!('call' in output) || CLIENTS[program] !== 'locks') return;
     const name = `${program} ${output.call}`;
     const index = this.steps.length - 1;
     if (output.type === 'call') {
       const request = output.value as LibraryCall;
+      // A `message` is one request within a library call. It belongs to the history that must be linearizable.
       if (request.op === 'message') return;
       const times = { start: time, end: Number.POSITIVE_INFINITY, steps: [index] };
       const call = {
@@ -76,12 +80,12 @@ export class StoreChecker extends ServerChecker {
         isAnswered: false,
       };
       this.timeline.calls.push(call);
-      this.#pending.set(name, call);
+      this.#pendingLockCalls.set(name, call);
       return;
     }
-    const call = this.#pending.get(name);
+    const call = this.#pendingLockCalls.get(name);
     if (call === undefined) return;
-    this.#pending.delete(name);
+    this.#pendingLockCalls.delete(name);
     call.steps.push(index);
     Object.assign(
       call,
@@ -90,15 +94,15 @@ export class StoreChecker extends ServerChecker {
     );
   }
 
-  /** Reports the goals of features that meet the operator's tasks. */
-  #noteMeetings(reply: string): void {
+  /** Evaluates coverage goals such as "a lock is acquired after a restore", for each task that has finished. */
+  #evaluateAfterTaskGoals(reply: string): void {
     const task = /^operator (restore|replace|upgrade) /.exec(reply)?.[1];
-    if (task) this.#tasks.add(task);
-    for (const done of this.#tasks) this.goals.evaluate(`after ${done}: ${reply}`);
+    if (task) this.#finishedTasks.add(task);
+    for (const done of this.#finishedTasks) this.goals.evaluate(`after ${done}: ${reply}`);
   }
 
   override finish(filesOf: (machine: string) => SavedFiles): void {
-    this.#checkProperties();
+    this.#checkLockProperties();
     super.finish(filesOf);
     this.#checkTicks();
   }
@@ -122,49 +126,50 @@ export class StoreChecker extends ServerChecker {
     if (this.timeline.scenario.calls.some(({ op }) => op === 'session')) this.#checkSessions();
   }
 
-  #checkProperties(): void {
+  #checkLockProperties(): void {
     const { timeline } = this;
     if (timeline.calls.some(({ client, start }) => !timeline.isCalm(client, start)))
       this.waived.add('lockDeadlines');
     for (const [clause, counterexamples] of Object.entries(SAFETY))
-      for (const calls of counterexamples(this.timeline))
-        throw this.#violation(RuntimeViolation, clause, calls);
+      for (const first of counterexamples(this.timeline))
+        throw this.#lockViolation(RuntimeViolation, clause, first);
     for (const [clause, counterexamples] of Object.entries(TIMELINESS))
-      for (const calls of counterexamples(this.timeline))
-        throw this.#violation(LivenessViolation, `${clause} while nothing is wrong`, calls);
+      for (const first of counterexamples(this.timeline))
+        throw this.#lockViolation(LivenessViolation, `${clause} while nothing is wrong`, first);
     for (const [clause, counterexamples] of Object.entries(RESILIENCE))
-      for (const calls of counterexamples(this.timeline))
-        throw this.#violation(LivenessViolation, clause, calls);
+      for (const first of counterexamples(this.timeline))
+        throw this.#lockViolation(LivenessViolation, clause, first);
   }
 
-  #violation(
+  /** A counterexample lists the calls that violate a property. If it has `due`, a client has missed that deadline. */
+  #lockViolation(
     Violation: typeof RuntimeViolation | typeof LivenessViolation,
     failed: string,
     counterexample: Counterexample,
   ): BoundaryViolation {
-    const calls = 'due' in counterexample ? counterexample.calls : counterexample;
-    this.causes = calls.flatMap(({ steps }) => steps);
+    const lockCalls = 'due' in counterexample ? counterexample.calls : counterexample;
+    this.causes = lockCalls.flatMap(({ steps }) => steps);
     const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
     const timestamp = (step?: number) =>
       step === undefined ? 'the end' : formatStepTime(this.steps, step);
-    violation.story = calls.map(
+    violation.story = lockCalls.map(
       ({ client, text, steps: [start, end] }) =>
         `    ${client}, from ${timestamp(start)} to ${timestamp(end)}: ${text}`,
     );
-    const last = calls.at(-1) as ObservedCall;
+    const last = lockCalls.at(-1) as ObservedCall;
     if ('due' in counterexample) {
       const { client, due } = counterexample;
       this.addContact(violation, { client, from: last.start, until: due });
     } else if (last.op === 'isHeld') {
-      // The history records the same check as a request.
-      const check = [...this.calls.values()].find(
+      // `isHeld` is also recorded as a request, so the history of requests can explain the violation.
+      const request = [...this.calls.values()].find(
         ({ startStep, text }) =>
           startStep === last.steps[0] && text?.startsWith(`message isHeld of lock "${last.key}"`),
       );
       const history = this.histories().findLast(({ calls }) =>
-        calls.some(({ original }) => original === check),
+        calls.some(({ original }) => original === request),
       );
-      if (history) this.addDiagnosis(violation, history, check);
+      if (history) this.addDiagnosis(violation, history, request);
     }
     return violation;
   }

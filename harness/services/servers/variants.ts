@@ -1,4 +1,10 @@
-/** # The workload of a server campaign: its groups of clients, small limits and aimed faults. Times are in milliseconds. */
+/**
+ * # The workload of a server campaign
+ *
+ * `randomVariant` and then `completeScenario` extend a scenario of `scenario.ts` with groups of clients, small limits
+ * and aimed faults. A *calm* scenario has one planned restart or replacement, and no fault. In a *long-lived* one,
+ * servers become the leader several times without a restart. Times are in milliseconds.
+ */
 
 import type { FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -53,7 +59,7 @@ export const plannedTasks = (
     ? []
     : tasks.filter((task) => task === 'restart' || task === 'replace');
 
-/** The groups of clients in a behaviour of the store. Each has keys and an oracle of its own. */
+/** The groups of clients in a behaviour of the store. Each has its own keys and checks; see `storeChecker.ts`. */
 const STORE_GROUPS = [
   ...[['keys'], ['keys'], ['sessions']],
   ...[
@@ -119,7 +125,7 @@ function randomWorkload(
   let scenario = randomScenario(random, { ...served, clientKinds }, { ...options, ...fixed });
   if (isLongLived) scenario = withLongLives(random, scenario, options.kinds);
   scenario = withSetup(random, served, scenario, options, groups);
-  scenario = withUsers(random, scenario, options, groups, isLongLived);
+  scenario = withLocksAndSessions(random, scenario, options, groups, isLongLived);
   if (isLongLived) return scenario;
   scenario = withAimedFaults(random, served, scenario, options);
   const movesWrite = canMoveWrites(served, options) && random.happens(0.25);
@@ -135,16 +141,16 @@ export function withSetup(
   groups: readonly ClientGroup[],
 ): ServerScenario {
   const { kinds, earlier } = options;
-  const isSmall = random.happens(0.8);
-  const limits = isSmall
+  const hasSmallLimits = random.happens(0.8);
+  const limits = hasSmallLimits
     ? { ...randomServerLimits(random, limitsIn(scopesOf(served, earlier))) }
     : {};
-  const isAlone = groups.every((group) => group === 'keys');
+  const hasOnlyKeyClients = groups.every((group) => group === 'keys');
   // The other oracles do not allow for a full store.
-  if (!isAlone) delete limits['storeBytes'];
+  if (!hasOnlyKeyClients) delete limits['storeBytes'];
   const tuning = earlier === undefined && random.happens(0.3) && randomTuning(random, served);
-  const sessions = !isAlone && randomLogin(random, earlier);
-  const hasBurst = isSmall && groups.includes('keys');
+  const sessions = !hasOnlyKeyClients && randomLogin(random, earlier);
+  const hasBurst = hasSmallLimits && groups.includes('keys');
   const longShare = random.pick(LONG_VALUE_SHARES);
   const variant = {
     ...base,
@@ -156,7 +162,7 @@ export function withSetup(
     setup: {
       ...base.setup,
       // Small limits slow each of the round trips that a change of members takes, one for each operation of the window.
-      ...(isSmall && base.setup.option === 'window=256' && { option: 'window=32' }),
+      ...(hasSmallLimits && base.setup.option === 'window=256' && { option: 'window=32' }),
       limits,
       cutsPower: kinds.includes('powerCut'),
       ...(tuning && { tuning }),
@@ -173,8 +179,8 @@ function randomLogin(random: Random, earlier: string | undefined): SessionSetup 
   return { login, respTls: random.happens(0.15) };
 }
 
-/** Adds the clients of sessions and locks. The locks' bursts meet the operator's tasks, and the service after them. */
-function withUsers(
+/** Unless servers are long-lived, one burst of lock calls overlaps a task, if any, and another follows the faults. */
+function withLocksAndSessions(
   random: Random,
   base: ServerScenario,
   { kinds }: ServerScenarioOptions,

@@ -37,7 +37,7 @@ export interface AuditedCallers {
   readonly availability: Availability | undefined;
 }
 
-/** The first check of `hostAudit` must send no request. */
+/** A `Stage` starts a chain of liveness checks. The first of `hostAudit` waits for moves, and must send no request. */
 export function withCallerAudit(
   callers: AuditedCallers,
   states: readonly Host[],
@@ -72,6 +72,7 @@ export function withCallerAudit(
 const acknowledging = ({ all }: AuditedCallers): readonly EndPoint[] =>
   all.filter(({ isActive }) => isActive).map(({ name }) => name);
 
+/** Skips the rest of `stage` once a host has no capacity for an open client, and cannot forget another to admit it. */
 function untilTurnedAway(
   { config, all }: AuditedCallers,
   states: readonly Host[],

@@ -1,4 +1,9 @@
-/** # Campaigns of the hash table: their settings and generated configurations */
+/**
+ * # Campaigns of the hash table: their settings and generated configurations
+ *
+ * `shapes` generates test cases: a configuration, and a plan with a seed and fault rates. Each `with…` function, here
+ * and in `variations.ts`, turns some into a special kind. It selects by the seed, so that the others stay the same.
+ */
 import fc from 'fast-check';
 import { withMinimumPeers } from '../../../impl/sht/parameters.ts';
 import {

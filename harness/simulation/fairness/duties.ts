@@ -1,4 +1,10 @@
-/** # Running hosts satisfy the assumptions that the theorems mark as their duty */
+/**
+ * # Running hosts meet their duties
+ *
+ * A *duty* is an assumption of a liveness theorem that the servers must ensure, such as not suspecting a live leader.
+ * After the faults have healed, each step is checked against each duty: a predicate on the `step`, one on the new
+ * `state`, or `takesTurns`, which requires that a repeated action chooses every eligible peer eventually.
+ */
 import type {
   Assumption,
   Liveness,

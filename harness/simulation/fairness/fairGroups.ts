@@ -1,8 +1,9 @@
 /**
  * # Running hosts are fair
  *
- * Refinement allows a host that does nothing. So no fair group of the theorems may stay enabled and untaken beyond a
- * bound. The protocol's guards decide what is enabled, from the host's abstract state and its clock.
+ * Refinement allows a host that does nothing. The liveness theorems exclude it by *fair groups*: sets of actions, one
+ * of which a host must take if the group stays enabled. This file checks that with a deadline, once faults have healed.
+ * The protocol's guards decide what is enabled, from the host's abstract state and its clock.
  *
  * For speed, groups are polled. One that is found enabled is then evaluated after each step of its host, so a reported
  * wait had no interruption. A clock that was set back must first catch up: from then on, time alone disables no action.
@@ -83,7 +84,7 @@ export class FairGroups<State, Message> implements PhaseObserver<State, Message>
     let since = enabledSince.get(group);
     if (since === undefined) {
       if (!this.#isEnabled(index, group, time)) return;
-      // While all hosts sleep, there is no poll.
+      // No poll happens while all hosts sleep, so the group may have been enabled for a while already.
       const earlier = Math.max(steadySince, time - group.boundMs - 1);
       since = this.#isEnabled(index, group, earlier) ? earlier : time;
       enabledSince.set(group, since);

@@ -1,6 +1,9 @@
 /**
  * # Observing the healed phases of a behaviour
  *
+ * While the simulator checks progress without faults, this monitor passes each step to the service's observers, such as
+ * `FairGroups` and `Duties`. They check that hosts meet the assumptions of the liveness theorems.
+ *
  * The monitor causes no event and draws no random number. It keeps its first violation until the running check of
  * progress has ended, so that a failure which clients can see is reported first.
  */

@@ -77,7 +77,7 @@ export class HostStorage implements Storage {
     return this.hasStopped ? this.#wasLong : this.#store.isLong;
   }
 
-  /** Refuses whenever a store may. A real one does so only once in its life, and for a moment. */
+  /** Returns false during every snapshot, to test that case. A real store does so only once, and briefly. */
   requireFormat(): boolean {
     return this.hasStopped || this.pendingSnapshot === undefined;
   }

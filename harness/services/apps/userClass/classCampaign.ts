@@ -1,4 +1,10 @@
-/** # A campaign of a service class: against itself, its specification, another process and its previous version */
+/**
+ * # `ironfleet campaign` for a user's service class
+ *
+ * `run` checks random sequences of requests and restarts, and `compareProcesses` repeats some in a new process. Each
+ * check keeps its first counterexample, under its name: `class` compares the class with itself and its specification,
+ * `process` with the other process, and those of `versionChecks.ts` with the previous version.
+ */
 import { DEFAULT_STATE_BYTES } from '../../../../impl/apps/service.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { checkedService } from '../../../../refinement/apps/checkedService.ts';
@@ -198,7 +204,7 @@ export class ClassCampaign {
       this.#findings.set('previous', { ...found, check: 'previous' });
   }
 
-  /** Such a request is a changed rule if old clients send it, although their generator does not. */
+  /** Sets `ambiguousRequest`. It is only a caveat: the difference matters only if old clients send that request. */
   readonly #findAmbiguousRequest: Check = (events) => {
     const [current, previous] = this.#subjects;
     const replies = repliesIn(transcriptOf(previous, events));

@@ -25,6 +25,7 @@ export function attempt(
   events: Sequence,
 ): Counterexample | undefined {
   const running = () => subjects.find(({ calledAt }) => calledAt !== undefined);
+  // A timeout may only mean that the machine is slow. So the check is repeated until it ends, or a call hangs.
   for (const attempts = new TimedAttempts(STEP_TIMEOUT_MS); ; ) {
     for (const subject of subjects) subject.calledAt = undefined;
     const progress = () => ({

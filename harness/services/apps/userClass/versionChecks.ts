@@ -2,7 +2,8 @@
  * # Comparing two versions of a service class
  *
  * *Old requests* come from the generator of the previous version, and *new requests* from that of the current one. A
- * replica changes its version at the first `restore` event of a sequence. Each way to deploy needs some of these checks.
+ * replica changes its version at the first `restore` event of a sequence. `deploymentsGiven` derives from the failed
+ * checks which kinds of upgrade and rollback are safe. `RULES` states what each check requires.
  */
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { Check } from './counterexample.ts';
@@ -57,7 +58,7 @@ export const oldRequestChecks = (previous: GuardedClass, current: GuardedClass) 
       if (!firstMismatch(repliesIn(old), transcriptOf(current, events))) return;
       const state = stateIn(old);
       const actual = blaming(current, RULES.oneChange, () =>
-        rewritten(previous, rewritten(current, state)),
+        reserializedBy(previous, reserializedBy(current, state)),
       );
       requireNoLoss(current, RULES.oneChange, state, actual);
     },
@@ -70,12 +71,12 @@ export const newRequestChecks = (previous: GuardedClass, current: GuardedClass) 
       const { before, after } = splitAtChange(events);
       const chunks = snapshotAfter(previous, before);
       const start = () => current.restore('restore', chunks);
-      countingFrom(before, current, RULES.upgrade, () => checkReplicas(current, after, start));
+      runAfterChange(before, current, RULES.upgrade, () => checkReplicas(current, after, start));
     },
     lateRollback(events) {
       const state = stateIn(transcriptOf(current, events));
       const actual = blaming(current, RULES.lateRollback, () =>
-        rewritten(current, rewritten(previous, state)),
+        reserializedBy(current, reserializedBy(previous, state)),
       );
       requireNoLoss(current, RULES.lateRollback, state, actual);
     },
@@ -107,6 +108,7 @@ export interface Deployment {
   readonly because: readonly VersionCheck[];
 }
 
+/** The checks needed by any deployment, an upgrade after clean stops, one that replays the log, and a rollback. */
 const ALWAYS = ['identity', 'snapshotVersion', 'requestsVersion'] as const;
 const CLEAN = [...ALWAYS, 'upgrade', 'upgraded'] as const;
 const REPLAY = [...CLEAN, 'replies', 'upgradedState'] as const;
@@ -157,7 +159,7 @@ function snapshotAfter(subject: GuardedClass, events: Sequence): readonly Bytes[
   return subject.snapshot(service)();
 }
 
-const rewritten = (subject: GuardedClass, state: Bytes): Bytes =>
+const reserializedBy = (subject: GuardedClass, state: Bytes): Bytes =>
   subject.serialize(subject.restore('deserialize', [state]));
 
 function requireNoLoss(subject: GuardedClass, rule: Rule, expected: Bytes, actual: Bytes): void {
@@ -179,8 +181,8 @@ function extendsJson(actual: Bytes, expected: Bytes): boolean {
   }
 }
 
-/** Runs the part after the change of version. A violation there is one of the rule, and counts the events before. */
-function countingFrom<Result>(
+/** Reports any violation in `run` as one of `rule`, with its step counted from the start of `before`. */
+function runAfterChange<Result>(
   before: Sequence,
   subject: GuardedClass,
   rule: Rule,
@@ -205,7 +207,7 @@ function transcriptsAfterChange(
   const { before, after } = splitAtChange(events);
   const chunks = snapshotAfter(from, before);
   return (['restore', 'deserializeInSteps'] as const).map((method) =>
-    countingFrom(before, to, rule, () =>
+    runAfterChange(before, to, rule, () =>
       transcriptOf(to, after, { start: () => to.restore(method, chunks) }),
     ).map((output) => ({ ...output, step: before.length + output.step })),
   );

@@ -27,7 +27,7 @@ export interface RslPart {
   readonly name: string;
   /** A short description for help and reports. */
   readonly about: string;
-  /** The sizes explored by default. */
+  /** The sizes explored by default, written as `sizeOf(replicas, operations, ballots, restarts)`. */
   readonly sizes: readonly [InstanceSize, ...InstanceSize[]];
   /** The minimum and maximum supported sizes. */
   readonly least?: Partial<InstanceSize>;

@@ -1,4 +1,4 @@
-/** # Lone replicas: see `harness/simulation/loneHost.ts` */
+/** # A campaign of one replica that receives invented packets; see `harness/simulation/loneHost.ts` */
 
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import type { Storage } from '../../../../impl/framework/durable.ts';

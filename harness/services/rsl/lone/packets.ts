@@ -1,8 +1,9 @@
 /**
  * # Invented packets for a lone replica
  *
- * Many are what the replica waits for, such as the promises of a quorum, so that it passes through all its roles. The
- * others miss narrowly.
+ * A *lone* replica runs without a cluster: this file invents the packets of its peers and clients from its current
+ * state. Many are what it waits for, such as the promises of a quorum, so that it passes through all its roles. In the
+ * others, a ballot, an operation or a sender is slightly wrong.
  */
 import type { Ballot } from '../../../../protocol/rsl/ballot.ts';
 import { encodeCommand } from '../../../../protocol/rsl/membership.ts';
@@ -28,7 +29,7 @@ const READ = '';
 const REPLY_BYTES = 8;
 
 /** The probability of each unexpected value, such as another ballot or a client instead of a replica. */
-const ODD_RATE = 0.12;
+const DEVIATION_RATE = 0.12;
 /** The probability of the packets that the replica needs in order to advance. */
 const AWAITED_RATE = 0.4;
 /** The probability of a long row of requests or proposals. Its length exceeds 2^5, 2^6 or 2^8. */
@@ -81,7 +82,7 @@ export class ReplicaPackets {
     }
     if (proposer.proposed.has(this.#next)) return this.#votes();
     if (proposer.phase === 2) return [this.#fromClient(this.#request())];
-    if (!this.#isOdd()) return [...this.#fromOne(this.#proposal(this.#next)), ...this.#votes()];
+    if (!this.#deviates()) return [...this.#fromOne(this.#proposal(this.#next)), ...this.#votes()];
     const view = {
       seqno: Math.max(this.#base, election.view.seqno + 1),
       proposer: constants.index,
@@ -118,7 +119,7 @@ export class ReplicaPackets {
 
   #heartbeats(): Packets {
     const view = this.#ballot(this.#replica.election.view);
-    const suspicious = this.#isOdd();
+    const suspicious = this.#deviates();
     return this.#fromMany(() => ({
       type: 'heartbeat',
       view,
@@ -159,7 +160,7 @@ export class ReplicaPackets {
     const { constants, election, executor } = this.#replica;
     const { members, parameters } = constants;
     const { durable, compatible, maxCachedReplies } = parameters;
-    const hasReplies = !compatible && (members !== undefined || !this.#isOdd());
+    const hasReplies = !compatible && (members !== undefined || !this.#deviates());
     const served = durable
       ? CLIENTS.map((client) => ({ client, seqno: this.#base }))
       : this.#batch();
@@ -230,7 +231,7 @@ export class ReplicaPackets {
   #request(): Request {
     const random = this.#random;
     const latest = this.#replica.executor.configurations?.at(-1);
-    if (latest === undefined || !this.#isOdd()) {
+    if (latest === undefined || !this.#deviates()) {
       const client = random.pick(CLIENTS);
       return {
         client,
@@ -240,7 +241,7 @@ export class ReplicaPackets {
     }
     const request = encodeCommand({
       after: this.#mostly(latest.number),
-      voters: [...latest.voters, ...latest.learners].filter(() => !this.#isOdd()),
+      voters: [...latest.voters, ...latest.learners].filter(() => !this.#deviates()),
       learners: random.pick([[], [this.#mostly(latest.next)]]),
       file: '',
     });
@@ -262,7 +263,7 @@ export class ReplicaPackets {
     const { constants, proposer, acceptor } = this.#replica;
     const window = constants.parameters.maxLogLength;
     const next = this.#next;
-    return this.#isOdd()
+    return this.#deviates()
       ? nearNumber(this.#random, next + window, next + 2 * window)
       : nearNumber(
           this.#random,
@@ -275,7 +276,7 @@ export class ReplicaPackets {
   }
 
   #ballot(expected: Ballot): Ballot {
-    if (this.#isOdd()) return this.#ballotNear(Math.max(this.#base, expected.seqno));
+    if (this.#deviates()) return this.#ballotNear(Math.max(this.#base, expected.seqno));
     return this.#random.pick([expected, expected, this.#replica.election.view]);
   }
 
@@ -285,14 +286,16 @@ export class ReplicaPackets {
   }
 
   #fromClient({ client, seqno, request }: Request): InventedPacket<Message> {
-    const isRead = (request === READ) !== this.#isOdd();
+    const isRead = (request === READ) !== this.#deviates();
     return { src: client, msg: { type: 'request', seqno, request, ...(isRead && { isRead }) } };
   }
 
   #fromOne(msg: Message): Packets {
     const { replicas, me } = this.#replica.constants;
     const peers = replicas.filter((replica) => replica !== me);
-    return [{ src: this.#random.pick(peers.length === 0 || this.#isOdd() ? CLIENTS : peers), msg }];
+    return [
+      { src: this.#random.pick(peers.length === 0 || this.#deviates() ? CLIENTS : peers), msg },
+    ];
   }
 
   /** The senders start anywhere in the list of replicas, so that quorums include its end. */
@@ -310,10 +313,10 @@ export class ReplicaPackets {
   }
 
   #mostly(expected: number): number {
-    return this.#isOdd() ? nearNumber(this.#random, expected) : expected;
+    return this.#deviates() ? nearNumber(this.#random, expected) : expected;
   }
 
-  #isOdd(): boolean {
-    return this.#random.happens(ODD_RATE);
+  #deviates(): boolean {
+    return this.#random.happens(DEVIATION_RATE);
   }
 }

@@ -12,10 +12,11 @@ interface BackedUpState {
   readonly state: Buffer;
 }
 
-/** The listener of each process fills one in. */
+/** `../scripts/probes.ts` fills one in for each process. */
 export class ServerView {
   readonly name: string;
   readonly unobserved: TwinContext['unobserved'];
+  /** Counters that must be 0: `gauges` once all clients have left, and `backlogs` once all calls have ended. */
   readonly gauges: (() => Gauges)[] = [];
   readonly backlogs: (() => Gauges)[] = [];
   /** The links of the client libraries in the process. */

@@ -65,8 +65,8 @@ export class ScriptedClient {
   readonly #shell: Shell;
   readonly #kind: ClientKind;
   #directory = directory();
-  #connection: Promise<ScriptConnection> | undefined;
-  #open: ScriptConnection | undefined;
+  #connectionPromise: Promise<ScriptConnection> | undefined;
+  #openConnection: ScriptConnection | undefined;
   #coordination: Promise<Coordination> | undefined;
   /** Redis only: the server to use instead of a random one, and the server of the current connection. */
   readonly #pinnedServer: string | undefined;
@@ -88,16 +88,16 @@ export class ScriptedClient {
   }
 
   close(): void {
-    this.#connection?.then(
+    this.#connectionPromise?.then(
       (connection) => connection.close(),
       () => {},
     );
-    this.#connection = undefined;
-    this.#open = undefined;
+    this.#connectionPromise = undefined;
+    this.#openConnection = undefined;
     this.#coordination = undefined;
   }
 
-  /** Performs a call. The final probe shows that the service has recovered, so it is retried until it is answered. */
+  /** Performs a call. A `probe` is a health check. The one after the last fault is retried until it is answered. */
   async perform({ op, key = '', id, bytes = 0, at, ttl }: ScheduledCall): Promise<void> {
     const kind = this.#kind;
     if (kind === 'stranger')
@@ -140,6 +140,7 @@ export class ScriptedClient {
     await sleepUntil(early);
     await this.request('get', key);
     await sleepUntil(late);
+    // The `value` of a get is the one that should have expired by now, for `../expiryCheck.ts`.
     await this.request('get', key, value);
   }
 
@@ -159,7 +160,8 @@ export class ScriptedClient {
     const ttl = 100;
     if (!(await this.request('set', key, value, ttl))) throw new Error('no reply');
     await this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl);
-    while ((await this.#open?.store?.get(key)) !== undefined) await sleep(MAX_EXPIRY_DELAY_MS);
+    while ((await this.#openConnection?.store?.get(key)) !== undefined)
+      await sleep(MAX_EXPIRY_DELAY_MS);
   }
 
   /** A client that has stayed open must be served again. In the hash table, that holds for each host that owns a key. */
@@ -200,8 +202,8 @@ export class ScriptedClient {
   async request(op: ClientOperation, key: string, value = '', ttl?: number): Promise<boolean> {
     const { service, resp } = this.#directory;
     if (this.#kind === 'redis' && resp.length === 0) return true;
-    if (this.#open?.isLost) this.close();
-    if (this.#kind === 'redis' && !this.#connection)
+    if (this.#openConnection?.isLost) this.close();
+    if (this.#kind === 'redis' && !this.#connectionPromise)
       this.#server = this.#pinnedServer ?? pick(resp);
     const isWrite = op === 'set' || op === 'create';
     const words = [
@@ -220,22 +222,22 @@ export class ScriptedClient {
     };
     return recordCall(this.#shell, words, request, async () => {
       const connecting = this.#connected();
-      const used = this.#connection;
+      const used = this.#connectionPromise;
       return (await connecting).execute(request).catch((error) => {
-        if (this.#kind === 'redis' && this.#connection === used) this.close();
+        if (this.#kind === 'redis' && this.#connectionPromise === used) this.close();
         throw error;
       });
     });
   }
 
   async #connected(): Promise<ScriptConnection> {
-    this.#connection ??= this.#connect();
-    const used = this.#connection;
+    this.#connectionPromise ??= this.#connect();
+    const used = this.#connectionPromise;
     const connection = await used.catch((error: Error) => {
-      if (this.#connection === used) this.close();
+      if (this.#connectionPromise === used) this.close();
       throw new NotExecutedError(error.message);
     });
-    if (this.#connection === used) this.#open = connection;
+    if (this.#connectionPromise === used) this.#openConnection = connection;
     return connection;
   }
 

@@ -1,4 +1,9 @@
-/** # The script of a lock client: starts each call at its time, without waiting for earlier ones. The granter does wait. */
+/**
+ * # The script of a lock client
+ *
+ * It uses the store's locks, watches and keys, and reports each call for `../locks/properties.ts`. A call starts at its
+ * scheduled time, even if earlier ones are pending. Only the *granter*, which changes the others' rights, waits.
+ */
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LockLostError, type StoreLock } from '../../../../impl/store/client/lock.ts';
@@ -36,6 +41,7 @@ const MAX_LATENESS_MS = 1_500;
 /** A client reads a key before and after a time to live of at most this. */
 const MAX_AWAITED_TTL_MS = 600;
 
+/** Privileged requests, which servers must reject. A `forge` call, the default case of `#execute`, sends one. */
 const FORGED: Readonly<Record<string, string>> = {
   tick: encodeManagement({ type: 'tick', from: 0, to: 60_000, seen: 0 }),
   users: encodeManagement({ type: 'users', name: '' }),

@@ -1,4 +1,11 @@
-/** # The listener for the probes of one simulated process; see `impl/framework/probes.ts` */
+/**
+ * # The listener that each process of a server campaign loads
+ *
+ * It serves the three kinds of hook in `impl/framework/probes.ts`. A *knob* is a limit, which `valueFor` may lower. A
+ * *probe* marks a rare state, for coverage and aimed faults. A *tap* passes out internal values: for the audit's
+ * `view`, the checker, and the *twins*, which are copies that are rebuilt from snapshots and compared with their
+ * originals.
+ */
 
 import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
@@ -107,6 +114,7 @@ class Listener implements ProbeListener {
     this.#handlers.set(name, handler);
   }
 
+  /** Ignores probes and taps while the harness itself runs the implementation's code. */
   #unobserved<Result>(run: () => Result): Result {
     const wasObserved = this.#isObserved;
     this.#isObserved = false;

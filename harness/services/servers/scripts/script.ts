@@ -184,6 +184,7 @@ export async function recordCall(
         detail,
       });
     }
+    // The pattern matches the fates 'never sent' and 'not executed'.
     const hadNoEffect = error instanceof NotExecutedError || /^n/.test(Object(error).fate ?? '');
     shell.addOutput({
       type: 'failure',

@@ -206,6 +206,7 @@ export class Transfer {
     }
     const { revision } = file;
     const own = new Map([...file.entries].filter(([key]) => key.startsWith(this.#prefix)));
+    // The export must equal the last version known to be complete at its revision, or one that may have been.
     const first = this.#versions.findLastIndex(({ by }) => by <= revision);
     const [closest = ['The revision is older than the command.']] = this.#versions
       .filter(
@@ -276,7 +277,7 @@ export class Transfer {
     return { key, entry: { value, days: daysOf(ttl) }, hasWon };
   }
 
-  /** Sets or deletes keys. `quartersDeleted` is the probability of a deletion. */
+  /** Deletes each key with the probability `quartersDeleted` / 4, or else sets it. Records the resulting version. */
   async #change(keys: readonly string[], quartersDeleted: number): Promise<void> {
     const store = this.#store;
     const change = (key: string): Promise<unknown> => {

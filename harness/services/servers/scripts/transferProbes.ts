@@ -1,4 +1,4 @@
-/** # The operator's hold on `kv export` and `kv import`: a signal before each page, or an interruption at a batch */
+/** # Runs inside `kv export` and `kv import`, so that `transfer.ts` can race with them or interrupt them */
 import type { Probe } from '../../../../impl/framework/probes.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 
@@ -22,9 +22,9 @@ export const transferEnvironment = (
   [VARIABLE]: JSON.stringify({ interruption, signalsBatches }),
 });
 
-/** Returns `undefined` unless the operator has given this process a plan. */
+/** Returns the handler of the command's probes, or `undefined` if it was started without `transferEnvironment`. */
 export function transferListener(shell: Shell): ((probe: Probe) => void) | undefined {
-  // The report of a crash lists the unset variables that its program has read.
+  // Only `kv` reads the variable. Otherwise the report of any crash would list it as read but unset.
   const text = process.argv.includes('kv') ? process.env[VARIABLE] : undefined;
   if (text === undefined) return undefined;
   const { interruption, signalsBatches }: { interruption?: Interruption; signalsBatches: boolean } =

@@ -1,7 +1,11 @@
 /**
  * # The durable part of a host of the hash table
  *
- * Only its timers and connections are volatile. They decide when it resends, and which shard command it continues.
+ * To test snapshots, `hostTwin.ts` restores a running host's snapshot into a copy, repeats the host's next steps on
+ * that copy, and compares the two. This file defines what is compared, and which steps are repeated.
+ *
+ * A snapshot lacks the host's timers and connections. They decide when it resends, and which shard command it
+ * continues. So the copy skips resends, and is given the command that the original chose.
  */
 import { NO_STORAGE } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
@@ -15,7 +19,7 @@ export function shtPart(
   original: PacedHost,
   [me, configuration, parameters]: Readonly<ConstructorParameters<typeof PacedHost>>,
 ): DurablePart<PacedHost> {
-  // A host preserves its peers for only one snapshot at a time, and may be saving one.
+  // Replaces the host's own `peersNow`, which supports one snapshot at a time: the server may be saving one.
   const peersNow = () =>
     Array.from(
       original.peers,
@@ -36,12 +40,13 @@ export function shtPart(
     }),
     parse: (bytes) => parse(bytes, false),
     beginStep(wake) {
-      const { orders, isBusy } = original;
+      const { orders: commandsBefore, isBusy: hadPendingMessage } = original;
       return (action): Replay<PacedHost> | undefined => {
-        if (isBusy || wake === 'packet' || action === 'forgetClients')
+        if (hadPendingMessage || wake === 'packet' || action === 'forgetClients')
           return (copy, io) => copy.step(io, wake);
         if (action !== 'delegate') return undefined;
-        const index = orders.findIndex((order, each) => order !== original.orders[each]);
+        // `delegate` has shortened or removed the command that it continued.
+        const index = commandsBefore.findIndex((command, i) => command !== original.orders[i]);
         return (copy, io) => delegate(copy, io, index);
       };
     },

@@ -2,6 +2,9 @@
  * # The instances of the hash table that are explored
  *
  * Each covers one aspect. The keys are 0, 1 and 2, and a delegation carries at most one value.
+ *
+ * `said` has all packets of clients, which may arrive at any time. `session(client, host, …)` numbers its messages from
+ * 1. In `batch(client, host, seqno, arrived, …)`, `arrived` acknowledges answers. A `set` without a value deletes.
  */
 
 import { SEQNO_GAP } from '../../../../protocol/sht/forgetting.ts';

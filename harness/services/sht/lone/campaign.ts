@@ -1,4 +1,4 @@
-/** # Lone hosts of the hash table: see `harness/simulation/loneHost.ts` */
+/** # A campaign of one host of the hash table that receives invented packets; see `harness/simulation/loneHost.ts` */
 import type { Storage } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { PacedHost } from '../../../../impl/sht/pacedHost.ts';

@@ -1,7 +1,8 @@
 /**
  * # Invented packets for a lone host of the hash table
  *
- * They typically have the sequence number that the host expects, and keys near a power of two or near the bounds of its ranges.
+ * A *lone* host runs without a cluster: this file invents the packets of its peers and clients. They typically have the
+ * sequence number that the host expects, and keys near a power of two or near the bounds of its ranges.
  */
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO, type Key, type KeyRange } from '../../../../protocol/sht/keys.ts';
@@ -32,7 +33,7 @@ const MAX_ITEMS = 4;
 const SAMPLE_COUNTS = [0, 1, 3, MAX_SAMPLES, MAX_SAMPLES + 1];
 
 /** The probability of each unexpected value, such as a wrong sequence number or an empty range. */
-const ODD_RATE = 0.15;
+const DEVIATION_RATE = 0.15;
 /** The probability of a long row of packets, or of a long message. */
 const BURST_RATE = 0.01;
 /** These exceed the default limit of orders, and the ranges of one status. */
@@ -63,9 +64,9 @@ export class TablePackets {
   invent(): Packets {
     const random = this.#random;
     if (random.happens(BURST_RATE)) return this.#burst();
-    const client = this.#isOdd() ? this.#peer : this.#client;
-    const peer = this.#isOdd() ? this.#client : this.#peer;
-    const recipient = this.#isOdd() ? random.pick(this.#host.constants.hosts) : peer;
+    const client = this.#deviates() ? this.#peer : this.#client;
+    const peer = this.#deviates() ? this.#client : this.#peer;
+    const recipient = this.#deviates() ? random.pick(this.#host.constants.hosts) : peer;
     const count = random.below(MAX_ITEMS + 1);
     return random.pick<() => Packets>([
       () => this.#singles(client, [this.#request()]),
@@ -83,10 +84,10 @@ export class TablePackets {
           ),
         ]),
       () => this.#singles(peer, [this.#denseDelegation(random.pick(DENSE_LENGTHS))]),
-      () => this.#singles(client, [this.#isOdd() ? { type: 'done' } : this.#statusRequest()]),
+      () => this.#singles(client, [this.#deviates() ? { type: 'done' } : this.#statusRequest()]),
       () => this.#ack(peer),
       () =>
-        this.#isOdd() ? [{ src: client, msg: { type: 'numbersRequest' } }] : this.#ack(client),
+        this.#deviates() ? [{ src: client, msg: { type: 'numbersRequest' } }] : this.#ack(client),
     ])();
   }
 
@@ -145,7 +146,7 @@ export class TablePackets {
 
   #seqno(src: EndPoint): number {
     const { accepted } = peerAt(this.#host, src);
-    return this.#isOdd() ? nearNumber(this.#random, accepted) : accepted + 1;
+    return this.#deviates() ? nearNumber(this.#random, accepted) : accepted + 1;
   }
 
   #acked(src: EndPoint): number {
@@ -154,7 +155,7 @@ export class TablePackets {
   }
 
   #request(key = this.#key()): Request {
-    const set: Request = { type: 'set', key, value: this.#isOdd() ? undefined : this.#value() };
+    const set: Request = { type: 'set', key, value: this.#deviates() ? undefined : this.#value() };
     return this.#random.pick([{ type: 'get', key }, set, set]);
   }
 
@@ -183,13 +184,13 @@ export class TablePackets {
     const one = this.#key();
     const other = this.#key();
     const isAscending = one < other;
-    const [low, high] = isAscending || this.#isOdd() ? [one, other] : [other, one];
-    return { low: this.#isOdd() ? KEY_ZERO : low, high: this.#isOdd() ? KEY_INF : high };
+    const [low, high] = isAscending || this.#deviates() ? [one, other] : [other, one];
+    return { low: this.#deviates() ? KEY_ZERO : low, high: this.#deviates() ? KEY_INF : high };
   }
 
   #key(): Key {
     const random = this.#random;
-    const near = this.#isOdd() ? random.pick(this.#host.delegationMap).low : this.#centre;
+    const near = this.#deviates() ? random.pick(this.#host.delegationMap).low : this.#centre;
     const spread = random.pick(KEY_SPREADS);
     return wrapped(near + BigInt(random.below(spread) - spread / 2));
   }
@@ -198,7 +199,7 @@ export class TablePackets {
     return this.#random.pick(['u', 'v', 'w']).repeat(this.#random.pick(VALUE_LENGTHS));
   }
 
-  #isOdd(): boolean {
-    return this.#random.happens(ODD_RATE);
+  #deviates(): boolean {
+    return this.#random.happens(DEVIATION_RATE);
   }
 }
