@@ -1,9 +1,9 @@
 /**
  * # What single steps do with requests, redirects and shard commands
  *
- * The theorems of `liveness.ts` speak of delegation maps, `orders` and `numDelegations`. These conditions tie them
- * to the messages, and say when an answer may be a rejection. So they are
- * part of what is proved, and a proof cannot drop them.
+ * The theorems of `liveness.ts` speak of delegation maps, `numDelegations` and `orders`: a host's unfinished shard
+ * commands. These conditions tie them to the messages, and say when an answer may be a rejection. So they are part of
+ * what is proved, and a proof cannot drop them.
  */
 // biome-ignore lint/style/noRestrictedImports: the prover does not read `tableBytes`, so only it can name the size
 import { ENTRY_BYTES, tableBytes } from '../../protocol/sht/budget.ts';

@@ -1,3 +1,5 @@
+/** # Searches for small arguments with which a function violates its contract, and confirms them in Node */
+
 import { and, not, or } from '../smt/terms.ts';
 import { currentOwner, execute } from '../symbolic/context.ts';
 import { interpret } from '../symbolic/heap.ts';

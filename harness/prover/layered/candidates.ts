@@ -1,8 +1,10 @@
 /**
  * # Candidates for a counterexample
  *
- * Interprets one action again, for a few hosts and small collections. Loops are unrolled and quantifiers become finite, so the
- * solver finds models. A model is only a candidate: `confirmation.ts` runs the real code on it.
+ * When an obligation is not proved, `counterexample.ts` calls `candidates`. It interprets one action again, for a few
+ * hosts and small collections. Loops are unrolled and quantifiers become finite, so the solver finds models. `anyStart`
+ * makes the inputs, `#stepProblem` states that the invariants hold and the step violates a goal, and `solutionsOf`
+ * solves that. A model is only a candidate: `confirmation.ts` runs the real code on it.
  */
 
 import { and, type Bool, eq, implies, not, or, type Term } from '../smt/terms.ts';
@@ -28,7 +30,7 @@ import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from '
 import type { LayeredSubject, WireFormat } from './subject.ts';
 import { SymbolicProtocol } from './symbolicProtocol.ts';
 
-/** The inferred types, and the step to try. */
+/** The step to try, with the inferred types of its message and of the fields that steps change. */
 export interface Target {
   readonly state: ReadonlyMap<string, Type>;
   readonly history: ReadonlyMap<string, Type>;
@@ -41,6 +43,7 @@ export interface Target {
 
 const HOST_NAMES = ['a', 'b', 'c'];
 
+/** An array of the history: up to `bounds.facts` arbitrary elements, each of which may be absent. */
 function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Value {
   const facts = Array.from({ length: bounds.facts }, (_, index) =>
     itemOf(
@@ -51,7 +54,7 @@ function anyFacts({ element }: CollectionType, name: string, bounds: Bounds): Va
   return new Collection('array', facts);
 }
 
-const hold = (conditions: object, ...args: Value[]): Bool =>
+const allHoldFor = (conditions: object, ...args: Value[]): Bool =>
   and(...Object.values(conditions).map((condition) => holdsFor(condition, ...args)));
 
 /** The symbolic fields of a candidate, without those that `solutionsOf` adds. */
@@ -107,7 +110,7 @@ export class CandidateSearch {
     };
   }
 
-  /** Any small state, history and packet of these types. */
+  /** Any small host state (`before`), history (`h`) and packet. `values` omits the fields that no step changes. */
   anyStart(target: Pick<Target, 'state' | 'history' | 'message'>, dst: Value) {
     const bounds = this.#bounds;
     const { result: initial } = execute(() => this.protocol.init(this.me));
@@ -115,14 +118,17 @@ export class CandidateSearch {
       new RecordValue(
         Object.fromEntries([...types].map(([name, type]) => [name, build(type, name)])),
       );
-    const state = recordOf(target.state, (type, name) => anyValue(type, name, bounds));
-    const history = recordOf(target.history, (type, name) =>
+    const stateVariables = recordOf(target.state, (type, name) => anyValue(type, name, bounds));
+    const historyVariables = recordOf(target.history, (type, name) =>
       type.kind === 'array'
         ? anyFacts(type, name, bounds)
         : anyValue(type, name, { ...bounds, entries: bounds.facts }),
     );
-    const before = newRecord({ ...initial.fields, ...state.fields }, false);
-    const h = new RecordValue({ ...this.protocol.initialHistory.fields, ...history.fields });
+    const before = newRecord({ ...initial.fields, ...stateVariables.fields }, false);
+    const h = new RecordValue({
+      ...this.protocol.initialHistory.fields,
+      ...historyVariables.fields,
+    });
     const src = arbitrary({ kind: 'string' }, 'src') as Term;
     const packet =
       target.message && new RecordValue({ src, dst, msg: anyValue(target.message, 'msg', bounds) });
@@ -134,8 +140,11 @@ export class CandidateSearch {
       h,
       packet,
       isFromHost: or(...this.hosts.map((host) => eq(src, host))),
-      isWellFormed: and(isDecodable, ...[state, history, packet].map(hasSortedKeys)),
-      values: { state, history, packet },
+      isWellFormed: and(
+        isDecodable,
+        ...[stateVariables, historyVariables, packet].map(hasSortedKeys),
+      ),
+      values: { state: stateVariables, history: historyVariables, packet },
     };
   }
 
@@ -144,6 +153,7 @@ export class CandidateSearch {
     const { me } = this;
     const { before, h, packet, isFromHost, isWellFormed, values } = this.anyStart(target, me);
     let goals: readonly Goal[] = [];
+    // A restart may change the host's tunable settings. For other actions this is `before`.
     const retuned = withConstantsOf(this.protocol.initAfter(action, me), before);
     const { result, failures } = this.protocol.take(action, retuned, packet, (step) => {
       if (step === NO_VALUE) return;
@@ -153,9 +163,9 @@ export class CandidateSearch {
         goals = [persistenceGoal(this.protocol, action, before, step)];
     });
     const premises = and(
-      hold(proof.lemmas, h),
-      hold(proof.hostInvariants, h, before),
-      packet === undefined || implies(isFromHost, hold(proof.packetInvariants, h, packet)),
+      allHoldFor(proof.lemmas, h),
+      allHoldFor(proof.hostInvariants, h, before),
+      packet === undefined || implies(isFromHost, allHoldFor(proof.packetInvariants, h, packet)),
       isWellFormed,
       not(occurs(failures, ['unsupported', 'excluded'])),
     );
@@ -178,7 +188,7 @@ export class CandidateSearch {
     values: Values<Found>,
   ): AsyncGenerator<Found> {
     const { premises, failures, hostFailures, settings } = this.protocol;
-    const isBuilt = and(
+    const isAccepted = and(
       premises,
       not(occurs([...failures, ...hostFailures], ['unsupported', 'excluded'])),
     );
@@ -190,7 +200,7 @@ export class CandidateSearch {
       ...values,
     });
     const label = `a counterexample for ${part}`;
-    for await (const real of this.#models.valuesFor(label, and(isBuilt, violation), all))
+    for await (const real of this.#models.valuesFor(label, and(isAccepted, violation), all))
       yield { ...(real as Found), hosts: this.hosts };
   }
 

@@ -1,4 +1,4 @@
-/** # Runs the real action on a candidate, and evaluates the conditions in Node */
+/** # Confirms and shrinks a candidate from the solver: runs the real action, and evaluates the conditions in Node */
 
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import {
@@ -25,7 +25,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export interface Candidate {
   readonly hosts: readonly string[];
-  /** The reference settings, those of the host, and those that it has after a restart. */
+  /** The settings of the history and the statement, those of `host`, and those that it has after a restart. */
   readonly settings: unknown;
   readonly hostSettings: unknown;
   readonly restartSettings: unknown;
@@ -80,8 +80,8 @@ export function instanceFor(subject: LayeredSubject, part: string, candidate: Ca
   const { init, restart } = build(candidate.restartSettings).protocol;
   const { constants } = init(candidate.host);
   if (restart === undefined || !subject.hostSettings?.tunable.length) return instance;
-  const retuning = (state: Fields): unknown => restart({ ...state, constants });
-  return { ...instance, protocol: { ...protocol, restart: retuning } };
+  const restartWithNewSettings = (state: Fields): unknown => restart({ ...state, constants });
+  return { ...instance, protocol: { ...protocol, restart: restartWithNewSettings } };
 }
 
 export const isDecodable = ({ wire }: LayeredSubject, packet: Candidate['packet']): boolean =>

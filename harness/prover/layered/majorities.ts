@@ -31,7 +31,7 @@ import { fresh } from '../symbolic/unknowns.ts';
 import { Collection, instantiate, isInteger, isString } from '../symbolic/values.ts';
 import { everyLive, type Hosts, isMajorityLive } from './hosts.ts';
 
-/** `isMajority(set, list)`, where a list is represented by its token. */
+/** `isMajority(set, list)`. Both are integers: the name of a set, and the token that codes a list's contents. */
 const IS_MAJORITY: Unknown = { name: 'isMajority', sort: 'boolean', isTrigger: true };
 /** `isMember(set, number)` */
 const IS_MEMBER: Unknown = { name: 'isMember', sort: 'boolean', isTrigger: true };

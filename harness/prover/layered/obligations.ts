@@ -85,9 +85,8 @@ export class Obligations {
   readonly #situation: Situation;
   readonly #premises: Premises;
   readonly #statement: StatementObligations | undefined;
-  /** The premises of every action. */
-  readonly #local: Bool;
-  /** The formulas that are goals for a step that changes nothing. They hold by induction, given `#readable`. */
+  readonly #actionPremises: Bool;
+  /** The conjuncts that hold before a step, given `#conditionsNeverFail`. An action need not prove them again. */
   readonly #unchanged: ReadonlySet<Bool>;
 
   constructor(proof: AnyProof, system: SymbolicSystem, situation: Situation) {
@@ -99,7 +98,7 @@ export class Obligations {
     this.#statement = isStated(proof)
       ? new StatementObligations(proof, system, this.#premises)
       : undefined;
-    this.#local = and(
+    this.#actionPremises = and(
       this.#premises.lemmas,
       system.hosts.has(me.name),
       premiseOf(proof.hostInvariants, history, me.state),
@@ -133,7 +132,7 @@ export class Obligations {
       ...Object.entries(corollaries).map(([name, corollary]) => this.#corollary(name, corollary)),
       ...Object.entries(lemmas).map(([name, lemma]) => this.#preserved(name, lemma, true)),
       ...Object.keys(invariants).map((name) => this.#invariant(name)),
-      this.#readable(),
+      this.#conditionsNeverFail(),
       ...Object.entries(theorems).map(([name, theorem]) => this.#theorem(name, theorem)),
       ...(this.#statement?.parts ?? []),
     ];
@@ -174,7 +173,7 @@ export class Obligations {
       message: result.message?.name,
       locate: result.locate,
       steps: () => [triedStepOf(result)],
-      premises: and(this.#local, this.#isReceivable(result)),
+      premises: and(this.#actionPremises, this.#isReceivable(result)),
       failures,
       applies: result.isEnabled,
       goals: this.#actionGoals(result),
@@ -212,7 +211,7 @@ export class Obligations {
   }
 
   /** The lemmas and the invariants of hosts have no failure in an arbitrary state. `#unchanged` relies on that. */
-  #readable(): Part {
+  #conditionsNeverFail(): Part {
     const { lemmas, hostInvariants } = this.#proof;
     const { history, me } = this.#situation;
     const neverFail = (table: Readonly<Record<string, object>>, ...args: readonly Value[]) =>
@@ -221,7 +220,7 @@ export class Obligations {
         return true;
       });
     const goals = [...neverFail(lemmas, history), ...neverFail(hostInvariants, history, me.state)];
-    return { name: 'reading the conditions', premises: this.#local, goals };
+    return { name: 'reading the conditions', premises: this.#actionPremises, goals };
   }
 
   #stableHosts(): Part {

@@ -20,7 +20,7 @@ const PROOF_MODULE =
 const FILE_IMPORT = /^(?:\.|file:)/;
 const DECLARATION = /^(?:Import|ExportNamed|Function|Variable)Declaration$/;
 const REFLECTION = /^(?:Reflect|Function|eval|global|globalThis|process|constructor|prototype)$/;
-const READS_OBJECT = /^(?:keys|values|entries|fromEntries|hasOwn)$/;
+const READ_ONLY_OBJECT_METHOD = /^(?:keys|values|entries|fromEntries|hasOwn)$/;
 const MUTATES =
   /^(?:push|pop|shift|unshift|splice|sort|reverse|fill|copyWithin|set|add|delete|clear)$/;
 const COPIES = /^(?:map|flatMap|filter|slice|concat)$/;
@@ -73,7 +73,7 @@ function mayTamper(node: AnyNode, bindings: Bindings): boolean {
     return isWritten(node, bindings) && !isOwn(node.object, bindings);
   if (node.type !== 'Identifier') return node.type === 'ImportExpression';
   return node.name === 'Object'
-    ? !READS_OBJECT.test(memberNameOf(parent))
+    ? !READ_ONLY_OBJECT_METHOD.test(memberNameOf(parent))
     : REFLECTION.test(node.name);
 }
 

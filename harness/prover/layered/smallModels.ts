@@ -1,4 +1,4 @@
-/** # Small real values that satisfy a formula */
+/** # Solves a formula for the search for counterexamples, and turns its models into small JavaScript values */
 
 import { Model } from '../smt/model.ts';
 import { withDefinitions } from '../smt/quantifiers.ts';
@@ -34,6 +34,7 @@ import {
 } from '../symbolic/values.ts';
 import type { LayeredSubject } from './subject.ts';
 
+/** The number of hosts, and the maximum sizes of collections: `facts` in the history, `entries` elsewhere. */
 export interface Bounds {
   readonly hosts: number;
   readonly entries: number;

@@ -80,8 +80,8 @@ export interface LayeredSubject {
    */
   build(hosts: readonly EndPoint[], settings: never): Instance;
   /**
-   * The actions whose choice B1 infers with `choiceOf`, and then accepts even if `choices` does not list it. The proof covers
-   * every value of this type that the guard allows.
+   * The actions whose choice the check of a running host (B1) infers with `choiceOf`, and accepts even if `choices`
+   * does not list it. The proof covers every value of this type that the guard allows.
    */
   readonly inferredChoices?: Readonly<Record<string, Type>>;
   readonly wire: readonly WireFormat[];

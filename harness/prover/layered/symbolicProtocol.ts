@@ -1,4 +1,10 @@
-/** # A protocol's own constructor, initial state and actions, interpreted */
+/**
+ * # A protocol's own constructor, initial state and actions, interpreted
+ *
+ * Proofs and searches for counterexamples call `init` and `take` for one arbitrary host, the *acting* one. Hosts may
+ * differ in some settings, so the protocol is built up to three times: with the *reference* settings, which the history
+ * has; with those of the acting host; and with those that it has after a restart. See `hostSettings.ts`.
+ */
 
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { and, type Bool, not, or, type Term } from '../smt/terms.ts';
@@ -120,7 +126,6 @@ interface Built {
 const canRestart = ({ protocol }: Built): Bool =>
   execute(() => not(isNullish(getProperty(protocol, 'restart')))).result;
 
-/** Has the actions of one arbitrary host, the *acting* one. See `hostSettings.ts` for its settings. */
 export class SymbolicProtocol {
   /** The constructor accepts the reference settings, and those of the acting host. */
   readonly premises: Bool;
@@ -266,7 +271,7 @@ export class SymbolicProtocol {
     );
   }
 
-  /** Any choice that is listed, or that B1 may infer. */
+  /** Any choice that the action lists or, if it is in `inferredChoices`, any value of that type. */
   #anyChoice(action: string, choices: Value): Pick<Item, 'guard' | 'value'> {
     const listed = anyElement(choices);
     const type = this.#subject.inferredChoices?.[action];
@@ -314,7 +319,7 @@ export class SymbolicProtocol {
       const step = under(isEnabled, () => {
         calledSteps.length = 0;
         const result = run('step', input);
-        // The first may be a wrapper, which all actions of a kind share.
+        // Reports point at the action's own `step`. The first one called may be a wrapper that several actions share.
         const own =
           calledSteps.find((each) => each.name.startsWith(`${name}.`))
           ?? calledSteps[1]

@@ -1,4 +1,9 @@
-/** # Arbitrary histories, hosts and packets of a protocol, and its steps on them */
+/**
+ * # Arbitrary histories, hosts and packets of a protocol, and its steps on them
+ *
+ * The obligations are stated about these. A field that some step changes is a *variable*, and gets any value of its
+ * inferred type. Other fields keep their initial values. `typeInference.ts` calls `step` until no type grows.
+ */
 
 import { and, type Bool, lt, or, type Term } from '../smt/terms.ts';
 import { type Execution, execute, inProof, reject } from '../symbolic/context.ts';

@@ -32,7 +32,7 @@ class TypeInference {
     this.#discharger = discharger;
   }
 
-  /** Widens the types by the alternatives that are not impossible. Returns whether there were any. */
+  /** Widens the types by each left-out `undefined` or `null` that the solver cannot rule out. True if any grew. */
   async allowPossible(failures: readonly Failure[], premises: Bool): Promise<boolean> {
     const { version } = this.#system.types;
     await Promise.all(

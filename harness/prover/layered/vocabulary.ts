@@ -1,4 +1,4 @@
-/** # Formulas for the functions of refinement/framework/proof/facts.ts */
+/** # The formulas that the prover uses instead of the code of refinement/framework/proof/facts.ts */
 import {
   added,
   ageOf,
@@ -90,7 +90,7 @@ const ofArrays =
   (first, second) =>
     withArray(first, (a) => withArray(second, (b) => run(a.items, b.items)));
 
-/** A fold is an unknown function. Where its arguments are not quantified, its definition is unfolded once. */
+/** `foldPrefix` is an unknown function. Outside of quantifiers, fold(n) = step(fold(n - 1), list[n - 1]) is assumed. */
 function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
@@ -227,7 +227,7 @@ const missingIn = (facts: Items, others: Items): Items =>
     .filter((item) => !others.includes(item))
     .map((item) => ({ ...item, guard: and(item.guard, not(hasExactly(others, item.value))) }));
 
-/** For small collections. The code of the other functions is read. */
+/** For the small collections of a counterexample. The other functions of `facts.ts` are interpreted there. */
 export const BOUNDED_FORMULAS: Formulas = new Map<unknown, Formula>([
   [identical, haveSameContents],
   [added, ofArrays((before, after) => new Collection('array', missingIn(after, before)))],

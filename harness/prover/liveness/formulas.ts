@@ -89,7 +89,7 @@ export class Formulas {
     return this.#probes.includes(obligation) ? [this.#anyOf(obligation, parts)] : parts;
   }
 
-  /** A probe has one part, whose premises are false only if all its transitions are impossible. */
+  /** A probe looks for contradictory assumptions. It has one part, whose premises are that some transition occurs. */
   #anyOf(probe: Obligation, parts: readonly LivenessPart[]): LivenessPart {
     const premises = or(...parts.map((part) => and(part.premises, part.applies)));
     return { ...this.#part(probe, this.#transitions.stuttering, true, false), premises };

@@ -1,8 +1,8 @@
 /**
  * # Probes for contradictory assumptions
  *
- * Each claims that the assumptions exclude a state or step that the theorem needs. So none may be provable. A
- * contradiction that takes several steps is found only if the proof itself derives it.
+ * A *probe* is an obligation that must not be provable: it claims that a theorem's assumptions exclude a state or step
+ * that the theorem needs. A contradiction that takes several steps is found only if the proof itself derives it.
  */
 import type { Condition, Obligation, Range, Transition } from './obligation.ts';
 import { atAnyTime, bind, hostNamed, isAt, obligationOf, type Scope } from './scope.ts';
@@ -33,7 +33,7 @@ export function probesOf(scope: Scope): readonly Obligation[] {
   return [...states, ...receipts, ...fairSteps];
 }
 
-/** The obligations without the opposite of the goal. The last come first, because they are likely to need it. */
+/** The obligations without the negated goal as a premise. Reversed, because the last are likely to need it. */
 export function withoutGoal(assumed: Scope, denied: Scope): readonly Obligation[] {
   const factsOf = ({ eventually }: Scope): readonly object[] => Object.values(eventually).flat();
   const opposite = factsOf(denied).filter((fact) => !factsOf(assumed).includes(fact));

@@ -3,6 +3,7 @@
  *
  * A scope describes one behaviour, and one value for each constant. Each fact keeps the constants of its own line, so
  * that a later declaration cannot change its meaning.
+ * `rules.ts` passes a scope from line to line. A *binding* returns the constants `c` that a line can see.
  */
 import type { Fact, Lines } from '../../../refinement/framework/liveness/proof.ts';
 import type {

@@ -22,6 +22,7 @@ export interface SymbolicTransition {
   readonly before: RecordValue;
   readonly after: RecordValue;
   readonly packet?: RecordValue | undefined;
+  /** The host's own step. Absent if another host steps, or none. */
   readonly own?: Value;
   /** The `Transition` that conditions get as their argument. */
   readonly value: RecordValue;

@@ -1,9 +1,9 @@
 /**
- * # The proof by induction
+ * # The proof by induction of a system made with `defineSystem`, for one number of hosts and one choice of settings
  *
  * 1. Infer types from random behaviours, and widen them until every step keeps them.
  * 2. Prove each obligation, or find a counterexample that the real code confirms.
- * 3. Show that no number overflows, and that the checks say something.
+ * 3. Show that no number overflows, and that no check is vacuous.
  * 4. Compare the formulas with the real code.
  */
 
@@ -68,6 +68,12 @@ const DEEP_QUANTIFIERS = 3;
 const DEFAULT_LARGE_SIZE = 12;
 const MAX_ELEMENTS = 300;
 
+/** Each round makes this many attempts at a proof, and then seeks a counterexample with collections of these sizes. */
+const ROUNDS = [
+  { attempts: 2, sizes: [1, 2] },
+  { attempts: Number.POSITIVE_INFINITY, sizes: [3, 6] },
+];
+
 const solverLimit = (message: string, hint: string): Undecided => ({
   verdict: 'undecided',
   cause: 'solver',
@@ -92,10 +98,7 @@ async function decide(
   const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
   if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
     return undefined;
-  for (const [attempts, sizes] of [
-    [2, [1, 2]],
-    [undefined, [3, 6]],
-  ] as const) {
+  for (const { attempts, sizes } of ROUNDS) {
     if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, attempts))
       return undefined;
     const candidate = await search(sizes);
@@ -178,6 +181,7 @@ export async function establishTypes(
       );
     previous = text;
     let isInductive = true;
+    // `undefined` stands for the initial state.
     for (const transition of [undefined, ...subject.transitions]) {
       const obligation = hypothesis.obligation(transition);
       const result = await decide(queries, obligation, obligation.typeGoal);
@@ -251,6 +255,7 @@ async function dischargeAll(
   try {
     for (const index of obligations.keys()) {
       onProgress?.(index, obligations.length);
+      // Starts this obligation and, for each solver process but the first, four later ones.
       for (const obligation of obligations.slice(started.length, index + 4 * solver.jobs - 3)) {
         started.push(discharge(queries, obligation, implied, () => isFinished));
         started.at(-1)?.catch(() => {});

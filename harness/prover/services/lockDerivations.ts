@@ -1,4 +1,4 @@
-/** # The numbered invariants that the lock's proof implies */
+/** # For the verdict: the conditions of the lock's proof from which each numbered invariant, such as L4, follows */
 import { statementsOf } from '../../../refinement/framework/invariantTables.ts';
 import { invariants } from '../../../refinement/lock/invariants.ts';
 import {

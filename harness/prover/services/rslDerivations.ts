@@ -1,4 +1,4 @@
-/** # The numbered invariants that RSL's proof implies */
+/** # For the verdict: the conditions of RSL's proof, named by table and some words, that imply numbered invariants */
 import { invariants } from '../../../refinement/rsl/invariants.ts';
 import {
   type Derivation,

@@ -1,4 +1,4 @@
-/** # The numbered invariants that SHT's proof implies */
+/** # For the verdict: the conditions of SHT's proof, named by table and some words, that imply numbered invariants */
 import { invariants } from '../../../refinement/sht/invariants.ts';
 import { type NumberedInvariants, numbersOf, type Premise } from './numberedInvariants.ts';
 

@@ -1,4 +1,4 @@
-/** # The functions of a description, and the data that they capture */
+/** # Finds the functions of a user's system, and rejects duplicate keys and changes of the data that they capture */
 
 import type { AnyNode, ObjectExpression, Property } from 'acorn';
 import { contentsOf } from '../../simulation/mutation/contents.ts';

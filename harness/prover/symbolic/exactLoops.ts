@@ -13,6 +13,9 @@
  *
  * The elements of several items may be interleaved, as after `flatMap`. The body then runs once for each item, and these
  * runs must commute. What one of them changes is hidden from all, and all must move a number or flag in one direction.
+ * A *cell* is a variable or collection from outside the loop. `run` first runs the body to discover the cells that it
+ * changes. It then runs it on a *probe* for each, a value with hidden unknowns, from which `#result` derives the final
+ * one.
  */
 
 import { rewriting } from '../smt/rewriting.ts';
@@ -162,7 +165,7 @@ class ExactLoop {
     this.#iteration = iteration;
   }
 
-  /** Called before the body changes something that was created outside. Each discovery starts the body again. */
+  /** Called before the body changes a cell. For a new one, `throw this` makes `#runBody` start the body again. */
   willChange(cell: Cell): void {
     this.#changesWhen.push(context.path.since(this.#path));
     if (this.#cells.has(cell)) return;

@@ -1,4 +1,10 @@
-/** # Pure operations on the items of collections: order, indices, keys and equality */
+/**
+ * # Pure operations on the items of collections: order, indices, keys and equality
+ *
+ * A symbolic collection is a list of *items*. A *single* item is one element, present if its guard holds. An item with
+ * variables has one element for each of their values that satisfies the guard, so it is *unbounded*. Items come in the
+ * order of the list, except within a *group*: adjacent items with the same `order.group`, as after `sort`.
+ */
 
 import {
   add,
@@ -116,6 +122,7 @@ export const segmentsOf = (items: Items): readonly Segment[] =>
     group.some(isSingle) ? orderedGroup(group).map((item): Segment => [item]) : [group as Segment],
   );
 
+/** Whether the items come from one loop, each iteration of which yields their elements in the listed order. */
 export const areInLockstep = (group: Items): boolean =>
   group.length === 1 || group.every(({ order }) => order?.isLockstep);
 

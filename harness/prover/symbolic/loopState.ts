@@ -92,6 +92,7 @@ export class LoopState {
     this.restart();
   }
 
+  /** Abandons this run of the body. `explore` catches the throw, and runs the body again. */
   restart(): never {
     throw this;
   }

@@ -83,6 +83,7 @@ function typeOfCollection(collection: Collection, policy: TypePolicy, position: 
   if (isKeyed) return { kind, key: joinTypes(typesOf('key')), element: joinTypes(elements) };
   const upTo = kind === 'array' ? policy.boundOf(collection, position) : undefined;
   const isRecord = (type: Type): boolean => partsOf(type).every((part) => part.kind === 'record');
+  // A pair such as `[key, record]` keeps one type for each position. Other arrays have one for all elements.
   const isPair =
     kind === 'array' && isFixed(items) && items.length === 2 && !isRecord(elements[0] as Type);
   return isPair && isRecord(elements[1] as Type) && partsOf(elements[1] as Type).length > 0

@@ -1,4 +1,10 @@
-/** # A description on symbolic values. It mirrors refinement/framework/viewRefinement.ts. */
+/**
+ * # A description on symbolic values
+ *
+ * Interprets a system made with `defineSystem`, for the proof by induction: its initial state, steps, invariants and
+ * specification. A `Turn` collects the effects of one handler: the next state, packets and choices. This mirrors
+ * refinement/framework/viewRefinement.ts, which checks the same on real values.
+ */
 
 import type { AnyNode } from 'acorn';
 import {
@@ -79,7 +85,7 @@ export class SymbolicDescription implements SymbolicSystem {
   readonly #system: AnyDescription;
   readonly #configuration: AnyConfiguration;
   readonly #initialChoices: InitialChoicesByHost;
-  /** The relations that are functions, and whether each has been seen to be able to fail. */
+  /** The relations that are functions, and whether each may throw. See `findEmptyCheck`. */
   readonly #relations = new Map<object, boolean>();
   readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
 

@@ -2,6 +2,7 @@
  * # Why the last leader does not ignore a request as a duplicate for ever
  *
  * It remembers a queued request until it has executed the proposal with it, or has adopted a later snapshot.
+ * `proposal.ts` uses the two lists of lines below. `proof.ts` explains how to read them.
  */
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -38,6 +39,7 @@ const isElectedForNext = (r: Replica, c: Constants): boolean =>
 
 const NO_GAPS = ['executed without gaps', ...EXECUTION];
 
+/** Shows that the leader proposes no new batch for an operation that it has already executed. */
 export const freshOperations: Proof<Rsl> = {
   'the replicas skip no operation for which one of them has counted a quorum': {
     at: 'leader',

@@ -1,4 +1,4 @@
-/** # What the parts of the proof share */
+/** # The constants, predicates and lines that the files of RSL's proof of liveness share: start at `proof.ts` */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -73,7 +73,7 @@ export const RETRY: Cause<Rsl> = { fair: 'retries', due: (r) => r.retry.time };
 export const REQUEST: Cause<Rsl> = { assumption: 'keeps sending' };
 export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.election.epochEnd });
 
-/** Invariants of the safety proof. */
+/** For `using`: these constants cite conditions of the safety proof, each by some words of its sentence. */
 export const OWN_STATE = 'the state of the executor';
 /** The sender of a handled packet is a replica, because no configuration has the index of a stranger. */
 export const NO_STRANGERS = [OWN_STATE];

@@ -217,6 +217,7 @@ export const abstractionLoops: Annotations<History>['loops'] = {
   lastOfSameClient: (search, _, h) => hasCountedOthers(h.setting, search),
 };
 
+/** For each condition, the invariants and corollaries that its proof assumes. All are named by some of their words. */
 export const abstractionUses: Annotations<History>['uses'] = {
   'all requests were received': [],
   'all reads were received': [],

@@ -64,7 +64,7 @@ const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =
 const isAnnounced = (h: History, ballot: Ballot, before: Operation): boolean =>
   implies(before > 0, () => isDecidedBefore(h, ballot, before));
 
-/** A proposer may have used a lower ballot, or this one if it is past phase 1. In phase 2, it knows how far. */
+/** A proposer may have used a lower ballot, or its current one: in phase 0, or in phase 2 if `isBehind` its counter. */
 const mayHaveUsed = (
   { maxBallotSent1a, phase }: Proposer,
   ballot: Ballot,

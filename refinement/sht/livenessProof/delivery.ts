@@ -1,4 +1,9 @@
-/** # Why a message between hosts is delivered */
+/**
+ * # Why a message between hosts is delivered
+ *
+ * By contradiction: if the channel stalled, the sender would keep resending the next message, and a copy would arrive.
+ * Each line is a sentence with its formal claim about the host `at`: see refinement/framework/liveness/proof.ts.
+ */
 import type { Line, Proof } from '../../framework/liveness/proof.ts';
 import { peerOf } from '../definitions.ts';
 import { channelOf } from '../proof/history.ts';

@@ -1,4 +1,4 @@
-/** # Why moves finish */
+/** # Why moves finish, by contradiction: refinement/framework/liveness/proof.ts explains the lines */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { lastSent, peerOf } from '../definitions.ts';

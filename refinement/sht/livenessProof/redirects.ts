@@ -1,4 +1,10 @@
-/** # Why redirects lead to the owner of a key */
+/**
+ * # Why redirects lead to the owner of a key
+ *
+ * Suppose that the live hosts redirect a key only to each other, and none comes to own it. Then it stays in a
+ * delegation between two of them (`inFlight`). But every such delegation is adopted (`adoption`). Each line is a
+ * sentence with its formal claim about the host `at`: see refinement/framework/liveness/proof.ts.
+ */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { implies } from '../../framework/proof/facts.ts';

@@ -1,4 +1,4 @@
-/** # Why a request is answered */
+/** # Why a request is answered, by contradiction: refinement/framework/liveness/proof.ts explains the lines */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { ifDefined, implies } from '../../framework/proof/facts.ts';

@@ -71,7 +71,7 @@ export function isLogged(
   return replyWasExecuted({ src, dst, msg: { ...reply, seqno } }, state) === undefined;
 }
 
-/** Hosts send each other only delegations (S21). */
+/** A message is *true* if it agrees with the history: to a host it is a delegation (S21), and a reply is in the log. */
 const isTrue = (h: History, src: EndPoint, dst: EndPoint, msg: SingleMessage): boolean =>
   isHost(h, dst)
     ? isDelegation(h, { src, dst, seqno: msg.seqno }, msg.content)

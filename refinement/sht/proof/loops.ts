@@ -2,6 +2,7 @@
  * # Loop invariants
  *
  * For the loops of `protocol/sht` whose results matter, except those of the delegation map and of `unackedBytes`.
+ * Each is listed under its function's name, and gets that function's variables. So `h` is a host here, not the history.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
@@ -125,7 +126,7 @@ export const loops = {
       ),
     ),
 
-  /** So a chunk ends after the first key at the earliest. */
+  /** `keys` counts the entries so far. It follows that a chunk has at least its first key. */
   firstChunk: ({ keys }: { readonly keys: number }, seen: readonly unknown[]) =>
     keys === seen.length,
 

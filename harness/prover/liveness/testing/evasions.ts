@@ -1,4 +1,4 @@
-/** # Proofs of false theorems that are ill-typed, or misuse annotations */
+/** # Test cases that the prover must reject: ill-typed proofs of false theorems, and misused annotations */
 import { shtUnread } from '../../services/shtUnread.ts';
 import {
   absurd,

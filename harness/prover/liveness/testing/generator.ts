@@ -1,4 +1,4 @@
-/** # Random toys, theorems and lines of proofs. Most of the lines are false. */
+/** # Random toy protocols, theorems and mostly false lines of proofs, with which `comparison.ts` tests the rules */
 import type {
   Cause,
   Fact,

@@ -1,3 +1,5 @@
+/** # For tests: sends a subject's obligations of liveness to the solver, one at a time */
+
 import type { Part } from '../../layered/checks.ts';
 import { Discharger } from '../../layered/discharge.ts';
 import { withReading } from '../../layered/reading.ts';
