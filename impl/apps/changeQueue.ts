@@ -1,8 +1,9 @@
 /**
  * # A queue of changes, encoded as in a snapshot
  *
- * As objects, changes would live long enough for the garbage collector to move them, which makes every write 25% more
- * expensive. So they are packed into segments, which also serve as a snapshot's chunks. Each is a record of
+ * Holds the store's recent writes for `storeChanges.ts`. Each *change* has the next *revision* number. As objects,
+ * changes would live long enough for the garbage collector to move them, which makes every write 25% more expensive. So
+ * they are packed into segments, which also serve as a snapshot's chunks. Each change is a record of
  * `spec/apps/storeMessages.ts`:
  *
  *     the mark (4 bytes), the length of the rest (4), the record's type (4), the change's type (4), its revision (8),

@@ -2,8 +2,9 @@
  * # The entries of a store
  *
  * A map from keys to values that tracks how much of its byte budget is used. It is serialised as its entries in key
- * order, each encoded like the key and value of a set request. Entries in any other order are accepted too, but
- * load more slowly. A snapshot has several per chunk.
+ * order, each encoded like the key and value of a set request. Entries in any other order are accepted too, but load
+ * more slowly. A snapshot has several entries per chunk. It may also have *records*: the store's other state, such as
+ * timers, which `restore` passes to its caller.
  *
  * Entries are packed into pages: see `pagedMap.ts`. Callers see a value as a string with one character per byte.
  *

@@ -11,7 +11,7 @@ import { type EntryLimits, EntryPage, headBytesOf, indexOf } from './entryPage.t
 import type { ByteString, StoredValue } from './fields.ts';
 import { PagedSnapshot, type PageTail } from './pagedSnapshot.ts';
 
-/** A value is external unless a page can hold this many of its size. */
+/** A value is *external*, kept outside its page's buffer, unless a page can hold this many of its size. */
 const MIN_VALUES_PER_PAGE = 8;
 
 /** Ascending keys, as in a snapshot, fill this share of each page. Otherwise the next insertions would split them all. */
@@ -32,7 +32,7 @@ export class PagedMap {
   readonly #bounds: ByteString[] = [''];
   readonly #snapshots = new Set<PagedSnapshot>();
   #size = 0;
-  /** The last search, which a write usually repeats: its key, its page, and the result of `find` there. */
+  /** The last `#seek`: its key, its page, and the key's index there, or `~index` of where an absent key belongs. */
   #soughtKey: ByteString | undefined;
   #pageIndex = 0;
   #found = 0;
@@ -150,6 +150,7 @@ export class PagedMap {
     return page;
   }
 
+  /** Returns the key's page, and records the position of this *sought* key, on which the methods below work. */
   #seek(key: ByteString): EntryPage {
     if (key !== this.#soughtKey) {
       const bounds = this.#bounds;

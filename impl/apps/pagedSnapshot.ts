@@ -1,8 +1,9 @@
 /**
  * # An open snapshot of a paged map
  *
- * It reads the live pages in key order. For each key that changes before it is read, it keeps the previous value. So its
- * memory grows with the writes, whereas copying pages on write would soon copy all of them.
+ * `read` yields the entries that `pagedMap.ts` had when the snapshot began, from the live pages, in key order. The map
+ * calls `beforeChange`, which saves the old value of a key that is still unread, or a {@link Gap} if the key is new. So
+ * a snapshot's memory grows with the writes, whereas copying pages on write would soon copy all of them.
  */
 import type { Scratch } from '../framework/durable.ts';
 import { type EntryPage, encodeEntry, indexOf, type Run } from './entryPage.ts';
@@ -36,7 +37,7 @@ const isBelow = (key: ByteString, end: ByteString | undefined): boolean =>
 
 const successor = (key: ByteString): ByteString => `${key}\0`;
 
-/** The runs of the next chunk. */
+/** Collects the next chunk from *runs*: consecutive encoded entries. */
 class PendingChunk {
   readonly #maxBytes: number;
   readonly #runs: Uint8Array[] = [];

@@ -1,7 +1,8 @@
 /**
  * # The store's change log
  *
- * Implements `spec/apps/storeChanges.ts`. The changes are kept in a queue: see `changeQueue.ts`.
+ * Implements `spec/apps/storeChanges.ts`. Each write of a key is a *change* with the next *revision* number. Watchers
+ * read the changes after a revision. Beyond a budget in bytes, the oldest are *forgotten*: removed from the queue.
  *
  * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
  * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.

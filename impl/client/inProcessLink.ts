@@ -1,7 +1,8 @@
 /**
  * # A client's link to the server in the same process
  *
- * Messages go straight to the server's inbox. If the server drops queued messages, the client sees a broken connection.
+ * Replaces `serverLink.ts` when a server submits Redis commands to its own service. Messages go straight to the
+ * server's inbox. If the server drops queued messages, the client sees a broken connection.
  */
 import type { Timers } from '../framework/timers.ts';
 import type { InProcessClient } from '../network/inProcessClient.ts';
@@ -14,6 +15,7 @@ import type { ClientLink } from './serverLinks.ts';
 const REJECTED_RETRY_MS = 5000;
 
 export class InProcessLink implements ClientLink {
+  /** Why the link is down, or `undefined` while it is connected. */
   trouble: string | undefined = 'still connecting';
   greeting: ClientLink['greeting'];
   hasFailed = false;

@@ -4,11 +4,12 @@
  * The link redials with exponential back-off whenever the connection breaks. Messages in flight on a broken connection
  * are lost, and the client is notified.
  *
- * This project's servers send a hello first. The connection is reported to the client only after that, because the
- * hello states whether the client is accepted and how long its requests may be. Early releases and the original send no
- * hello, so the timeout is short.
+ * A connection passes `dial`, `opened`, `#onHello` and `#markReady`, which reports it to the client. It waits for the
+ * *hello*, the first frame of this project's servers, because the hello states whether the client is accepted and how
+ * long its requests may be. Early releases and the original send no hello, so the timeout is short.
  *
- * If the server takes signals, a connection that falls silent is replaced. It stays in use until another one is open.
+ * If the server supports *signals* (control frames such as pings), a connection that falls silent is replaced. It stays
+ * in use until another one is open.
  *
  * Messages sent in one synchronous run of the program are coalesced into a single write.
  */
@@ -141,6 +142,7 @@ export class ServerLink implements HandshakeListener {
   #opening: Pick<PendingConnection, 'fail'> | undefined;
   #dialledAt = 0;
   #cancelRedial: (() => void) | undefined;
+  /** True if the latest wait for a hello timed out. Later connections then do not wait for one. */
   #helloTimedOut = false;
   #cancelHelloTimeout = (): void => {};
   /** Counted since the last stable connection. */
@@ -167,6 +169,7 @@ export class ServerLink implements HandshakeListener {
     return this.#context.survivesBrokenHandshakes();
   }
 
+  /** Why the server is not connected, or `undefined` if it is. */
   get trouble(): string | undefined {
     return this.#connection?.isReady ? undefined : this.#lastError;
   }

@@ -1,7 +1,8 @@
 /**
  * # A client's signals on one connection
  *
- * Pings show that the connection works, and how much of its data the server has read. See `impl/network/signals.ts`.
+ * Signals are control frames (`impl/network/signals.ts`). `serverLink.ts` reports its traffic here. This class sends
+ * pings, whose pongs show that the connection works and how many bytes the server has read.
  */
 import type { Timers } from '../framework/timers.ts';
 import { ConnectionWatch } from '../network/connectionWatch.ts';
@@ -39,6 +40,7 @@ export class SignalExchange {
     });
   }
 
+  /** True if the connection works and has much unread data, so that resending would not help. */
   get holdsData(): boolean {
     return isMuch(this.#sent - this.#acknowledged) && !this.#watch.isSilent;
   }
@@ -68,5 +70,5 @@ export class SignalExchange {
   }
 }
 
-/** Resending less costs less than finding out whether it is needed. */
+/** Below this size, resending the data is cheaper than a ping to find out whether it has arrived. */
 const isMuch = (bytes: number): boolean => bytes >= largeBytes();

@@ -1,9 +1,9 @@
 /**
  * # Requests that wait to be sent
  *
- * If requests arrive faster than they are answered, a plain queue grows until each is sent just before its deadline. All
- * are then executed, and all time out. So once that has happened, the queue *sheds* those with too little time left:
- * they are never sent, and time out at their deadlines.
+ * The queue of the RSL and SHT clients. If requests arrive faster than they are answered, a plain queue grows until
+ * each is sent just before its deadline. All are then executed, and all time out. So once that has happened, the queue
+ * *sheds* those with too little time left: they are never sent, and time out at their deadlines.
  */
 import { LinkedList, type ListNode } from './linkedList.ts';
 

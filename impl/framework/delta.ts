@@ -10,7 +10,8 @@
  * - `{ without: [key, …], in: [[key, delta], …] }` changes a record or a map.
  * - `{ without: [element, …], add: [element, …] }` changes a set.
  *
- * Values, keys and elements are encoded by `json.ts`.
+ * Values, keys and elements are encoded by `json.ts`. Hosts mutate their state, so `compare` takes the earlier value as
+ * a *shadow*: an immutable record of its contents (`shadow.ts`). Recovery uses `applyDelta`.
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
@@ -80,6 +81,7 @@ export const replacement = (value: unknown): Comparison => ({
   shadow: shadowOf(value),
 });
 
+/** `from` indexes the shadows in `before`, and `to` the items of `after`, which are replaced by their shadows. */
 function diffLists(before: List, after: unknown[]): Delta | undefined {
   const nested: [number, Delta][] = [];
   const edits: Edit[] = [];

@@ -1,7 +1,8 @@
 /**
  * # Matching the keys of two versions of a collection
  *
- * Most keys keep their order, so the key after the last match is tried first. That is much faster than hashing.
+ * `delta.ts` finds here the index that each key had in the old version; the old keys that remain were removed. Most
+ * keys keep their order, so the key after the last match is tried first. That is much faster than hashing.
  */
 import { isUnchanged, type Shadow } from './shadow.ts';
 

@@ -1,9 +1,9 @@
 /**
  * # Shadows of mutable data
  *
- * A shadow records what a value contained at one time, in a form that is fast to compare with the value later. It never
- * changes, so successive shadows share their parts. A value that cannot change is its own shadow, and is compared by
- * identity. All others have a {@link Copy}.
+ * Durable hosts use shadows to find what a step has changed; see `delta.ts`. A shadow records what a value contained at
+ * one time, in a form that is fast to compare with the value later. It never changes, so successive shadows share their
+ * parts. A value that cannot change is its own shadow, and is compared by identity. All others have a {@link Copy}.
  *
  * Comparing visits every mutable part. Proxies could record writes instead, but they miss those through a reference to
  * the original object, and they break `===` and `structuredClone`.

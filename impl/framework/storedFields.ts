@@ -1,8 +1,9 @@
 /**
  * # A host's durable fields
  *
- * Compares a host's state with the state on disk and writes the difference. Each record is one {@link Delta} over all
- * fields, as JSON text. A snapshot is a sequence of such records.
+ * After each step of a `RunningHost`, compares its state with a *shadow*, an immutable record of the state on disk, and
+ * writes the difference. Each record is one {@link Delta} over all fields, as JSON text. A snapshot is a sequence of
+ * such records.
  */
 import { tooDeepError } from '../../spec/framework/kind.ts';
 import { UsageError } from '../commandLine/usageError.ts';

@@ -1,8 +1,10 @@
 /**
  * # The flow control of one connection
  *
- * If both ends take signals (`signals.ts`), this answers the peer's pings and reassembles its messages. Messages to a
- * server then pass through a send queue, and the connection is watched for silence. Otherwise all is written directly.
+ * Each `PeerConnection` writes its messages through this class, and passes it the *signals* that arrive: control frames
+ * such as pings (`signals.ts`). If both ends support those, it answers pings and reassembles split messages. Messages
+ * to a server then pass through a send queue, and the connection is watched for silence. Otherwise all is written
+ * directly.
  */
 import { systemTimers } from '../framework/timers.ts';
 import { ConnectionWatch, PING_TIMEOUT_MS } from './connectionWatch.ts';

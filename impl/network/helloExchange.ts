@@ -1,8 +1,11 @@
 /**
  * # Building a server's hellos and checking those of other servers
  *
- * All servers of a service must run with the same parameters, except for timeouts and the like. A server with different ones is rejected. A server that
- * sends no hello, like the original's, is accepted. Both cases are logged.
+ * A *hello* announces a program's parameters and capabilities on a connection (`hello.ts`). `peer.ts` sends what
+ * `helloFor` returns, and passes incoming hellos to `checkHello` or `checkClientHello`.
+ *
+ * All servers of a service must run with the same parameters, except for timeouts and the like. A server with different
+ * ones is rejected. A server that sends no hello, like the original's, is accepted. Both cases are logged.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
@@ -68,6 +71,7 @@ export class HelloExchange {
   readonly #log: RateLimitedLog;
   readonly #limits: TransportLimits;
   readonly #known: KnownService;
+  /** The ids of the servers' data folders, which reveal a server that has lost its data. */
   #stores: PeerStores | undefined;
   /** Store ids received before this server opened its own store. Peers do not send them again. */
   readonly #pendingStoreIds = new Map<EndPoint, StoreIds>();

@@ -1,15 +1,16 @@
 /**
  * # Inboxes
  *
- * Received frames wait for the host in one queue per peer. Peers are served round-robin, however many connections each
- * has, so a peer that floods delays only itself. Frames of one connection stay in order. There is no order between
- * connections.
+ * Connections `put` received frames into one queue per peer, and the host takes them with `receive`. An *inbox* counts
+ * one connection's share of that queue. Peers are served round-robin, however many connections each has, so a peer that
+ * floods delays only itself. Frames of one connection stay in order. There is no order between connections.
  *
  * The host can pause a peer (*hold* it). The peer's inboxes then fill up and its connections are no longer read, so TCP
  * slows it down. A client is also held while its long message is sent ahead to other servers.
  *
- * While the host has more requests than its links carry soon, clients with much queued data wait in line for their turns.
- * Other clients pass them, so a short request waits behind a bounded amount of bulk, however many clients write it.
+ * The host is *congested* while it has more requests than it can soon send to other servers. Clients with much queued
+ * data are then *throttled*: held, and released one at a time. Other clients pass them, so a short request waits behind
+ * a bounded amount of bulk, however many clients write it.
  *
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
  * the largest first.

@@ -54,6 +54,7 @@ class LongMessage implements Transfer {
     this.#onEnd = onEnd;
   }
 
+  /** True once the enclosing message is known. It may not have been sent yet. */
   get isComplete(): boolean {
     return this.#message !== undefined;
   }
@@ -145,7 +146,7 @@ export class LongSender {
     return this.#messages.some((ahead) => ahead.isBodyOf(message));
   }
 
-  /** Calls `onEnd` when the message has arrived or is abandoned. */
+  /** Queues a message ahead of queued bodies without one. Calls `onEnd` when it has arrived or is abandoned. */
   send(message: Uint8Array, onEnd?: () => void): void {
     const transfer = this.#messages.find((ahead) => ahead.isBodyOf(message)) ?? this.#add(message);
     transfer.complete(message, onEnd);

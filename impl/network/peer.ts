@@ -1,12 +1,13 @@
 /**
  * # A peer
  *
- * Manages the connections and outgoing messages for one end point. Messages are queued until a flush, then written
- * together to the newest connection, whichever side opened it. If a server has no connection, it is dialled while the
- * messages wait. A message is dropped after three failed attempts.
+ * Manages the connections and outgoing messages for one server or client in `peerTable.ts`. `send` queues messages, and
+ * `flush` writes them together to the newest connection, whichever side opened it. If a server has no connection, it is
+ * dialled while the messages wait. A message is dropped after three failed attempts.
  *
- * A server that runs with different parameters is rejected. It is still dialled occasionally, but is sent no messages
- * until its hello has the right parameters.
+ * `attach` adds a connection, which reports its events through the methods of {@link ConnectionListener}. `greeted`
+ * checks the peer's *hello*, its announcement of parameters and capabilities. A server with different parameters is
+ * rejected. It is still dialled occasionally, but is sent no messages until its hello has the right parameters.
  *
  * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, queues are bounded, and a connection that appears
  * stalled is replaced.
@@ -50,6 +51,7 @@ export interface PeerContext {
   /** If absent, no hellos are sent and incoming ones are ignored. */
   readonly greeter: HelloExchange | undefined;
   readonly serverClients?: ServerClients;
+  /** Rejects clients and filters their messages. Only a store has one. */
   readonly gate?: Gate | undefined;
   /** True if this server was removed from the service, so silence from the others is expected. */
   readonly isRemoved: boolean;

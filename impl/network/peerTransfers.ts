@@ -1,8 +1,8 @@
 /**
  * # Chunked transfers to and from one server
  *
- * Incrementally serialised messages, one at a time, and long messages. See `impl/framework/chunkedTransfer.ts` and
- * `longMessage.ts`.
+ * `peer.ts` sends and receives two kinds of messages in chunks. A *chunked* message, such as a snapshot, is serialised
+ * while it is sent (`impl/framework/chunkedTransfer.ts`). A *long* one is already in memory (`longMessage.ts`).
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { isLong } from '../framework/allocate.ts';
@@ -87,6 +87,7 @@ export class PeerTransfers implements LongMessages {
     return this.#longSender.sendAhead(bytes, onDelivered);
   }
 
+  /** A frame names only its transfer, so both senders see it. Each ignores the frames of other transfers. */
   onChunk(connection: PeerConnection, chunk: ChunkFrame): void {
     this.#chunkSender.onReply(chunk);
     this.#longSender.onReply(chunk);

@@ -5,8 +5,9 @@
  * to any server, which forwards them to the leader in batches, and replies return along the same route. To the hosts
  * this is ordinary network behaviour: a client's packet reaches two of them, one by a longer path.
  *
- * The leader's server remembers through which server each client's latest request arrived. A client that sends directly
- * is answered directly.
+ * A request passes `forward` and `flush` on the client's server, and `onFrame` on the leader's. Its reply passes
+ * `reply` and `flush` there, and `onFrame` on the client's server. The leader's server remembers each client's *route*:
+ * the server through which its latest request arrived. A client that sends directly is answered directly.
  *
  * The leader must receive a client's requests in order. When the connection to the leader changes, some may have been
  * lost, so the client is disconnected and resends them all. When that connection is full, reading from clients pauses,
@@ -45,6 +46,7 @@ interface RelayPeer {
   readonly server: ServerIdentity | undefined;
   readonly queued: number;
   readonly relayConnection: PeerConnection | undefined;
+  /** `wanted`: the client has opted in. `begun`: it has also sent requests, so a change of leader disconnects it. */
   relaying: 'wanted' | 'begun' | undefined;
   send(bytes: Uint8Array): boolean;
   flush(): void;
@@ -63,6 +65,7 @@ const NO_BACKPRESSURE = { drained() {}, overdrawn() {} };
 export class Relay {
   /** Provides the current leader. */
   host: Pick<Host, 'leader' | 'isForLeader'> = {};
+  /** The server's filter for client messages. Relayed ones have passed another server's, so it is only notified. */
   gate: Pick<Gate, 'noteRelayed'> | undefined;
   readonly #context: RelayContext;
   readonly #peers: ReadonlyMap<EndPoint, RelayPeer>;
@@ -91,7 +94,11 @@ export class Relay {
 
   /**
    * Forwards a client's messages to the leader. Returns the ones that the local host must also receive, so that it
-   * notices requests that stay unanswered.
+   * notices requests that stay unanswered. Without a connection to a leader, as on the leader itself, returns all.
+   *
+   * Drops the messages and disconnects the client, which then resends, if its earlier requests may be lost because the
+   * connection to the leader has just changed, or if the outbox has grown to four times its limit although clients are
+   * paused.
    */
   forward(
     client: RelayPeer,
@@ -201,6 +208,7 @@ export class Relay {
     return outbox;
   }
 
+  /** Queues a relayed request for the host. Drops it if no leader is known, or the client has too much queued. */
   #receive(client: EndPoint, server: EndPoint, bytes: Uint8Array): void {
     if (this.host.leader === undefined) return;
     const { inboxes, counters, limits } = this.#context;
@@ -250,6 +258,7 @@ const FRAME_BYTES = new Limit(256 * 1024, {
   goal: 'a relay frame is full',
 });
 
+/** The relayed requests and replies that wait for one server. */
 export class RelayOutbox {
   #messages: RelayedMessage[] = [];
   #cost = 0;

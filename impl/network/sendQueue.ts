@@ -2,6 +2,8 @@
  * # The send queue of a connection between servers
  *
  * Holds what does not fit into the send window (`sendWindow.ts`), so that urgent messages wait behind little data.
+ * `push` queues messages, and `#write` writes what fits. The peer acknowledges bytes by answering pings, so `onPong`
+ * writes more.
  *
  * - *Urgent* messages are written at once.
  * - *Ordered* messages are written in order, in parts if they are longer than the window allows. One that is sent as a
@@ -40,6 +42,7 @@ export interface LongMessages {
 
 interface Entry {
   readonly message: Uint8Array;
+  /** Equal for a message and its retransmissions. Short messages have none, and are never dropped as copies. */
   readonly identity: string | undefined;
   /** The bytes of the message that are written. */
   offset: number;

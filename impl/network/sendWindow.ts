@@ -50,7 +50,7 @@ export class SendWindow {
   #size = MIN_WINDOW_BYTES.value;
   /** True until a full window has first exceeded the targeted delay. */
   #isStarting = true;
-  /** Since when all pongs have exceeded it. */
+  /** Since when all round trips have exceeded the targeted delay. */
   #lateSince: number | undefined;
   #written = 0;
   #acknowledged = 0;
@@ -100,7 +100,7 @@ export class SendWindow {
     this.#written += bytes;
   }
 
-  /** Call before the size matters. */
+  /** Resets an idle window to its minimum. Call it before reading the size. */
   restartIfIdle(now: number): void {
     if (now - this.#usedAt <= IDLE_MS) return;
     this.#size = MIN_WINDOW_BYTES.value;
@@ -149,6 +149,7 @@ export class SendWindow {
     return this.#isStarting && isLong && roundTripMs - minMs < FAST_START.maxDelayShare * minMs;
   }
 
+  /** Resizes the window. It may shrink if the ping's round trip exceeded the target, and otherwise may grow. */
   #adapt({ inFlight, sentAt }: Ping, now: number): void {
     const roundTripMs = now - sentAt;
     const { value: minBytes } = MIN_WINDOW_BYTES;

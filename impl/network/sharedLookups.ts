@@ -96,6 +96,7 @@ export class SharedLookups {
     if (next !== undefined) this.#start(next);
   }
 
+  /** Returns the queued name to look up now. A new name may join one slow look-up, unless another name is dead. */
   #next(): Name | undefined {
     const queued = [...this.#queued];
     if (!this.isPending) return queued.find((name) => !isSlow(name)) ?? queued[0];

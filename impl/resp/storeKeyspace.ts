@@ -29,7 +29,7 @@ import { ErrorReply } from './replies.ts';
 export interface StoreClients {
   /** For read-only requests. */
   readonly reader: RslClient;
-  /** For writes, while they have no request in flight. */
+  /** A write prefers one of these clients that has no request in flight. */
   readonly singles: readonly RslClient[];
   /** For all other writes. */
   readonly writer: RslClient;

@@ -1,9 +1,11 @@
 /**
  * # Catching up from the log
  *
- * Keeps the executed batches that another member may lack, and sends them instead of a snapshot. A lagging replica
- * requests the next ones as soon as it has executed the last. One without a link to the leader follows a neighbour's log.
- * A replica also fetches if it has lost a proposal while later ones keep arriving, and if it lags too far to forward.
+ * Keeps the *decisions* (executed batches) that another member may lack, and sends them instead of a snapshot. A
+ * lagging replica requests the next ones as soon as it has executed the last. One without a link to the leader follows
+ * the log of a *neighbour*, a member to which its link works. A replica also fetches if it has lost a proposal while
+ * later ones keep arriving, and if it lags too far to forward requests. At `fetchTime` it runs `requestDecisions`; the
+ * source answers in `supplyDecisions`, and `receiveDecisions` queues the result for the executor.
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -300,7 +302,7 @@ function lagsTooFarToForward(r: CatchUpContext): boolean {
   );
 }
 
-/** Polls in each heartbeat period. */
+/** How often per heartbeat period a replica polls a neighbour that is not known to be ahead. */
 const POLLS_PER_PERIOD = 4;
 
 export function requestDecisions(r: CatchUpContext, io: Io, now: number): string {

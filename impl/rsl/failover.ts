@@ -1,8 +1,9 @@
 /**
  * # Failover
  *
- * Turns the failure detector's output into suspicions and the choice of the next leader. `protocol/rsl/failover.ts`
- * has the rules, and explains why they keep the service available.
+ * Turns the failure detector's output into suspicions and the choice of the next leader. `protocol/rsl/failover.ts` has
+ * the rules, and explains why they keep the service available. A *view* is a ballot, whose proposer leads. `replica.ts`
+ * tests each guard (`mayChangeView`) and runs its action (`changeView`), which returns the name of the protocol's step.
  */
 import type { FlowControl, Io } from '../framework/io.ts';
 import { isBelow, isSame } from './ballot.ts';
@@ -37,8 +38,9 @@ export function isQuorumConnected(
 }
 
 /**
- * A replica that restarts without its members may enter the view of one that never joined, which no link reports. A
- * replica that lags cannot tell. It would depose each new member, and the changes of view would delay its retries for ever.
+ * True if `replica` was never a member. A replica that restarts without its members may enter a view with such a
+ * leader, whose failure no link reports. Always false while this replica lags: it would otherwise depose each new
+ * member, and the changes of view would delay its retries for ever.
  */
 const hasNeverJoined = (
   { membership, acceptor, executor }: FailoverContext,

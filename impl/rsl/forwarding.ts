@@ -27,7 +27,7 @@ export class Forwarding {
   readonly forwarded = new Map<EndPoint, number>();
   /** True while requests are pending that came from a replica without a link to the leader. */
   isRelaying = false;
-  /** The running time until which requests are forwarded at once, because bulk data was. */
+  /** After bulk data was forwarded, further requests are forwarded at once until this time, by `links.now`. */
   streamsUntil = Number.NEGATIVE_INFINITY;
   /** True if the oldest request has waited too long. */
   isDue = false;
@@ -73,7 +73,7 @@ export function nextHop({ constants, election, links, membership }: ElectionCont
   return undefined;
 }
 
-/** Checks how long the oldest request has waited. Call it after each update of the links. */
+/** Sets `isDue` and `isBlocked` from the oldest request's wait. Call it after each update of the links. */
 export function updateForwarding(r: ForwardingContext): void {
   const { forwarding: state, election, links, constants } = r;
   const { oldest } = election.waiting;
@@ -134,6 +134,7 @@ export function onForwarded(
   if (links.linksOf(from)?.has(election.view.proposer) === false) forwarding.isRelaying = true;
 }
 
+/** The guard of `forwardPending`: requests are overdue, have a new next hop, or are new and need not wait. */
 export function mayForward(r: ForwardingContext): boolean {
   const { forwarding: state, election, links } = r;
   const { waiting } = election;

@@ -90,7 +90,7 @@ function encodeSavedState(
   return [LOCAL_MARKER, header, count, ...body];
 }
 
-/** The progress of a packet that the replica sends to itself in order to have a record written. */
+/** The replica has a record written by sending itself a packet, which is `logged` once it has arrived. */
 export type BackgroundWrite = 'unsent' | 'sent' | 'logged';
 
 /** A checkpoint that has begun and is not on disk yet. */

@@ -1,14 +1,15 @@
 /**
  * # Lag
  *
- * A replica *has caught up* if it reaches, within a timeout, what the most advanced one had executed. Lag is measured in
- * time because operations differ in size: one of them may take longer to fetch than a thousand others. And under load
- * every follower is a few operations behind, which does not count.
+ * A replica *has caught up* if it reaches, within a timeout, what the most advanced one had executed. Lag is measured
+ * in time because operations differ in size: one of them may take longer to fetch than a thousand others. And under
+ * load every follower is a few operations behind, which does not count. Readiness and the choice of the next leader
+ * depend on lag.
  */
 export class Lag {
-  /** True until the first goal is reached. */
+  /** True until the replica has caught up, and again whenever it misses a goal's timeout. */
   isBehind = true;
-  /** The operation to reach, and the running time at which it was set. */
+  /** The operation to reach: where the most advanced replica was at `#goalSetAt`. */
   #goal: number | undefined;
   #goalSetAt = 0;
 

@@ -1,8 +1,9 @@
 /**
  * # Readiness
  *
- * A replica is ready if it would answer a request, has caught up, and votes: another one may then be stopped. That, and
- * the time since its last progress, are as of the last update of the links, at most an idle heartbeat interval ago.
+ * The replica's part of `/readyz`. A replica is ready if it would answer a request, has caught up, and votes: another
+ * one may then be stopped. `updateReadiness` runs with the failure detector (`links.ts`), so it last ran at most an
+ * idle heartbeat interval ago.
  */
 import { isSame } from './ballot.ts';
 import { isLeading } from './election.ts';

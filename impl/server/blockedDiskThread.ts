@@ -1,4 +1,9 @@
-/** # The thread of `blockedDiskWatch.ts` */
+/**
+ * # The thread of `blockedDiskWatch.ts`
+ *
+ * Warns when a synchronous disk call blocks the main thread. `currentCall` is shared memory that identifies the call in
+ * progress, or is 0. A tick lasts a second.
+ */
 import { writeSync } from 'node:fs';
 import { workerData } from 'node:worker_threads';
 import { formatLogLine } from '../commandLine/logLine.ts';

@@ -91,11 +91,14 @@ export class ShtHost implements DurableHost, ShtHostState {
   readonly table = new Table();
   peers = new Map<EndPoint, Peer>();
   readonly answers = new ClientAnswers();
+  /** Sequence numbers up to this one belong to forgotten clients; see `forgetting.ts`. */
   forgotten = 0;
   received: PendingMessage | undefined = undefined;
+  /** The pending *shard commands*, each of which moves a range of keys to another host. Oldest first. */
   orders: readonly ShardCommand[] = [];
   numDelegations = 1;
   resentAt = 0;
+  /** The first unacknowledged sequence number of each host at `resentAt`. */
   noted: ReadonlyMap<EndPoint, number> = new Map();
   readonly declinedOrders = new WeakSet<Uint8Array>();
   /** The peers of the snapshot that is being saved. */
@@ -325,6 +328,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     this.observer.turnedAway?.(client);
   }
 
+  /** True if a sequence number is left for another message to this peer. */
   mayTell(id: EndPoint): boolean {
     const { lastSent } = this.peers.get(id) ?? this.stranger(id);
     return lastSent < this.constants.parameters.maxSeqno;

@@ -2,7 +2,9 @@
  * # The durable store of a host
  *
  * Implements a host's {@link Storage} on a disk: write-ahead logs, and periodic snapshots that replace the records
- * before them. It is opened at each start, and `recover` restores the host's state.
+ * before them. It is opened at each start, and `recover` restores the host's state. Records are flushed in numbered
+ * *batches*, by `append` or by the blocking `write`. A snapshot passes `save`, `writeSnapshot` and `#installSnapshot`,
+ * which enters it in the *manifest*, the list of current files.
  *
  * A snapshot is due when the logs are longer than both `longLogBytes` and the last snapshot. Short requests take longer to
  * replay than their bytes suggest, so each counts as some more. The logs that a snapshot replaces are deleted, so a
@@ -114,7 +116,7 @@ export class DurableStore implements Storage {
   /** How many bytes of the log a request counts as. */
   #bytesPerRequest = 0;
   #failure: Error | undefined;
-  /** Maintained by the writer of batches. */
+  /** True if the host has received every logged packet. Maintained by `writeAhead.ts`. */
   isQuiet = true;
   /** Called when there is snapshot data to write. */
   onWork: () => void = () => {};

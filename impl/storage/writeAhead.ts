@@ -3,7 +3,8 @@
  *
  * Holds each packet until its record is on disk. One flush commits all packets that arrived during the previous one;
  * packets without a record pass immediately. A batch is written only after the host has received all of the previous
- * one. The store is therefore quiet between batches, even under load.
+ * one. So even under load, the store is *quiet* between batches: the host has received every logged packet, and may
+ * start a snapshot.
  *
  * A long packet, such as a snapshot, does not block the others: each batch carries one part of its record. The store is
  * not quiet until all parts are written. The long record of a short packet is never overtaken, because the host has

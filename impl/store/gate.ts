@@ -2,7 +2,8 @@
  * # Access control for a store
  *
  * The store trusts its log, so servers must keep clients from submitting privileged requests. If a client sends a tick,
- * an upgrade or a request on behalf of a user, it is replaced by an invalid request.
+ * an upgrade or a request on behalf of a user, it is replaced by an invalid request. The transport calls this *gate*
+ * for each client's hello (`objectionTo`) and messages (`pass`). Long polls go to the watchers instead of the host.
  *
  * In a service with users, a client proves possession of a key in its hello. Each request of a user is logged as
  * `as(key, request)`, and the store checks the rights. So a server rejects a key only if it knows the current users.
@@ -123,6 +124,7 @@ export class StoreGate implements Gate {
     return this.#transport.service.servers.some(({ endPoint }) => endPoint === key);
   }
 
+  /** Refreshes the store's time before a request that goes through the log. Direct messages come here, too. */
   noteRelayed(message: Uint8Array): void {
     if (message[CASE_OFFSET] !== READ_CASE) this.#beforeWrite();
   }

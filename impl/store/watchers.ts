@@ -1,14 +1,17 @@
 /**
  * # Watchers
  *
- * A server holds a poll until its store has a matching change, or the poll times out. It then sends the store's reply
- * to that read. If the poll allows a stream and the reply is short, the server holds the next poll at once. After a
- * stream, a watcher polls again only when its reader has consumed the changes, so little accumulates for a slow reader.
+ * A *poll* is a client's read of the changes after a revision. A server holds it until its store has a matching change,
+ * or the poll times out. It then sends the store's reply to that read. If the poll allows a stream and the reply is
+ * short, the server holds the next poll at once. After a stream, a watcher polls again only when its reader has
+ * consumed the changes, so little accumulates for a slow reader.
  *
- * A waiter for a lock polls for its turn. A change of the lock's key wakes it only if it has left the queue.
+ * `add` makes a poll *due*. `#answer` replies to each due poll or *parks* it, until `#wake` or its deadline makes it
+ * due again. A waiter for a lock polls for its turn, with the *ticket* that identifies it in the lock's queue. A change
+ * of the lock's key wakes it only if it has left the queue.
  *
- * A poll can skip forgotten changes of other keys. An ordinary read cannot, because replicas would answer it
- * differently.
+ * A poll can skip changes of other keys that the store has *forgotten* (dropped from its bounded change log). An
+ * ordinary read cannot, because replicas would answer it differently.
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';

@@ -5,8 +5,9 @@
  * reply. Calls that arrive meanwhile wait, and are then merged into the next request. Requests that only read may overlap,
  * because they can be repeated.
  *
- * The calls of one request are a *group*. Each keeps its deadline and its signal. A request that was sent cannot be
- * changed, so it is abandoned only with its last call.
+ * The calls of one request are a *group*: `submit` queues them, `#startGroup` merges and sends them, and `#onReply`
+ * splits the reply. Each call keeps its deadline and its signal. A request that was sent cannot be changed, so it is
+ * abandoned only with its last call.
  */
 
 import type { ListNode } from '../../client/linkedList.ts';
@@ -231,6 +232,7 @@ export class MergingQueue {
     return calls;
   }
 
+  /** A numeric `reply` is the length of an unavailable one. Calls that the service left out are queued again. */
   #onReply(group: Group, reply: Uint8Array | number): void {
     const { calls, merged, request } = group;
     const mayRepeat = calls.every(

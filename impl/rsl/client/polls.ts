@@ -1,7 +1,9 @@
 /**
  * # A client's long polls
  *
- * Polls bypass the session. Each is sent once, to one server, which may hold it for a while.
+ * A *poll* is a read that a store's server holds until there is a change. Watches and locks use them. Each is sent
+ * once, to one server, without the session's retries. In a *stream*, one poll gets several replies, with consecutive
+ * ids.
  *
  * Polls are sent from a timer, so that replies that have already arrived are delivered first, and the polls for one
  * server share a write.

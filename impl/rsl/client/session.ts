@@ -1,10 +1,11 @@
 /**
  * # A session
  *
- * Numbers, sends and resends one client's requests. Many may be in flight, and each server receives them in
- * sequence-number order. After a change of server, a reconnect or a timeout, the session first resends all unanswered
- * requests, in order. So a server never sees a request before the earlier ones that are still open. This matters
- * because a server that has executed a request skips lower numbers as settled.
+ * Numbers (`#admit`), sends (`#route`, `#pump`) and resends (`#wake`) the requests of one `RslClient`. They go to the
+ * *guess*, the presumed leader, or to all members if there is none. Many may be in flight, and each server receives
+ * them in sequence-number order. After a change of server, a reconnect or a timeout, the session first resends all
+ * unanswered requests, in order. So a server never sees a request before the earlier ones that are still open. This
+ * matters because a server that has executed a request skips lower numbers as settled.
  *
  * The invariant holds by construction. Each connection has a cursor, below which all unanswered requests have been sent
  * over it. The cursor only advances, or rewinds to the oldest unanswered request.

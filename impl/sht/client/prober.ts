@@ -1,8 +1,10 @@
 /**
  * # Probing one host
  *
- * Tracks whether a host responds and which keys it has recently claimed, and queries it for the owners of keys. At most
- * one probe is outstanding, so probes neither pile up at a dead host nor crowd out the calls to a healthy one.
+ * Tracks for `router.ts` whether a host responds, and which keys it has recently *claimed*: reported as its own. A
+ * *probe* queries it for the owners of keys. That is a request for its *status*, which lists ranges with their owners,
+ * or a get if the host is not known to report one. At most one probe is outstanding, so probes neither pile up at a
+ * dead host nor crowd out the calls to a healthy one.
  */
 import { Probe } from '../../framework/probes.ts';
 import type { ShtCall } from './call.ts';

@@ -1,7 +1,8 @@
 /**
  * # Merging requests to a store
  *
- * Two requests of the store can contain others:
+ * `impl/rsl/client/callMerging.ts` sends concurrent calls as one request: it calls `add` for each, then `encode`, and
+ * `split` on the reply. Two requests of the store are *containers* for others:
  *
  * - A `batch` executes each on its own, so that one may fail. It also takes conditional transactions.
  * - A `transaction` takes only plain operations, and has no effect if one fails. But it can bypass the log, and the first
@@ -68,8 +69,9 @@ interface Elements {
   readonly reply?: 'batched' | 'committed';
 }
 
+/** One call's request, in the form for each container. `transaction` is undefined if only a batch can hold it. */
 interface Part {
-  /** The beginning of an enclosing `as`, or nothing. */
+  /** The header of the enclosing `as` request, which names the user. Empty without one. */
   readonly prefix: Uint8Array;
   readonly reads: boolean;
   readonly batch: Elements;

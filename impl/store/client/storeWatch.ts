@@ -5,7 +5,8 @@
  * one server, which answers when there is a change, and then streams further ones. If a poll fails, the watcher falls
  * back to an ordinary read, which also finds the leader.
  *
- * A rollback invalidates revisions, so each revision is paired with the rollback count at which it was seen.
+ * A *rollback* puts the servers back to earlier data. It invalidates revisions, so each revision is paired with the
+ * rollback count at which it was seen.
  */
 import type { Text } from '../../apps/messages.ts';
 import {
