@@ -54,3 +54,17 @@ test('only a request has a sequence number', () => {
     [7, undefined],
   );
 });
+
+test.for([Uint8Array.of(1), 100])(
+  'a snapshot with the cached reply %s is sent once, in the background',
+  (reply) => {
+    const message = marshal({
+      type: 'appStateSupply',
+      ballot: { seqno: 1, proposer: 0 },
+      operation: 1,
+      app: Uint8Array.of(),
+      replyCache: [['ab', { seqno: 1, reply }]],
+    });
+    expect([priorityOf(message), identityOf(message)]).toEqual(['background', 'snapshot']);
+  },
+);

@@ -22,6 +22,7 @@ const PRIORITIES: Readonly<Partial<Record<WireType, Priority>>> = {
   appStateRequest: 'urgent',
   // A replica can vote while it catches up.
   decisions: 'background',
+  supplyWithWholeReplies: 'background',
   supplyWithReplies: 'background',
   supplyWithMembers: 'background',
 };
@@ -55,6 +56,7 @@ export function identityOf(message: Uint8Array): string | undefined {
       const clientBytes = u64.read({ bytes: message, at: FIELDS_OFFSET }) ?? 0;
       return `request ${hex(message, FIELDS_OFFSET + NUMBER, clientBytes + NUMBER)}`;
     }
+    case 'supplyWithWholeReplies':
     case 'supplyWithReplies':
     case 'supplyWithMembers':
       return 'snapshot';
