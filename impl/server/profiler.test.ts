@@ -74,3 +74,11 @@ describe('ProfiledHost', () => {
     expect(lines[2]).toMatch(/^Aggregate decide: \d/);
   });
 });
+
+test('a profiled host is scheduled like the host itself', () => {
+  const host = new ProfiledHost(
+    { isPatient: true, expectsMore: () => true },
+    new Profiler(() => {}),
+  );
+  expect([host.isPatient, host.expectsMore()]).toEqual([true, true]);
+});

@@ -92,6 +92,14 @@ export class ProfiledHost implements Host {
     return this.#host.nextDeadline();
   }
 
+  get isPatient(): boolean {
+    return this.#host.isPatient === true;
+  }
+
+  expectsMore(): boolean {
+    return this.#host.expectsMore?.() === true;
+  }
+
   leave(io: Io): string {
     return this.#host.leave?.(io) ?? 'idle';
   }
