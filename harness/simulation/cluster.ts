@@ -244,7 +244,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   create(host: number, storage: Storage): Impl & DurableHost {
-    const flow = new SimulatedFlow(undefined, this.steadyDelays !== undefined);
+    const flow = new SimulatedFlow(this.#service.stopEveryMs, this.steadyDelays !== undefined);
     this.flows[host] = flow;
     return this.#createDurable(host, flow, storage);
   }

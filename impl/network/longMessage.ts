@@ -86,7 +86,7 @@ class LongMessage implements Transfer {
       return { kind: 'begin', parts: [encodeU64(length)] };
     }
     if (this.#offset < length) {
-      FRAME_PAYLOAD_BYTES.hitIf(this.#offset > 0);
+      FRAME_PAYLOAD_BYTES.hitIf(this.#offset > HEADER_RESERVE);
       const chunk = this.body.subarray(this.#offset, this.#offset + FRAME_PAYLOAD_BYTES.value);
       this.#offset += chunk.length;
       return { kind: 'chunk', parts: [chunk] };

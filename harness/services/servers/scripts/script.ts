@@ -122,7 +122,7 @@ export const isBug = (error: unknown): boolean =>
   [UnexpectedError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type)
   || Object(error).name === 'UnexpectedReplyError';
 
-/** Sleeps until the given simulated time. Faults never affect the clocks of scripts. */
+/** Sleeps until this time on the script's clock. */
 export const sleepUntil = (time: number): Promise<void> =>
   sleep(Math.max(0, time - performance.now()));
 
