@@ -22,7 +22,10 @@ const FOR_REAL_LIMITS: readonly Bulk[] = [
   { keys: 20, lengths: [0, 8, 8, 8, 5_000, 20_000, 70_000, 300_000] },
 ];
 
-/** A Redis port gives up on a half-closed connection after this many packet delays without a reply. A pipe takes longer. */
+/**
+ * A Redis port drops a half-closed connection after this many packet delays without a reply. The bulk client's last
+ * pipeline may take longer in all, so it fails unless each reply restarts that timeout.
+ */
 const WITHDRAWAL_PACKETS = 30;
 
 /** Without faults, the first keys are stored by then. */
@@ -40,7 +43,7 @@ export function withBulkData(
 ): ServerScenario {
   const { limits = {}, ...rest } = base.setup;
   const withdrawalMs = WITHDRAWAL_PACKETS * base.latency;
-  // Without `limits`, hosts have no twins. Those and traces would copy all data many times.
+  // Large data omits traces, and the field `limits`, with which hosts are copied and compared every few steps.
   const setup =
     Object.keys(limits).length > 0
       ? { ...base.setup, limits: { ...limits, withdrawalMs }, bulk: FOR_SMALL_LIMITS }
@@ -57,6 +60,7 @@ export function withBulkData(
   const calls = base.calls.map((call) =>
     call.client === OPERATOR ? { ...call, at: Math.max(call.at, FILLED_MS) } : call,
   );
+  // Further faults wait for the packets of the fills and drains.
   const aims = { kinds, from: 1, until, count: hasAimedFaults(base) ? 2 : 0 };
   const faults = [
     ...base.faults,

@@ -1,4 +1,8 @@
-/** # Runs behaviours of one campaign under V8's coverage. It is a thread's main module, so coverage precedes all imports of `impl/`. */
+/**
+ * # Runs behaviours of one campaign under V8's coverage
+ *
+ * This is a thread's main module. It starts the coverage before it imports the campaigns, and with them `impl/`.
+ */
 import { readFileSync } from 'node:fs';
 import { Session } from 'node:inspector/promises';
 import { fileURLToPath } from 'node:url';
@@ -55,9 +59,9 @@ async function enteredInThisThread(): Promise<readonly string[]> {
 
 function enteredInWorld(): readonly string[] {
   const { coverage } = runBlocking(callWorld({ cover: true }, EMPTY_WORLD, undefined));
-  return Object.entries(coverage?.functions ?? {}).flatMap(([place, count]) => {
-    const [, line, name = ''] = /:(\d+):\d+ (.*)/.exec(place) ?? [];
-    return count > 0 ? keyOf(FILE.exec(place)?.[1] ?? '', Number(line), name) : [];
+  return Object.entries(coverage?.functions ?? {}).flatMap(([location, count]) => {
+    const [, line, name = ''] = /:(\d+):\d+ (.*)/.exec(location) ?? [];
+    return count > 0 ? keyOf(FILE.exec(location)?.[1] ?? '', Number(line), name) : [];
   });
 }
 

@@ -2,7 +2,7 @@
  * # The bulk client
  *
  * It fills and drains keys that no other client writes, so it knows their values without a history. It makes many calls
- * at once, as the callers of a shared client do, and gives up on some.
+ * at once, as the callers of a shared client do, and cancels some.
  */
 
 import type { SubmitOptions } from '../../../../impl/client/caller.ts';
@@ -31,7 +31,7 @@ import { Suspension } from './suspension.ts';
 
 type Value = string | undefined;
 
-/** Impatient callers all give up soon, as in an overload. Of careless ones, a few do, and a few make invalid calls. */
+/** Impatient callers all cancel soon, as in an overload. Of careless ones, a few do, and a few make invalid calls. */
 const CALLERS = ['patient', 'patient', 'careless', 'careless', 'impatient'] as const;
 type Callers = (typeof CALLERS)[number];
 
@@ -40,7 +40,7 @@ const BURSTS = 3;
 
 const PIPED_READS = 40;
 
-/** A caller that gives up does so within this many packet delays. */
+/** A caller that cancels does so within this many packet delays. */
 const TIMEOUT_PACKETS = 10;
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
@@ -174,9 +174,9 @@ class BulkClient {
         // The store rejects this call. That must not affect the others.
         if (callers === 'careless' && randomBelow(8) === 0)
           connection.store?.execute({ type: 'expire', key: request.key, ttl: 0 }).catch(() => {});
-        const givesUp = callers === 'impatient' || (callers === 'careless' && randomBelow(8) === 0);
+        const cancels = callers === 'impatient' || (callers === 'careless' && randomBelow(8) === 0);
         return connection
-          .execute(request, givesUp ? this.#randomDeadline() : {})
+          .execute(request, cancels ? this.#randomDeadline() : {})
           .catch((error: Error) => error);
       }),
     );
