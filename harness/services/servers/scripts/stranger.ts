@@ -47,10 +47,9 @@ export async function sendInvalidInput(
 /** Closes the connection in a random way. */
 function sendAndDisconnect(host: string, port: number, prefix: string, rest: Buffer): void {
   const socket = connect(port, host);
-  socket
-    .on('error', () => {})
-    .resume()
-    .unref();
+  socket.on('error', () => {}).resume();
+  // Node forgets an earlier `unref` or `end` when it tries a host's next address.
+  socket.once('connect', () => socket.unref());
   socket.write(Buffer.concat([Buffer.from(prefix, 'latin1'), rest]));
   const closeMethod = pick(['end', 'destroy', 'resetAndDestroy'] as const) ?? 'end';
   setTimeout(() => socket.destroyed || socket[closeMethod](), pick([1, 100, 20_000])).unref();
