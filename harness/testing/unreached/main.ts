@@ -14,6 +14,12 @@ const SAMPLES: readonly Sample[] = [
   { system: 'sht', level: 'impl', runs: 80 },
   { system: 'availability', level: 'program', runs: 4, options: { settings: { service: 'sht' } } },
   { system: 'kv', level: 'program', runs: 1 },
+  {
+    system: 'kv',
+    level: 'program',
+    runs: 1,
+    options: { hosts: 1, settings: { tasks: 'certs', duration: 500 } },
+  },
   { system: 'sht', level: 'program', runs: 1 },
   { system: 'lock', level: 'program', runs: 2 },
   { system: 'lock', level: 'impl', runs: 30 },
