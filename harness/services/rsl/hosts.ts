@@ -178,6 +178,9 @@ const IMPL_FORGERIES = {
   inBytes: true,
 };
 
+const arbitraryStates: NonNullable<RslSystem['arbitraryStates']> = (random) =>
+  random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined;
+
 function checkAlone(name: ApplicationName, random: Random): Record<string, boolean> {
   const goals = checkApplication(name, random);
   if (name !== 'counter') checkFillAndDrain(name, random);
@@ -225,8 +228,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     stepRules: leaderRules,
     observeHealed: (phase, hosts) => rslFairness(setting, refinement.protocol, phase, hosts),
     stopEveryMs: config.handOverEveryMs,
-    arbitraryStates: (random) =>
-      random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined,
+    arbitraryStates,
     checkApplication: (random) => checkAlone(name, random),
     requestsOf: (hosts) =>
       hosts.reduce((sum, { service }) => sum + (service as CheckedClass).requests, 0),
