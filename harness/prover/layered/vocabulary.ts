@@ -227,7 +227,7 @@ const missingIn = (facts: Items, others: Items): Items =>
     .filter((item) => !others.includes(item))
     .map((item) => ({ ...item, guard: and(item.guard, not(hasExactly(others, item.value))) }));
 
-/** For the small collections of a counterexample. The other functions of `facts.ts` are interpreted there. */
+/** For the small collections of a counterexample. The other functions are interpreted there. */
 export const BOUNDED_FORMULAS: Formulas = new Map<unknown, Formula>([
   [identical, haveSameContents],
   [added, ofArrays((before, after) => new Collection('array', missingIn(after, before)))],
