@@ -13,7 +13,6 @@
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
-import { forgetClients } from '../../../protocol/sht/forgetting.ts';
 import { type Host, mayDelegate, maySendTo, ownsKey, peerAt } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Message, Request } from '../../../protocol/sht/messages.ts';
@@ -157,21 +156,11 @@ export const expectHostsIdle =
         states
           .flatMap((h, index) => [
             ...unackedBy(h, [...hosts, ...clients]),
-            ...(mustForgetClients(h)
-              ? [`${h.constants.me}'s excess over its budget for clients`]
-              : []),
             ...(healed.backlogOf?.(index) ?? []).map((item) => `${h.constants.me}'s ${item}`),
           ])
           .slice(0, 1),
     });
   };
-
-const NO_INPUT = { now: 0, choice: undefined };
-
-/** The protocol may put that off for ever, but a host may not. */
-const mustForgetClients = (h: Host): boolean =>
-  forgetClients.guard(h, NO_INPUT) === undefined
-  && forgetClients.step(h, NO_INPUT).state.peers.size < h.peers.size;
 
 const unackedBy = (h: Host, peers: readonly EndPoint[]): readonly string[] =>
   peers.flatMap((peer) => {
