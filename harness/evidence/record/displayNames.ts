@@ -11,7 +11,7 @@ import type { BehaviourRecord, RecordedSpec } from './record.ts';
 type Rename = (text: string) => string;
 
 const QUOTED = /"(?:[^"\\]|\\.)*"?/;
-const PHRASE = /\bbytes? [\da-f]+|\ba reply to\b/;
+const PHRASE = /\bbytes? [\da-f]+|\ba reply to\b|`spec\.show`.*/;
 const FIELD = /(?<=[({](?:.*, )?)[a-z]\w*[: ]/;
 /** A string, phrase or field name is one token, so that the `a` of `a reply to` or `{a: 1}` is not taken for a host. */
 const TOKEN = new RegExp(`${QUOTED.source}|${PHRASE.source}|${FIELD.source}|[\\w.-]+`, 'g');

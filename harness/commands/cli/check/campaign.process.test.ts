@@ -54,7 +54,9 @@ describe('ironfleet campaign', () => {
     const { code, stdout, stderr } = await ironfleet(...args);
     expect(code).toBe(0);
     // Progress lines appear only if the run is slow.
-    expect(stderr).toMatch(/^(?:campaign lock \d+% \| .* steps\/s\n)*$/);
+    expect(stderr).toMatch(
+      /^(?:campaign lock \d+% \| .* steps\/s\n)*.* run campaign lock --level program\n$/,
+    );
     for (const boundary of ['B0', 'B1', 'B2', 'B3', 'B4'])
       expect(stdout).toContain(`  ${boundary} (`);
     expect(stdout).toContain('GREEN: every step was allowed at every boundary.');

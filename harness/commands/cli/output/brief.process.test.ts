@@ -41,16 +41,23 @@ test.each([
   expect(onTerminal(`${command} --verbose`).stdout).toMatch(expected);
 });
 
-test("the README's refusal fits on a screen, shows the hidden vote, and ends with its clause", () => {
+test("the README's refusal fits on a screen, and ends with its clause", () => {
   const { status, stdout, lines, rows } = onTerminal(
-    'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
+    'campaign rsl --wrong proposes-when-one-fewer-than-a-quorum-has-promised --seed 10 --jobs 1',
   );
   expect(status).toBe(1);
   expect(rows).toBeLessThanOrEqual(40);
-  expect(stdout).toMatch(/vote for operation 0\n +expected +\{ballot: .*\n +actual +nothing\n/);
+  expect(stdout).toContain('Names: A, B (server)');
   expect(lines.filter((line) => /sends|receives/.test(line) && line.length > COLUMNS)).toEqual([]);
-  expect(lines.at(-2)).toMatch(/^REFUSED at B3 .* R9 "a promise reports/);
+  expect(lines.at(-2)).toMatch(/^REFUSED at B3 .* R5 "a majority has promised/);
   expect(lines.at(-1)).toMatch(/ironfleet replay rsl\.failure\.json$/);
+});
+
+test('a refusal shows the vote that a promise hides', () => {
+  const { stdout } = onTerminal(
+    'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
+  );
+  expect(stdout).toMatch(/vote for operation 0\n +expected +\{ballot: .*\n +actual +nothing\n/);
 });
 
 test('a refusal of the explorer or of a trace ends with its clause and a command', () => {
