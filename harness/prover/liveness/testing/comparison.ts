@@ -5,8 +5,9 @@
  */
 import type { Proof } from '../../../../refinement/framework/liveness/proof.ts';
 import { Random } from '../../../simulation/random.ts';
+import { hypothesesOf } from '../hypotheses.ts';
 import type { Constants } from '../obligation.ts';
-import { hypothesesOf, run } from '../rules.ts';
+import { applyRules } from '../rules.ts';
 import { MalformedProof, type Scope } from '../scope.ts';
 import { Evaluation, worldOf } from './evaluation.ts';
 import { findCounterexample } from './fairCycle.ts';
@@ -51,7 +52,7 @@ function accept(
   const evaluation = new Evaluation(scope.derivation, world);
   obligations.length = 0;
   try {
-    const next = run(scope, lines as never);
+    const next = applyRules(scope, lines as never);
     return obligations.every((each) => evaluation.holds(each, ranges)) ? next : undefined;
   } catch (error) {
     if (error instanceof MalformedProof) return undefined;
