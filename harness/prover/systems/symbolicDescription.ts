@@ -6,7 +6,6 @@
  * refinement/framework/viewRefinement.ts, which checks the same on real values.
  */
 
-import type { AnyNode } from 'acorn';
 import {
   type ChoiceIndices,
   hostContextOf,
@@ -17,36 +16,29 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
 import type { AnyDescription } from '../../system/description.ts';
 import { type AnyConfiguration, programOf } from '../../system/roles.ts';
-import { and, type Bool, not, or } from '../smt/terms.ts';
-import { context, type Execution, execute, recovering, reject } from '../symbolic/context.ts';
-import { asBool, branch, split, stored, throws, under } from '../symbolic/control.ts';
+import { and, type Bool, not } from '../smt/terms.ts';
+import { context, execute, recovering, reject } from '../symbolic/context.ts';
+import { branch, split, stored, throws } from '../symbolic/control.ts';
 import { foldExactly } from '../symbolic/exactLoops.ts';
-import { interpret, lift, reflect } from '../symbolic/heap.ts';
-import { equalValues, type Items, isBounded, isSingle, segmentsOf } from '../symbolic/items.ts';
+import { interpret, lift } from '../symbolic/heap.ts';
+import { equalValues, type Items, isBounded, segmentsOf } from '../symbolic/items.ts';
 import { isTruthy, strictEquals } from '../symbolic/operators.ts';
 import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
-import { childrenOf } from '../symbolic/syntax.ts';
-import { Collection, NO_VALUE, Opaque, RecordValue, type Value } from '../symbolic/values.ts';
+import { NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
 import {
-  CORRESPONDS,
   type Condition,
   condition,
   type Finding,
   NO_EXCEPTION,
-  REFINES,
   type SymbolicInput,
   type SymbolicState,
   type SymbolicStep,
   type SymbolicSystem,
   type Transition,
 } from './subject.ts';
+import { SymbolicSpec } from './symbolicSpec.ts';
 import { Turn } from './turn.ts';
-
-const PREVIOUS_VIEW = new Opaque(
-  'the second argument of `spec.view`',
-  'Record the past in `ghost`, and compute the view from that.',
-);
 
 const BLOCKED_HINT = 'Or return at once after `defer`, and if `quorum` gives an empty list.';
 
@@ -54,28 +46,6 @@ const evaluateAll = (checks: object = {}, ...args: readonly unknown[]): readonly
   Object.entries(checks).map(([name, holds]) =>
     condition(name, () => strictEquals(interpret(holds, ...args), true)),
   );
-
-/** Whether a function has a `return` with a value, or an expression as its body. */
-function returnsValue(callee: object): boolean {
-  const returns = (node: AnyNode): boolean =>
-    node.type === 'ReturnStatement'
-      ? Boolean(node.argument)
-      : !('params' in node) && childrenOf(node).some(returns);
-  const body = reflect().closureOf(callee)?.node.body;
-  return body?.type !== 'BlockStatement' || returns(body);
-}
-
-/** What a function without `return` gives, also as the callback of `map`. */
-function hasOnlyUndefined(value: Value): boolean {
-  const parts =
-    value instanceof RecordValue
-      ? Object.values(value.fields)
-      : value instanceof Collection
-          && value.items.every((item) => isSingle(item) && item.guard === true)
-        ? value.items.map((item) => item.value)
-        : [];
-  return value === undefined || (parts.length > 0 && parts.every(hasOnlyUndefined));
-}
 
 /** For each host, the choices that it makes in the initial states that `initially` allows. */
 export type InitialChoicesByHost = readonly (readonly ChoiceIndices[])[];
@@ -85,9 +55,7 @@ export class SymbolicDescription implements SymbolicSystem {
   readonly #system: AnyDescription;
   readonly #configuration: AnyConfiguration;
   readonly #initialChoices: InitialChoicesByHost;
-  /** The relations that are functions, and whether each may throw. See `findEmptyCheck`. */
-  readonly #relations = new Map<object, boolean>();
-  readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
+  readonly #spec: SymbolicSpec;
 
   constructor(
     system: AnyDescription,
@@ -97,72 +65,56 @@ export class SymbolicDescription implements SymbolicSystem {
     this.#initialChoices = initialChoices;
     this.#system = system;
     this.#configuration = configuration;
+    this.#spec = new SymbolicSpec(system.spec, (state) => this.#snapshot(state));
     if (system.pairInvariants)
       this.pairInvariants = (first, second, state) =>
         evaluateAll(system.pairInvariants, first, second, this.#snapshot(state));
   }
 
   initial(): SymbolicStep {
-    const { ghost, initially, spec } = this.#system;
+    const { ghost, initially } = this.#system;
     const { result, failures } = execute(() => {
-      const after = {
-        hosts: this.#configuration.hosts.map((_, host) => this.#start(host, this.#turn(host))),
-        ghost: ghost && this.#callGhost(ghost.initial),
-      };
-      return {
-        after,
-        isEnabled: !initially || isTruthy(interpret(initially, this.#snapshot(after))),
-      };
+      const hosts = this.#configuration.hosts.map((_, host) => this.#start(host, this.#turn(host)));
+      const after = { hosts, ghost: ghost && this.#callGhost(ghost.initial) };
+      const isEnabled = !initially || isTruthy(interpret(initially, this.#snapshot(after)));
+      return { after, isEnabled };
     });
-    const conditions = () =>
-      this.#clausesOf(spec?.initial).map((holds) =>
-        condition(REFINES, () => holds(this.#view(result.after), this.#configuration)),
-      );
+    const conditions = () => this.#spec.initial(result.after, this.#configuration);
     return { ...result, failures, sends: [], choices: [], conditions };
   }
 
   step(state: SymbolicState, transition: Transition, input: SymbolicInput): SymbolicStep {
-    const {
-      result: { turn, after },
-      failures,
-    } = execute(() => {
-      const turn = this.#turn(transition.host);
-      const hosts = state.hosts.with(transition.host, this.#act(state, transition, turn, input));
-      return {
-        turn,
-        after: { hosts, ghost: this.#ghostAfter(state, hosts, transition.host, turn.sends) },
-      };
+    const { host, action } = transition;
+    const before = state.hosts[host] as RecordValue;
+    const act = (turn: Turn): RecordValue =>
+      action === RESTART
+        ? this.#restart(host, before, turn)
+        : this.#handle(transition, before, turn, input);
+    const { result, failures } = execute(() => {
+      const turn = this.#turn(host);
+      const change = { name: this.#constantsOf(host).me, before, after: act(turn) };
+      const ghost = this.#ghostAfter(state.ghost, change, turn.sends);
+      return { turn, after: { hosts: state.hosts.with(host, change.after), ghost } };
     });
+    const { turn, after } = result;
     // The framework discards the effects of a blocked handler, but code outside the subset may have others, or hang.
-    const hidden = turn
-      .failuresIfBlocked((blocked) => this.#act(state, transition, blocked, input))
+    const ifBlocked = turn
+      .failuresIfBlocked(act)
       .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
       .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
-    const conditions = () =>
-      this.#clausesOf(this.#system.spec?.next).map((holds) =>
-        condition(REFINES, () => {
-          const before = this.#view(state);
-          const next = this.#view(after);
-          const isStutter = equalValues(before, next);
-          return or(
-            isStutter,
-            asBool(under(not(isStutter), () => holds(before, next, this.#configuration))),
-          );
-        }),
-      );
     return {
       isEnabled: turn.isEnabled,
       after,
       sends: turn.sends,
       choices: turn.choices,
-      failures: [...turn.effective(failures), ...hidden],
-      conditions,
+      failures: [...turn.effective(failures), ...ifBlocked],
+      conditions: () => this.#spec.next(state, after, this.#configuration),
     };
   }
 
   invariants(state: SymbolicState): readonly Condition[] {
     return [
-      { name: NO_EXCEPTION, result: true, failures: this.#executeView(state).failures },
+      { name: NO_EXCEPTION, result: true, failures: this.#spec.executeView(state).failures },
       ...evaluateAll(this.#system.invariants, this.#snapshot(state)),
     ];
   }
@@ -172,11 +124,7 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   correspondence(packet: Value, state: SymbolicState): readonly Condition[] {
-    return this.#clausesOf(this.#system.spec?.packets).map((holds) =>
-      condition(CORRESPONDS, () =>
-        holds(packet, this.#view(state), { ...this.#configuration, time: 0 }),
-      ),
-    );
+    return this.#spec.packets(packet, state, this.#configuration);
   }
 
   runUnproved(state: SymbolicState): void {
@@ -187,52 +135,11 @@ export class SymbolicDescription implements SymbolicSystem {
     for (const goal of Object.values({ ...sometimes })) run(goal, snapshot);
     for (const goal of Object.values({ ...eventually })) run(goal, snapshot, snapshot);
     run(exploreWhile, snapshot, NO_VALUE);
-    run(spec?.show, this.#executeView(state).result);
+    run(spec?.show, this.#spec.executeView(state).result);
   }
 
   findEmptyCheck(state: SymbolicState): Finding | undefined {
-    const { spec } = this.#system;
-    const findingAt = (callee: object, message: string, hint: string): Finding => {
-      const closure = reflect().closureOf(callee);
-      return { message, hint, location: closure?.source.locate(closure.node) };
-    };
-    const hasSteps = typeof spec?.next === 'function' || Object.keys(spec?.next ?? {}).length > 0;
-    if (spec && hasSteps && hasOnlyUndefined(this.#executeView(state).result))
-      return findingAt(
-        spec.view,
-        '`spec.view` is always `undefined`, so `spec.next` checks nothing.',
-        'Return the view.',
-      );
-    const [empty] =
-      [...this.#relations].find(([each, mayFail]) => !mayFail && !returnsValue(each)) ?? [];
-    return (
-      empty
-      && findingAt(
-        empty,
-        'This relation returns nothing, which means that it holds.',
-        "Return a verdict, or write it as a table: `{ 'a sentence': (…) => condition }`.",
-      )
-    );
-  }
-
-  #clausesOf(relation: object = {}): readonly ((...args: readonly unknown[]) => Bool)[] {
-    if (typeof relation !== 'function') {
-      const checks: unknown[] = [];
-      for (const name in relation) checks.push(Reflect.get(relation, name));
-      return checks.map(
-        (holds) =>
-          (...args) =>
-            strictEquals(interpret(holds, ...args), true),
-      );
-    }
-    const holds = (...args: readonly unknown[]): Bool => {
-      const start = context.failures.length;
-      const verdict = interpret(relation, ...args);
-      const mayThrow = context.failures.slice(start).some(({ kind }) => kind === 'throws');
-      if (!this.#relations.get(relation)) this.#relations.set(relation, mayThrow);
-      return strictEquals(verdict, undefined);
-    };
-    return [holds];
+    return this.#spec.findEmptyCheck(state);
   }
 
   #constantsOf(host: number) {
@@ -251,6 +158,7 @@ export class SymbolicDescription implements SymbolicSystem {
     });
   }
 
+  /** The initial state of a host. */
   #start(host: number, turn: Turn): RecordValue {
     const state = stored(
       interpret(programOf(this.#system, this.#constantsOf(host)).initial, turn.startArgument()),
@@ -263,37 +171,50 @@ export class SymbolicDescription implements SymbolicSystem {
     return reject(what, hint);
   }
 
-  /** Returns the next state of the host. */
-  #act(
-    { hosts }: SymbolicState,
-    { host, action, type }: Transition,
-    turn: Turn,
-    input: SymbolicInput,
-  ): RecordValue {
-    const before = hosts[host] as RecordValue;
+  /** The initial state of the host, except for its durable fields. */
+  #restart(host: number, before: RecordValue, turn: Turn): RecordValue {
     const constants = this.#constantsOf(host);
     const program = programOf(this.#system, constants);
-    if (action === RESTART) {
-      const durable = durableFields(program, constants).map((name) => [name, before.fields[name]]);
-      if (typeof program.durable === 'function') interpret(program.durable, constants);
-      const { fields } = this.#start(host, turn);
-      if (durable.some(([name]) => !(String(name) in fields)))
-        reject(
-          'a durable field that a host does not have',
-          'Give hosts with different fields different roles.',
-        );
-      if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
-      return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
-    }
-    const name = handlerOfAction(action);
-    const handlers = type === undefined ? { ...program.actions, ...program.timers } : program.on;
-    const handler = handlers?.[name];
-    const result = interpret(
-      typeof handler === 'object' && handler === program.actions?.[name] ? handler.do : handler,
-      turn.handlerArgument(before, input),
-    );
+    const durable = durableFields(program, constants).map((name) => [name, before.fields[name]]);
+    // Node has computed the names. This call only shows that the function is in the subset.
+    if (typeof program.durable === 'function') interpret(program.durable, constants);
+    const { fields } = this.#start(host, turn);
+    if (durable.some(([name]) => !(String(name) in fields)))
+      reject(
+        'a durable field that a host does not have',
+        'Give hosts with different fields different roles.',
+      );
+    if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
+    return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
+  }
+
+  /** Runs the handler of a message, an action or a timer. Returns the next state of the host. */
+  #handle(transition: Transition, before: RecordValue, turn: Turn, input: SymbolicInput) {
+    const { actions, timers, on } = programOf(this.#system, this.#constantsOf(transition.host));
+    const name = handlerOfAction(transition.action);
+    const handler = transition.type === undefined ? { ...actions, ...timers }[name] : on?.[name];
+    const run = typeof handler === 'object' && handler === actions?.[name] ? handler.do : handler;
+    const result = interpret(run, turn.handlerArgument(before, input));
     throws('returning a value from a handler', not(strictEquals(result, undefined)));
     return turn.state;
+  }
+
+  /** Calls `ghost.changed` if the state of the host has changed, and then `ghost.sent` for each packet. */
+  #ghostAfter(before: Value, change: HostChange, sends: Items): Value {
+    const { changed, sent } = this.#system.ghost ?? {};
+    const isChanged = changed !== undefined && not(isUnchanged(change));
+    const segments = segmentsOf(sent ? sends : []);
+    let ghost = this.#updateGhostIf(isChanged, changed, before, change);
+    for (const segment of segments)
+      ghost = isBounded(segment)
+        ? this.#updateGhostIf(segment[0].guard, sent, ghost, segment[0].value)
+        : foldExactly(segment, ghost, (total, { value }) => this.#callGhost(sent, total, value));
+    return ghost;
+  }
+
+  #updateGhostIf(when: Bool, update: unknown, ghost: Value, event: unknown): Value {
+    const updated = () => this.#callGhost(update, ghost, event);
+    return branch(when, updated, () => ghost);
   }
 
   #callGhost(update: unknown, ...args: readonly unknown[]): Value {
@@ -302,70 +223,18 @@ export class SymbolicDescription implements SymbolicSystem {
     );
   }
 
-  #ghostAfter(
-    state: SymbolicState,
-    hosts: SymbolicState['hosts'],
-    host: number,
-    sends: Items,
-  ): Value {
-    const { changed, sent } = this.#system.ghost ?? {};
-    const change = {
-      name: this.#constantsOf(host).me,
-      before: state.hosts[host],
-      after: hosts[host],
-    };
-    const record = (ghost: Value, when: Bool, update: unknown, event: unknown): Value =>
-      branch(
-        when,
-        () => this.#callGhost(update, ghost, event),
-        () => ghost,
-      );
-    const isSame = (before: Value, name: string): Bool =>
-      before === change.after?.fields[name] || equalValues(before, change.after?.fields[name]);
-    const isChanged =
-      changed !== undefined
-      && not(
-        and(
-          ...Object.entries(change.before?.fields ?? {}).map(([name, value]) =>
-            isSame(value, name),
-          ),
-        ),
-      );
-    return segmentsOf(sent ? sends : []).reduce(
-      (ghost, segment) =>
-        isBounded(segment)
-          ? record(ghost, segment[0].guard, sent, segment[0].value)
-          : foldExactly(segment, ghost, (total, { value }) => this.#callGhost(sent, total, value)),
-      record(state.ghost, isChanged, changed, change),
-    );
-  }
-
+  /** The state as invariants and the view receive it. Its time is 0. */
   #snapshot({ hosts, ghost }: SymbolicState): Value {
-    return lift(
-      snapshotOf(
-        this.#configuration,
-        this.#configuration.hosts.map((name, index) => ({ name, state: hosts[index] as never })),
-        0,
-        ghost,
-      ),
-    );
+    const names = this.#configuration.hosts;
+    const named = names.map((name, index) => ({ name, state: hosts[index] as never }));
+    return lift(snapshotOf(this.#configuration, named, 0, ghost));
   }
+}
 
-  #executeView(state: SymbolicState): Execution<Value> {
-    const { spec } = this.#system;
-    const view =
-      this.#views.get(state)
-      ?? execute(
-        () => spec && stored(interpret(spec.view, this.#snapshot(state), PREVIOUS_VIEW), true),
-      );
-    this.#views.set(state, view);
-    return view;
-  }
+type HostChange = Readonly<Record<'before' | 'after', RecordValue>>;
 
-  /** That the view does not throw is an invariant of its own. */
-  #view(state: SymbolicState): Value {
-    const { result, failures } = this.#executeView(state);
-    context.failures.push(...failures.filter(({ kind }) => kind === 'unsupported'));
-    return result;
-  }
+function isUnchanged({ before, after }: HostChange): Bool {
+  const stays = ([name, value]: [string, Value]): Bool =>
+    value === after.fields[name] || equalValues(value, after.fields[name]);
+  return and(...Object.entries(before.fields).map(stays));
 }

@@ -104,7 +104,7 @@ const CAUGHT_BY_TESTS: Readonly<Record<string, Mistake>> = {
   ],
   'every step stutters': [
     'B3 with stuttering',
-    'systems/symbolicDescription',
+    'systems/symbolicSpec',
     'equalValues(before, next)',
     'true',
   ],
