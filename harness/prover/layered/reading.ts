@@ -46,7 +46,7 @@ async function read({ subject, discharger, only }: ReadingTask, system: Symbolic
     parts.splice(1 + situation.steps.length, 0, ...obligations.contractParts);
     // A condition has widened a type, by passing new arguments to a function. So the parts cover too few values.
     if (version !== types.version) continue;
-    annotations.contracts.areChecked = true;
+    annotations.contracts.areChecksFinal = true;
     const unused = [...annotations.unused, ...obligations.unmatched];
     return { subject, discharger, system, situation, actions, parts, unused };
   }

@@ -1,7 +1,7 @@
 /** # Puts the interpreter into the mode of layered proofs, and back */
-import { clearTerms, folding } from '../smt/terms.ts';
+import { folding } from '../smt/terms.ts';
 import { mode, reject } from '../symbolic/context.ts';
-import { clearEncoding } from '../symbolic/encoding.ts';
+import { resetInterpreter } from '../symbolic/globalState.ts';
 import { clearHeap } from '../symbolic/heap.ts';
 import { type Hooks, hooks } from '../symbolic/hooks.ts';
 
@@ -18,27 +18,6 @@ export async function withHooks<Result>(
   try {
     return await run();
   } finally {
-    mode.isApproximate = false;
-    hooks.current = undefined;
-    folding.onRounded = undefined;
-    clearEncoding();
-    clearTerms();
-    clearHeap();
-  }
-}
-
-/** Sets a field for the duration of a synchronous call. */
-export function withField<Holder, Key extends keyof Holder, Result>(
-  holder: Holder,
-  key: Key,
-  value: Holder[Key],
-  run: () => Result,
-): Result {
-  const outer = holder[key];
-  holder[key] = value;
-  try {
-    return run();
-  } finally {
-    holder[key] = outer;
+    resetInterpreter();
   }
 }

@@ -16,6 +16,7 @@ import {
   inProof,
   type Locate,
   reject,
+  withField,
 } from '../symbolic/context.ts';
 import {
   asBool,
@@ -47,7 +48,6 @@ import {
 import type { Annotations } from './annotations.ts';
 import { isTrue } from './checks.ts';
 import { settingsOfHost, withPaths } from './hostSettings.ts';
-import { withField } from './session.ts';
 import type { AnyFunction, LayeredSubject } from './subject.ts';
 
 export interface SymbolicAction {
@@ -181,7 +181,7 @@ export class SymbolicProtocol {
 
   #inConstructor<Result>(run: () => Result): Result {
     const { contracts } = this.#annotations;
-    return withField(contracts, 'readsCode', true, () => contracts.inProtocol(true, run));
+    return withField(contracts, 'isInConstructor', true, () => contracts.runAs('protocol', run));
   }
 
   #construct(settings: Value): Value {
@@ -242,7 +242,7 @@ export class SymbolicProtocol {
 
   #initOf(protocol: Value, me: Value): RecordValue {
     return recordOf(
-      this.#annotations.contracts.inProtocol(true, () => callMethod(protocol, 'init', me)),
+      this.#annotations.contracts.runAs('protocol', () => callMethod(protocol, 'init', me)),
       'an initial state',
     );
   }
@@ -266,7 +266,7 @@ export class SymbolicProtocol {
 
   /** Evaluates a predicate whose first argument is the acting host's protocol. */
   satisfies(predicate: AnyFunction, ...args: readonly Value[]): Bool {
-    return this.#annotations.contracts.inProtocol(true, () =>
+    return this.#annotations.contracts.runAs('protocol', () =>
       isTruthy(interpret(predicate, this.#acting.protocol, ...args)),
     );
   }
@@ -297,7 +297,7 @@ export class SymbolicProtocol {
       context.path = context.path.and(exists);
       const now = fresh('now', 'number');
       const run = (method: string, ...args: Value[]): Value =>
-        contracts.inProtocol(true, () => callMethod(definition, method, state, ...args));
+        contracts.runAs('protocol', () => callMethod(definition, method, state, ...args));
       const hasChoices = not(isNullish(getProperty(definition, 'choices')));
       const choices = branch(
         hasChoices,

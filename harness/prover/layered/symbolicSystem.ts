@@ -197,7 +197,7 @@ export class SymbolicSystem {
    * has an unspecified result, which serves the induction as well as the real one.
    */
   inClaim<Result>(run: () => Result): Result {
-    return this.annotations.contracts.inProtocol(true, run);
+    return this.annotations.contracts.runAs('protocol', run);
   }
 
   /** What some wire format guarantees of a packet. */
@@ -258,8 +258,8 @@ export class SymbolicSystem {
     const packet = message && this.anyPacket(message, me.name);
     let hostStep: Value = NO_VALUE;
     let next: Value = NO_VALUE;
-    const { recent } = this.annotations.contracts;
-    recent.clear();
+    const { calledInStep } = this.annotations.contracts;
+    calledInStep.clear();
     this.annotations.history = history;
     const retuned = this.#rerun(() => this.protocol.initAfter(action, me.name));
     const state = withConstantsOf(retuned, me.state);
@@ -273,7 +273,7 @@ export class SymbolicSystem {
       this.#observe('history', history, next);
     });
     return {
-      result: { ...result, action, message, packet, hostStep, next, calls: [...recent] },
+      result: { ...result, action, message, packet, hostStep, next, calls: [...calledInStep] },
       failures,
     };
   }

@@ -95,7 +95,7 @@ function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
     // The variables that `step` captures can still change there.
-    if (contracts.readsCode)
+    if (contracts.isInConstructor)
       reject('`foldPrefix` in the constructor or the initial history', 'Use `reduce`.');
     const name = cached(names, step, () => contracts.reserve(`fold${names.size + 1}`));
     contracts.noteAssumed(name);

@@ -10,11 +10,11 @@
 import type { AnyNode } from 'acorn';
 import { hasAlternation } from '../smt/quantifiers.ts';
 import { type Solver, SolverError } from '../smt/solver.ts';
-import { and, clearTerms, depthOf, not, subterms, TooLarge } from '../smt/terms.ts';
+import { and, depthOf, not, subterms, TooLarge } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
-import { clearHeap } from '../symbolic/heap.ts';
+import { resetInterpreter } from '../symbolic/globalState.ts';
 import { modelOf } from '../symbolic/inputs.ts';
 import { nestingOf } from '../symbolic/types.ts';
 import {
@@ -383,9 +383,7 @@ export function withTerms<Result>(task: () => Promise<Result>): Promise<Result |
         'Try fewer hosts, or simpler loops.',
       );
     } finally {
-      fieldReads.current = undefined;
-      clearTerms();
-      clearHeap();
+      resetInterpreter();
     }
   });
   queue = result.catch(() => {});

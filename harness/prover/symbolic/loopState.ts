@@ -1,19 +1,17 @@
 /**
  * # What a loop changes
  *
- * A *cell* is a variable or a mutable collection. The cells that a loop changes, and their types, are found by running its
+ * The cells that a loop changes, and their types, are found by running its
  * body on arbitrary values. Each discovery starts the body again, until it stays within what is known.
  */
 import type { Term } from '../smt/terms.ts';
-import { changeCondition, context, inRegion, type Owner, reject } from './context.ts';
-import { mutate } from './control.ts';
+import { context, inRegion, reject } from './context.ts';
 import { havoc } from './encoding.ts';
 import { isBounded } from './items.ts';
+import { assign, type Cell, read, write } from './loopBody.ts';
 import type { Type } from './types.ts';
-import { Collection, kindOf, merge, RecordValue, type Value } from './values.ts';
+import { Collection, kindOf, RecordValue, type Value } from './values.ts';
 import { joinTypes, type TypePolicy, typeOfValue } from './valueTypes.ts';
-
-export type Cell = Collection | { value: Value; readonly owner: Owner };
 
 /** An array that grows beyond this in a loop may have any length. */
 const MAX_BOUNDED = 2;
@@ -64,14 +62,6 @@ function widen(summary: Summary, value: Value): Summary {
   const before = 'type' in summary ? summary.type : typeOfValue(anyValue(summary), POLICY);
   const type = joinTypes([before, typeOfValue(value, POLICY)]);
   return 'type' in summary && type === before ? summary : { type };
-}
-
-export const read = (cell: Cell): Value =>
-  cell instanceof Collection ? new Collection(cell.kind, cell.items) : cell.value;
-
-export function write(cell: Cell, value: Value): void {
-  if (cell instanceof Collection) cell.items = (value as Collection).items;
-  else cell.value = value;
 }
 
 export class LoopState {
@@ -131,10 +121,7 @@ export class LoopState {
 
   /** Gives the cells any values that they may have after some iterations, or else the `known` ones. */
   forget(known?: ReadonlyMap<Cell, Value>): void {
-    for (const [cell, { summary }] of this.#cells) {
-      const value = known?.get(cell) ?? anyValue(summary);
-      if (cell instanceof Collection) mutate(cell, (value as Collection).items);
-      else cell.value = merge(changeCondition(cell.owner, cell), value, cell.value);
-    }
+    for (const [cell, { summary }] of this.#cells)
+      assign(cell, known?.get(cell) ?? anyValue(summary));
   }
 }

@@ -53,8 +53,8 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
   ],
   'a loop does not see what it has added': [
     'a Set that a loop fills and reads',
-    'symbolic/loopSummary',
-    'collection.onRead = () => this.willChange(collection);',
+    'symbolic/loopBody',
+    'collection.onRead = () => loop.willChange(collection);',
     '',
   ],
   'some element always leaves a loop': [
@@ -147,8 +147,8 @@ const IN_ORDERS: Readonly<Record<string, Mistake<keyof typeof BUILDERS>>> = {
   ],
   'interleaved items may set and clear a flag': [
     'flatMap',
-    'symbolic/exactLoops',
-    '!== rises)',
+    'symbolic/accumulators',
+    '!== direction)',
     '=== undefined)',
   ],
   'interleaved items leave a loop as they are listed': [

@@ -11,7 +11,7 @@ import { Log } from '../../../../spec/framework/log.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { Solver } from '../../smt/solver.ts';
 import { and, type Bool, not, or } from '../../smt/terms.ts';
-import { type Execution, execute, mode, Unsupported } from '../../symbolic/context.ts';
+import { type Execution, execute, mode, Unsupported, withField } from '../../symbolic/context.ts';
 import { havoc } from '../../symbolic/encoding.ts';
 import { interpret } from '../../symbolic/heap.ts';
 import { sample } from '../../symbolic/testing/comparison.ts';
@@ -68,12 +68,7 @@ function outcomeOf(run: () => unknown): { readonly real: unknown } | undefined {
 }
 
 function interpretOn(input: Value, run: unknown, needsOrder: boolean): Execution<Value> {
-  mode.keepsOrder = needsOrder;
-  try {
-    return execute(() => interpret(run, input));
-  } finally {
-    mode.keepsOrder = false;
-  }
+  return withField(mode, 'keepsOrder', needsOrder, () => execute(() => interpret(run, input)));
 }
 
 export function compareProgram(

@@ -1,0 +1,247 @@
+/**
+ * # The exact values of the cells that a loop changes
+ *
+ * An iteration does not know what the others have done to a cell. So the body gets a *probe*, which has *hidden* unknowns
+ * for those parts. What the body makes of the probe must fit one of these patterns, and no result may mention them.
+ *
+ *     body, for an element x       probe                     value after the loop
+ *     if (x > 0) found = true;     a hidden boolean          found ∨ ∃ x : x > 0
+ *     best = Math.max(best, x);    a hidden number           the maximum of `best` and all x
+ *     map.set(x, map.get(x) + 1);  hidden at all keys but x  at each key, the result of its iteration
+ */
+import { rewriting } from '../smt/rewriting.ts';
+import {
+  add,
+  and,
+  apply,
+  type Bool,
+  cached,
+  type Expression,
+  eq,
+  exists,
+  forall,
+  type Int,
+  isTerm,
+  ite,
+  max,
+  min,
+  not,
+  or,
+  type Sort,
+  type Term,
+  type Unknown,
+  variable,
+} from '../smt/terms.ts';
+import { extremumOf } from './approximation.ts';
+import { context, reject } from './context.ts';
+import { branch, split, unsupported } from './control.ts';
+import { areInLockstep, entriesAt, hasKey, type Items, isIdentical, valueAt } from './items.ts';
+import type { Cell } from './loopBody.ts';
+import { binary, isTruthy } from './operators.ts';
+import {
+  alternativesOf,
+  Collection,
+  type Item,
+  isInteger,
+  itemOf,
+  kindOf,
+  merge,
+  NO_VALUE,
+  RecordValue,
+  renamed,
+  substitute,
+  termsOf,
+  type Value,
+} from './values.ts';
+
+/** A cell in one run of the body: its value before the loop, what the body got instead, and what it made of that. */
+export interface Change<Probe = Value, After = Probe> {
+  readonly cell: Cell;
+  readonly before: Value;
+  readonly probe: Probe;
+  readonly after: After;
+}
+
+type Direction = 'rises' | 'falls';
+
+export class Accumulators {
+  readonly #isLockstep: boolean;
+  readonly #hidden = new Set<Unknown | undefined>();
+  readonly #directions = new Map<Cell, Direction>();
+
+  constructor(items: Items) {
+    this.#isLockstep = areInLockstep(items);
+  }
+
+  probeOf(before: Value, item: Item): Value {
+    if (before instanceof RecordValue || isKeyed(before)) return this.#hideOtherKeys(before, item);
+    const values = alternativesOf(before).map(({ value }) => value);
+    if (values.every((value) => isInfinite(value) || isInteger(value))) return this.#hide('number');
+    if (values.every((value) => kindOf(value) === 'boolean')) return this.#hide('boolean');
+    return rejectDependent();
+  }
+
+  /** The value of a cell, or of one of its fields, after all elements of the item. */
+  finalValue({ cell, before, probe, after }: Change, item: Item): Value {
+    if (probe === after) return before;
+    if (before instanceof RecordValue && probe instanceof RecordValue) {
+      if (!(after instanceof RecordValue) || kindOf(after) !== kindOf(before))
+        return rejectDependent();
+      return before.map((field, name) => {
+        const change = {
+          cell,
+          before: field,
+          probe: probe.fields[name],
+          after: after.fields[name],
+        };
+        return this.finalValue(change, item);
+      });
+    }
+    if (isIdentical(probe, after, haveSameTraits)) return before;
+    if (isKeyed(probe) && after instanceof Collection)
+      return this.#finalEntries(before as Collection, probe, after, this.#keyOf(item));
+    const isHidden = isTerm(probe) && this.#hidden.has(probe.unknown);
+    if (!isHidden || kindOf(after as Term) !== probe.sort) return rejectDependent();
+    this.requireIndependent(after, probe);
+    return probe.sort === 'boolean'
+      ? this.#finalFlag({ cell, before, probe, after: after as Bool }, item)
+      : this.#finalExtremum({ cell, before, probe, after: after as Int }, item);
+  }
+
+  /** Rejects a value that mentions a hidden unknown. */
+  requireIndependent(value: Value, except?: Term): void {
+    const isHidden = (term: Term): boolean => term !== except && this.#hidden.has(term.unknown);
+    if (this.#hidden.size > 0 && termsOf(value).some(isHidden)) rejectDependent();
+  }
+
+  #hide(sort: Sort, ...args: readonly Term[]): Term {
+    const unknown = { name: 'hidden', sort };
+    this.#hidden.add(unknown);
+    return apply(unknown, [...context.region.variables, ...args]);
+  }
+
+  /** In each Map or Set of the value, hides all entries but that of the element. */
+  #hideOtherKeys(before: Value, item: Item): Value {
+    if (before instanceof RecordValue) return before.map((each) => this.#hideOtherKeys(each, item));
+    if (!isKeyed(before)) return before;
+    const key = this.#keyOf(item);
+    const others = (): Item => {
+      const other = variable(key.sort);
+      const guard = and(this.#hide('boolean', other), not(eq(other, key)));
+      const value = before.kind === 'set' ? other : this.#hide('number', other);
+      return { variables: [other], key: other, guard, value };
+    };
+    before.owner = undefined;
+    const own = entryOf(before, key);
+    // A single item would absorb a new entry, and hide its value.
+    return new Collection(before.kind, [others(), own.guard === false ? others() : own]);
+  }
+
+  #keyOf({ variables: [key, other] }: Item): Term {
+    return key !== undefined && other === undefined && this.#isLockstep ? key : rejectDependent();
+  }
+
+  #finalEntries(before: Collection, probe: Collection, after: Collection, key: Term): Value {
+    const keysFitBefore = before.items.every((item) =>
+      alternativesOf(item.key).every(({ value }) => kindOf(value) === key.sort),
+    );
+    const keysFitAfter = after.items.every((item) => kindOf(item.key as Term) === key.sort);
+    if (!differOnlyAt(key, probe, after) || !keysFitBefore || !keysFitAfter) rejectDependent();
+    const entries = renamed({ ...entryOf(after, key), variables: [key] });
+    const result = new Collection(before.kind, [entries]);
+    this.requireIndependent(result);
+    return result;
+  }
+
+  #finalFlag({ cell, before, probe, after }: Change<Term, Bool>, { variables }: Item): Value {
+    const from = (start: boolean): Bool => replacing(probe, start)(after);
+    const direction = from(true) === true ? 'rises' : 'falls';
+    this.#requireOneDirection(cell, direction);
+    if (direction === 'rises') return or(before as Bool, exists(variables, from(false)));
+    if (from(false) !== false) rejectDependent();
+    return and(before as Bool, forall(variables, from(true)));
+  }
+
+  /** Guesses that the body is `if (guard) best = max(best, candidate)`, or `min`. The solver must confirm the guess. */
+  #finalExtremum({ cell, before, probe: best, after }: Change<Term, Int>, { variables }: Item) {
+    const [candidate, ...others] = new Set(branchesOf(after).filter((each) => each !== best));
+    if (candidate === undefined || others.length > 0) return rejectDependent();
+    this.requireIndependent(candidate);
+    const direction = directionOf(best, after);
+    this.#requireOneDirection(cell, direction);
+    const { betterOf, operator, toWorse } = EXTREMA[direction];
+    const guard = eq(replacing(best, add(candidate, toWorse))(after), candidate);
+    const isGuessWrong = not(eq(after, ite(guard, betterOf(best, candidate), best)));
+    const any = variable('number');
+    unsupported(
+      'a loop that computes something other than a maximum or minimum',
+      'Write it as `best = Math.max(best, value)`.',
+      exists([...variables, any], replacing(best, any)(isGuessWrong)),
+    );
+    const found = extremumOf({ guard, value: candidate, variables }, operator);
+    const better = (): Value =>
+      split(before, (old) => merge(isTruthy(binary(operator, found.value, old)), found.value, old));
+    return branch(found.guard, better, () => before);
+  }
+
+  /** If one item set a flag and another cleared it, the result would depend on their order. */
+  #requireOneDirection(cell: Cell, direction: Direction): void {
+    if (cached(this.#directions, cell, () => direction) !== direction) rejectDependent();
+  }
+}
+
+const EXTREMA = {
+  rises: { betterOf: max, operator: '>', toWorse: -1 },
+  falls: { betterOf: min, operator: '<', toWorse: 1 },
+} as const;
+
+/** A maximum stays if it is on the greater side of each `<=`, and a minimum if it is on the lesser side. */
+function directionOf(best: Term, after: Int): Direction {
+  const staysOn = (side: 0 | 1): boolean =>
+    rewriting(({ operator, args }) =>
+      operator === '<=' && args.includes(best) ? args[side] === best : undefined,
+    )(after) === best;
+  if (staysOn(1)) return 'rises';
+  return staysOn(0) ? 'falls' : rejectDependent();
+}
+
+function differOnlyAt(key: Term, a: Collection, b: Collection): boolean {
+  const other = variable(key.sort);
+  const differs = rewriting((term) =>
+    term === eq(other, key) || term === eq(key, other) ? false : undefined,
+  );
+  const atOtherKey = ({ items }: Collection): Value => {
+    const entries = items.flatMap((item) => entriesAt(item, other));
+    const anonymous = entries.map((entry) => ({ ...entry, key: undefined }));
+    return substitute(new Collection('array', anonymous), differs);
+  };
+  return a.kind === b.kind && isIdentical(atOtherKey(a), atOtherKey(b));
+}
+
+const replacing = (old: Term, value: Expression) =>
+  rewriting((term) => (term === old ? value : undefined));
+
+const isKeyed = (value: Value): value is Collection & { isKeyed: true } =>
+  value instanceof Collection && value.isKeyed;
+
+const haveSameTraits = ({ traits: a }: RecordValue, { traits: b }: RecordValue): boolean =>
+  a.identity === b.identity && Boolean(a.isOrdered) === Boolean(b.isOrdered);
+
+const isInfinite = (value: Value): boolean =>
+  typeof value === 'number' && Math.abs(value) === Number.POSITIVE_INFINITY;
+
+const entryOf = ({ kind, items }: Collection, key: Term): Item => ({
+  ...itemOf(kind === 'set' ? key : valueAt(items, key, NO_VALUE), hasKey(items, key)),
+  key,
+});
+
+const branchesOf = (root: Int): readonly Int[] =>
+  isTerm(root) && root.operator === 'ite'
+    ? root.args.slice(1).flatMap((each) => branchesOf(each as Int))
+    : [root];
+
+export const rejectDependent = (): never =>
+  reject(
+    'a loop over unbounded data whose iterations depend on each other',
+    'It may add to a collection, change a Map at its own key, or find a maximum. Keep a count or a sum in the state.',
+  );
