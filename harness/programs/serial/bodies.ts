@@ -37,10 +37,22 @@ export interface ForeignValue {
   readonly owner: NamedReply | undefined;
 }
 
-/** The names of fields that report contention or timing. */
-const DIAGNOSTIC =
-  /(?:attempt|retr[iy]|\btries|wait|took|elapsed|duration|latency|time|queue|pending|active|flight|batch|cache|coalesc)[^.]*$/i;
-const MILLISECONDS = /(?:[._]ms|Ms)$/;
+const CONTENTION = 'attempts?|retry|retrie[sd]|^tries|queued?|pending|active|in-?flight';
+const TIMING = 'wait(?:s|ed|ing)?|took|elapsed|durations?|latency|(?:up|run)?time(?:s|out|stamp)?';
+const SHARING = 'batch(?:es|ed)?|cached?|coalesced';
+const AMOUNT = 'count|number|size|length|depth|position|rate|requests|connections|jobs';
+const QUALIFIER = 'hits?|miss(?:es)?|taken|after|seconds|millis|ms';
+const DIAGNOSTIC = new RegExp(
+  `\\b(?:${CONTENTION}|${TIMING}|${SHARING})(?:-(?:${AMOUNT}|${QUALIFIER}))*$`,
+);
+const MILLISECONDS = /(?:[._]ms|[a-z\d]Ms)$/;
+
+/** The last words of a name decide: `dbTime` and `retry_count` are diagnostic, but `spending` and `activeUser` are data. */
+function isDiagnostic(field: string): boolean {
+  const name = field.slice(field.lastIndexOf('.'));
+  const words = name.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g) ?? [];
+  return DIAGNOSTIC.test(words.join('-').toLowerCase()) || MILLISECONDS.test(name);
+}
 
 const DURATIONS = /\b\d{1,9}(?:\.\d{1,20})? ?ms\b/g;
 
@@ -67,7 +79,12 @@ export function findForeignValue(
   { bodies, commutes, hasLateWork }: SerialBodies,
   onlyReads: boolean,
 ): ForeignValue | undefined {
-  const owners = new Map(bodies.flatMap((body) => body.leaves.map((leaf) => [keyOf(leaf), body])));
+  const keys = new Map(bodies.map((body) => [body, new Set(body.leaves.map(keyOf))]));
+  const ownerOf = (leaf: Leaf, route: string): LabelledBody | undefined => {
+    const key = keyOf(leaf);
+    const owners = bodies.filter((body) => keys.get(body)?.has(key));
+    return owners.findLast((body) => body.route === route) ?? owners.at(-1);
+  };
   const judged = observed.filter((body) => commutes || isRead(body));
   for (const [index, copies] of groupBy(judged, indexOf)) {
     const serial = bodies.filter((body) => indexOf(body) === index);
@@ -79,8 +96,8 @@ export function findForeignValue(
     const isForeign = (leaf: Leaf, route: string): boolean => {
       const { field } = leaf;
       if (known.has(keyOf(leaf)) || varying.has(field) || leaf.label === undefined) return false;
-      if (DIAGNOSTIC.test(field) || MILLISECONDS.test(field)) return false;
-      const owner = owners.get(keyOf(leaf));
+      if (isDiagnostic(field)) return false;
+      const owner = ownerOf(leaf, route);
       // A flag may say how the response was made, as by sharing a read with another request.
       const isData = fields.has(field) && typeof leaf.value !== 'boolean';
       if (owner?.route === route || (onlyReads && isData)) return true;
@@ -91,7 +108,7 @@ export function findForeignValue(
     for (const { request, route, leaves } of copies) {
       const actual = leaves.find((leaf) => isForeign(leaf, route));
       if (actual === undefined) continue;
-      const ownerBody = owners.get(keyOf(actual));
+      const ownerBody = ownerOf(actual, route);
       // Its name in a serial run may have other ids.
       const owner = ownerBody && observed.find((body) => indexOf(body) === indexOf(ownerBody));
       return { request, actual, expected: fields.get(actual.field), owner: owner?.request };

@@ -36,7 +36,13 @@ const MESSAGE_REASONS = ['Redis stream', NOTIFY_REASON];
 
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 const IDEMPOTENT_METHODS = ['PUT', 'DELETE'];
-const IDEMPOTENCY_KEY = /idempoten/i;
+const KEY_NAME = 'idempoten(?:cy|ce|t)[-_]?(?:key|token|id)';
+const KEY_HEADER = new RegExp(`${KEY_NAME}$`, 'i');
+/** An idempotency key with a value, in a query, a form, JSON, GraphQL or XML. */
+const KEY_FIELD = new RegExp(
+  String.raw`${KEY_NAME}[\\"]*\s*[:=>]\s*(?:\\*")?(?!null\b)[^\s\\"&<]`,
+  'i',
+);
 /** The rest of a body is not compared. */
 const MAX_BODY_LENGTH = 100_000;
 
@@ -54,9 +60,9 @@ function rowOf({ path: target, headers, body }: ReceivedCall): object {
 
 /** Equal for calls that their receiver must execute only once, and undefined for all others. */
 function identityOf({ method, path, headers, body }: ReceivedCall): string | undefined {
-  const key = Object.entries(headers).find(([name]) => IDEMPOTENCY_KEY.test(name));
+  const key = Object.entries(headers).find(([name, value]) => KEY_HEADER.test(name) && value);
   if (key !== undefined) return `${path} ${key[1]}`;
-  const isIdempotent = IDEMPOTENT_METHODS.includes(method) || IDEMPOTENCY_KEY.test(path + body);
+  const isIdempotent = IDEMPOTENT_METHODS.includes(method) || KEY_FIELD.test(`${path}&${body}`);
   return isIdempotent ? `${path} ${body}` : undefined;
 }
 

@@ -19,3 +19,12 @@ test.each([
   const table = { mask, extra: changes.map((each) => ({ ...SERIAL, ...each })), missing: [SERIAL] };
   expect([namesOtherCopy(table, GROUPS), hasHigherCount(table, 2)]).toEqual([isCopy, isCount]);
 });
+
+test.for([
+  ['coworker1', 'coworker2', false],
+  ['worker10', 'worker20', false],
+  ['host_worker1', 'host_worker2', true],
+])('%s and %s name copies: %s', ([one, other, isCopy]) => {
+  const table = { mask, extra: [{ by: one }], missing: [{ by: other }] };
+  expect(namesOtherCopy(table, GROUPS)).toBe(isCopy);
+});

@@ -2,13 +2,19 @@
 import { without } from '../databases/rows.ts';
 import type { TableDifference } from './outcomes.ts';
 
+const wholeWord = (name: string): RegExp =>
+  new RegExp(`(?<![A-Za-z0-9])${name.replaceAll('.', '\\.')}(?![A-Za-z0-9])`, 'g');
+
 /** True if the rows differ only in which copy of a program they name, such as `worker2` for `worker1`. */
 export function namesOtherCopy(
   { extra, missing, mask }: TableDifference,
   groups: ReadonlyMap<string, string>,
 ): boolean {
   const keyOf = (row: unknown): string =>
-    [...groups].reduce((key, [copy, group]) => key.replaceAll(copy, group), mask.keyOf(row));
+    [...groups].reduce(
+      (key, [copy, group]) => key.replace(wholeWord(copy), group),
+      mask.keyOf(row),
+    );
   return extra.length === missing.length && without(extra, missing, keyOf).length === 0;
 }
 

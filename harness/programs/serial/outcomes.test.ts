@@ -194,6 +194,24 @@ test.for([
   expect(rows).toEqual(Array(count).fill({ path: '/charge/7', query: { a: '1' } }));
 });
 
+test.for([
+  [{ headers: { 'x-idempotency-token': 'k' } }, 1],
+  [{ path: '/charge?idempotency_key=k' }, 1],
+  [{ body: '{"payment": {"idempotencyKey": "k"}}' }, 1],
+  [{ body: JSON.stringify({ query: 'mutation { pay(idempotencyKey: "k") }' }) }, 1],
+  [{ body: '<IdempotencyToken>k</IdempotencyToken>' }, 1],
+  [{ headers: { 'x-idempotent': 'false' } }, 2],
+  [{ headers: { 'idempotency-key': '' } }, 2],
+  [{ path: '/non-idempotent' }, 2],
+  [{ body: 'idempotency_key=&amount=1' }, 2],
+  [{ body: '{"idempotencyKey": null}' }, 2],
+  [{ body: '{"idempotencyKey": ""}' }, 2],
+  [{ body: '{"subject": "Idempotency: a guide"}' }, 2],
+])('an idempotency key needs a name and a value: two calls %j count as %i', ([parts, count]) => {
+  const call = { program: 'pay', method: 'POST', path: '/', headers: {}, body: '', ...parts };
+  expect(JSON.parse(effectsOf([], [call, call]).tables[0].rows)).toHaveLength(count);
+});
+
 test('a difference is found within JSON, past generated fields', () => {
   const body = (ids: string, ...orders: readonly number[]) =>
     replied({

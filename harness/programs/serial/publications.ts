@@ -11,7 +11,7 @@ import { groupBy, type TrafficStatement, trafficOf } from '../statements.ts';
 import type { ProgramStep, SentMessage } from '../worldMessages.ts';
 
 /** The default prefixes of Bull, BullMQ, Bee-Queue and Graphile Worker. */
-const QUEUE_CHANNEL = /^(?:\{?(?:bull|bq)\b|jobs:insert$)/;
+const QUEUE_CHANNEL = /^(?:\{?(?:bull|bq)\}?:|jobs:insert$)/;
 const EVENT_TYPE = /"(?:type|event|kind|action|pattern)\\?": ?\\?"([a-z_.:-]+)\\?"/i;
 const REDIS_COMMAND = /^(S?PUBLISH|XADD) ("(?:[^"\\]|\\.)*"|\S+) (.*)/;
 
