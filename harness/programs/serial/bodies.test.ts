@@ -12,8 +12,8 @@ function bodyOf(index: number, route: string, body: object) {
 function isJudged(field: string): boolean {
   const bodies = [bodyOf(0, 'GET /me', { [field]: 1 })];
   const observed = [bodyOf(0, 'GET /me', { [field]: 2 })];
-  const serial = { bodies, commutes: true, hasLateWork: false };
-  return findForeignValue(observed, serial, true) !== undefined;
+  const serial = { bodies, commutes: true, hasLateWork: false, onlyReads: true };
+  return findForeignValue(observed, serial) !== undefined;
 }
 
 test.for([
@@ -54,11 +54,12 @@ test('a value of the same route is foreign, even if another route has it too', (
   const visit = bodyOf(2, 'POST /visit', { name: 'Bob' });
   const observed = [bodyOf(0, 'GET /me', { name: 'Bob' }), bob, visit];
   for (const bodies of permutations([ann, bob, visit])) {
-    const foreign = findForeignValue(
-      observed,
-      { bodies, commutes: true, hasLateWork: true },
-      false,
-    );
+    const foreign = findForeignValue(observed, {
+      bodies,
+      commutes: true,
+      hasLateWork: true,
+      onlyReads: false,
+    });
     expect(foreign?.owner).toBe(bob.request);
   }
 });

@@ -2,7 +2,7 @@
  * # A burst of equal requests
  *
  * A handler that holds one connection of a pool and waits for a second works until the pool is exhausted. So the
- * requests of a burst must make progress. For their outcome, see `burstOrder.ts`.
+ * requests of a burst must make progress. For their outcome, see `burstCheck.ts`.
  */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';

@@ -2,8 +2,8 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { show, showBoth } from '../../../spec/framework/difference.ts';
 import type { DifferingTable } from '../../evidence/record/record.ts';
-import type { TableDifference } from './outcomes.ts';
 import type { ValueDifference } from './renaming.ts';
+import type { TableDifference } from './tableMasks.ts';
 
 const MAX_TABLES = 4;
 /** Limits on the rows of a table that are shown, and on the columns of a changed row. */

@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { effectsOf } from './effects.ts';
 import { formatEffects, formatIgnoreHint } from './effectsExplanation.ts';
-import { type Outcome, OutcomeMasks } from './outcomes.ts';
+import { OutcomeMasks } from './outcomeMasks.ts';
+import type { Outcome } from './outcomes.ts';
 
 const RUN = { setup: [], spanMs: 2_000, endTime: 3_000 };
 
@@ -50,7 +51,7 @@ test('tables are equal if and only if they are equal as multisets without their 
           .sort();
       const reference = stored(filled(serial));
       const masks = masksOf(reference, stored(filled(serial).reverse()));
-      const isSame = masks.differences(stored(filled(observed)), reference).length === 0;
+      const isSame = masks.tables.differences(stored(filled(observed)), reference).length === 0;
       expect(isSame).toBe(isDeepStrictEqual(projected(observed), projected(serial)));
       expect(masks.entries.map(([path]) => path).sort()).toEqual(
         generated.map((name) => `db.t.${name}`),
@@ -130,8 +131,8 @@ test.for([
   ],
 ])('a response with %s is compared without what is generated', ([, [one, twin], same, other]) => {
   const masks = masksOf(replied(one), replied(twin));
-  expect(masks.mismatches(replied(same).replies, replied(one).replies)).toEqual([]);
-  expect(masks.mismatches(replied(other).replies, replied(one).replies)).toEqual([0]);
+  expect(masks.replies.mismatches(replied(same).replies, replied(one).replies)).toEqual([]);
+  expect(masks.replies.mismatches(replied(other).replies, replied(one).replies)).toEqual([0]);
 });
 
 test('a twin with advanced sequences teaches only ids', () => {
@@ -159,7 +160,7 @@ test.for([
   ['b.t', false],
   ['(', false],
 ])('ignoring %s hides db.t.n: %s', ([pattern, isHidden]) => {
-  const differences = new OutcomeMasks([pattern]).differences(
+  const differences = new OutcomeMasks([pattern]).tables.differences(
     stored([{ n: 1, m: 0 }]),
     stored([{ n: 2, m: 0 }]),
   );
@@ -173,14 +174,14 @@ test('a key that expires may be missing, but not stale', () => {
       { lifetimes: values.map(() => lifetime) },
     );
   const count = (observed: Outcome, serial: Outcome) =>
-    new OutcomeMasks().differences(observed, serial).length;
+    new OutcomeMasks().tables.differences(observed, serial).length;
   expect([count(cache([]), cache([6])), count(cache([5], 900), cache([]))]).toEqual([0, 0]);
   expect([count(cache([5]), cache([6])), count(cache([5]), cache([]))]).toEqual([1, 1]);
 });
 
 test('a table that one run has not read is not compared', () => {
   const omitted = stored([], {}, [{ name: 't', reason: 'too large' }]);
-  expect(new OutcomeMasks().differences(stored([{ n: 1 }]), omitted)).toEqual([]);
+  expect(new OutcomeMasks().tables.differences(stored([{ n: 1 }]), omitted)).toEqual([]);
 });
 
 test.for([
@@ -221,7 +222,7 @@ test('a difference is found within JSON, past generated fields', () => {
     ({ replies }) => replies[0].reply,
   );
   expect(
-    masksOf(body('ab', 0, 1), body('cd', 0, 1)).difference(
+    masksOf(body('ab', 0, 1), body('cd', 0, 1)).replies.difference(
       replied({}).replies[0],
       observed,
       serial,
@@ -239,7 +240,7 @@ test('the explanation names the columns that differ', () => {
       { id: 1, n: 0 },
       { id: 2, n, name: 'b' },
     ]);
-  const tables = new OutcomeMasks().differences(rows(110), rows(120));
+  const tables = new OutcomeMasks().tables.differences(rows(110), rows(120));
   expect(formatEffects({ tables, values: [] })).toEqual([
     'In db.t where id is 2, n is 110 instead of 120.',
   ]);

@@ -5,7 +5,8 @@ import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { WORLD_EPOCH } from '../worldMessages.ts';
 import { effectsOf } from './effects.ts';
 import { permutations } from './orders.ts';
-import { type Outcome, OutcomeMasks } from './outcomes.ts';
+import { OutcomeMasks } from './outcomeMasks.ts';
+import type { Outcome } from './outcomes.ts';
 import { setupStateOf, withStableKeys } from './setupState.ts';
 
 const serversWith = (tables) => [
@@ -32,7 +33,7 @@ const randomId = (run: string, name: unknown): string =>
 function differenceOf(observed: Outcome, serial: Outcome, ...twins) {
   const masks = new OutcomeMasks();
   for (const [twin, lesson = 'all'] of twins) masks.learn(serial, twin, lesson);
-  if (masks.differences(observed, serial).length > 0) return 'rows';
+  if (masks.tables.differences(observed, serial).length > 0) return 'rows';
   return masks.valueDifferences(observed, serial)[0]?.kind;
 }
 

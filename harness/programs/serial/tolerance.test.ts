@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { hasHigherCount, namesOtherCopy } from './harmlessRows.ts';
 import { Mask } from './mask.ts';
+import { hasHigherCount, namesOtherCopy } from './tolerance.ts';
 
 const mask = new Mask('db.jobs', { isUnordered: true, isIgnored: () => false });
 const SERIAL = { by: 'worker1:7', count: 5 };

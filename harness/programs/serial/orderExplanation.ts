@@ -1,0 +1,85 @@
+/** # Explains what one serial run did differently: `the second gets 409` */
+import { plural } from '../../../impl/commandLine/counts.ts';
+import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
+import { showBoth } from '../../../spec/framework/difference.ts';
+import { groupBy } from '../statements.ts';
+import { formatEffects } from './effectsExplanation.ts';
+import type { Outcome } from './outcomes.ts';
+import { formatIndex, type NamedReply } from './requests.ts';
+import type { Instability, SerialComparison } from './serialComparer.ts';
+
+export const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
+const MAX_TALLIED = 4;
+
+/** `start` names the run, such as `One after the other`. */
+export function formatSerial(start: string, comparison: SerialComparison): readonly string[] {
+  const sentence = `${start}, ${formatReplies(comparison)}.`;
+  const effects = formatEffects(comparison).map((line) => `  ${line}`);
+  return effects.length === 0 ? [sentence] : [`${sentence} Compared with that:`, ...effects];
+}
+
+function formatReplies(comparison: SerialComparison): string {
+  const { order, serial, mismatches, bodyFields, values } = comparison;
+  if (mismatches.length === 0)
+    return `the ${bodyFields.length + values.length > 0 ? 'statuses' : 'responses'} are the same`;
+  const format = (index: number): string => formatReply(comparison, index);
+  const inAfter = mismatches.filter((index) => index >= order.length);
+  const needsTally = order.length > ORDINALS.length && inAfter.length < mismatches.length;
+  if (!needsTally) return list(mismatches.map(format));
+  const tally = formatTally(order.map((_, index) => serialText(serial, index)));
+  return list([`they get ${tally}`, ...inAfter.map(format)]);
+}
+
+function formatReply(comparison: SerialComparison, index: number): string {
+  const { order, observed, serial } = comparison;
+  const name = observed[index]?.name ?? '';
+  const isRepeated = order.filter((each) => each.name === name).length > 1;
+  const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
+  const detail = formatDetail(comparison, index, observed, serial.replies);
+  return `${subject} gets ${serialText(serial, index)}${detail}`;
+}
+
+export function formatInstability(instability: Instability): string {
+  const { observed, serial, rerun, index } = instability;
+  const { name = '', planned } = observed[index] ?? {};
+  const detail = formatDetail(instability, index, serial.replies, rerun.replies);
+  return [
+    `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
+    `One serial run got ${serialText(serial, index)}, and another of the same order got ${serialText(rerun, index)}${detail}.`,
+    'Leave out what varies with `requests.ignore`, or with `compare`: ({ status, body }) => [status, body.balance].',
+    'If work continues for long after a response, raise `requests.settle`.',
+  ]
+    .map(terminalLine)
+    .join('\n  ');
+}
+
+/** Such as ` (.body.total is 2, not 1)`. Empty unless the truncated texts of the replies at `index` may hide that. */
+function formatDetail(
+  { masks, observed }: SerialComparison,
+  index: number,
+  replies: readonly NamedReply[],
+  others: readonly NamedReply[],
+): string {
+  const a = replies[index]?.reply;
+  const b = others[index]?.reply;
+  if (a === undefined || b === undefined || !(a.text === b.text || a.text.endsWith('…'))) return '';
+  const found = observed[index] && masks.replies.difference(observed[index], b, a);
+  if (found === undefined) return '';
+  const [first, second] = showBoth(found.expected, found.actual);
+  return ` (${found.path || 'it'} is ${second}, not ${first})`;
+}
+
+const serialText = ({ replies, violatedClause }: Outcome, index: number): string =>
+  replies[index]?.reply?.text
+  ?? `no response${violatedClause ? ` (it is false that ${violatedClause})` : ''}`;
+
+/** Such as `201 (5 times) and 403 (27 times)`. */
+export function formatTally(texts: readonly string[]): string {
+  const counts = Array.from(groupBy(texts, String), ([text, { length }]) =>
+    length === 1 ? text : `${text} (${length} times)`,
+  );
+  const rest = counts.splice(MAX_TALLIED).length;
+  return list([...counts, ...(rest > 0 ? [plural(rest, 'other')] : [])]);
+}
+
+export const list = (items: readonly string[]): string => new Intl.ListFormat('en').format(items);

@@ -1,0 +1,108 @@
+/** # Compares the replies of two outcomes, without their generated values */
+import { isDeepStrictEqual } from 'node:util';
+import { type Difference, difference } from '../../../spec/framework/difference.ts';
+import { without } from '../databases/rows.ts';
+import { groupBy } from '../statements.ts';
+import { Mask } from './mask.ts';
+import { type Outcome, type PartPair, routeOf } from './outcomes.ts';
+import type { HttpReply, NamedReply } from './requests.ts';
+import type { Lesson } from './valueSource.ts';
+
+/** A request has two masks: for what must be equal, such as the status, and for a body that `bodies.ts` judges. */
+type ReplyPart = 'replies' | 'bodies';
+
+export class ReplyMasks {
+  readonly masks = new Map<string, Mask>();
+  readonly #isIgnored: (route: string, path: string) => boolean;
+
+  /** `ignore` may have a field, `total`, or a whole path, `GET /cart.body.total`. A status is never ignored. */
+  constructor(ignore: readonly string[], isIgnoredField: (field: string) => boolean) {
+    this.#isIgnored = (route, path) => {
+      const field = path.slice(route.length);
+      if (field === '.status') return false;
+      return isIgnoredField(field) || (field !== '' && ignore.includes(path));
+    };
+  }
+
+  learn(one: Outcome, twin: Outcome, lessons: Record<ReplyPart, Lesson>): void {
+    for (const [index, each] of one.replies.entries()) {
+      const { reply } = each;
+      const other = twin.replies[index]?.reply;
+      if (reply && other && !reply.isExact)
+        this.maskOf(each).learn([reply.compared], [other.compared], lessons.replies);
+      if (reply?.content && other?.content)
+        this.maskOf(each, 'bodies').learn([reply.content], [other.content], lessons.bodies);
+    }
+  }
+
+  /** Returns the indexes at which the replies differ. */
+  mismatches(a: readonly NamedReply[], b: readonly NamedReply[]): readonly number[] {
+    const isSame = (each: NamedReply, other: HttpReply | undefined): boolean => {
+      const { reply } = each;
+      if (isDeepStrictEqual(reply?.compared, other?.compared)) return true;
+      if (reply === undefined || other === undefined) return false;
+      if (reply.isExact || reply.status !== other.status) return false;
+      const mask = this.maskOf(each);
+      return mask.keyOf(reply.compared) === mask.keyOf(other.compared);
+    };
+    return a.flatMap((each, index) => (isSame(each, b[index]?.reply) ? [] : index));
+  }
+
+  /** Returns the first difference between two replies. Its path is relative to what is compared of them. */
+  difference(request: NamedReply, actual: HttpReply, expected: HttpReply): Difference | undefined {
+    if (actual.isExact) return exactDifference(expected.compared, actual.compared);
+    const mask = this.maskOf(request);
+    const found = mask.difference(actual.compared, expected.compared);
+    return found && { ...found, path: found.path.slice(mask.path.length) };
+  }
+
+  /** Returns the fields in which the bodies of concurrent responses differ. Those of equal requests may be swapped. */
+  bodyDifferences(a: Outcome, b: Outcome): readonly string[] {
+    return this.#pairs(a, b, 'bodies').flatMap(([{ mask, rows }, other]) => {
+      const keyOf = (row: unknown): string => mask.keyOf(row);
+      const [extra] = without(rows, other.rows, keyOf);
+      const [missing] = without(other.rows, rows, keyOf);
+      return mask.difference(extra, missing)?.path.replace(/\.length$/, '') ?? [];
+    });
+  }
+
+  generatedParts(a: Outcome, b: Outcome): readonly PartPair[] {
+    const pairs = [...this.#pairs(a, b, 'replies'), ...this.#pairs(a, b, 'bodies')];
+    return pairs.filter(([{ mask }]) => mask.hasGenerated);
+  }
+
+  maskOf({ name, planned }: NamedReply, kind: ReplyPart = 'replies'): Mask {
+    const key = `${kind} ${planned?.request.part} ${planned?.request.index}`;
+    const route = routeOf(name);
+    const isIgnored = (path: string): boolean => this.#isIgnored(route, path);
+    const options = { isUnordered: false, texts: /^\S+ \S+?\.(?:body|location)$/, isIgnored };
+    const mask = this.masks.get(key) ?? new Mask(route, options);
+    this.masks.set(key, mask);
+    return mask;
+  }
+
+  /** One pair for each request of the description, with the replies that both outcomes have. */
+  #pairs(a: Outcome, b: Outcome, kind: ReplyPart): readonly PartPair[] {
+    const field = kind === 'bodies' ? 'content' : 'compared';
+    const pairs = a.replies.flatMap((request, index) => {
+      const { reply } = request;
+      const other = b.replies[index]?.reply;
+      if (!reply?.[field] || !other?.[field] || reply.isExact || reply.status !== other.status)
+        return [];
+      return { mask: this.maskOf(request, kind), first: reply[field], second: other[field] };
+    });
+    return [...groupBy(pairs, ({ mask }) => mask)].map(([mask, group]) => [
+      { kind, mask, rows: group.map(({ first }) => first) },
+      { kind, mask, rows: group.map(({ second }) => second) },
+    ]);
+  }
+}
+
+function exactDifference(expected: unknown, actual: unknown): Difference | undefined {
+  try {
+    return difference(expected, actual);
+  } catch {
+    // `compare` may return what `difference` does not support, such as a Date.
+    return undefined;
+  }
+}
