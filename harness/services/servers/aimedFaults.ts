@@ -12,7 +12,7 @@ import { randomAimedFault } from '../../programs/aimedFaults.ts';
 import { FAULT_KINDS, FAULTS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { CLIENTS, OPERATOR, type ServiceDeployment, serverNames } from './deployments.ts';
-import type { ServerScenario } from './scenario.ts';
+import { EPISODE_MS, type ServerScenario, type ServerScenarioOptions } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 
 const SERVER = '^server\\d+';
@@ -160,4 +160,27 @@ function byKind(calls: readonly ScheduledCall[]): readonly (readonly ScheduledCa
     groups.set(kind, [...(groups.get(kind) ?? []), call]);
   }
   return [...groups.values()];
+}
+
+/** Aimed faults come in one episode of each such period, so that the service has to recover in between. */
+const AIM_INTERVAL_MS = 90_000;
+
+export function withAimedFaults(
+  random: Random,
+  served: ServiceDeployment,
+  base: ServerScenario,
+  { kinds, duration }: ServerScenarioOptions,
+): ServerScenario {
+  // Random faults often stop the service, and then there are few events to aim at.
+  const isOnlyAimed = random.happens(0.4);
+  const faults = base.faults.filter(
+    ({ kind, fromStart, aim }) =>
+      !isOnlyAimed || fromStart || aim || kind === 'jump' || kind === 'drift',
+  );
+  for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
+    const until = Math.min(duration, from + EPISODE_MS);
+    const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));
+    faults.push(...randomAimedFaults(random, served, base, { kinds, from, until, count }));
+  }
+  return { ...base, faults };
 }

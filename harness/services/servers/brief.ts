@@ -6,8 +6,9 @@
  */
 import { FAULT_KINDS, type Fault, type FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
-import { AT_LEADER } from './aimedFaults.ts';
+import { AT_LEADER, withAimedFaults } from './aimedFaults.ts';
 import { withAudit, withSlowTasks } from './audit/scenario.ts';
+import { randomBaseScenario } from './baseScenario.ts';
 import {
   CLIENTS,
   OPERATOR,
@@ -15,8 +16,9 @@ import {
   type ServiceDeployment,
   serverNames,
 } from './deployments.ts';
-import { randomScenario, type ServerScenario } from './scenario.ts';
-import { completeScenario, withAimedFaults, withSetup } from './variants.ts';
+import { withRandomSetup } from './randomSetup.ts';
+import type { ServerScenario } from './scenario.ts';
+import { completeScenario } from './workloads.ts';
 
 const DURATION_MS = 1_500;
 const PACE = 6;
@@ -56,7 +58,7 @@ export function randomBriefScenario(
     : allKinds.filter((kind) => kind !== 'powerCut');
   const tasks = random.happens(0.8) ? [task] : [];
   const options = { kinds, tasks, duration: DURATION_MS, pace: PACE, servers, earlier: undefined };
-  const base = randomScenario(random, served, options);
+  const base = randomBaseScenario(random, served, options);
   const setup = {
     ...base.setup,
     isBrief: true,
@@ -68,7 +70,7 @@ export function randomBriefScenario(
     ({ fromStart }) => fromStart || random.happens(MEAN_RANDOM_FAULTS / base.faults.length),
   );
   let scenario: ServerScenario = { ...base, setup, faults, latency: random.pick([1, 2, 5]) };
-  if (random.happens(0.5)) scenario = withSetup(random, served, scenario, options, ['keys']);
+  if (random.happens(0.5)) scenario = withRandomSetup(random, served, scenario, options, ['keys']);
   scenario = withAimedFaults(random, served, withFewClients(random, scenario), options);
   if (random.happens(0.25)) scenario = withSilence(random, scenario, kinds);
   scenario = withAudit(random, withSlowTasks(random, scenario, kinds));

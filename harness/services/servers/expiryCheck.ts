@@ -21,15 +21,12 @@ export class ExpiryCheck {
     this.#quietFrom = Math.max(this.#quietFrom, time + (fault?.for ?? 0) + SETTLING_MS);
   }
 
-  /**
-   * Checks a read that was made after its `value` had to have expired. Returns whether it had, 'disrupted' outside quiet
-   * periods, or `undefined` for other calls.
-   */
-  isInTime(
+  /** Classifies a read that was made after its `value` had to have expired. Returns `undefined` for other calls. */
+  classify(
     read: ClientCall<ScriptRequest>,
     callsByName: ReadonlyMap<string, ClientCall<ScriptRequest>>,
     timeOf: (call: ClientCall) => number,
-  ): boolean | 'disrupted' | undefined {
+  ): 'inTime' | 'late' | 'disrupted' | undefined {
     const { key, value, op } = read.request;
     if (op !== 'get' || value === '') return undefined;
     const calls = [...callsByName.values()];
@@ -42,6 +39,6 @@ export class ExpiryCheck {
     );
     if (set === undefined || isExtended) return undefined;
     if (timeOf(set) < this.#quietFrom) return 'disrupted';
-    return read.reply !== value;
+    return read.reply === value ? 'late' : 'inTime';
   }
 }

@@ -9,8 +9,9 @@ import { FAULT_KINDS, FAULTS, type Fault, type FaultKind } from '../../programs/
 import type { Random } from '../../simulation/random.ts';
 import { AT_LEADER, hasAimedFaults } from './aimedFaults.ts';
 import { PAUSING_KINDS } from './audit/openClients.ts';
+import { LONG_VALUE_BYTES } from './callGenerator.ts';
 import { CLIENTS, type ServiceDeployment, serverNames } from './deployments.ts';
-import { LONG_VALUE_BYTES, type ServerScenario } from './scenario.ts';
+import type { ServerScenario } from './scenario.ts';
 
 /** Patterns of events, by their names. */
 type Events = Readonly<Record<string, string>>;

@@ -10,7 +10,7 @@ const HOLDERS = ['library2', 'relayed2'];
 /** A holder relies on 90 % of its time to live, so locks are safe only while servers' clocks gain less than this. */
 const MAX_LOCK_DRIFT_PERCENT = 10;
 
-interface Episode {
+export interface Episode {
   readonly servers: readonly string[];
   readonly kinds: readonly FaultKind[];
   readonly start: number;

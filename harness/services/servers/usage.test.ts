@@ -9,11 +9,11 @@ import { Random } from '../../simulation/random.ts';
 import { DEPLOYMENTS } from './deployments.ts';
 import { EPISODE_MS } from './scenario.ts';
 import { limitOptions, localOptions } from './serverOptions.ts';
-import { randomVariant } from './variants.ts';
+import { randomWorkload } from './workloads.ts';
 
 const scenariosOf = (name) =>
   Array.from({ length: 240 }, (_, seed) =>
-    randomVariant(new Random(seed), DEPLOYMENTS[name], {
+    randomWorkload(new Random(seed), DEPLOYMENTS[name], {
       kinds: FAULT_KINDS,
       duration: EPISODE_MS,
     }),

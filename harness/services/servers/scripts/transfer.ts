@@ -27,18 +27,13 @@ import {
   retryUntilSuccess,
   type ScriptConfig,
 } from './script.ts';
+import type { TaskRunner } from './taskRunner.ts';
 import {
   BATCH_SIGNAL,
   type Interruption,
   PAGE_SIGNAL,
   transferEnvironment,
 } from './transferProbes.ts';
-
-export interface TransferOperator {
-  task(text: string, work: () => Promise<unknown>): Promise<void>;
-  checkDurable(command: string): Promise<void>;
-  maybeCutPower(): Promise<void>;
-}
 
 /** Keys and values have one character for each byte. */
 interface Entry {
@@ -83,7 +78,7 @@ const daysOf = (ttl = Number.POSITIVE_INFINITY): number => Math.ceil(ttl / DAY_M
 export class Transfer {
   readonly #script: ScriptConfig;
   readonly #shell: Shell;
-  readonly #operator: TransferOperator;
+  readonly #operator: TaskRunner;
   readonly #service: DeployedServiceName;
   readonly #store: StoreClient;
   /** Unique, because a request of an interrupted import may be executed at any later time. */
@@ -96,7 +91,7 @@ export class Transfer {
   static async run(
     script: ScriptConfig,
     shell: Shell,
-    operator: TransferOperator,
+    operator: TaskRunner,
     service: DeployedServiceName,
   ): Promise<void> {
     let store: StoreClient | undefined;
@@ -115,7 +110,7 @@ export class Transfer {
   private constructor(
     script: ScriptConfig,
     shell: Shell,
-    operator: TransferOperator,
+    operator: TaskRunner,
     service: DeployedServiceName,
     store: StoreClient,
   ) {

@@ -1,0 +1,126 @@
+/** # The operator's servers: starts and stops them, and notifies the clients of each change */
+import type { Shell } from '../../../programs/world/shell.ts';
+import { HOME } from '../../../programs/worldMessages.ts';
+import {
+  type DeployedServiceName,
+  DIRECTORY_FILE,
+  dataFolder,
+  keyFile,
+  type ServiceDirectory,
+  serverNames,
+  serviceFile,
+} from '../deployments.ts';
+import { CONFIG_FILE, limitOptions, localOptions } from '../serverOptions.ts';
+import { commandOf, type ScriptConfig } from './script.ts';
+
+export interface Server {
+  /** The main module of the server's release, and its file arguments and options. */
+  readonly cli: string;
+  readonly args: readonly string[];
+}
+
+export const READY = /\[\[READY]]/;
+
+export class Cluster {
+  readonly #script: ScriptConfig;
+  readonly #shell: Shell;
+  service: DeployedServiceName = 'Main';
+  /** The members, by machine name. */
+  readonly servers = new Map<string, Server>();
+  /** The `--help` output of the earlier release. */
+  earlierHelp = '';
+  /** The clients that must stay disconnected until an upgrade or a restore is over. */
+  suspended: readonly string[];
+  /** The runs of `sht-admin` that have not succeeded. */
+  abandonedMoves = 0;
+
+  constructor(script: ScriptConfig, shell: Shell) {
+    this.#script = script;
+    this.#shell = shell;
+    this.suspended = script.waitingForUpgrade;
+  }
+
+  get members(): readonly string[] {
+    return [...this.servers.keys()];
+  }
+
+  get isUpgraded(): boolean {
+    return [...this.servers.values()].every(({ cli }) => cli === this.#script.cli);
+  }
+
+  get serviceFile(): string {
+    return serviceFile(this.#script.served, this.service);
+  }
+
+  get adminKeyOption(): string {
+    return `key=${keyFile(this.#script.served, this.service, 'admin1')}`;
+  }
+
+  copy(file: string, from: string, to: string): void {
+    const path = `${HOME}/${file}`;
+    this.#shell.write(to, path, this.#shell.read(from, path) ?? Buffer.of());
+  }
+
+  manifestOf(machine: string): string {
+    return String(this.#shell.read(machine, `${HOME}/${dataFolder(this.service)}/manifest`));
+  }
+
+  /** Starts a server, and waits until it is ready. */
+  async start(machine: string, server: Server): Promise<void> {
+    const { served, setup } = this.#script;
+    const service = this.service;
+    const ports = (['resp', 'http'] as const).filter((option) => this.#hasPort(option, server));
+    const args = [served.server, ...server.args, ...localOptions(setup, service, ports)];
+    if (setup.tuning)
+      this.#shell.write(machine, `${HOME}/${CONFIG_FILE}`, Buffer.from(setup.tuning.join('\n')));
+    this.servers.set(machine, server);
+    this.#shell.start(machine, commandOf(server.cli, args));
+    await this.#shell.waitForLine(machine, READY);
+  }
+
+  async startAll(cli: string, options: readonly string[]): Promise<void> {
+    const { served, setup } = this.#script;
+    const allOptions = [setup.option, ...limitOptions(setup.limits), ...options];
+    const started = serverNames(setup.servers).map((name) => {
+      const key = keyFile(served, this.service, name);
+      return this.start(name, { cli, args: [this.serviceFile, key, ...allOptions] });
+    });
+    this.notifyClients();
+    await Promise.all(started);
+  }
+
+  async stopAll(): Promise<void> {
+    await Promise.all(this.members.map((machine) => this.#shell.stop(machine)));
+  }
+
+  directory(): ServiceDirectory {
+    const serversWith = (option: 'resp' | 'http') =>
+      [...this.servers].flatMap(([name, server]) => (this.#hasPort(option, server) ? [name] : []));
+    return {
+      service: this.service,
+      servers: this.members,
+      resp: serversWith('resp'),
+      http: serversWith('http'),
+      suspended: this.suspended,
+    };
+  }
+
+  notifyClients(): void {
+    const shell = this.#shell;
+    const text = Buffer.from(JSON.stringify(this.directory()));
+    for (const name of [shell.name, ...this.#script.clients])
+      shell.write(name, `${HOME}/${DIRECTORY_FILE}`, text);
+    for (const name of this.#script.clients) shell.signal(name, 'SIGHUP');
+  }
+
+  resumeClients(): void {
+    this.suspended = [];
+    this.notifyClients();
+  }
+
+  #hasPort(option: 'resp' | 'http', { cli }: Server): boolean {
+    const clientKind = option === 'resp' ? 'redis' : 'monitor';
+    if (!this.#script.served.clientKinds.includes(clientKind)) return false;
+    return cli === this.#script.cli || this.earlierHelp.includes(`${option}=`);
+  }
+}

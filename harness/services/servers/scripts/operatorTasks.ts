@@ -1,0 +1,278 @@
+/** # The operator's tasks, as the manual describes them. A task does nothing in a setup that does not support it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { HOME } from '../../../programs/worldMessages.ts';
+import { type Claim, leads, moved, rebalanced, replaced } from '../audit/reports.ts';
+import { viewsOf } from '../audit/serverView.ts';
+import { ownersOf } from '../audit/states.ts';
+import { waive } from '../audit/verdicts.ts';
+import {
+  bulkKeys,
+  CLIENTS,
+  dataFolder,
+  KEYS,
+  LAST_UPGRADE,
+  LOCK,
+  type OperatorTask,
+  SERVICES,
+  serverNames,
+} from '../deployments.ts';
+import { ScriptedClient } from './client.ts';
+import { BackupFolder } from './durability.ts';
+import { keyOption, pick, randomBelow } from './script.ts';
+import { suspend } from './suspension.ts';
+import type { TaskRunner } from './taskRunner.ts';
+
+/** A scenario may name a `target`: the key to move, or the server that shall lead. */
+type Task = (runner: TaskRunner, target?: string) => Promise<void>;
+
+export const OPERATOR_TASKS: Readonly<Record<OperatorTask, Task>> = {
+  upgrade,
+  restart,
+  certs: createCerts,
+  backups: keepBackups,
+  transfer: exportAndImport,
+  move: moveKeys,
+  lead: transferLeadership,
+  replace: replaceMember,
+  restore,
+};
+
+const BACKUP = 'main.backup';
+const RESTORE_OPTION = `restore=${BACKUP}`;
+
+/** How long a service keeps running after its backup, issuing revisions that the restored service must exceed. */
+const AFTER_BACKUP_MS = 500;
+
+/** In a rolling restart, the time that servers and clients get to reconnect to one server before the next stops. */
+const RECONNECT_MS = 1_200;
+
+/**
+ * A rolling upgrade, in random order. Some servers are downgraded for a while, if their data format is unchanged. No
+ * server of a store is downgraded once all have been upgraded.
+ */
+async function upgrade(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const { cli, served } = script;
+  const formatOf = (machine: string) => /"format":\s*(\d+)/.exec(cluster.manifestOf(machine))?.[1];
+  const queue = shuffled(cluster.servers);
+  for (const [machine, old] of queue) {
+    const format = formatOf(machine);
+    if (old.cli === cli) continue;
+    const isLast = [...cluster.servers.values()].filter((each) => each.cli !== cli).length === 1;
+    if (isLast) shell.addOutput({ type: 'note', text: LAST_UPGRADE });
+    await runner.restartServer('upgrade', machine, { ...old, cli });
+    await sleep(randomBelow(1_500));
+    if ((isLast && served.type === 'IronRSLStore') || randomBelow(4) > 0) continue;
+    // Stop it first: a running server may change the format at any time.
+    await shell.stop(machine);
+    if (format === formatOf(machine)) {
+      await runner.restartServer('downgrade', machine, old);
+      queue.push([machine, old]);
+    } else await runner.restartServer('restart', machine, { ...old, cli });
+  }
+  if (cluster.suspended.length === 0) return;
+  const client = new ScriptedClient(script, shell, 'library');
+  await runner.task('wait for the new requests', async () => {
+    if (!(await client.request('ttl', LOCK))) throw new Error('they are not served yet');
+  });
+  client.close();
+  cluster.resumeClients();
+}
+
+/** A rolling restart. A leader hands over to the next server, so in this order each one leads when it is stopped. */
+async function restart(runner: TaskRunner): Promise<void> {
+  if (!runner.script.setup.data) return;
+  for (const [machine, server] of [...runner.cluster.servers]) {
+    await runner.restartServer('restart', machine, server);
+    await sleep(RECONNECT_MS);
+  }
+}
+
+/** Creates the files of another service, in a new folder. */
+async function createCerts(runner: TaskRunner): Promise<void> {
+  const folder = `${HOME}/certs/new`;
+  const args = ['name=New', `type=${runner.script.served.type}`, 'addr1=server1', 'port1=4003'];
+  await runner.task('create keys', async () => {
+    await runner.run(['create-certs', ...args, `outputdir=${folder}`]);
+    await runner.checkDurable('create-certs', undefined, folder);
+  });
+}
+
+/** Makes a series of backups with `--keep`, and damages one. So one good backup must be deleted. */
+async function keepBackups(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const { cli, setup } = script;
+  const [machine] = shuffled(cluster.servers).find(([, server]) => server.cli === cli) ?? [];
+  if (machine === undefined || !setup.data) return;
+  const folder = new BackupFolder(shell, machine, `${HOME}/backups`);
+  const keep = 1 + randomBelow(3);
+  const args = ['backup', dataFolder(cluster.service), folder.path, '--keep', `${keep}`];
+  const damagedAt = 1 + randomBelow(keep + 1);
+  for (let count = 0; count < keep + 2; count++) {
+    if (count === 1) folder.addOtherSeries();
+    if (count > 0) await sleep(randomBelow(500));
+    if (count === damagedAt) folder.damageLatest();
+    const text = `keep ${keep} backups of ${machine}`;
+    const backUp = () => folder.backUp(keep, () => runner.runBackup(machine, args));
+    await (count === 0 ? runner.taskWithWrites(text, KEYS, backUp) : runner.task(text, backUp));
+  }
+  await runner.checkDurable('backup --keep', machine, folder.path);
+}
+
+/** Exports and imports keys, which earlier releases cannot. */
+async function exportAndImport(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  if (script.setup.earlier !== undefined) return;
+  const { Transfer } = await import('./transfer.ts');
+  await Transfer.run(script, shell, runner, cluster.service);
+}
+
+/** Moves `key` to the second server, or else a random range to any. A range of bulk data may move back. */
+async function moveKeys(runner: TaskRunner, key?: string): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const { setup } = script;
+  if (key) return runShtAdmin(runner, ['move', key, `${Number(key) + 1}`, 'server2'], []);
+  const bulk = setup.bulk && randomBelow(3) > 0 && bulkKeys(setup.bulk.keys);
+  const [low = '', high = ''] = shuffled(bulk || [...KEYS, '200'])
+    .slice(0, 2)
+    .sort((a, b) => Number(a) - Number(b));
+  const [owner = 'server1'] = ownersOf(viewsOf(shell, cluster.members), BigInt(low));
+  const to = `server${1 + randomBelow(cluster.servers.size)}`;
+  const keys = KEYS.filter((each) => Number(low) <= Number(each) && Number(each) < Number(high));
+  await runShtAdmin(runner, randomBelow(8) === 0 ? ['rebalance'] : ['move', low, high, to], keys);
+  if (bulk && randomBelow(2) === 0) await runShtAdmin(runner, ['move', low, high, owner], keys);
+}
+
+/** Runs `sht-admin`, and may write `keys` meanwhile. */
+async function runShtAdmin(
+  runner: TaskRunner,
+  [verb = '', ...rest]: readonly string[],
+  keys: readonly string[],
+): Promise<void> {
+  const { cluster } = runner;
+  const args = ['sht-admin', verb, cluster.serviceFile, ...rest, cluster.adminKeyOption];
+  const text = [verb, ...rest].join(' ');
+  const move = async (): Promise<void> => {
+    const claim = claimOfMove(runner, rest);
+    cluster.abandonedMoves++;
+    await runner.runChecked(args, claim);
+    cluster.abandonedMoves--;
+  };
+  await (keys.length === 0 ? runner.task(text, move) : runner.taskWithWrites(text, keys, move));
+  await runner.maybeCutPower();
+}
+
+function claimOfMove(
+  { shell, cluster }: TaskRunner,
+  [low, high, to]: readonly string[],
+): Claim | undefined {
+  if (low && high && to) return moved(cluster.members, BigInt(low), BigInt(high), to);
+  if (cluster.abandonedMoves === 0) return rebalanced(cluster.members);
+  waive(shell, 'abandonedMove');
+  return undefined;
+}
+
+/** Transfers the leadership, which needs TLS and this release. */
+async function transferLeadership(runner: TaskRunner, server?: string): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const leader = server ?? pick(cluster.members) ?? '';
+  if (!cluster.isUpgraded || !script.setup.tls) return;
+  const args = ['rsl-admin', 'lead', cluster.serviceFile, leader, cluster.adminKeyOption];
+  await runner.taskWithWrites(`let ${leader} lead`, KEYS, () =>
+    runner.runChecked(args, leads(shell, cluster.members, leader)),
+  );
+}
+
+/** Replaces a member. The old server either keeps running meanwhile, or is stopped permanently beforehand. */
+async function replaceMember(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const { setup } = script;
+  const old = `server${1 + randomBelow(setup.servers)}`;
+  const fresh = `server${setup.servers + 1}`;
+  // The service file of clients must still name a member.
+  if (cluster.servers.has(fresh) || !setup.tls || setup.servers < 2) return;
+  const retire = async (): Promise<void> => {
+    cluster.servers.delete(old);
+    cluster.notifyClients();
+    await shell.stop(old);
+  };
+  if (setup.servers > 2 && randomBelow(2) === 0) await retire();
+  const started = startWhenPrinted(runner, fresh);
+  const { port } = SERVICES[cluster.service];
+  const options = [`addr=${fresh}`, `port=${port}`, cluster.adminKeyOption];
+  await runner.task(`replace ${old} by ${fresh}`, async () => {
+    const members = serverNames(setup.servers + 1).filter((name) => name !== old);
+    const args = ['rsl-admin', 'replace', cluster.serviceFile, old, ...options];
+    await runner.runChecked(args, replaced(shell, members, old));
+    await runner.checkDurable('rsl-admin replace');
+    await Promise.all([started, retire()]);
+  });
+  await runner.maybeCutPower();
+}
+
+/** `rsl-admin replace` prints the new server's command line, whose first arguments are its two files. */
+function startWhenPrinted({ script, shell, cluster }: TaskRunner, machine: string): Promise<void> {
+  const commandLine = new RegExp(`^ +ironfleet ${script.served.server} `);
+  return shell.waitForLine(shell.name, commandLine).then((line) => {
+    const words = line.trim().split(' ');
+    const args = words.slice(2).filter((word) => word !== 'data=DIR');
+    for (const file of args.slice(0, 2)) cluster.copy(file, shell.name, machine);
+    return cluster.start(machine, { cli: script.cli, args });
+  });
+}
+
+/** Moves the data to a new service through a backup. Afterwards some servers keep `restore=`, and others drop it. */
+async function restore(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const { cli, setup } = script;
+  if (cluster.service !== 'Main' || !cluster.isUpgraded) return;
+  cluster.suspended = script.clients.filter((name) =>
+    /session|locks|bulk/.test(CLIENTS[name] ?? ''),
+  );
+  await suspend(shell, cluster.suspended, () => cluster.notifyClients());
+  await runner.task('back up', () => backUpAllWrites(runner), 'backup');
+  await sleep(AFTER_BACKUP_MS);
+  await runner.task('restore the backup', async () => {
+    await cluster.stopAll();
+    cluster.servers.clear();
+    cluster.service = 'Restored';
+    for (const name of serverNames(setup.servers)) cluster.copy(BACKUP, shell.name, name);
+    await cluster.startAll(cli, [RESTORE_OPTION]);
+  });
+  cluster.resumeClients();
+  await runner.maybeCutPower();
+  for (const [machine, { args }] of shuffled(cluster.servers).slice(0, randomBelow(3))) {
+    const hasSnapshot = (): boolean => cluster.manifestOf(machine).includes('"state"');
+    // With a flush for every few bytes, a snapshot has no deadline. The restart then interrupts it.
+    await runner.task(`wait for the state of ${machine}`, async () => {
+      if (!hasSnapshot() && setup.limits?.['flushBytes'] === undefined)
+        throw new Error('the snapshot has not been written yet');
+    });
+    const newArgs = hasSnapshot() ? args.filter((arg) => arg !== RESTORE_OPTION) : args;
+    await runner.restartServer('restart', machine, { cli, args: newArgs });
+  }
+}
+
+/** Any server may lag, so write a marker: a backup that contains it contains all earlier acknowledged writes. */
+async function backUpAllWrites(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const marker = `written at ${performance.now()}`;
+  const login = keyOption(script, cluster.service);
+  await runner.run(['kv', 'set', cluster.serviceFile, 'backup', marker, ...login]);
+  for (const machine of shuffled(cluster.servers.keys())) {
+    const args = ['backup', dataFolder('Main'), BACKUP, '--overwrite'];
+    const result = await runner.runBackup(machine, args);
+    if (result.code !== 0 || !shell.read(machine, `${HOME}/${BACKUP}`)?.includes(marker)) continue;
+    cluster.copy(BACKUP, machine, shell.name);
+    if (script.setup.cutsPower && randomBelow(2) === 0)
+      await runner.checkDurable('backup', machine);
+    return;
+  }
+  throw new Error('no server has made a backup with the latest write');
+}
+
+const shuffled = <Item>(items: Iterable<Item>): Item[] =>
+  [...items]
+    .map((item) => [randomBelow(2 ** 32), item] as const)
+    .sort(([a], [b]) => a - b)
+    .map(([, item]) => item);
