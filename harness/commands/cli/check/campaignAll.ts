@@ -10,7 +10,8 @@ import type { CampaignRequest, CampaignResult } from '../../../search/campaign/c
 import { flagOf } from '../../../search/campaign/generation/settings.ts';
 import { report, table, verdictOf } from '../../../search/campaign/report.ts';
 import { printReport } from '../output/printReport.ts';
-import { type CampaignCommandOptions, campaignCommand } from './campaignCommand.ts';
+import { campaignCommand } from './campaignCommand.ts';
+import type { CampaignCommandOptions } from './campaignPlan.ts';
 
 const DEFAULT_TOTAL_SECONDS = 60;
 

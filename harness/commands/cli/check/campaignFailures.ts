@@ -112,7 +112,7 @@ export async function confirmFailures(
 }
 
 type ReplayedFailure = ReturnType<typeof explainFailure>;
-type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
+export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
   Partial<ReplayedFailure>;
 
 /** Formats a failure with its steps or, after a signal, with only the message of its violation. */

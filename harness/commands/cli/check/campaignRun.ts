@@ -1,0 +1,158 @@
+/** # Runs the phases of a campaign, and shows their progress */
+import { plural } from '../../../../impl/commandLine/counts.ts';
+import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { stopSignal } from '../../../../impl/server/stopSignals.ts';
+import type { OpenQueue } from '../../../queue/openQueue.ts';
+import { emptyTally } from '../../../search/campaign/batch.ts';
+import { violationKey } from '../../../search/campaign/behaviour/failure.ts';
+import {
+  type CampaignHooks,
+  type CampaignRequest,
+  type CampaignResult,
+  runCampaign,
+} from '../../../search/campaign/campaign.ts';
+import type { Corpus } from '../../../search/campaign/corpus.ts';
+import { failuresIn } from '../../../search/campaign/counterexamples/violationSet.ts';
+import type { CampaignTally } from '../../../search/campaign/coverage/coverage.ts';
+import { gapsIn, transcriptsIn } from '../../../search/campaign/coverage/gaps.ts';
+import type { AnyCampaignService } from '../../../search/campaign/services.ts';
+import { showProgress } from '../output/progress.ts';
+import { type CombinedResult, type Companion, runInTurns } from './campaignTurns.ts';
+import { EXPLORE_TIME_SHARE, exploreFirst, preparePrograms } from './exploreFirst.ts';
+
+/** The result of a campaign that ran no behaviours, for example because a saved failure still fails. */
+export const EMPTY_RESULT: CampaignResult = {
+  tally: emptyTally(),
+  failure: undefined,
+  never: [],
+  seconds: 0,
+  jobs: 0,
+};
+
+interface RunContext {
+  readonly service: AnyCampaignService;
+  readonly companions: readonly Companion[];
+  readonly queue?: OpenQueue | undefined;
+  readonly corpus?: Corpus | undefined;
+  readonly showsProgress: boolean;
+  readonly onFailure: NonNullable<CampaignHooks['onFailure']>;
+  readonly onInterim: CampaignHooks['onInterim'];
+}
+
+/** The maximum number of behaviours to run after the explorer has found that a function of the model is not pure. */
+const RUNS_AFTER_IMPURITY = 100;
+
+/** Explores short behaviours, then runs random ones. A violation found by the explorer ends it, unless `keepGoing`. */
+export async function exploreAndRun(
+  request: CampaignRequest,
+  context: RunContext,
+): Promise<CombinedResult> {
+  const startedAt = performance.now();
+  const { showsProgress } = context;
+  const { programs } = context.service;
+  const { explored, failure, impurity } = await (programs
+    ? preparePrograms(programs, request, showsProgress)
+    : exploreFirst(request, showsProgress));
+  if (impurity !== undefined) return reproduceImpurity(impurity, request, context);
+  const elapsed = (performance.now() - startedAt) / 1_000;
+  const { known = [], seconds: limit } = request;
+  const remaining = {
+    ...request,
+    known: failure ? [...known, violationKey(failure.refusal)] : known,
+    // Random behaviours get their share of the time even if starting the explorer took long.
+    seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
+  };
+  if (failure === undefined || known.includes(violationKey(failure.refusal)))
+    return { ...(await runWithProgress(remaining, context)), explored };
+  context.onFailure(failure);
+  if (request.keepGoing) {
+    const result = await runWithProgress(remaining, context);
+    return { ...result, explored, failure, others: failuresIn(result) };
+  }
+  context.queue?.close();
+  return { ...EMPTY_RESULT, seconds: elapsed, explored, failure };
+}
+
+/** Looks for a random behaviour that shows the impurity, because that can be replayed. Throws if there is none. */
+async function reproduceImpurity(message: string, request: CampaignRequest, context: RunContext) {
+  const runs = Math.min(request.runs ?? RUNS_AFTER_IMPURITY, RUNS_AFTER_IMPURITY);
+  const result = await runWithProgress({ ...request, runs, keepGoing: false }, context);
+  if (result.failure === undefined) throw new UsageError(message);
+  return result;
+}
+
+async function runWithProgress(request: CampaignRequest, context: RunContext) {
+  const progress = campaignProgress(request, context);
+  try {
+    const hooks: CampaignHooks = {
+      onProgress: progress.update,
+      onFailure(failure) {
+        progress.countFailure();
+        context.onFailure(failure);
+      },
+      onInterim: context.onInterim,
+      // The first signal stops the campaign, which still reports its results.
+      signal: stopSignal(),
+      runnerFor: context.queue?.runnerFor,
+      corpus: context.corpus,
+      systematicSearch: context.service.programs?.systematicSearch(request.seed, request.options),
+    };
+    const companions = context.companions.map((each) => each.request);
+    if (companions.length === 0) return await runCampaign(request, hooks);
+    return await runInTurns(request, companions, hooks);
+  } finally {
+    progress.stop();
+  }
+}
+
+function campaignProgress(request: CampaignRequest, { showsProgress, corpus, queue }: RunContext) {
+  const startedAt = performance.now();
+  const seconds = (): number => (performance.now() - startedAt) / 1_000;
+  const { runs, seconds: limit } = request;
+  const progress = showProgress(
+    `campaign ${request.service}`,
+    runs ?? limit ?? 1,
+    showsProgress,
+    limit === undefined && runs !== undefined ? durationNote(runs) : undefined,
+  );
+  let violations = 0;
+  const noted = new Set<string>();
+  const update = (tally: CampaignTally, shrinking?: number, stepsPerSecond?: number): void => {
+    for (const note of newFailedRequests(tally, noted)) progress.log(terminalText(note));
+    const rate = Math.round(stepsPerSecond ?? tally.steps / seconds());
+    const throughput =
+      tally.behaviours === 0 && request.level === 'program'
+        ? `starting the programs for the first behaviour, ${Math.round(seconds())} s`
+        : `${tally.behaviours} behaviours, ${rate} steps/s`;
+    const violationCount = violations === 0 ? undefined : `${violations} failed`;
+    const status = [violationCount, corpus?.writeError, queue?.summary, throughput]
+      .filter(Boolean)
+      .join('; ');
+    if (shrinking !== undefined) {
+      progress.update(undefined, `found a counterexample; shrinking it, ${shrinking} events left`);
+    } else if (stopSignal().aborted || seconds() > (limit ?? Number.POSITIVE_INFINITY)) {
+      progress.update(undefined, 'stopping');
+    } else {
+      progress.update(runs === undefined ? seconds() : tally.behaviours, status);
+    }
+  };
+  return { update, countFailure: () => violations++, stop: () => progress.stop() };
+}
+
+/**
+ * Returns a note for each request to a backend that has never succeeded, unless it is in `noted`. Returns none after a
+ * fatal gap in coverage, because the campaign is then about to end, and its report shows these requests.
+ */
+function newFailedRequests({ exercised }: CampaignTally, noted: Set<string>): readonly string[] {
+  const transcripts = [...transcriptsIn(exercised)].filter(([gap]) => !noted.has(gap));
+  if (transcripts.length === 0 || gapsIn(exercised).some(({ isFatal }) => isFatal)) return [];
+  for (const [gap] of transcripts) noted.add(gap);
+  return transcripts.map(([, text]) => `NOTE - This request has not succeeded so far:\n${text}`);
+}
+
+const durationNote =
+  (runs: number) =>
+  (minutes: number): string =>
+    `NOTE - ${plural(runs, 'behaviour')} will take about ${plural(minutes, 'minute')}. `
+    + 'Ctrl-C gives the verdict so far.';

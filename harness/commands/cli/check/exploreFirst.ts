@@ -1,0 +1,85 @@
+/** # The first phase of a campaign: a worker thread explores the states nearest to the initial ones */
+import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { stopSignal } from '../../../../impl/server/stopSignals.ts';
+import type { FirstStatesJob } from '../../../registry/firstStatesThread.ts';
+import type { CampaignRequest } from '../../../search/campaign/campaign.ts';
+import { timeLimit } from '../../../search/campaign/counterexamples/shrink.ts';
+import type { ProgramSupport } from '../../../search/campaign/services.ts';
+import { LiveCounts } from '../../../search/campaign/threads/liveCounts.ts';
+import { keepThread, takeThread } from '../../../search/campaign/threads/spareThread.ts';
+import { StopFlag } from '../../../search/campaign/threads/stopFlag.ts';
+import type { FirstStatesResult } from '../../../search/explorer/firstStates.ts';
+import { isOfClass } from '../../../simulation/isOfClass.ts';
+import { Stopped } from '../../../simulation/supervision/stepTimeout.ts';
+import { Watchdog } from '../../../simulation/supervision/watchdog.ts';
+import { showProgress } from '../output/progress.ts';
+
+const NOTHING_EXPLORED: FirstStatesResult = { explored: [] };
+
+/** The fraction of a campaign's time limit that exploration may use. */
+export const EXPLORE_TIME_SHARE = 0.25;
+
+/** A thread that makes no progress for this long is considered hung. The campaign then names the step that hangs. */
+const HANG_TIMEOUT_MS = 10_000;
+const HANG_TIMEOUT_AFTER_STOP_MS = 1_000;
+const POLL_MS = 100;
+
+/** Returns an empty result for built-in systems, and if the exploration hangs or throws. */
+export async function exploreFirst(
+  { service, module, options, seconds }: CampaignRequest,
+  showsProgress: boolean,
+): Promise<FirstStatesResult> {
+  if (module === undefined) return NOTHING_EXPLORED;
+  const stop = new StopFlag();
+  const killThread = new AbortController();
+  const counts = new LiveCounts();
+  const filename = new URL('../../../registry/firstStatesThread.js', import.meta.url).href;
+  const thread = takeThread<FirstStatesJob, FirstStatesResult>(module, filename);
+  const progress = showProgress(`campaign ${service}`, 1, showsProgress);
+  const watchdog = new Watchdog(counts);
+  const timer = setInterval(() => {
+    if (stopSignal().aborted) stop.abort();
+    const timeoutMs = stop.aborted ? HANG_TIMEOUT_AFTER_STOP_MS : HANG_TIMEOUT_MS;
+    if (counts.polls > 0 && watchdog.stalledMs() > timeoutMs) killThread.abort();
+    const states = showCount(counts.steps);
+    progress.update(undefined, `exploring the shortest behaviours, ${states} states`);
+  }, POLL_MS);
+  const maxSeconds = seconds && EXPLORE_TIME_SHARE * seconds;
+  const task = { system: module, options, maxSeconds, stop: stop.shared, live: counts.shared };
+  try {
+    return await thread.run(task, { filename, name: 'exploreFirst', signal: killThread.signal });
+  } catch (error) {
+    // Campaigns can run systems that the explorer cannot, such as one with a function in a state.
+    if (!killThread.signal.aborted && !stopSignal().aborted) {
+      const reason = (error as Error).message.split('\n')[0];
+      process.stderr.write(`NOTE - The shortest behaviours were not explored first: ${reason}\n`);
+    }
+    return NOTHING_EXPLORED;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+    keepThread(module, thread);
+  }
+}
+
+/** Programs are not explored. Their files are prepared instead. */
+export async function preparePrograms(
+  programs: ProgramSupport,
+  { service, seconds }: CampaignRequest,
+  showsProgress: boolean,
+): Promise<FirstStatesResult> {
+  const progress = showProgress(`campaign ${service}`, 1, showsProgress);
+  const timer = setInterval(
+    () => progress.update(undefined, 'preparing the files of programs'),
+    POLL_MS,
+  );
+  try {
+    await programs.prepare(timeLimit(seconds ?? Number.POSITIVE_INFINITY, stopSignal()));
+  } catch (error) {
+    if (!isOfClass(error, Stopped)) throw error;
+  } finally {
+    clearInterval(timer);
+    progress.stop();
+  }
+  return NOTHING_EXPLORED;
+}
