@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -43,6 +43,20 @@ describe('ironfleet replay', () => {
     expect(stdout).toContain('B accept');
     expect(stdout).toContain('receives transfer(2) from A, sends locked(2) to A');
     expect(stdout).toContain('Every step is allowed now.');
+  });
+
+  test('the verdict in JSON says whether the behaviour matches an exported trace', async () => {
+    const path = join(folder, 'exported.itf.json');
+    await ironfleet('replay', write('exported.json', allowed), '--export', path);
+    const replay = async (file: string) => {
+      const { code, stdout } = await ironfleet('replay', file, '--json');
+      return { code, ...JSON.parse(stdout) };
+    };
+    expect(await replay(path)).toMatchObject({ code: 0, verdict: 'allowed' });
+    const trace = JSON.parse(readFileSync(path, 'utf8'));
+    trace.states.push(trace.states.at(-1));
+    const diverging = await replay(write('longer.itf.json', trace));
+    expect(diverging).toMatchObject({ code: 1, verdict: 'refused', parting: { state: 3 } });
   });
 
   test('exits with 1 if the violation still occurs', async () => {
