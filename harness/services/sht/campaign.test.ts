@@ -10,6 +10,7 @@ import type { CampaignOptions } from '../../search/campaign/generation/settings.
 import { anyService } from '../../search/campaign/services.ts';
 import type { ShtSettings } from './campaign.ts';
 import { shtProtocolCampaign } from './campaign.ts';
+import { hexNames, MAX_CLIENTS } from './configuration.ts';
 
 type Options = CampaignOptions<ShtSettings>;
 
@@ -170,4 +171,10 @@ describe('campaigns on the hash table', () => {
       'sht has no setting "window"',
     );
   });
+});
+
+test('the newcomer differs from the last client, which sends unauthorised commands', () => {
+  const [config] = configs({});
+  const { client, newcomer } = hexNames({ ...config, clients: MAX_CLIENTS });
+  expect([client(MAX_CLIENTS), newcomer, client(MAX_CLIENTS + 1)]).toEqual(['90', '91', '92']);
 });
