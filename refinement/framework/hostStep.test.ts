@@ -323,6 +323,15 @@ describe('the message cache', () => {
     expect(cache.decode(Uint8Array.of(1, 2, 3)).msg).toEqual([1, 2, 3]);
   });
 
+  test('is not affected when a Buffer is reused for a message with the same hash', () => {
+    const { readings: cache } = countingCache();
+    const bytes = Buffer.alloc(1_000);
+    cache.decode(bytes);
+    // The middle of a long message is not hashed.
+    bytes[500] = 9;
+    expect(cache.decode(bytes).msg[500]).toBe(9);
+  });
+
   test('skips long messages, and is cleared when full', () => {
     const { readings: cache, counts } = countingCache();
     const long = new Uint8Array(70_000);
