@@ -1,0 +1,79 @@
+/**
+ * # Modules that all programs of a thread share
+ *
+ * A campaign of this project's servers lists folders whose modules have no state. Evaluating those at each start would
+ * make new classes, and then V8's inline caches would miss in all of their functions.
+ */
+import { fileURLToPath } from 'node:url';
+import * as probes from '../../../../impl/framework/probes.ts';
+import { computeOnce } from '../core/caller.ts';
+import type { Exports } from './commonJs.ts';
+import { compileCached, importsOf, isCode } from './moduleGraph.ts';
+
+/** Matches shared packages, and the built-in modules of which programs have no instance of their own. */
+const SHARED_BY_ALL = /^(?:shared:|node:(?!module$|console$))/;
+
+/** Programs get the world's own instance of this module, whose listener follows the running program. */
+const PROBES = fileURLToPath(new URL('../../../../impl/framework/probes.js', import.meta.url));
+const PROBE_EXPORTS: Exports = { __esModule: true, ...probes };
+
+interface ThreadCache {
+  /** By file: the module and all that it imports, or `undefined` if one of them may have state. */
+  readonly graphs: Map<string, readonly string[] | undefined>;
+  readonly exports: Map<string, Exports>;
+}
+
+/** One program's view of the shared modules. */
+export class StatelessModules {
+  readonly #prefixes: readonly string[];
+  readonly #cache: ThreadCache;
+  readonly #loaded = new Set<string>();
+
+  /** Programs with other replacements of packages get other instances. */
+  constructor(prefixes: readonly string[], replacements: object | undefined) {
+    this.#prefixes = prefixes;
+    const key = `stateless ${JSON.stringify([prefixes, replacements])}`;
+    this.#cache = computeOnce(key, () => ({ graphs: new Map(), exports: new Map() }));
+  }
+
+  /** True if this program would have loaded the module by now, if it had its own instances. */
+  isLoaded(file: string): boolean {
+    return this.#loaded.has(file);
+  }
+
+  /** Returns `undefined` if the module may have state. Calls `evaluate` only for the first program that needs it. */
+  load(file: string, evaluate: () => Exports): Exports | undefined {
+    if (file === PROBES) return PROBE_EXPORTS;
+    const { graphs, exports } = this.#cache;
+    if (!graphs.has(file)) graphs.set(file, statelessGraphOf(file, this.#prefixes));
+    const graph = graphs.get(file);
+    if (graph === undefined) return undefined;
+    if (!this.#loaded.has(file)) for (const each of graph) this.#loaded.add(each);
+    if (!exports.has(file)) exports.set(file, evaluateShared(evaluate));
+    return exports.get(file);
+  }
+}
+
+function evaluateShared(evaluate: () => Exports): Exports {
+  // What a module computes while it loads must not depend on the limits of the first behaviour.
+  const listener = probes.probeListener();
+  probes.setProbeListener(undefined);
+  try {
+    const exports = evaluate();
+    // The copy has values instead of getters, which makes calls between modules faster.
+    return exports['__esModule'] ? { __esModule: true, ...exports } : exports;
+  } finally {
+    probes.setProbeListener(listener);
+  }
+}
+
+/** Returns a module and all that it imports, if all their paths have one of the prefixes. */
+function statelessGraphOf(file: string, prefixes: readonly string[]): string[] | undefined {
+  const graph = new Set([file]);
+  for (const each of graph) {
+    const isListed = prefixes.some((prefix) => each.startsWith(prefix));
+    if (!isListed || (isCode(each) && compileCached(each).asyncExports)) return undefined;
+    for (const imported of importsOf(each)) if (!SHARED_BY_ALL.test(imported)) graph.add(imported);
+  }
+  return [...graph];
+}
