@@ -182,8 +182,9 @@ for (const flag of SHORT_RUN_FLAGS) setFlagsFromString(flag);
 try {
   await main();
 } catch (error) {
-  // Invalid options: `parseArgs` throws a TypeError, and our own checks a RangeError.
-  if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
+  const isFromParseArgs =
+    error instanceof TypeError && 'code' in error && `${error.code}`.startsWith('ERR_PARSE_ARGS');
+  if (!(error instanceof RangeError || isFromParseArgs)) throw error;
   process.stderr.write(`ERROR - ${error.message}\n`);
   process.exitCode = 2;
 }
