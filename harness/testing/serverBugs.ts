@@ -154,6 +154,27 @@ export const SILENT_BUGS = {
     find: "this.#opening?.fail('brokenHandshake', 'it is no longer needed');",
     replace: "const kept = this.#opening; kept?.fail('brokenHandshake', ''); this.#opening = kept;",
   },
+  'each attempt extends the back-off of a name': {
+    file: 'impl/network/sharedLookups.ts',
+    find: 'respond([caller], last);',
+    replace: 'respond([caller], (name.last = { ...last, endedAt: performance.now() }));',
+  },
+  'the calls after an invalid one in a merged request are sent again': {
+    file: 'impl/store/client/mergedRequests.ts',
+    find: "all.findLastIndex(({ type }) => type !== 'invalid') + 1;",
+    replace: "all.findIndex(({ type }) => type === 'invalid') + 1 || all.length;",
+  },
+  'an abandoned login keeps its slot': {
+    file: 'impl/resp/logins.ts',
+    find: 'if (client.isClosed) return undefined;',
+    replace: 'if (client.isClosed) return void this.#pending++;',
+  },
+  'a reply does not restart the timeout of a half-closed connection': {
+    file: 'impl/resp/connection.ts',
+    find: '#restartWithdrawalTimer(): void {',
+    replace:
+      '#restartWithdrawalTimer(): void { if (this.#withdrawalTimer && this.#unanswered > 0) return;',
+  },
   'a send queue keeps counting the overhead of a frame': {
     file: 'impl/network/sendQueue.ts',
     find: 'this.#shortBytes -= FRAME_OVERHEAD;',

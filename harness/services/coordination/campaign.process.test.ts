@@ -42,12 +42,11 @@ test.for([
   }),
 );
 
-test('an isolated holder is detected if it counts its time from a late reply', () => {
-  const patch = {
-    file: 'impl/store/client/lock.ts',
-    find: 'this.#renewedAt = sentAt;',
-    replace: 'this.#renewedAt = this.#now;',
-  };
+test.for([
+  ['from a late reply', 'this.#renewedAt = sentAt;', 'this.#renewedAt = this.#now;'],
+  ['by the slower clock', 'Math.max(monotonic -', 'Math.min(monotonic -'],
+])('an isolated holder is detected if it counts its time %s', ([, find, replace]) => {
+  const patch = { file: 'impl/store/client/lock.ts', find, replace };
   const client = new PatchedBuild('harness/services/servers/scripts/lockClient.js');
   return client.with([patch], async (url) => {
     const [correct, patched] = [{}, { [`${SHARED}/lockClient`]: fileURLToPath(url) }].map(

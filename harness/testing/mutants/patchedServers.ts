@@ -1,6 +1,6 @@
 /** # The programs of a server campaign with a mutant patched in */
 import { fileURLToPath } from 'node:url';
-import type { MainModules } from '../../services/servers/campaign.ts';
+import { CLIENT_SCRIPTS, type MainModules } from '../../services/servers/campaign.ts';
 import type { Patch } from './mutant.ts';
 import { PatchedBuild } from './patchedBuild.ts';
 
@@ -9,8 +9,9 @@ const SCRIPTS = 'services/servers/scripts';
 /** The twins must run the patched code too. */
 const build = new PatchedBuild(
   'harness/cli.js',
-  `harness/${SCRIPTS}/client.js`,
-  `harness/${SCRIPTS}/probes.js`,
+  ...['client', 'probes', ...Object.values(CLIENT_SCRIPTS)].map(
+    (name) => `harness/${SCRIPTS}/${name}.js`,
+  ),
 );
 
 export const withPatchedServers = <Result>(

@@ -79,6 +79,38 @@ const REPRODUCTIONS = {
     },
     /A client on library1 has no connection with server/,
   ],
+  'each attempt extends the back-off of a name': [
+    {
+      ...WRITE,
+      faults: [
+        ...SERVERS.map((server) => ({ ...fault('dns', server, 600, 3_000), by: 10_000 })),
+        fault('reset', 'server1', 600, 0),
+      ],
+      healsAt: 3_600,
+    },
+    /has no connection with server/,
+  ],
+  'the calls after an invalid one in a merged request are sent again': [
+    {
+      setup: { servers: 1, bulk: { keys: 150, lengths: [8] } },
+      calls: [...BULK.calls, call('bulk', 500, 'drain')],
+    },
+    /a key with one writer[\s\S]*it should have no value/,
+  ],
+  'an abandoned login keeps its slot': [
+    {
+      setup: { servers: 1, tls: true, sessions: { login: 'users', respTls: false } },
+      calls: [500, 600, 700, 800].map((at) => call('stranger', at, 'get')),
+    },
+    /server1 still has pending logins/,
+  ],
+  'a reply does not restart the timeout of a half-closed connection': [
+    {
+      ...BULK,
+      setup: { bulk: { keys: 24, lengths: [8] }, limits: { withdrawalMs: 60, respInFlight: 1 } },
+    },
+    /read through a pipe\s+✗ every call ends/,
+  ],
   'a send queue keeps counting the overhead of a frame': [
     { ...WRITE, setup: { lastWrite: { client: 'library1', bytes: 300_000 } } },
     /server\d still has peers with queued bytes/,
