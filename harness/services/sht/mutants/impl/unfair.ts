@@ -1,4 +1,6 @@
 /** # Mutants that make progress in time, but do not meet the conditions of the theorems of liveness */
+
+import { IDLE } from '../../../../simulation/idle.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../../../testing/mutants/mutant.ts';
 import { HOST } from './sourcePaths.ts';
 
@@ -19,4 +21,11 @@ export const unfair: readonly ServiceMutant[] = [
       "this.isBusy && wake !== 'packet') return processPending",
     ],
   }),
+  ...bugsIn(
+    HOST,
+    killedBy(IDLE, { compatible: false, steps: 50, settings: { durable: true, clients: 6 } }),
+    {
+      'unfair: postpones forgetting its clients for ever': ['this.#awaitsSnapshot = false;', ''],
+    },
+  ),
 ];
