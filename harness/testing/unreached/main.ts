@@ -46,7 +46,7 @@ const entries = parseList();
 const unreached = unreachedAmong(functions, new Set(entered.flat()));
 const unlisted = unreached.filter((each) => !entries.some((entry) => covers(entry, each)));
 // A function that few behaviours enter may stay in the list, because any change draws other behaviours.
-for (const { file, name = '' } of entries.filter(
+for (const { file, name } of entries.filter(
   (entry) => !unreached.some((each) => covers(entry, each)),
 ))
   console.log(`Listed, but entered: ${file} ${name}`);

@@ -6,11 +6,7 @@ import type { NamedFunction } from './functions.ts';
 
 export const LIST = 'harness/testing/unreached/unreached.txt';
 
-/** Without a name, an entry stands for its whole file, or for a folder if `file` ends with a slash. */
-interface Entry {
-  readonly file: string;
-  readonly name?: string;
-}
+type Entry = Pick<NamedFunction, 'file' | 'name'>;
 
 /** Each paragraph begins with its reason, as a comment. */
 export function parseList(text = readFileSync(join(ROOT, LIST), 'utf8')): readonly Entry[] {
@@ -21,15 +17,13 @@ export function parseList(text = readFileSync(join(ROOT, LIST), 'utf8')): readon
       if (!paragraph.startsWith('# ')) throw new Error(`${LIST} gives no reason for ${paragraph}`);
       return (paragraph.match(/^[^#].*/gm) ?? []).flatMap((line): Entry[] => {
         const [file = '', ...names] = line.trim().split(' ');
-        return names.length > 0 ? names.map((name) => ({ file, name })) : [{ file }];
+        return names.map((name) => ({ file, name }));
       });
     });
 }
 
 export const covers = ({ file, name }: Entry, each: NamedFunction): boolean =>
-  file.endsWith('/')
-    ? each.file.startsWith(file)
-    : each.file === file && each.name === (name ?? each.name);
+  each.file === file && each.name === name;
 
 /** Of nested functions that were not entered, only the outermost counts. */
 export const unreachedAmong = (
