@@ -42,6 +42,7 @@ test.for([
   'inFlight',
   'activeRequests',
   'cacheHitRate',
+  'cacheStatus',
   'uptime',
   'renderMs',
 ])('the field %s reports contention or timing', (field) => {

@@ -111,7 +111,7 @@ function varyingFields(bodies: readonly LabelledBody[]): ReadonlySet<string> {
 
 const CONTENTION = 'attempts?|retry|retrie[sd]|^tries|queued?|pending|active|in-?flight';
 const TIMING = 'wait(?:s|ed|ing)?|took|elapsed|durations?|latency|(?:up|run)?time(?:s|out|stamp)?';
-const SHARING = 'batch(?:es|ed)?|cached?|coalesced';
+const SHARING = 'batch(?:es|ed)?|cached?|cache-status|coalesced';
 const AMOUNT = 'count|number|size|length|depth|position|rate|requests|connections|jobs';
 const QUALIFIER = 'hits?|miss(?:es)?|taken|after|seconds|millis|ms';
 const DIAGNOSTIC = new RegExp(

@@ -37,7 +37,7 @@ const MESSAGE_REASONS = ['Redis stream', NOTIFY_REASON];
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 const IDEMPOTENT_METHODS = ['PUT', 'DELETE'];
 const KEY_NAME = 'idempoten(?:cy|ce|t)[-_]?(?:key|token|id)';
-const KEY_HEADER = new RegExp(`${KEY_NAME}$`, 'i');
+const KEY_HEADER = new RegExp(`(?:${KEY_NAME}|idempotency)$`, 'i');
 /** An idempotency key with a value, in a query, a form, JSON, GraphQL or XML. */
 const KEY_FIELD = new RegExp(
   String.raw`${KEY_NAME}[\\"]*\s*[:=>]\s*(?:\\*")?(?!null\b)[^\s\\"&<]`,

@@ -197,6 +197,7 @@ test.for([
 
 test.for([
   [{ headers: { 'x-idempotency-token': 'k' } }, 1],
+  [{ headers: { 'x-idempotency': 'k' } }, 1],
   [{ path: '/charge?idempotency_key=k' }, 1],
   [{ body: '{"payment": {"idempotencyKey": "k"}}' }, 1],
   [{ body: JSON.stringify({ query: 'mutation { pay(idempotencyKey: "k") }' }) }, 1],
