@@ -20,6 +20,9 @@ import { acceptWithWarnings, compareTolerantly, withoutTolerated } from './toler
 /** A burst that straddles the end of a rate limit's window gets the allowance of two windows. */
 const MAX_WINDOWS = 2;
 
+/** The statuses with which a server sheds load on purpose. */
+const OVERLOADED: readonly (number | undefined)[] = [429, 503];
+
 export function* checkBurst(comparer: SerialComparer): Coroutine<Verdict> {
   const { masks, checker, executed: burst } = comparer;
   const serial = yield* comparer.run(burst);
@@ -31,6 +34,7 @@ export function* checkBurst(comparer: SerialComparer): Coroutine<Verdict> {
   const slow = yield* comparer.slowRun(burst);
   const { order, matched } = align(masks, burst, serial);
   if (matched.length === burst.length) return yield* checkData(comparer, order);
+  warnOfNewResponse(comparer, serial);
   const ratio = excessRatio(masks, burst, serial);
   if (ratio <= 1) return yield* checkShedLoad(comparer, matched);
 
@@ -56,6 +60,20 @@ function* checkData(comparer: SerialComparer, order: Order): Coroutine<Verdict> 
     return warn(comparer, 'stores the same rows as a serial run, but `after` differs');
   if (yield* comparer.findInstability(verdict)) return warn(comparer, 'depends on timing');
   return withoutTolerated(comparer, verdict);
+}
+
+/** A response that the serial run lacks counts as shed load. But a 500 may as well be a race, and a 200 a wrong body. */
+function warnOfNewResponse(comparer: SerialComparer, { replies }: Outcome): void {
+  const { masks, executed: burst } = comparer;
+  const serial = replies.slice(0, burst.length);
+  const unknown = burst
+    .filter(({ reply }) => !OVERLOADED.includes(reply?.status))
+    .find((each) => !serial.some((reply) => isSame(masks, each, reply)));
+  if (unknown === undefined) return;
+  warn(
+    comparer,
+    `got a response that no serial run gets (status ${unknown.reply?.status ?? 'none'})`,
+  );
 }
 
 /** At most a warning: a request that was shed may have been counted or logged, or have done a part of its work. */

@@ -46,10 +46,20 @@ const KEY_FIELD = new RegExp(
 /** The rest of a body is not compared. */
 const MAX_BODY_LENGTH = 100_000;
 
+/** Parses a query or a form. A repeated field becomes a list. */
+function fieldsOf(text: string): object {
+  const fields = groupBy([...new URLSearchParams(text)], ([name]) => name);
+  return Object.fromEntries(
+    Array.from(fields, ([name, pairs]) => {
+      const values = pairs.map(([, value]) => value);
+      return [name, values.length > 1 ? values : values[0]];
+    }),
+  );
+}
+
 function rowOf({ path: target, headers, body }: ReceivedCall): object {
   const [path = '', ...query] = target.split('?');
   const isForm = String(headers['content-type']).includes('x-www-form-urlencoded');
-  const fieldsOf = (text: string): object => Object.fromEntries(new URLSearchParams(text));
   const text = body.slice(0, MAX_BODY_LENGTH);
   return {
     ...(patternOf(path) !== path && { path }),
@@ -84,8 +94,13 @@ function tablesOfCalls(calls: readonly ReceivedCall[]): readonly EffectTable[] {
     nameOf,
   );
   return Array.from(groups, ([name, group]) => {
-    const distinct = new Map(group.map((call, index) => [identityOf(call) ?? index, call]));
-    return { name, kind: 'calls', rows: JSON.stringify([...distinct.values()].map(rowOf)) };
+    // A receiver executes the first of the calls with one identity.
+    const executed = new Map<string | number, ReceivedCall>();
+    for (const [index, call] of group.entries()) {
+      const identity = identityOf(call) ?? index;
+      if (!executed.has(identity)) executed.set(identity, call);
+    }
+    return { name, kind: 'calls', rows: JSON.stringify([...executed.values()].map(rowOf)) };
   });
 }
 

@@ -247,3 +247,13 @@ test('the explanation names the columns that differ', () => {
   ]);
   expect(formatIgnoreHint({ tables, values: [] })).toContain("ignore: ['db.t.n']");
 });
+
+test('the first call with an idempotency key counts, with all values of a repeated field', () => {
+  const path = '/send?to=ann&to=bob';
+  const call = { program: 'mail', method: 'POST', path, headers: { 'idempotency-key': 'k' } };
+  const { tables } = effectsOf(
+    [],
+    ['first', 'second'].map((body) => ({ ...call, body })),
+  );
+  expect(JSON.parse(tables[0].rows)).toEqual([{ query: { to: ['ann', 'bob'] }, body: 'first' }]);
+});

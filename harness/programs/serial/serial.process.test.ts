@@ -26,6 +26,7 @@ const SERVER = `let [balance, isTaken, isLocked, latest] = [0, false, false, 0];
     async '/versioned'() { const old = balance; await sleep(5); return [200, old === balance ? ++balance : { error: 'STALE' }]; },
     async '/denied'() { await sleep(5); return [200, { errors: [{ message: 'Log in first' }], data: null }]; },
     async '/form'() { if (isTaken) return [303, '', { location: '/taken' }]; await sleep(5); isTaken = true; return [303, '', { location: '/welcome/' + crypto.randomUUID() }]; },
+    '/fragile'() { if (latest && Date.now() - latest > 900) setTimeout(() => { throw new Error('late'); }, 50); latest = Date.now(); return [200]; },
     '/coins': () => [200, coins],
     '/limited'() { const before = latest; latest = Date.now(); return [latest - before < 500 ? 429 : 200]; },
     '/clock': () => [200, { balance, notes: 'x'.repeat(80), now: Date.now() }],
@@ -87,6 +88,7 @@ test.for([
     /must have no effect/,
   ],
   ['work after the response', `concurrent: ['POST /later'], ${BALANCE}`, /^green: $/],
+  ['a serial run that crashes after its responses', "concurrent: ['POST /fragile']", /Q/],
   ['a rate limit', "concurrent: ['GET /limited']", /^green: $/],
   [
     'ids',

@@ -54,6 +54,8 @@ function* checkOrders(comparer: SerialComparer): Coroutine<Verdict> {
 function reportUncompared(comparer: SerialComparer): void {
   const { checker, masks, compared } = comparer;
   const serial = [...compared].flatMap(({ effects }) => effects ?? []);
+  if (serial.length < compared.size)
+    checker.warnings.add('a serial run ended early, so its data and calls were not compared');
   for (const [name, reason] of masks.entries) checker.addUncompared(name, reason);
   for (const { name, reason } of serial.flatMap(({ omitted }) => omitted))
     checker.addUncompared(name, reason);

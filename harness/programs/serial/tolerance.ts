@@ -85,7 +85,7 @@ function warningForValue(comparer: SerialComparer, { part }: ValueDifference): s
 
 function warningForRejected(comparer: SerialComparer, table: string): string | undefined {
   if (comparer.executed.length === comparer.concurrent.length) return undefined;
-  return `a request that was rejected as \`retryable\` changed ${table} ${IGNORE_ADVICE}`;
+  return `a request that was rejected as \`retryable\` changed ${table}, or another lost an update there ${IGNORE_ADVICE}`;
 }
 
 /** True for the state of a rate limit or a cache, and for calls that may have been batched. */
