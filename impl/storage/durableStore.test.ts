@@ -92,7 +92,7 @@ describe('a durable store', () => {
     );
   });
 
-  test('reports a missing record as an inconsistency, not as a version mismatch', () => {
+  test('reports a missing record as an inconsistency, but not a lack of memory', () => {
     const disk = new SimulatedDisk();
     const store = DurableStore.open(disk, IDENTITY, 'id');
     store.recover(new Ledger());
@@ -104,6 +104,10 @@ describe('a durable store', () => {
     });
     expect(() => DurableStore.open(disk, IDENTITY, 'id').recover(host)).toThrow(
       /^The store is inconsistent at batch 1 of its log: no first\. .* left out a record/,
+    );
+    host.redo = () => new ArrayBuffer(2 ** 52);
+    expect(() => DurableStore.open(disk, IDENTITY, 'id').recover(host)).toThrow(
+      /^Array buffer allocation failed/,
     );
   });
 

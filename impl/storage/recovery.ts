@@ -127,7 +127,7 @@ export function recoverHost(
       onRead();
     });
   } catch (error) {
-    if (!(error instanceof RangeError)) throw error;
+    if (!(error instanceof RangeError) || OUT_OF_MEMORY.test(error.message)) throw error;
     // This cannot be a record of a later release: the manifest's format has ruled that out.
     const isInSnapshot = state !== undefined && replay.last === state.after;
     const where = isInSnapshot ? snapshotFile(state.number) : `batch ${replay.last} of its log`;
@@ -140,6 +140,9 @@ export function recoverHost(
   host.checkRecovered?.();
   return replay;
 }
+
+/** These RangeErrors are V8's. The store may be intact, so the operator must not replace it. */
+const OUT_OF_MEMORY = /allocation failed|Maximum call stack/;
 
 /** Lists all log and snapshot files in the folder. */
 export const storeFiles = (disk: Disk): readonly string[] =>
