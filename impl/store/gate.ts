@@ -32,6 +32,7 @@ const REQUIRED_ROLES = new Map<number | undefined, Role>([
   ...Object.values(MANAGEMENT).map(({ number, by }) => [number, by] as const),
 ]);
 
+const TAG_BYTES = 4;
 const INVALID_REQUEST = new Uint8Array(0);
 
 const NO_KEY = 'this service has users; connect with the private key file of one';
@@ -43,7 +44,7 @@ export class StoreGate implements Gate {
   readonly #currentStore: () => StoreStateMachine | undefined;
   readonly #watchers: Pick<Watchers, 'add'>;
   readonly #beforeWrite: () => void;
-  /** The clients that have proved a key. */
+  /** The clients that have proved a key. Those of a removed server keep their role while they are connected. */
   readonly #roles = new Map<EndPoint, Role>();
   readonly #administrators: ReadonlySet<EndPoint>;
   readonly #hasUsers: boolean;
@@ -139,14 +140,17 @@ function authorise(message: Uint8Array, role: Role): Uint8Array {
   if (role === 'server') return message;
   if (typeof role === 'object')
     return withRequest(message, (request) => asUser(role.user, request));
-  const isOneByteTag =
-    message[HEADER_BYTES] === 0
-    && message[HEADER_BYTES + 1] === 0
-    && message[HEADER_BYTES + 2] === 0;
-  const requiredRole = isOneByteTag ? REQUIRED_ROLES.get(message[HEADER_BYTES + 3]) : undefined;
+  const requiredRole = REQUIRED_ROLES.get(requestTagOf(message));
   return requiredRole === undefined || requiredRole === role
     ? message
     : withRequest(message, () => INVALID_REQUEST);
+}
+
+/** A request begins with its big-endian tag. Returns `undefined` above 255, where none is privileged. */
+function requestTagOf(message: Uint8Array): number | undefined {
+  const last = HEADER_BYTES + TAG_BYTES - 1;
+  for (let index = HEADER_BYTES; index < last; index++) if (message[index] !== 0) return undefined;
+  return message[last];
 }
 
 function withRequest(
@@ -159,7 +163,9 @@ function withRequest(
 
 /** The request is the last field of `as`, so it can be appended without being parsed. */
 function asUser(user: EndPoint, request: Uint8Array): Uint8Array {
-  const head = encodeRequest({ type: 'as', user, request: { type: 'status' } }).subarray(0, -4);
+  // `status` is a placeholder that consists of its tag.
+  const sample = encodeRequest({ type: 'as', user, request: { type: 'status' } });
+  const head = sample.subarray(0, -TAG_BYTES);
   return head.length + request.length > MAX_REQUEST_BYTES
     ? INVALID_REQUEST
     : Buffer.concat([head, request]);

@@ -9,7 +9,9 @@ import type { History } from './proof.ts';
 interface Lock extends LockLiveness {
   readonly history: History;
   readonly constants: LockLiveness['constants'] & {
+    /** The proof supposes that some epoch never begins. This then bounds the length of the history. */
     readonly limit: number;
+    /** The last epoch that begins, its holder, and the holder before that. */
     readonly last: number;
     readonly holder: EndPoint;
     readonly giver: EndPoint;
@@ -18,9 +20,11 @@ interface Lock extends LockLiveness {
 
 const successorOf = ({ constants: { me, ring } }: Host) => ring[ring.indexOf(me) + 1] ?? ring[0];
 
+/** The holder of epoch e is at index e - 1. */
 const isGiver = ({ history }: History, c: Lock['constants']): boolean =>
   c.last >= 2 && history.at(c.last - 2) === c.giver;
 
+/** Refutes that the holder of the last epoch never accepts the lock. The main proof below uses this near its end. */
 const transfer: Proof<Lock> = {
   'it has never accepted': {
     at: 'holder',

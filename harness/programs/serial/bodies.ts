@@ -39,7 +39,8 @@ export function* searchForeignValue(
   const received = masks.bodiesOf(comparer.checker.outcomeWith(observed));
   const complete = received.filter(({ request }) => request !== comparer.interrupted);
   const onlyReads = comparer.concurrent.every(isRead);
-  const isDataVisible = observed.length > order.length || hasRows(serial);
+  const hasAfter = observed.length > order.length;
+  const isDataVisible = hasAfter || hasRows(serial);
   const outcomes = new Set(masks.twins);
   let commutes = isDataVisible && comparer.kind !== 'crash';
   let foreign: ForeignValue | undefined;

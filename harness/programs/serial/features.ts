@@ -161,6 +161,10 @@ export class Features {
     for (const cell of masked.cells) this.#addCell(row, cell);
   }
 
+  /**
+   * A time is compared by its distance, and any other value by its text without UUIDs and by its ids. Both are compared
+   * by their *age*, which is whether `setup` left them, unless they can recur by chance.
+   */
   #addCell(row: RowNode, cell: GeneratedCell): void {
     const { mask, source, text } = cell;
     const time = source?.timeOf(text);

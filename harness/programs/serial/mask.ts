@@ -32,6 +32,7 @@ class Vocabulary {
     return this.#varying.size > 0;
   }
 
+  /** `all` marks each differing word as generated. `ids` marks those with a digit, if a sequence has advanced. */
   learn(words: readonly string[], twinWords: readonly string[], lesson: Lesson): void {
     if (lesson === 'clock') return;
     for (const word of words) this.#seen.add(word);

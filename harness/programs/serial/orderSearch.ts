@@ -183,6 +183,7 @@ export class OrderSearch implements SystematicSearch {
     const started = new Set<number>();
     let current: number | undefined;
     for (const [at, { alternatives, request, conflicts }] of choices.entries()) {
+      // The current request comes first if it can continue. Only then is a switch a preemption.
       const cost = preemptions + Number(alternatives[0] === current);
       for (const [to, other] of alternatives.entries()) {
         if (to === 0 || at <= (switches.at(-1)?.at ?? -1)) continue;

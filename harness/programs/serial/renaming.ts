@@ -95,6 +95,7 @@ export class Renaming {
 
   /** Returns the most specific differences first. */
   differences(pair: FeaturePair): readonly ValueDifference[] {
+    // End times count from the start of a run, so this is the length of the longer one.
     const toleranceMs = Math.max(...pair.endTimes) + ROUNDING_MS;
     const rankOf = ({ kind }: ValueDifference): number => FEATURE_KINDS.indexOf(kind);
     return [...compareFeatures(pair)]

@@ -88,7 +88,11 @@ test.for([
     /must have no effect/,
   ],
   ['work after the response', `concurrent: ['POST /later'], ${BALANCE}`, /^green: $/],
-  ['a serial run that crashes after its responses', "concurrent: ['POST /fragile']", /Q/],
+  [
+    'a serial run that crashes after its responses',
+    "concurrent: ['POST /fragile']",
+    /a serial run ended early/,
+  ],
   ['a rate limit', "concurrent: ['GET /limited']", /^green: $/],
   [
     'ids',

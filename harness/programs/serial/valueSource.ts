@@ -1,8 +1,8 @@
 /**
  * # Decides how the generated values of one field are compared
  *
- * A serial order is run again, as a *twin*, with other random numbers, clocks or sequences. A field whose values then
- * differ is generated. Each twin adds evidence, and the evidence alone determines the field's `kind`:
+ * A serial order is run again, as a *twin*, with other random numbers, clocks or database sequences. A field whose values
+ * then differ is generated. Each twin adds evidence, and the evidence alone determines the field's `kind`:
  *
  * | Kind           | Run, and twin        | Two values are equal   | So outcomes must agree in                       |
  * | -------------- | -------------------- | ---------------------- | ----------------------------------------------- |
@@ -103,8 +103,14 @@ export class ValueSource {
       return false;
     }
     const offset = offsetBetween(...this.#withoutTimes(differing));
-    if (offset === undefined || (offset === 'mixed' && lesson === 'all')) return false;
-    if (offset !== 'mixed') this.#sequenceOffset ??= offset;
+    if (offset === undefined) return false;
+    if (offset === 'mixed') {
+      // Some random numbers may differ by an offset by chance. If only sequences differ, the field has several.
+      if (lesson === 'all') return false;
+      this.#evidence.add('collisions');
+      return true;
+    }
+    this.#sequenceOffset ??= offset;
     if (offset !== this.#sequenceOffset) this.#evidence.add('collisions');
     return true;
   }

@@ -131,6 +131,7 @@ export class Premises {
       eq(instantiate(host, [each]).guard, isBelow(each, hosts.count));
     const premises = and(
       forall([index], definesHost(index)),
+      // The same fact, which the solver instantiates for the members of majorities.
       forAllMembers(definesHost),
       !readsHosts || this.#holdFor(states, this.#proof.hostInvariants),
       !readsPackets || all(packets, ({ value }) => hosts.has(srcOf(value as RecordValue))),

@@ -1,4 +1,4 @@
-/** # Safety passes if every annotation is used, every obligation is proved, and no premises are contradictory */
+/** # Safety passes if every annotation is used, every obligation is proved, and no contradiction is found */
 import { locationOf } from './checks.ts';
 import { findCounterexample } from './counterexample.ts';
 import type { Unproved } from './discharge.ts';
@@ -35,7 +35,10 @@ function failureOf({ subject, system }: Reading, { part, goal, failure }: Unprov
   };
 }
 
-/** An action that can never be taken, or a part with contradictory premises, would be proved whatever it does. */
+/**
+ * An action that can never be taken, or a part with contradictory premises, would be proved whatever it does. Parts with
+ * one name, such as all theorems, are reported only if each of them is contradictory.
+ */
 async function findVacuous({ actions, parts, discharger }: Reading) {
   const nontrivial = parts.filter(({ goals }) => goals.some(({ holds }) => holds !== true));
   for (const name of new Set([...actions, ...nontrivial.map((part) => part.name)])) {

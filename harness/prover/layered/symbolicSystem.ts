@@ -202,6 +202,8 @@ export class SymbolicSystem {
 
   /** What some wire format guarantees of a packet. */
   wasDecoded({ fields }: RecordValue): Bool {
+    if (this.#subject.wire.length === 0)
+      reject('a protocol without a wire format', 'List the formats that strangers may send.');
     return or(
       ...this.#subject.wire.map(({ guarantees }) =>
         this.inClaim(() => premiseOf(guarantees && { guarantees }, fields['msg'])),
@@ -261,9 +263,11 @@ export class SymbolicSystem {
     const { calledInStep } = this.annotations.contracts;
     calledInStep.clear();
     this.annotations.history = history;
+    // A restart may change the settings. The constants are then those of this new initial state.
     const retuned = this.#rerun(() => this.protocol.initAfter(action, me.name));
     const state = withConstantsOf(retuned, me.state);
     const { result, failures } = this.protocol.take(action, state, packet, (step) => {
+      // An oversized message must be ignored, so the history treats it as lost.
       if (step === NO_VALUE || message?.isOversized) return;
       this.#observe('state', retuned ?? state, getProperty(step, 'state'));
       mapItems(iterate(getProperty(step, 'sends')), ({ value }) => void this.#observeSent(value));

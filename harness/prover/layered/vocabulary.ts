@@ -100,6 +100,7 @@ function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
     const name = cached(names, step, () => contracts.reserve(`fold${names.size + 1}`));
     contracts.noteAssumed(name);
     const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
+    // Infers the types of the state and the elements. If they grow, `step` is checked again.
     const { version } = types;
     types.observe(`${name} returns`, initial);
     mapItems(list.items, ({ value }) => void types.observe(`${name} folds`, value));

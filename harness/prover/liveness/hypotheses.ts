@@ -45,6 +45,7 @@ export function hypothesesOf({ fairness, theorems }: Liveness<Untyped>, sentence
   const given: Scope = { ...declared, binding: stated, theorem: { ...theorem, binding: stated } };
   const assumed = Object.values(theorem.assumes).reduce(assume, given);
   const denied = assume(assumed, oppositeOf(theorem));
+  // The lines of the proof are not part of the statement, so they get the plain binding.
   return { assumed, denied: { ...denied, binding: declared.binding } };
 }
 

@@ -189,6 +189,7 @@ function recordTruncation(h: History, replicaStep: ReplicaStep): History {
   return withElectorate({ ...h, truncatable: point }, before, point);
 }
 
+/** Adds the facts of a step. One that relies on a quorum also records which replicas it took for the voters. */
 export function record(h: History, replicaStep: ReplicaStep): History {
   const {
     before,
@@ -196,12 +197,11 @@ export function record(h: History, replicaStep: ReplicaStep): History {
   } = replicaStep;
   const { nextOperation } = before.proposer;
   const truncated = recordTruncation(recordCheckpoints(h, replicaStep), replicaStep);
-  const next = recordPaxos(
-    recordExecution(recordReads(truncated, replicaStep), replicaStep),
-    replicaStep,
-  );
-  if (state.proposer.nextOperation !== nextOperation)
-    return withElectorate(next, before, nextOperation);
+  // A round of reads follows only the decisions of earlier steps.
+  const withReads = recordReads(truncated, replicaStep);
+  const next = recordPaxos(recordExecution(withReads, replicaStep), replicaStep);
+  const proposes = state.proposer.nextOperation !== nextOperation;
+  if (proposes) return withElectorate(next, before, nextOperation);
   const decides = before.executor.decided === undefined && state.executor.decided !== undefined;
   const endsRound = before.reads.round !== undefined && state.reads.round === undefined;
   return decides || endsRound

@@ -40,6 +40,7 @@ const isSlice = (whole: Messages, part: Messages, start: number): boolean =>
 const agreeUpTo = ({ whole, part, start }: Slice, end: number): boolean =>
   bytesBefore(whole, start + end) === bytesBefore(whole, start) + bytesBefore(part, end);
 
+/** The sum of a slice is the difference of two prefix sums. Only the contract matters, not the result. */
 function haveSameBytes(whole: Messages, part: Messages, start: number): boolean {
   for (let index = 0; index < part.length; index++) {
     if (!agreeUpTo({ whole, part, start }, index)) return false;
@@ -53,6 +54,7 @@ interface Sent {
 
 const unfolds = ['totalBytes'];
 
+/** By function; the last two are in `protocol/sht/singleDelivery.ts`. `by` applies a lemma, and `unfolds` reads a body. */
 export const bytesContracts: Readonly<Record<string, Contract>> = {
   bytesOf: { hidesArguments: true },
 

@@ -81,12 +81,15 @@ class EffectRecorder {
   }
 
   #messagesOf({ server, port, tap }: TappedConnection): readonly SentMessage[] {
-    const { protocol = 'HTTP', isUsed, omissionReason } = tap;
+    const { protocol, isUsed, omissionReason } = tap;
     const address = addressOf(server, port);
     const name = protocol === 'SMTP' ? `${server.config.group}.SMTP` : address;
     const mails = tap.mails.map((row) => ({ name, row }));
-    if (!isUsed || (protocol === 'HTTP' && this.#httpAddresses.has(address))) return mails;
-    if (tap.protocol === 'HTTP' && !server.config.reportsRequests)
+    const mayBeHttp = protocol === 'HTTP' || protocol === undefined;
+    const isReportedBySteps = mayBeHttp && this.#httpAddresses.has(address);
+    if (!isUsed || isReportedBySteps) return mails;
+    // All programs report their HTTP requests, except the server under test.
+    if (protocol === 'HTTP' && !server.config.reportsRequests)
       return [{ name, omissionReason: 'calls to the server itself' }];
     if (omissionReason !== undefined) return [{ name, omissionReason, writes: tap.clientWrites }];
     if (protocol === 'SMTP') return mails;
