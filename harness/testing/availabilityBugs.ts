@@ -60,6 +60,11 @@ export const AVAILABILITY_BUGS = {
       replace: 'onSilent: () => false && this.#owner',
     },
     { file: 'impl/network/failureDetector.ts', find: 'this.#isSilent = true;', replace: '' },
+    {
+      file: 'impl/network/failureDetector.ts',
+      find: 'this.#unansweredSince = now;',
+      replace: 'return false;',
+    },
   ],
   'a follower does not reply to what it forwards at the end of an epoch': [
     { file: 'impl/rsl/replica.ts', find: 'mustTakeOverReplies(this) ?', replace: 'false ?' },
