@@ -81,6 +81,9 @@ export const AVAILABILITY_BUGS = {
       replace: 'return false;',
     },
   ],
+  'a server keeps the connection on which its silent peer writes': [
+    { file: 'impl/network/peer.ts', find: 'other.flow.quietMs >= STALE_MS', replace: 'false' },
+  ],
   'a follower keeps a request whose client has given up': [
     { file: 'impl/rsl/replica.ts', find: 'if (mayDropRequests(this))', replace: 'if (false)' },
   ],

@@ -74,8 +74,12 @@ export class ConnectionFlow {
 
   /** False if the peer would have sent a ping by now if it waited for a reply. */
   get isListening(): boolean {
-    if (!this.#takesSignals || !this.#owner.isReading()) return true;
-    return performance.now() - this.#receivedAt < PING_TIMEOUT_MS;
+    return !this.#takesSignals || this.quietMs < PING_TIMEOUT_MS;
+  }
+
+  /** The time since data last arrived, or 0 while reading is paused. */
+  get quietMs(): number {
+    return this.#owner.isReading() ? performance.now() - this.#receivedAt : 0;
   }
 
   get isSending(): boolean {

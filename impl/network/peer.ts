@@ -461,7 +461,11 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   silent(connection: PeerConnection, isDead: boolean): void {
     const isReplaced = connection !== this.#writableConnection();
     if (!isReplaced && !this.#context.isRemoved) this.dial();
-    if ((isReplaced || isDead) && this.#dropsStaleMessages) connection.destroy();
+    if (!(isReplaced || isDead) || !this.#dropsStaleMessages) return;
+    // The peer may write on an older connection. Its kernel retransmits even after a close, until this end is closed.
+    const older = this.#connections.slice(this.#connections.indexOf(connection) + 1);
+    for (const other of older) if (other.flow.quietMs >= STALE_MS) other.destroy();
+    connection.destroy();
   }
 
   get #dropsStaleMessages(): boolean {

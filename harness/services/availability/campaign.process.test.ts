@@ -128,6 +128,10 @@ const REPRODUCTIONS = {
     scenarioOf([{ kind: 'lag' }], { isScaled: true, megabits: 16 }, 0.5),
     [CLAUSES.inTime],
   ],
+  'a server keeps the connection on which its silent peer writes': [
+    scenarioOf([0, 1].map((follower) => ({ ...GIVE_UP, isEarly: true, follower }))),
+    [CLAUSES.givenUp],
+  ],
   'a follower keeps a request whose client has given up': [
     scenarioOf([GIVE_UP]),
     [CLAUSES.givenUp],

@@ -56,12 +56,10 @@ export async function hungDisk(
   if (program === leader) await sleep(RECOVERY_MS);
 }
 
-/**
- * A follower soon knows that it is cut off. It hands an earlier write to its kernel, which keeps that until the
- * connection is closed. So the partition is then longer.
- */
-const LATE_WRITE = { writeAtMs: 2_500, partitionMs: 5_000 };
-const EARLY_WRITE = { writeAtMs: 0, partitionMs: 10_000 };
+/** After a shorter partition, the connections may survive, and deliver a forwarded write. */
+const PARTITION_MS = 5_000;
+/** By this time, a follower knows that it is cut off. */
+const LATE_WRITE_MS = 2_500;
 const NEWER = 'newer';
 
 /** A client gives up on a write while its only server is cut off. Another one then writes the same key. */
@@ -71,14 +69,13 @@ export async function giveUp(
 ): Promise<void> {
   const { leader, follower, others } = await cluster.roles(episode.follower);
   const majority = [leader, ...others];
-  const { writeAtMs, partitionMs } = episode.isEarly ? EARLY_WRITE : LATE_WRITE;
   const client = await clients.start({ type: 'giveUp', how: episode.how }, { cutFrom: majority });
   const connection = await connectLibrary(cluster.served, cluster.file, {});
   const request = { key: `${client.firstKey}`, value: NEWER, service: 'Main' } as const;
   for (const peer of majority)
-    await shell.inject({ kind: 'partition', program: follower, peer, for: partitionMs, by: 0 });
-  const recovered = sleep(partitionMs + RECOVERY_MS);
-  await sleep(writeAtMs);
+    await shell.inject({ kind: 'partition', program: follower, peer, for: PARTITION_MS, by: 0 });
+  const recovered = sleep(PARTITION_MS + RECOVERY_MS);
+  await sleep(episode.isEarly ? 0 : LATE_WRITE_MS);
   shell.signal(client.name, 'SIGUSR2');
   await sleep(2 * GIVE_UP_MS);
   await reporter.task('write a newer value', () => connection.execute({ ...request, op: 'set' }));
