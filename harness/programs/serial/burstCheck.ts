@@ -21,7 +21,7 @@ import { acceptWithWarnings, compareTolerantly, withoutTolerated } from './toler
 const MAX_WINDOWS = 2;
 
 /** The statuses with which a server sheds load on purpose. */
-const OVERLOADED: readonly (number | undefined)[] = [429, 503];
+const OVERLOADED: readonly (number | undefined)[] = [423, 429, 503];
 
 export function* checkBurst(comparer: SerialComparer): Coroutine<Verdict> {
   const { masks, checker, executed: burst } = comparer;
