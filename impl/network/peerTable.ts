@@ -341,6 +341,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.#peers.delete(peer.endPoint);
     this.serverClients.delete(peer.endPoint);
     this.#servers.delete(peer.endPoint);
+    // A removed server can return only as a client, so its transfers will never resume.
+    if (peer.server !== undefined) peer.close();
   }
 
   /** The service file has been replaced by a newer one. */

@@ -24,6 +24,14 @@ test('a behaviour does not depend on those that used its modules before', () => 
   expect(seeds.map(digestOf)).toEqual(seeds.toReversed().map(digestOf).reverse());
 });
 
+test('the incomplete message of a removed server is discarded', () => {
+  const programs = coordinationPrograms();
+  const seed = 231;
+  const scenario = programs.generateScenario(new Random(seed), undefined, {});
+  expect(scenario.calls.map(({ op }) => op)).toEqual(expect.arrayContaining(['fill', 'replace']));
+  expect(run(programs, scenario, seed, undefined).violation?.message).toBeUndefined();
+});
+
 const SERVER = new PatchedBuild('harness/services/coordination/scripts/server.js');
 
 test.for([
