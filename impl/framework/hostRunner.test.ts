@@ -230,6 +230,14 @@ describe('a failing run', () => {
     expect(events).toEqual(['packet', 'record']);
   });
 
+  test('rejects even if the host throws undefined', async () => {
+    host.onStep = () => {
+      throw undefined;
+    };
+    network.arrive();
+    await expect(stage.run()).rejects.toBeUndefined();
+  });
+
   test('stops before the host can violate the IO order', async () => {
     host.onStep = (io) => {
       io.send('b', Uint8Array.of(1));

@@ -117,7 +117,7 @@ class HostRunner {
   #timer: NodeJS.Timeout | undefined;
   /** The clock's reading when the timer will fire. */
   #timerAt = Number.POSITIVE_INFINITY;
-  #finish: (error?: unknown) => void = () => {};
+  #finish: (failure?: { error: unknown }) => void = () => {};
 
   constructor(host: Host, network: HostNetwork, options: RunOptions) {
     this.#host = host;
@@ -136,7 +136,7 @@ class HostRunner {
     this.#observer?.begins(() => this.#summary());
     try {
       await new Promise<void>((resolve, reject) => {
-        this.#finish = (error) => (error === undefined ? resolve() : reject(error));
+        this.#finish = (failure) => (failure === undefined ? resolve() : reject(failure.error));
         this.#signal.addEventListener('abort', stop);
         this.#network.onWaiting = () => this.#wake();
         if (this.#signal.aborted) this.#finish();
@@ -216,7 +216,7 @@ class HostRunner {
     } catch {
       // Report the original error instead.
     }
-    this.#finish(error);
+    this.#finish({ error });
   }
 
   #deliverPackets(): void {
