@@ -67,7 +67,9 @@ const REGISTER = {
 const register = (reads: string) =>
   projectWith({ ...REGISTER, 'system.ts': REGISTER['system.ts'].replace('READS', reads) });
 
-test('a stale read is found, shrunk and replayed; the replay passes on the fixed system', async () => {
+test('a stale read is found, shrunk and replayed; the replay passes on the fixed system', {
+  tags: 'deep',
+}, async () => {
   const [folder, repaired] = [register('copy'), register('main')];
   const campaign = await ironfleet(
     folder,

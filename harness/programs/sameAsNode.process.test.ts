@@ -1,3 +1,4 @@
+// @module-tag deep
 /** Each program runs in a real process and in the simulated world, and must print the same. */
 import { execFile } from 'node:child_process';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { afterAll, expect, test } from 'vitest';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';

@@ -1,6 +1,6 @@
+// @module-tag deep
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
 import type { SubjectLiveness } from '../layered/subject.ts';
 import { openSolver } from '../smt/solver.ts';
 import { MalformedProof } from './scope.ts';
@@ -16,7 +16,7 @@ afterAll(() => solver.close());
 const { seed: first = 0 } = fc.readConfigureGlobal();
 
 /** It goes on until so many theorems are proved, and so many are false. */
-const WANTED = byTier({ gate: 1, deep: 12 });
+const WANTED = 12;
 const MAX_SEEDS = 2_000;
 
 /** Each obligation that the solver proves must hold in Node, too. */
@@ -38,9 +38,7 @@ function isProved({ claim, ranges }: Case, seed: number): Promise<boolean> {
   }).catch((error) => (error instanceof MalformedProof ? false : Promise.reject(error)));
 }
 
-test('the solver proves no generated theorem that has a fair cycle', {
-  tags: 'scaled',
-}, async () => {
+test('the solver proves no generated theorem that has a fair cycle', {}, async () => {
   let proved = 0;
   let refuted = 0;
   for (let index = 0; index < MAX_SEEDS && Math.min(proved, refuted) < WANTED; index++) {
@@ -59,7 +57,6 @@ const LOCK_EFFORT = 0.1;
 
 test.each(Object.entries(LOCK_VARIANTS))(
   'the solver is right about a lock that %s',
-  { tags: 'deep' },
   async (_, variant) => {
     const subject = lockWith(variant);
     const derivation = derivationOf(subject.liveness as SubjectLiveness);

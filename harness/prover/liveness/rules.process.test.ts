@@ -1,5 +1,5 @@
+// @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { EVASIONS } from './testing/evasions.ts';
@@ -10,18 +10,16 @@ import { subjectOf, type ToyClaim } from './testing/toy.ts';
 const solver = await openSolver();
 afterAll(() => solver.close());
 
-const STRIDE = byTier({ gate: 12, deep: 1 });
-
-describe('a false theorem is not proved', { tags: 'scaled' }, () => {
-  const invalid = Object.entries(INVALID_PROOFS).filter(
-    ([, { isInfinite }], index) => isInfinite || index % STRIDE === 0,
+describe('a false theorem is not proved', () => {
+  test.each([...Object.entries(INVALID_PROOFS), ...Object.entries(EVASIONS)])(
+    'by %s',
+    async (_, claim) => {
+      expect(await rejectionsOf(claim, solver)).toEqual([expect.stringContaining(claim.rejection)]);
+    },
   );
-  test.each([...invalid, ...Object.entries(EVASIONS)])('by %s', async (_, claim) => {
-    expect(await rejectionsOf(claim, solver)).toEqual([expect.stringContaining(claim.rejection)]);
-  });
 });
 
-describe('assumptions', { tags: 'deep' }, () => {
+describe('assumptions', () => {
   const prove = (assumes: NonNullable<ToyClaim['assumes']>) =>
     proveLayered(
       subjectOf({

@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, onTestFinished, test } from 'vitest';
 import { openSolver } from '../../prover/smt/solver.ts';
 import { compareProver } from './compareProver.ts';

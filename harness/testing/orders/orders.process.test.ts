@@ -1,3 +1,4 @@
+// @module-tag deep
 import { expect, test } from 'vitest';
 import { projectWith } from '../programs.ts';
 import { compareOrders } from './compare.ts';

@@ -53,7 +53,7 @@ test("the README's refusal fits on a screen, and ends with its clause", () => {
   expect(lines.at(-1)).toMatch(/ironfleet replay rsl\.failure\.json$/);
 });
 
-test('a refusal shows the vote that a promise hides', () => {
+test('a refusal shows the vote that a promise hides', { tags: 'deep' }, () => {
   const { stdout } = onTerminal(
     'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
   );
