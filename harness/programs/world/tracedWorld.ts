@@ -2,7 +2,8 @@
  * # A world that records which source line each step resumes
  *
  * It takes the same steps as an untraced world, and is used only to record a behaviour. It also reports silent steps,
- * which resume user code but have no visible effect.
+ * which resume user code but have no visible effect. On each effect, `resumptions.sample()` searches the stack
+ * for the user's callback. `endStep` reports that line, and the earlier steps that caused this one.
  */
 
 import { relative } from 'node:path';
@@ -91,13 +92,14 @@ export class TracedWorld extends ScenarioWorld {
       visibleStep !== undefined
       || (resumption && this.#reportedCount < this.steps + MAX_SILENT_STEPS);
     if (step === undefined || !shouldReport) return visibleStep;
+    // Until this step gets its own index below, `ref` has that of the step that scheduled it.
     const ref: StepRef = resumptions?.step ?? { index: undefined };
     // For a received packet, the sender is a more useful cause than the step that started waiting.
-    const since = step.received === undefined ? resumption?.since?.index : undefined;
+    const waitingStep = step.received === undefined ? resumption?.since?.index : undefined;
     // A job's event may have been scheduled by an unrelated job that freed a thread in the pool.
-    const scheduler =
-      since === undefined || this.#faultSteps.has(ref.index) ? ref.index : undefined;
-    const causes = [since, scheduler].filter((index) => index !== undefined);
+    const isSchedulerRelevant = waitingStep === undefined || this.#faultSteps.has(ref.index);
+    const schedulingStep = isSchedulerRelevant ? ref.index : undefined;
+    const causes = [waitingStep, schedulingStep].filter((index) => index !== undefined);
     const source = resumption && asSimulator(() => this.#sourceOf(resumption));
     ref.index = this.#reportedCount++;
     if (step.fault) this.#faultSteps.add(ref.index);

@@ -5,6 +5,9 @@
  * 2. Prove each obligation, or find a counterexample that the real code confirms.
  * 3. Show that no number overflows, and that no check is vacuous.
  * 4. Compare the formulas with the real code.
+ *
+ * `proveByInduction` takes these steps. An *obligation* has the *goals* that one transition, or the initial state, must
+ * establish. `decide` proves a goal by refuting its negation.
  */
 
 import type { AnyNode } from 'acorn';
@@ -371,13 +374,8 @@ export function withTerms<Result>(task: () => Promise<Result>): Promise<Result |
         return outsideSubset(error.message, error.hint, error.location);
       if (error instanceof SolverError)
         return solverLimit(error.message, 'Try fewer hosts, or another solver with --solver.');
-      if (
-        !(
-          error instanceof TooLarge
-          || (error instanceof RangeError && error.message.includes('call stack'))
-        )
-      )
-        throw error;
+      const isStackOverflow = error instanceof RangeError && error.message.includes('call stack');
+      if (!(error instanceof TooLarge || isStackOverflow)) throw error;
       return solverLimit(
         'The formulas or their numbers are too large.',
         'Try fewer hosts, or simpler loops.',

@@ -1,8 +1,8 @@
 /**
  * # What a loop changes
  *
- * The cells that a loop changes, and their types, are found by running its
- * body on arbitrary values. Each discovery starts the body again, until it stays within what is known.
+ * A *cell* is a variable or a mutable collection. `explore` finds the cells that a loop changes, and their types, by
+ * running its body on arbitrary values. Each discovery starts the body again, until it stays within what is known.
  */
 import type { Term } from '../smt/terms.ts';
 import { context, inRegion, reject } from './context.ts';

@@ -107,6 +107,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
   });
   for (const result of search(service, request)) {
     const { repeated, never, reached: cells, lone } = result;
+    // A behaviour may be followed by the run of a lone host on invented packets. Either of them may fail.
     const { shape: testCase, outcome, failed } = lone?.failed ? lone : result;
     tally.behaviours++;
     if (repeated) tally.repeated++;
@@ -286,15 +287,11 @@ function addOutcome(
     tally.calls += testimony.calls;
     if (testimony.undecided > 0) tally.unclear++;
   }
-  const { faults, refused: violation, clauses } = outcome;
+  const { faults, refused, clauses } = outcome;
   const sometimes = Object.fromEntries(
     Object.entries(outcome.sometimes).map(([name, happened]) => [name, happened ? 1 : 0]),
   );
-  addCoverage(
-    tally,
-    { actions: seen.actions, refused: violation, clauses, faults, sometimes },
-    never,
-  );
+  addCoverage(tally, { actions: seen.actions, refused, clauses, faults, sometimes }, never);
 }
 
 function addOptional(

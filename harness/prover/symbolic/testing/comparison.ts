@@ -1,4 +1,4 @@
-/** # Comparing the interpreter with Node, by the contract of `Failure` */
+/** # Checks that the interpreter's formulas predict what Node returns or throws for an input: see `Failure.kind` */
 import { Log } from '../../../../spec/framework/log.ts';
 import type { Random } from '../../../simulation/random.ts';
 import type { Model } from '../../smt/model.ts';
@@ -56,15 +56,11 @@ function format(real: unknown, symbolic: readonly Value[] = []): string {
   const singles = symbolic.flatMap(alternativesOf).map(({ value }) => value);
   if (!(Symbol.iterator in real)) {
     const records = singles.filter((each) => each instanceof RecordValue);
-    return `{${Object.entries(real)
-      .map(
-        ([name, field]) =>
-          `${name}: ${format(
-            field,
-            records.map(({ fields }) => fields[name]),
-          )}`,
-      )
-      .sort()}}`;
+    const valuesOf = (name: string) => records.map(({ fields }) => fields[name]);
+    const parts = Object.entries(real).map(
+      ([name, field]) => `${name}: ${format(field, valuesOf(name))}`,
+    );
+    return `{${parts.sort()}}`;
   }
   const items = singles.flatMap((each) => (each instanceof Collection ? each.items : []));
   const values = items.map(({ value }) => value);

@@ -6,7 +6,8 @@
  * subsets alone, which never helps here. Before that, entire groups of events are removed: all events of one host,
  * action or sender. Clocks are frozen where possible, so that no host acts on a timeout.
  *
- * The configuration is moved as close to the default as possible, with the fewest hosts and clients.
+ * The configuration is moved as close to the default as possible, with the fewest hosts and clients. `shrinkAll`
+ * alternates between that (`simplerConfig`) and the removal of events (`Shrinker.cut`), until no event is removed.
  */
 import { hash } from 'node:crypto';
 import { z } from '../../../../impl/zod.ts';
@@ -99,6 +100,7 @@ export function shrinkAll(
   let round = 0;
   for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
     shrinker.accepts = (found) => matches(found, wanted);
+    // Round 0 may simplify the configuration only coarsely, so a second round always follows.
     for (let before = Number.POSITIVE_INFINITY; shrinker.size < before || round < 2; round++) {
       before = shrinker.size;
       simple = simplerConfig(service, simple, shrinker, round === 0 ? plan : undefined);
@@ -133,6 +135,7 @@ function simplerConfig(
     shrinker.preferFirstHosts();
     return simplify(config, defaults, accepts);
   }
+  // First reduces only the counts, and then tries the defaults for all other fields at once.
   const fewer = simplify(config, withCountsOf(defaults, config), accepts);
   const simpler = withCountsOf(fewer, defaults);
   const behaviours = behavioursIfValid(service, simpler);
@@ -253,10 +256,8 @@ class Shrinker {
   /** Removes, in one attempt, all steps that the violation does not depend on. */
   #cutUnrelated(): void {
     const { protocol, refinement } = this.#behaviours;
-    for (
-      let before = Number.POSITIVE_INFINITY;
-      DEPENDENCY_THRESHOLD < this.size && this.size < before;
-    ) {
+    let before = Number.POSITIVE_INFINITY;
+    while (DEPENDENCY_THRESHOLD < this.size && this.size < before) {
       if (protocol === undefined || this.isExhausted) return;
       before = this.size;
       const { record, stepsBefore = [] } = this.#replay(this.#scheduleOf(this.#events.all), true);

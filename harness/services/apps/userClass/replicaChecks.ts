@@ -32,20 +32,22 @@ export function checkReplicas(
     requireSame(subject, rule, expected, actual);
   };
   const initial = start();
-  compare(RULES.deterministic, { restart: after(start) });
+  compare(RULES.deterministic, { restart: keepingInstance(start) });
   compare(RULES.keptRequest, {
     // A long request has a buffer of its own, which the service may keep.
     handle: (service, request) =>
       subject.handle(service, request, request.length < LONG_BYTES.value),
   });
-  compare(RULES.serializeWrites, { restart: after((service) => subject.serialize(service)) });
+  compare(RULES.serializeWrites, {
+    restart: keepingInstance((service) => subject.serialize(service)),
+  });
   if (initial.reads) compare(RULES.readWrites, checkingReads(subject, initial));
   compare(RULES.restored, restarting(subject, 'deserialize', 'serialize'));
   if (initial.snapshot) {
     const rule = { ...RULES.restoreMethods, method: 'snapshot' };
     compare(rule, restarting(subject, 'deserialize', 'snapshot'));
     const checks: (() => void)[] = [];
-    const restart = after((service) => checks.push(openSnapshot(subject, service)));
+    const restart = keepingInstance((service) => checks.push(openSnapshot(subject, service)));
     compare({ ...RULES.serializeWrites, method: 'snapshot' }, { restart });
     for (const check of checks) blaming(subject, RULES.snapshotIsolated, check);
   }
@@ -56,7 +58,7 @@ export function checkReplicas(
   if (initial.snapshot ?? initial.checksumInSteps) {
     const checks: (() => void)[] = [];
     compare(RULES.checksum, {
-      restart: after((service) => checks.push(openChecksum(subject, service))),
+      restart: keepingInstance((service) => checks.push(openChecksum(subject, service))),
     });
     for (const check of checks) check();
   }
@@ -73,8 +75,8 @@ export function blaming<Result>(subject: GuardedClass, rule: Rule, run: () => Re
   }
 }
 
-/** Continues with the same instance after the action. */
-const after =
+/** A `restart` that only runs the action, and continues with the same instance. */
+const keepingInstance =
   (action: (service: Service) => unknown) =>
   (service: Service): Service => {
     action(service);
