@@ -16,7 +16,7 @@ import { pinned } from './aimedFaults.ts';
 import { behavioursOf, hangs, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';
 import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from './programSystem.ts';
-import type { AnyScenario } from './scenario.ts';
+import type { AnyScenario, Fault } from './scenario.ts';
 
 /** How much later the violation may occur in a smaller scenario. */
 const SLACK_MS = 1_000;
@@ -31,6 +31,7 @@ export function shrink<Scenario extends AnyScenario>(
 ): ShrunkFailure {
   const first = runCached(programs, scenario, plan.seed, options.lasting);
   const length = first.checker.steps.length;
+  // Shrinking needs a repeatable failure. If two runs differ, or this one passes, report nondeterminism instead.
   const difference = unlessStopped(() =>
     behavioursOf(programs, scenario).difference?.(
       plan,
@@ -96,13 +97,11 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
 
   shrink(): void {
     this.try({ faults: pinned(this.scenario.faults, this.run.checker.steps) } as Partial<Scenario>);
-    if (this.violation.boundary !== 'B7')
-      this.scenario = {
-        ...this.scenario,
-        faults: this.scenario.faults.filter(
-          (fault) => fault.at <= this.time || fault.afterObservations,
-        ),
-      };
+    // Faults after the violation are dropped without a run, unless the check needs the complete history (B7).
+    if (this.violation.boundary !== 'B7') {
+      const mayPrecede = (fault: Fault) => fault.at <= this.time || fault.afterObservations;
+      this.scenario = { ...this.scenario, faults: this.scenario.faults.filter(mayPrecede) };
+    }
     this.#shrinkList(
       Object.entries(this.scenario.rareResults ?? {}),
       (rates) => ({ rareResults: Object.fromEntries(rates) }) as Partial<Scenario>,
@@ -145,6 +144,7 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     return items;
   }
 
+  /** Runs the scenario with these changes. Keeps them, and returns true, if it violates the same clause. */
   try(changes: Partial<Scenario>): boolean {
     const scenario = { ...this.scenario, ...changes };
     const key = JSON.stringify(scenario);

@@ -141,6 +141,7 @@ export class Importer {
         else writes.push(checked);
       }
     } finally {
+      // If `check` throws, the entries before the invalid one are still written.
       for (const batch of inBatches(writes, entryBytes))
         await this.#writeBatch(batch, (request) => requests.ask(request, options));
     }
@@ -171,11 +172,8 @@ export class Importer {
       let failed = await this.#attempt(part, existing, send);
       for (let attempts = 1; failed.length > 0 && attempts < MAX_ATTEMPTS; attempts++) {
         const retried = this.#lastOfEachKey(failed);
-        failed = await this.#attempt(
-          retried,
-          retried.map(({ key }) => key),
-          send,
-        );
+        const retriedKeys = retried.map(({ key }) => key);
+        failed = await this.#attempt(retried, retriedKeys, send);
       }
       for (const write of failed)
         this.#skipOrThrow(write, 'clients keep changing it; stop them, or add --if-missing');
@@ -258,6 +256,7 @@ export class Importer {
         );
       } else if (each.holds) {
         counts[condition.type === 'missing' ? 'added' : 'replaced']++;
+        // Only a key with a time to live is guarded by its old value.
         if (condition.type === 'is' && !write.value.equals(Buffer.from(condition.value)))
           counts.possibleLocks++;
       } else if (this.#rules.ifMissing) counts.kept++;

@@ -56,7 +56,10 @@ interface ValueLayout {
   readonly hasVersions?: boolean | undefined;
 }
 
-/** Infers what it can from one operation. A written pair is ambiguous: it may be a plain value. */
+/**
+ * Infers what it can from one operation. A written pair is ambiguous: it may be a plain value. But a read is invoked
+ * with `nil`, and a cas with `[old new]`. A version wraps that as `[nil …]`, and a key wraps the result as `[key …]`.
+ */
 function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
   const isCounter = FUNCTIONS[f] === 'read' ? undefined : f === ':add';
   if (key !== undefined) return { isCounter, hasKeys: false, hasVersions: false };
@@ -66,11 +69,8 @@ function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
   const isVersioned = (pair: readonly [string, string]): boolean =>
     pair[0] === NIL && (isCas ? parsePair(pair[1]) !== undefined : pair[1] === NIL);
   const pair = parsePair(value);
-  if (pair === undefined) {
-    return isCas && value === NIL
-      ? { isCounter }
-      : { isCounter, hasKeys: false, hasVersions: false };
-  }
+  if (isCas && value === NIL) return { isCounter };
+  if (pair === undefined) return { isCounter, hasKeys: false, hasVersions: false };
   if (!isCas && FUNCTIONS[f] !== 'read') return { isCounter };
   if (isVersioned(pair)) return { isCounter, hasKeys: false, hasVersions: true };
   const inner = parsePair(pair[1]);
@@ -127,6 +127,7 @@ export class JepsenReader extends FileReader<OperationFile> {
   private constructor(file: OperationFile, { model, initial }: JepsenOptions) {
     super(file);
     this.#order = new OperationOrder(file);
+    // Each flag is `undefined` until `model` or an operation decides it. Read ahead until all three are decided.
     let isCounter = model && model === 'counter';
     let hasKeys = isCounter ? undefined : model && model === 'kv';
     let hasVersions = isCounter ? false : undefined;
@@ -165,6 +166,7 @@ export class JepsenReader extends FileReader<OperationFile> {
       .exhaustive();
     this.header = { service, clock: undefined };
     this.unit = first.time === undefined ? 'events' : 'nanoseconds';
+    // By default, the values of a key-value store start as empty strings.
     const value = initial === undefined ? first.key && '""' : parseInitialValue(initial, isCounter);
     this.model = match({ isCounter, hasVersions: this.#hasVersions })
       .with({ isCounter: true }, () => new CounterCalls(initial && value))

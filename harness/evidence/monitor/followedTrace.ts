@@ -40,6 +40,7 @@ export class FollowedTrace implements CheckedSource {
   #reader: TraceReader | undefined;
   /** The reason why the trace can no longer be followed. */
   #failure: string | undefined;
+  /** What the latest poll found. `continued` takes two polls, so that the old file is read to its end in between. */
   #change: FileChange | undefined;
   #polledAt = 0;
   /** The last time that the end of the file was reached after new steps. */
@@ -97,9 +98,8 @@ export class FollowedTrace implements CheckedSource {
   /** True if the server may have recorded steps that cannot be read yet. */
   get isBehind(): boolean {
     if (this.#failure !== undefined || this.#reader === undefined) return true;
-    return (
-      !this.#isFinal && (this.isPipe || this.#change === 'cut' || this.#change === 'continued')
-    );
+    if (this.#isFinal) return false;
+    return this.isPipe || this.#change === 'cut' || this.#change === 'continued';
   }
 
   /**

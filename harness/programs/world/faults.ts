@@ -39,6 +39,7 @@ export class ScenarioFaults implements WorldFaults {
     this.#world = world;
     this.#aims = new Aims(world.config.faults);
     for (const fault of world.config.faults) {
+      // `#aims` triggers an `aim` at a probe, a named point in the code. `beforeChoice` triggers an `atChoice`.
       if (fault.aim || fault.atChoice !== undefined) continue;
       if (fault.after) {
         this.#triggers.add(new Trigger(fault, fault.after));
@@ -48,9 +49,10 @@ export class ScenarioFaults implements WorldFaults {
       // With `fromStart`, no write counts until `beforeStart` resets the count.
       const writes = fault.fromStart ? Number.NEGATIVE_INFINITY : 0;
       world.runAfter(fault.at, () => {
+        const { afterObservations = Number.POSITIVE_INFINITY } = fault;
+        const wasTriggeredEarly = this.#observations >= afterObservations;
         if (hasTrigger) this.#armed.set(fault, writes);
-        else if (this.#observations < (fault.afterObservations ?? Number.POSITIVE_INFINITY))
-          this.#inject(fault);
+        else if (!wasTriggeredEarly) this.#inject(fault);
       });
     }
   }
@@ -133,7 +135,8 @@ export class ScenarioFaults implements WorldFaults {
   }
 
   afterObserving(): void {
-    const [{ config, time }, count] = [this.#world, ++this.#observations];
+    const { config, time } = this.#world;
+    const count = ++this.#observations;
     for (const fault of config.faults)
       if (fault.afterObservations === count && time < fault.at) this.#inject(fault);
   }
@@ -186,7 +189,8 @@ export class ScenarioFaults implements WorldFaults {
 
   #apply(fault: Fault, machine: WorldMachine): void {
     const { kind, peer, by, at, for: duration } = fault;
-    const [world, { program, running, disk, config }] = [this.#world, machine];
+    const world = this.#world;
+    const { program, running, disk, config } = machine;
     if (kind === 'pause') machine.busyUntil = Math.max(machine.busyUntil, at + duration);
     if (kind === 'disconnect') machine.database?.disconnect(peer);
     if (kind === 'failover') this.#failOver(fault, machine);

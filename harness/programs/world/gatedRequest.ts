@@ -63,6 +63,7 @@ export class GatedRequest {
   /** The machine that has received the request. */
   server: WorldMachine | undefined;
   respondedAt: number | undefined;
+  /** True if one of its timers has fired after the response. */
   hasLateTimer = false;
   /** Once this is set, its packets pass. */
   isFinished = false;
@@ -106,6 +107,7 @@ export class GatedRequest {
     if (!this.isFinished) this.#events.add(event);
   }
 
+  /** Records the timers that fire outside the client, until `settleMs` after the response. */
   onRun(event: ProgramEvent, settleMs: number): void {
     this.#events.delete(event);
     const { duration, program, time } = event;
@@ -113,8 +115,8 @@ export class GatedRequest {
       (this.respondedAt ?? time) + settleMs,
       this.#startedAt + MAX_SLEEP_SPAN_MS,
     );
-    const isOwn = program?.machine !== this.client && time <= until;
-    if (duration === undefined || !isOwn) return;
+    const isRecorded = program?.machine !== this.client && time <= until;
+    if (duration === undefined || !isRecorded) return;
     if (this.firedTimers.length < MAX_SLEEPS) this.firedTimers.push(duration);
     this.hasLateTimer ||= this.respondedAt !== undefined;
   }

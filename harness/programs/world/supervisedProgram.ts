@@ -29,6 +29,8 @@ import { unsupportedMessage } from './tracing/packageFrames.ts';
 /** Thrown to unwind the stack of a program that has terminated. */
 const PROGRAM_ENDED = new Error('the program has ended');
 
+const UNSETTLED_AWAIT_EXIT_CODE = 13;
+
 /** The signals that a Node process survives without a listener. */
 const HARMLESS_SIGNALS = [
   'SIGCHLD',
@@ -159,7 +161,9 @@ export class SupervisedProgram implements SimProgram {
     const reason = this.modules.isLoading
       ? 'its top-level await never ends'
       : 'it has nothing to wait for';
-    this.#exit(this.modules.isLoading ? 13 : undefined, [`It ends because ${reason}.`]);
+    this.#exit(this.modules.isLoading ? UNSETTLED_AWAIT_EXIT_CODE : undefined, [
+      `It ends because ${reason}.`,
+    ]);
     return false;
   }
 
@@ -239,21 +243,19 @@ export class SupervisedProgram implements SimProgram {
       && !FILE_CALLS.some((call) => world.faults.findFailing(call, machine));
     const isRestarted = exit === 'restart' && !isStartupFailure && !wasStopRequested;
     const hasThrown = status.code === undefined && status.signal === undefined;
+    const isDone = exit === 'done' && status.code === 0;
+    const isAllowedStop = wasStopRequested && (!hasThrown || exit === 'restart');
+    // A command that runs beside the machine's program may exit with any code, but must not throw.
+    const isCommand = result !== undefined;
     // A database server runs only the simulator's JavaScript, so a restart would hide a simulator bug.
     if (hasThrown && machine.database) this.reportViolation('can be simulated', status.detail);
-    else if (result !== undefined && !hasThrown) {
+    else if (isCommand && !hasThrown) {
       result.code = status.code;
       this.#finish({ type: 'note', text: `its command ${status.text}` });
-    } else if (
-      result === undefined
-      && (isRestarted
-        || (exit === 'done' && status.code === 0)
-        || (wasStopRequested && (!hasThrown || exit === 'restart')))
-    ) {
+    } else if (!isCommand && (isRestarted || isDone || isAllowedStop)) {
       this.#finish({ type: 'exit', ...status, wasStopRequested, file: this.command.file });
       if (isRestarted) world.restart(machine, this.#restartDelay());
-    } else
-      this.#reportUnexpectedExit(clause, status.detail, isStartupFailure || result !== undefined);
+    } else this.#reportUnexpectedExit(clause, status.detail, isStartupFailure || isCommand);
   }
 
   #restartDelay(): number {

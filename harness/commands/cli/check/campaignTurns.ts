@@ -136,9 +136,9 @@ export async function runInTurns(
 }
 
 /**
- * Returns the campaign that decides the verdict, and notes about the others. That is the first with a violation, or
- * else the main one. If that is green, a companion that is not green decides if it was interrupted or coverage is
- * required.
+ * Returns the campaign that decides the verdict, and notes about the others. The first with a violation decides.
+ * Otherwise the main one does, with one exception: if it is green, a companion that is not green overrules it, provided
+ * that the companion was interrupted or that coverage is required.
  */
 export function decisivePart(
   request: CampaignRequest,
@@ -155,8 +155,8 @@ export function decisivePart(
   const isGreen = (part: Part): boolean => verdictOf(part.request, part.result) === 'green';
   const isRequired = (part: Part): boolean =>
     request.requireCoverage === true || part.result.stoppedBy === 'signal';
-  const decisive =
-    (isGreen(own) && companions.find((part) => isRequired(part) && !isGreen(part))) || own;
+  const notGreen = isGreen(own) && companions.find((part) => isRequired(part) && !isGreen(part));
+  const decisive = notGreen || own;
   return { ...decisive, notes: parts.filter((part) => part !== decisive).map(summaryOf) };
 }
 

@@ -4,6 +4,7 @@
  * Each command has one reply, in order. The exceptions are subscriptions, which have one for each channel, and the
  * commands after `CLIENT REPLY OFF` or `SKIP`, which have none.
  * `#onCommand` queues each command. `#onReply` matches a reply with the oldest one, or reports it as a push.
+ * A reply's `type` is as in RESP3: `>` is a push, `+` a simple string, `_` null and `%` a map.
  */
 import { BaseDecoder, PendingQueue, type ResultEvent, setBounded } from './decoder.ts';
 import { commandText, MAX_ITEMS_SHOWN, replyText, scriptText } from './redisText.ts';
@@ -112,7 +113,7 @@ export class RedisDecoder extends BaseDecoder {
     return { index, text };
   }
 
-  /** Returns true if the server will not reply to this command. */
+  /** Returns true if the server will not reply to this command. `SKIP` silences itself and the next command. */
   #advanceReplyMode(name: string, argument: string): boolean {
     const before = this.#replyMode;
     const mode = name === 'CLIENT REPLY' ? argument : '';
@@ -146,18 +147,22 @@ export class RedisDecoder extends BaseDecoder {
     const remaining = isConfirmation ? this.#countSubscriptions(kind, reply) : 0;
     if (isConfirmation && command?.name === kind) {
       this.#confirmations.add(replyText(reply));
-      if (--command.unconfirmed > 0 || (command.unconfirmed < 0 && remaining > 0)) return;
+      command.unconfirmed--;
+      const isForAllChannels = command.unconfirmed < 0;
+      if (isForAllChannels ? remaining > 0 : command.unconfirmed > 0) return;
       this.#completeCommand(this.#confirmations.text, 'ok');
       this.#confirmations = new ResultSummary();
-    } else if (
-      command === undefined
-      || reply.type === '>'
-      || isConfirmation
-      || (mayBePush && /^[PS]?MESSAGE$/.test(kind))
-      || (this.#isMonitoring && reply.type === '+' && /^\d+\.\d+ \[/.test(keywordOf(reply)))
-    ) {
+      return;
+    }
+    const isMessage = mayBePush && /^[PS]?MESSAGE$/.test(kind);
+    const isPush = reply.type === '>' || isConfirmation || isMessage;
+    if (command === undefined || isPush || this.#isMonitorLine(reply))
       this.emit({ type: 'push', text: replyText(reply) });
-    } else this.#onResult(command, reply);
+    else this.#onResult(command, reply);
+  }
+
+  #isMonitorLine(reply: RespValue): boolean {
+    return this.#isMonitoring && reply.type === '+' && /^\d+\.\d+ \[/.test(keywordOf(reply));
   }
 
   /** Returns how many subscriptions of this kind remain. The server counts channels and patterns together. */

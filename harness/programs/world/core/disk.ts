@@ -2,7 +2,8 @@
  * # The in-memory disk of a machine
  *
  * Initially it mirrors the project's files, which are read lazily from the real disk and copied on write. It outlives
- * the program, but unflushed changes may be lost in a power cut.
+ * the program, but unflushed changes may be lost in a power cut. Files in the folder `RECORDS` lose nothing.
+ * An inode with `entries` is a folder, and one with `real` still mirrors the file at that path.
  */
 
 import { constants } from 'node:fs';
@@ -244,11 +245,12 @@ export class MemoryDisk {
 
   /** Like `mkdir -p`. Returns the first folder that it created. */
   makeFolders(path: string, mode = 0o777): string | undefined {
-    const resolved = this.resolve(path);
-    if (resolved?.[2]?.entries) return undefined;
-    if (resolved) return this.create(path, FOLDER | mode) && resolved[3];
-    const first = this.makeFolders(dirname(path), mode);
-    return [first, this.makeFolders(path, mode)].find((each) => each !== undefined);
+    const [parent, , existing, canonicalPath] = this.resolve(path) ?? [];
+    if (existing?.entries) return undefined;
+    if (parent) return this.create(path, FOLDER | mode) && canonicalPath;
+    const firstAncestor = this.makeFolders(dirname(path), mode);
+    const folder = this.makeFolders(path, mode);
+    return firstAncestor ?? folder;
   }
 
   list(folder: Inode): readonly (readonly [name: string, inode: Inode])[] {

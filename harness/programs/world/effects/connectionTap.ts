@@ -1,9 +1,10 @@
 /**
  * # Decodes a connection between two Node programs, so that `effectRecorder.ts` can report its messages
  *
- * In an unknown protocol, a read looks like a write, and a pool's handshake like a call. A correct program sends more of
- * both under concurrency. So lines and WebSocket messages are counted only if the connection is older than the requests,
- * and if only one end sends.
+ * What programs send during concurrent requests is compared with a serial run. The client's first bytes determine the
+ * protocol. In an unknown one, side effects look like reads and handshakes, of which a correct program sends
+ * more under concurrency. So lines and WebSocket messages are counted only if the connection is older than the
+ * requests, and if only one end sends.
  */
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../../databases/wire/contents.ts';
 import { isBinary, utf8Of } from '../../databases/wire/text.ts';
@@ -59,7 +60,8 @@ export class ConnectionTap {
 
   /** Called with the bytes on the wire. */
   onWrite(from: ConnectionEnd, bytes: Buffer): void {
-    this.#isEncrypted ||= isTls(bytes) && (this.protocol ?? 'SMTP') === 'SMTP';
+    const mayStartTls = this.protocol === undefined || this.protocol === 'SMTP';
+    this.#isEncrypted ||= isTls(bytes) && mayStartTls;
     if (!this.#isEncrypted) this.#onPlaintext(from, bytes);
     else if (this.protocol === undefined) this.#addSender(from);
   }
@@ -89,12 +91,8 @@ export class ConnectionTap {
 
   #onText(from: ConnectionEnd, bytes: Buffer, start: string): void {
     if (isBinary(start)) this.protocol = 'binary';
-    if (
-      this.protocol === 'binary'
-      || this.#isOpenedDuringRequests
-      || this.#currentStep() === undefined
-    )
-      return;
+    if (this.protocol === 'binary' || this.#isOpenedDuringRequests) return;
+    if (this.#currentStep() === undefined) return;
     for (const _ of this.#lines.read(bytes)) {
       if (this.messageSteps.length > MAX_TABLE_ROWS) return;
       this.#addMessages(from, 1);

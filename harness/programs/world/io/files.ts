@@ -2,7 +2,8 @@
  * # The file operations of simulated programs
  *
  * The synchronous, callback and promise APIs of `node:fs` share one binding, so each operation is implemented once.
- * None reaches the real disk.
+ * None reaches the real disk. `OPERATIONS`, at the end, lists them by the binding's names for `fileBinding.ts`.
+ * An inode with `entries` is a folder, and one with `isRecord` is exempt from injected errors.
  */
 
 import { constants } from 'node:buffer';
@@ -324,21 +325,12 @@ const timespec = (ms: number): number[] => {
 /** The fields of `fs.Stats`, in the order of the binding. */
 function stats(inode: Inode, useBigInt: boolean) {
   const { uid = process.getuid?.() ?? 0, gid = process.getgid?.() ?? 0, size } = inode;
-  const fields = [
-    ...[
-      1,
-      inode.mode,
-      inode.links,
-      uid,
-      gid,
-      0,
-      BLOCK_BYTES,
-      inode.number,
-      size,
-      Math.ceil(size / 512),
-    ],
-    ...[inode.accessed, inode.modified, inode.changed, inode.created].flatMap(timespec),
-  ];
+  const { mode, links, number: ino } = inode;
+  const dev = 1;
+  const rdev = 0;
+  const blocks = Math.ceil(size / 512);
+  const times = [inode.accessed, inode.modified, inode.changed, inode.created].flatMap(timespec);
+  const fields = [dev, mode, links, uid, gid, rdev, BLOCK_BYTES, ino, size, blocks, ...times];
   return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
 }
 
@@ -474,16 +466,8 @@ export const OPERATIONS = {
     const total = 2 ** 24;
     const free = faultOf('fullDisk') ? 0 : 2 ** 24;
     // Newer versions of Node have the fragment size after the block size.
-    const fields = [
-      0,
-      BLOCK_BYTES,
-      ...(binding.statFsValues.length > 7 ? [BLOCK_BYTES] : []),
-      total,
-      free,
-      free,
-      total,
-      total,
-    ];
+    const fragmentSize = binding.statFsValues.length > 7 ? [BLOCK_BYTES] : [];
+    const fields = [0, BLOCK_BYTES, ...fragmentSize, total, free, free, total, total];
     return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
   },
   existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
@@ -513,10 +497,9 @@ export const OPERATIONS = {
     return beforeChange().makeFolders(absolute(path), mode & 0o7777);
   },
   mkdtemp(prefix: Path, encoding: unknown) {
-    const path = `${pathToString(prefix)}${currentProgram()
-      .random.below(36 ** 6)
-      .toString(36)
-      .padStart(6, '0')}`;
+    const start = pathToString(prefix);
+    const suffix = currentProgram().random.below(36 ** 6);
+    const path = start + suffix.toString(36).padStart(6, '0');
     disk().create(absolute(path), FOLDER | 0o700);
     return encode(path, encoding);
   },

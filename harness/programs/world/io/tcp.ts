@@ -3,6 +3,9 @@
  *
  * Replaces Node's native socket handle. It is still a native stream, so TLS and the HTTP and HTTP/2 parsers work on it
  * as on a real socket. This file simulates libuv's part; `Endpoint` simulates the kernel's.
+ *
+ * `connect` starts `#handshake`, which calls the listener's `#accept`. All writes reach `#writeOrQueue`. When the
+ * endpoint has data or space, `#poll` schedules `#read`, or `#drain` for the queued writes.
  */
 
 import { AsyncResource } from 'node:async_hooks';
@@ -276,6 +279,7 @@ export class Tcp extends JSStream {
     if (address === UNROUTABLE_ADDRESS && world.config.rareResults) return errno('ENETUNREACH');
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
     reportMongodbPort(this.#program, to, port);
+    // The listener's port or socket file, or else the error code for the path.
     const key = port ?? socketFileAt(machine, address);
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');
