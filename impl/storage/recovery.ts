@@ -2,7 +2,8 @@
  * # Recovery
  *
  * Reads the latest snapshot and the records after it. Everything that was flushed must be intact, or the store is
- * rejected. Unflushed data lost in a power cut is dropped. `log.ts` explains how the two cases are distinguished.
+ * rejected. Unflushed data lost in a power cut is dropped. To distinguish the two, each log entry records how many
+ * batches were `flushed` before it: see `log.ts`. The entry points are `openManifest` and `recoverHost`.
  */
 
 import type { DurableHost } from '../framework/durable.ts';
@@ -94,6 +95,7 @@ export class LogReplay {
         this.flushed = flushed;
         this.tail = this.tail.filter((batch) => batch.number > flushed);
       }
+      // An entry without records only reports `flushed`. Entries after a gap are not replayed, but report it too.
       if (records.length === 0 || number !== this.last + 1 || number >= end) continue;
       this.last = number;
       if (number > this.flushed) this.tail.push(entry);
@@ -158,6 +160,7 @@ export function openManifest(disk: Disk): Manifest | undefined {
   const logs = disk.list().map((name) => Number(/^log-(\d+)[ab]$/.exec(name)?.[1] ?? 0));
   for (const log of new Set(logs.filter((each) => each > lastLog))) {
     const [a, b] = logFiles(log).map((name) => firstNumbers(disk, name));
+    // A start begins file a with `NEW_LOG`, and adds a second entry to file b only after the manifest lists the log.
     const isNew = (a?.[0] ?? NEW_LOG) === NEW_LOG && (b?.length ?? 0) < 2;
     if (!isNew) throw damaged(`its manifest is missing or an older one: it lacks log ${log}`);
   }

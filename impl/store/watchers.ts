@@ -23,6 +23,7 @@ import {
   encodeReply,
   encodeRequest,
   keyPoll,
+  type UserRequest,
 } from '../apps/storeMessages.ts';
 import { Fifo } from '../framework/fifo.ts';
 import { GAUGES, type Gauges, Limit } from '../framework/probes.ts';
@@ -89,7 +90,7 @@ interface Poll {
   /** The key of the user whose rights apply. */
   readonly user: ByteString | undefined;
   readonly prefix: ByteString;
-  /** Whether it is a {@link keyPoll}; then `prefix` is the key. */
+  /** Whether it waits for a change of the single key `prefix`: see {@link keyPoll}. */
   readonly isForKey: boolean;
   /** Set if the poll waits for its turn in the queue of the key `prefix`. It reads no changes, so `since` is infinite. */
   readonly ticket?: number;
@@ -107,15 +108,16 @@ export class Watchers {
   readonly #network: Network;
   readonly #store: () => StoreStateMachine | undefined;
   /** Polls with no change up to `#seenRevision`, indexed by prefix length and then by prefix. */
-  #waiting = new Map<number, Map<ByteString, Poll[]>>();
+  #parkedByPrefix = new Map<number, Map<ByteString, Poll[]>>();
   #seenRevision = 0;
   /** Polls that may have an answer. */
   readonly #due = new Fifo<Poll>();
+  /** The number of due and parked polls, for each client and in total. */
   readonly #counts = new Map<EndPoint, number>();
   #count = 0;
   #excessBytes = 0;
-  #turn: NodeJS.Immediate | undefined;
-  #sweep: NodeJS.Timeout | undefined;
+  #answerTimer: NodeJS.Immediate | undefined;
+  #deadlineTimer: NodeJS.Timeout | undefined;
 
   constructor(network: Network, store: () => StoreStateMachine | undefined) {
     this.#network = network;
@@ -141,6 +143,7 @@ export class Watchers {
     const isWithinBudget = !MAX_EXCESS_BYTES.isExceededBy(this.#excessBytes + excessBytes);
     const watched = isWithinBudget ? parseWatch(message, user) : undefined;
     const forgotten = this.#store()?.changes.forgotten ?? 0;
+    // A poll over the limits is accepted only if it must skip forgotten changes, which an ordinary read cannot do.
     if (watched === undefined || (!mayWait && watched.since >= forgotten)) {
       this.#network.send(client, pollFrame(id, POLL_REJECTED));
     } else {
@@ -160,13 +163,13 @@ export class Watchers {
   }
 
   close(): void {
-    clearImmediate(this.#turn);
-    clearTimeout(this.#sweep);
+    clearImmediate(this.#answerTimer);
+    clearTimeout(this.#deadlineTimer);
   }
 
   /** A poll is held until its deadline, even if its client has disconnected. */
   #gauges(): Gauges {
-    const held = this.#sweep === undefined ? 0 : this.#parked().length;
+    const held = this.#deadlineTimer === undefined ? 0 : this.#parked().length;
     const charged = [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
     return {
       'polls that no timer will answer': this.#count - held,
@@ -176,7 +179,7 @@ export class Watchers {
   }
 
   #parked(): readonly Poll[] {
-    return [...this.#waiting.values()].flatMap((byPrefix) => [...byPrefix.values()].flat());
+    return [...this.#parkedByPrefix.values()].flatMap((byPrefix) => [...byPrefix.values()].flat());
   }
 
   /** Marks the polls with a new change as due. Returns true if any are due. */
@@ -184,9 +187,10 @@ export class Watchers {
     const changes = this.#store()?.changes;
     if (changes === undefined || changes.revision === this.#seenRevision) return false;
     if (this.#seenRevision < changes.forgotten) this.#wakeIf(() => true);
+    // These lists have only waiters that remain in a lock's queue, so further changes need not scan them again.
     const stillQueued = new Set<readonly Poll[]>();
-    for (const key of this.#waiting.size > 0 ? changes.keysAfter(this.#seenRevision) : []) {
-      for (const [length, byPrefix] of this.#waiting) {
+    for (const key of this.#parkedByPrefix.size > 0 ? changes.keysAfter(this.#seenRevision) : []) {
+      for (const [length, byPrefix] of this.#parkedByPrefix) {
         const prefix = key.slice(0, length);
         const polls = byPrefix.get(prefix);
         if (polls === undefined || stillQueued.has(polls)) continue;
@@ -198,7 +202,7 @@ export class Watchers {
         stillQueued.add(queued);
         if (queued.length > 0) byPrefix.set(prefix, queued);
         else byPrefix.delete(prefix);
-        if (byPrefix.size === 0) this.#waiting.delete(length);
+        if (byPrefix.size === 0) this.#parkedByPrefix.delete(length);
       }
     }
     this.#seenRevision = changes.revision;
@@ -211,7 +215,7 @@ export class Watchers {
 
   #wakeIf(isDue: (poll: Poll) => boolean): void {
     const all = this.#parked();
-    this.#waiting = new Map();
+    this.#parkedByPrefix = new Map();
     for (const poll of all) {
       if (isDue(poll)) this.#makeDue(poll);
       else this.#park(poll);
@@ -225,12 +229,12 @@ export class Watchers {
 
   #park(poll: Poll): void {
     const { prefix } = poll;
-    const byPrefix = this.#waiting.get(prefix.length) ?? new Map<ByteString, Poll[]>();
+    const byPrefix = this.#parkedByPrefix.get(prefix.length) ?? new Map<ByteString, Poll[]>();
     const polls = byPrefix.get(prefix) ?? [];
     polls.push(poll);
-    this.#waiting.set(prefix.length, byPrefix.set(prefix, polls));
-    this.#sweep ??= setTimeout(() => {
-      this.#sweep = undefined;
+    this.#parkedByPrefix.set(prefix.length, byPrefix.set(prefix, polls));
+    this.#deadlineTimer ??= setTimeout(() => {
+      this.#deadlineTimer = undefined;
       const now = performance.now();
       this.#wakeIf(({ deadline }) => POLL_MS.hitIf(deadline <= now));
       this.#answer();
@@ -238,8 +242,8 @@ export class Watchers {
   }
 
   #answerSoon(): void {
-    this.#turn ??= setImmediate(() => {
-      this.#turn = undefined;
+    this.#answerTimer ??= setImmediate(() => {
+      this.#answerTimer = undefined;
       this.#answer();
     });
   }
@@ -292,12 +296,10 @@ export class Watchers {
     let reply = replies.get(cacheKey);
     if (reply === undefined) {
       const key = Buffer.from(prefix, 'latin1');
-      const request =
-        ticket !== undefined
-          ? ({ type: 'turn', key, ticket } as const)
-          : isForKey
-            ? keyPoll(key, since)
-            : ({ type: 'changes', prefix: key, since } as const);
+      let request: UserRequest;
+      if (ticket !== undefined) request = { type: 'turn', key, ticket };
+      else if (isForKey) request = keyPoll(key, since);
+      else request = { type: 'changes', prefix: key, since };
       const bytes = encodeRequest(user === undefined ? request : { type: 'as', user, request });
       reply = this.#store()?.handleRequest(bytes) ?? POLL_REJECTED;
       replies.set(cacheKey, reply);

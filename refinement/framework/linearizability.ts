@@ -15,6 +15,9 @@
  * too long, it looks for a few calls that contradict each other, and if it finds none, it tracks all orders
  * simultaneously. If there are too many, the result is *undecided*, never "linearizable".
  *
+ * Start at `CallHistory`: `add` sorts calls into partitions, and `#checkPartition` decides each one. A partition is a
+ * table with one *row* for each call.
+ *
  * See Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects" (1990).
  */
 
@@ -225,6 +228,7 @@ export interface HistoryLimits {
   readonly sweep: SweepLimits;
 }
 
+/** Work is counted in *visits* to calls. `looks` limits their total, and `patience` those without progress. */
 const DEFAULT_LIMITS: HistoryLimits = {
   search: { patience: 3_000_000, looks: 2_000_000_000 },
   sweep: { configurations: 100_000, looks: 200_000_000 },
@@ -452,6 +456,7 @@ export class CallHistory {
       if (orderViolation === undefined) return 'linearizable';
       return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
+    // 1. Search depth first. The verdict is `order` (found), `none` (there is none) or `unsure` (a limit was reached).
     const table = anonymise(partition, model);
     const timeline = new Timeline(table);
     const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
@@ -460,6 +465,7 @@ export class CallHistory {
     const searchResult = findOrder(timeline, model, search);
     if (searchResult.verdict === 'order') return 'linearizable';
     if (searchResult.verdict === 'unsure' && !isLast) return 'undecided';
+    // 2. Find the first reply up to which no order is found, and look for a few calls that contradict each other there.
     const minLimits = { ...searchLimits(limits.search, MIN_SHARE, timeline.calls), isOver };
     const { place: position, verdict } = shortestFailingPrefix(
       timeline,
@@ -475,6 +481,7 @@ export class CallHistory {
       isOver,
     });
     if (cause !== undefined || verdict === 'none') return violationAt(position, cause);
+    // 3. Sweep, which tracks all orders simultaneously: first up to that reply, then over the whole partition.
     const prefix = prefixTimeline(timeline, table, model, position);
     const sweepLimits = { ...limits.sweep, looks: limits.sweep.looks * share, isOver };
     if (sweep(prefix, model, sweepLimits).verdict === 'none')
@@ -579,6 +586,7 @@ export function earliestViolation(
   reported: OrderViolation,
 ): ViolationCause {
   const timeline = new Timeline(table);
+  // Replies are the negative events.
   const replies = [...timeline.events.keys()].filter(
     (position) => (timeline.events[position] as number) < 0,
   );

@@ -1,4 +1,10 @@
-/** # Why the lock is passed on for ever: see refinement/framework/liveness/proof.ts */
+/**
+ * # Why the lock is passed on for ever
+ *
+ * Suppose that some epoch is the last. Its holder is offered the lock until it accepts, and then grants it, which
+ * begins another epoch. Each line is a sentence with its formal claim about the host `at`, the constants `c` and the
+ * history `h`. `using` cites the safety invariants L1 to L8. See refinement/framework/liveness/proof.ts.
+ */
 import type { Host } from '../../protocol/lock/host.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Proof, Proofs } from '../framework/liveness/proof.ts';

@@ -1,6 +1,9 @@
 /**
  * # A client that keeps sending its request is answered
  *
+ * States three theorems: `answered`, `viewEnds` and `changeCompletes`. For all `given` constants `c`, each reaches its
+ * `goal` under `fairness` and what it `assumes`. An assumption holds from some time on ("finally"), unless it has
+ * `always`. `at` selects its replicas, and `isDuty` means that campaigns check it of the servers.
  * See refinement/framework/liveness/theorem.ts. Other clients may keep sending, too. A client marks a
  * request as a read only in its first packet, so the theorem covers reads and writes alike.
  *

@@ -130,15 +130,14 @@ export class StoreLock {
     const lock = new StoreLock(requests, key, ttl, value);
     const options = { signal, ...(watches && { timeout: Number.POSITIVE_INFINITY }) };
     const turn = new LockTurn(requests, key, signal);
+    const mode = watches ? 'enqueue' : 'acquire';
     try {
       for (;;) {
-        let { holds, revision, ticket } = await lock.#claim(
-          watches ? 'enqueue' : 'acquire',
-          options,
-        );
+        let { holds, revision, ticket } = await lock.#claim(mode, options);
         if (ticket !== undefined) {
           QUEUED.hit();
           const holder = await turn.wait(ticket, lock.#untilRenewalMs);
+          // Unless the lock was handed over, the next claim renews the entry in the queue, or joins it again.
           if (!holder?.value.equals(lock.#value)) continue;
           HANDED_OVER.hit();
           holds = true;
@@ -147,7 +146,10 @@ export class StoreLock {
         lock.#token = revision;
         // The reply may arrive so late that the lock can no longer be relied on.
         if (holds && lock.#remainingMs > 0) break;
-        if (watches === undefined) return holds ? void (await lock.release()) : undefined;
+        if (watches === undefined) {
+          if (holds) await lock.release();
+          return undefined;
+        }
         if (!holds) await watches.untilChanged(key, revision, signal);
       }
     } catch (error) {
@@ -225,7 +227,7 @@ export class StoreLock {
     return { type: 'transaction', conditions, operations: [operation], otherwise: [] };
   }
 
-  /** Returns a ticket if the client is now in the queue. The request is safe to repeat. */
+  /** Sends a batch that is safe to repeat. The `ticket` identifies the client's entry in the queue, if any. */
   async #claim(
     mode: ClaimMode,
     options: SubmitOptions,
@@ -235,14 +237,14 @@ export class StoreLock {
     const value = this.#value;
     const sentAt = this.#now;
     const expire = { type: 'expire', key, ttl: this.#ttl } as const;
-    const take: Transaction = {
+    const setIfFree: Transaction = {
       type: 'transaction',
       conditions: [{ type: 'missing', key }],
       operations: [{ type: 'set', key, value }, expire],
       otherwise: [],
     };
     const requests = [
-      ...(mayAcquire ? [take] : []),
+      ...(mayAcquire ? [setIfFree] : []),
       this.#ifHeld(expire),
       { type: 'status' } as const,
     ];

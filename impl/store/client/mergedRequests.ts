@@ -8,7 +8,8 @@
  * - A `transaction` takes only plain operations, and has no effect if one fails. But it can bypass the log, and the first
  *   version of the store has it.
  *
- * Both have the rights of one user, and are denied as a whole.
+ * Both have the rights of one user, and are denied as a whole. A merged request is a transaction if it only reads, or
+ * if no batch can hold it. Otherwise it is a batch.
  */
 import type { IncomingMessage } from '../../apps/messages.ts';
 import {
@@ -93,7 +94,7 @@ function parsePart(message: Uint8Array, isUpgraded: boolean): Part | undefined {
     const { watched, requests: items } = request;
     if (watched.length > 0 || items.length === 0) return undefined;
     const batch: Elements = { items, bytes: bytes.subarray(LIST_OFFSET), reply: 'batched' };
-    // A store of the first version must reject a batch, or its caller would take it for a later one.
+    // A store of the first version must reject a batch, or the caller would conclude that it is upgraded.
     return {
       prefix,
       reads,
@@ -130,7 +131,7 @@ const stepsOf = (item: Item): readonly { readonly type: string; readonly key?: s
 
 const returnsValue = (item: Item): boolean => stepsOf(item).some(({ type }) => type === 'get');
 
-/** Merges the requests to one store, and remembers whether that has batches. */
+/** Merges the requests to one store, and remembers whether it has recently rejected a batch. */
 export class StoreMerger {
   /** Returns true if the store is known to be past its first version. */
   readonly isUpgraded: () => boolean;
@@ -151,11 +152,12 @@ class MergedStoreRequest implements MergedRequest {
   readonly #parts: Part[] = [];
   /** The keys that conditional transactions may delete. Such a lock passes to its next holder only after the request. */
   readonly #releasedKeys = new Set<string | undefined>();
-  #steps = 0;
+  #stepCount = 0;
   #bytes = 0;
+  /** Which containers can hold all parts so far. At least one can. */
   #fitsBatch: boolean;
   #fitsTransaction = true;
-  #reads = true;
+  #readOnly = true;
   #returnsValues = false;
 
   constructor(merger: StoreMerger) {
@@ -169,21 +171,22 @@ class MergedStoreRequest implements MergedRequest {
     if (part === undefined || !this.#hasSameUser(part)) return false;
     const { items } = part.batch;
     const steps = items.length === 1 ? stepsOf(items[0] as Item) : items.flatMap(stepsOf);
-    if (MAX_GROUP_OPERATIONS.isExceededBy(this.#steps + steps.length)) return false;
+    if (MAX_GROUP_OPERATIONS.isExceededBy(this.#stepCount + steps.length)) return false;
     if (this.#releasedKeys.size > 0 && steps.some(({ key }) => this.#releasedKeys.has(key)))
       return false;
     // A batch stops when its replies are too long. Values that others have read must not make it stop within this part.
     const fitsBatch = this.#fitsBatch && !(this.#returnsValues && items.length > 1);
     const fitsTransaction = this.#fitsTransaction && part.transaction !== undefined;
-    const reads = this.#reads && part.reads;
-    if (!fitsTransaction && (reads || !fitsBatch)) return false;
+    const reads = this.#readOnly && part.reads;
+    const needsTransaction = reads || !fitsBatch;
+    if (!fitsTransaction && needsTransaction) return false;
 
     this.#parts.push(part);
-    this.#steps += steps.length;
+    this.#stepCount += steps.length;
     this.#bytes += request.length;
     this.#fitsBatch = fitsBatch;
     this.#fitsTransaction = fitsTransaction;
-    this.#reads = reads;
+    this.#readOnly = reads;
     this.#returnsValues ||= items.some(returnsValue);
     if (part.transaction === undefined)
       for (const { type, key } of steps) if (type === 'delete') this.#releasedKeys.add(key);
@@ -203,6 +206,7 @@ class MergedStoreRequest implements MergedRequest {
     ]);
   }
 
+  /** Returns the replies to the first calls. The remaining calls have had no effect. */
   split(bytes: Uint8Array): readonly Uint8Array[] {
     const reply = decodeReply(bytes);
     switch (reply?.type) {
@@ -237,7 +241,7 @@ class MergedStoreRequest implements MergedRequest {
   }
 
   get #container(): Container {
-    return this.#fitsTransaction && (this.#reads || !this.#fitsBatch) ? 'transaction' : 'batch';
+    return this.#fitsTransaction && (this.#readOnly || !this.#fitsBatch) ? 'transaction' : 'batch';
   }
 
   get #elements(): readonly Elements[] {

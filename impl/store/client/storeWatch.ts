@@ -137,7 +137,8 @@ export class Watches {
       const polled = await requests.poll(keyPoll(key, since), signal);
       if (polled?.type === 'batched') {
         const [status] = polled.replies;
-        if (!polled.holds || status?.type !== 'status') return;
+        const isUnchanged = polled.holds;
+        if (!isUnchanged || status?.type !== 'status') return;
         since = Math.max(since, status.revision);
       } else if (polled !== undefined) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
       // The server that was polled may be cut off from the others.
@@ -184,7 +185,7 @@ export class Watches {
   ): AsyncGenerator<StoreChange, void> {
     const isStopped = (): boolean =>
       signal?.aborted === true || this.#requests.client.closed.aborted;
-    let delivered: readonly [revision: number, rollbacks: number] | undefined;
+    let lastYielded: readonly [revision: number, rollbacks: number] | undefined;
     try {
       const { revision, rollbacks } = await status;
       let since = requested ?? revision;
@@ -193,8 +194,8 @@ export class Watches {
       let stream: PollStream | undefined;
       while (!isStopped()) {
         const request = { type: 'changes', prefix, since } as const;
-        // Many watches end at their first change, and would leave a stream behind.
-        if (delivered !== undefined) stream ??= this.#requests.stream(request, signal);
+        // Use single polls until the first change: many watches end there, and would leave a stream behind.
+        if (lastYielded !== undefined) stream ??= this.#requests.stream(request, signal);
         const streamed = await stream;
         const polled = stream
           ? streamed && decodeReply(streamed.message)
@@ -206,7 +207,7 @@ export class Watches {
         if (reply.changes.length === 0) this.#checkLeader(since);
         for (const change of reply.changes) {
           if (isStopped()) return;
-          delivered = [change.revision, rollbacks];
+          lastYielded = [change.revision, rollbacks];
           yield toStoreChange(change);
         }
         since = reply.revision;
@@ -214,7 +215,7 @@ export class Watches {
     } catch (error) {
       if (!isStopped()) throw error;
     } finally {
-      if (delivered !== undefined) this.#remember(...delivered);
+      if (lastYielded !== undefined) this.#remember(...lastYielded);
     }
   }
 
@@ -246,8 +247,8 @@ export class Watches {
 
   /**
    * An empty poll may mean that the server is partitioned, so an ordinary request finds the leader for the next polls.
-   * The leader is never behind a watcher, except after a rollback that no hello reveals: to a snapshot of running
-   * servers, or with servers of an earlier release.
+   * The leader is never behind a watcher, so a lower revision counts as a rollback. Servers normally report one when a
+   * client connects, but not if they were restored from a snapshot of running servers, or run an earlier release.
    */
   #checkLeader(since: number): void {
     const now = this.#requests.client.timers.now();

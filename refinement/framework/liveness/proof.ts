@@ -28,7 +28,7 @@ type OfHistory<T extends ProofTypes, Result = boolean> = (
 ) => Result;
 type OfConstants<T extends ProofTypes, Result = boolean> = (c: T['constants']) => Result;
 
-/** All its parts hold. */
+/** A conjunction of conditions on a host's state, on the history, and on the constants. */
 export interface Fact<T extends ProofTypes> {
   readonly state?: OfState<T> | undefined;
   readonly history?: OfHistory<T> | undefined;
@@ -37,18 +37,18 @@ export interface Fact<T extends ProofTypes> {
 
 /** Why some steps of a host occur again and again. Groups and assumptions are named by some of their words. */
 export type Cause<T extends ProofTypes> =
-  /** The group is enabled once the clock has reached `due`, which only its own actions postpone. */
+  /** A fair group of actions is enabled once the clock has reached `due`, which only its own actions postpone. */
   | { readonly fair: string; readonly due?: OfState<T, number> }
-  /** They receive the packets of the latest `sends`. */
+  /** The steps receive the packets of the latest `sends` line. */
   | 'delivery'
-  /** They are the event of the latest `repeats`. */
+  /** The steps are the event of the latest `repeats` line. */
   | 'event'
-  /** They receive the packets of an assumption. Or they choose `peer`, which the latest event offers. */
+  /** The steps receive the packets of an assumption. Or they choose `peer`, which the latest event offers. */
   | { readonly assumption: string; readonly peer?: Name<T> };
 
-/** Why something happens. */
+/** Why a claim comes true. */
 export type Reason<T extends ProofTypes> =
-  /** Until it does, the steps of `by` lower a natural number that no step raises. Without one, they make it happen. */
+  /** The steps of `by` make it true, or else lower `rank`, a natural number that no step raises until then. */
   | { readonly by: Cause<T>; readonly rank?: OfState<T, number | bigint> }
   /** The opposite leads to a contradiction. */
   | { readonly otherwise: Proof<T> };
@@ -65,37 +65,37 @@ interface At<T extends ProofTypes> {
   readonly at: Name<T>;
 }
 
-/** The kinds of lines. Each is recognised by the field of its name. */
+/** The kinds of lines. A line has its *claim* in the field that is named after its kind, and `at` names its host. */
 export interface Lines<T extends ProofTypes> {
-  /** It is always true of all hosts and their packets. Without a `bound`, it may use only facts that always hold. */
+  /** Always true of all hosts and their packets. Without a `bound`, it may use only facts that always hold. */
   invariant: {
     readonly invariant: Omit<Fact<T>, 'constants'> & { readonly packet?: OfPacket<T> };
     readonly bound?: Bound<T>;
   };
-  /** It follows from what is known of this host. To hold `always`, it may use only facts that always hold. */
+  /** The claim follows from what is known of this host. To hold `always`, it may use only facts that always hold. */
   hence: At<T> & { readonly hence: Fact<T> | 'impossible'; readonly always?: boolean };
-  /** It is true of the constants. This distinguishes two cases. */
+  /** A case distinction: the claim is true of the constants, because `otherwise` refutes its opposite. */
   holds: { readonly holds: OfConstants<T>; readonly otherwise: Proof<T> };
-  /** The lesser of a number and `upTo` never falls. Names its last value. */
+  /** The minimum of a number and `upTo` never falls, so it stops changing. `as` names its last value. */
   settles: At<T> & {
     readonly settles: OfState<T, number>;
     readonly upTo: OfConstants<T, number>;
     readonly as: Name<T>;
   };
-  /** Names a value for which something is true in some state, and stays true. */
+  /** Names a value from `among` for which `suchThat` is true in some state, and stays true. */
   pick: At<T> & {
     readonly pick: Name<T>;
     readonly sort: 'host' | 'number';
     readonly among: OfState<T, readonly unknown[]>;
     readonly suchThat: OfState<T>;
   };
-  /** It stays true once it is true, and cannot be false for ever. */
+  /** The claim stays true once it is true, and cannot be false for ever. */
   eventually: At<T> & { readonly eventually: OfState<T> } & Reason<T>;
-  /** It would stay true at any time, and cannot be true for ever. So it is always false. */
+  /** The condition is always false: once true, it would stay true for ever, which `otherwise` refutes. */
   never: At<T> & { readonly never: OfState<T>; readonly otherwise: Proof<T> };
-  /** From some time on it would stay true, and it cannot be true for ever. So it is false from that time on. */
+  /** Like `never`, but only from some time on. */
   ceases: At<T> & { readonly ceases: OfState<T>; readonly otherwise: Proof<T> };
-  /** Such steps occur again and again. */
+  /** Such steps occur again and again. With `'impossible'`, the steps of `by` contradict the earlier lines. */
   repeats: At<T> & { readonly repeats: OfStep<T> | 'impossible' } & Reason<T>;
   /** Each step of the latest event is such a step for some index below a bound. Names an index for which they repeat. */
   pigeonhole: {

@@ -81,7 +81,10 @@ function appBefore(executed: Log<Row>, index: number, latest: AppState): AppStat
   return row === undefined ? latest : row.app;
 }
 
-/** With `at(index + 1)`, the solver would go from row to row for ever. */
+/**
+ * Each row has the application's reply, and leads to the state of the next row, or to the latest state. The next row is
+ * selected by two inequalities: with `at(index + 1)`, the solver would go from row to row for ever.
+ */
 const followsApplication = ({ state, executed }: Ghost, h: History): boolean =>
   [...executed].every(({ app, request, reply }, index) => {
     const handled = h.setting.application.handle(app, request);
@@ -190,6 +193,7 @@ interface Replay {
   readonly index: number;
 }
 
+/** Loop invariants, by the name of their function. `seen` has the elements of the finished iterations. */
 export const abstractionLoops: Annotations<History>['loops'] = {
   withBatch: (
     { before, ghost, batch }: { before: Ghost; ghost: Ghost; batch: Batch },

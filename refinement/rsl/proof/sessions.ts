@@ -4,6 +4,7 @@
  * A replica skips a request if its reply cache has that request, or a later one of its client. The specification has no
  * cache: it counts the clients in the log since a client's last row. The two agree, because the cache evicts a client
  * only if it is full of clients that were served later. Each of those has a later row, or is an administrator.
+ * A *row* is an executed request in the log. A client's *age* is the number of cached clients that were served later.
  */
 import type { ReplyCache, Request } from '../../../protocol/rsl/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';

@@ -4,6 +4,8 @@
  * The invariants of a hash table begin with one of these, or with one of those that all services have
  * (`refinement/framework/quantifiers.ts`). What a host has sent to a peer, accepted from it or acknowledged never
  * decreases (S17). Therefore two hosts are compared only when the one that depends on the other has changed.
+ * After a step, a quantifier visits only what has changed: `before` is the host's previous state, and `ghost.last` is
+ * the step. Without them, it visits every element.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import {

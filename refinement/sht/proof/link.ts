@@ -5,6 +5,9 @@
  * numbers of `protocol/sht/singleDelivery.ts` are the counters of the channels. Towards a client, they are at least those of its
  * rows in the log, even after the client was forgotten.
  *
+ * A *delegation* is a message that moves keys to another host, and a key's *carrier* is its latest delegation. The
+ * first argument of `everyKey` only lists the keys that tests try; the prover covers all keys.
+ *
  * Numbers such as S4 refer to the invariants of `../invariants.ts` that a condition corresponds to.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
