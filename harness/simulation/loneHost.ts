@@ -1,9 +1,9 @@
 /**
  * # A lone host
  *
- * B0, B1, B2 and B5 are about one host, so they need no cluster. A lone host starts as usual, and receives invented
- * packets whose numbers are near those in its state, or far ahead. So it reaches ballot 2^32, or a quorum of 34, within a
- * few steps.
+ * Four checks need no cluster: of the wire format (B0), of each step against the protocol (B1), of its atomicity (B2),
+ * and of crash recovery (B5). A lone host starts normally, and receives invented packets whose numbers are near those
+ * in its state, or far ahead. So it reaches ballot 2^32, or a quorum of 34, within a few steps.
  *
  * It runs as a cluster of one, whose peers send like clients. They obey no protocol, so there is no specification.
  */
@@ -172,8 +172,8 @@ export class LoneHostDriver<Impl extends Host, State, Message> {
     for (const { src, msg } of invent(world.monitor.states[HOST] as State, random)) {
       if (src !== me) this.#step(world.send(src, me, encode(msg)));
     }
-    while (random.happens(world.deadline(HOST) <= this.#clock ? this.#wakeRate : EARLY_WAKE_RATE))
-      this.#step(undefined);
+    const isDue = (): boolean => world.deadline(HOST) <= this.#clock;
+    while (random.happens(isDue() ? this.#wakeRate : EARLY_WAKE_RATE)) this.#step(undefined);
     for (const packet of this.#loopback.splice(0)) {
       if (random.happens(LOOPBACK_RATE)) this.#step(packet);
     }

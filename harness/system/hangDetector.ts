@@ -61,7 +61,9 @@ export async function locateHang(
   let hasReturned = false;
   const { polls } = counts;
   const watchdog = new Watchdog(counts);
-  const connection = new ThreadDebugger(threadId, () => void locate('Debugger.stepOut'));
+  // Steps out of one frame after another, until a frame does not return or no user code is left on the stack.
+  const onPause = (): void => void locate('Debugger.stepOut');
+  const connection = new ThreadDebugger(threadId, onPause);
   const locate = async (nextCommand: string): Promise<void> => {
     location = userLocationIn(await connection.evaluate(STACK_EXPRESSION));
     hasReturned = location === undefined;

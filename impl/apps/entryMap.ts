@@ -207,6 +207,7 @@ export class EntryMap {
     while (offset < bytes.length && offset - from < pieceBytes) {
       const isRecord =
         offset + LENGTH_BYTES <= bytes.length && bytes.readInt32BE(offset) === RECORD_MARK;
+      // A record is laid out like an entry, with the mark instead of the key's length, and no key.
       const keyEnd = isRecord ? offset + LENGTH_BYTES : endOfField(bytes, offset);
       const end = keyEnd && endOfField(bytes, keyEnd);
       if (keyEnd === undefined || end === undefined) throw invalidState(offset, 'is truncated');
@@ -239,6 +240,7 @@ export class EntryMap {
     this.#bytes += ENTRY_BYTES + keyLength + valueLength;
     // Entries beyond the budget are only counted, to report the budget that is needed.
     if (this.isOverBudget) return undefined;
+    // `append` returns 0 if, for example, the key is out of order or the last page is full.
     if (values.append(bytes.subarray(start, end), this.#entryLimits) === 0) {
       const key = bytes.toString('latin1', start + LENGTH_BYTES, keyEnd);
       if (values.lengthOf(key) !== undefined) return 'has a duplicate key';
@@ -251,6 +253,7 @@ export class EntryMap {
   #restoreRun(bytes: Buffer, from: number): number {
     if (this.isOverBudget) return from;
     const { size } = this;
+    // Each entry has at least ENCODED_ENTRY_BYTES, so a run of this length cannot add too many keys.
     const maxLength = (this.#options.keys - size) * ENCODED_ENTRY_BYTES;
     const length = this.#values.append(bytes.subarray(from, from + maxLength), this.#entryLimits);
     this.#bytes += length + (this.size - size) * (ENTRY_BYTES - ENCODED_ENTRY_BYTES);

@@ -59,7 +59,8 @@ export class EntryPage {
     const buffer = this.#buffer;
     let low = 0;
     let high = this.count;
-    // The key shares this many bytes with the entries on each side of the range, and so the minimum with all in it.
+    // The lengths of the key's common prefixes with the entries just outside `[low, high)`. All entries in that range
+    // have the shorter of these prefixes, so comparisons skip it.
     let sharedBelow = 0;
     let sharedAbove = 0;
     while (low < high) {
@@ -164,7 +165,7 @@ export class EntryPage {
     this.#external = this.#external?.slice(0, count);
   }
 
-  /** Encodes the first of the entries in `[from, to)`, and as many more as need no copy. */
+  /** Encodes the entry at `from` alone if its value is external, and otherwise all before `to` or an external one. */
   encodeRun(from: number, to: number): Run & { readonly end: number } {
     const external = this.#external;
     const value = external?.[from];

@@ -185,7 +185,7 @@ export class PagedMap {
   #split(key: ByteString, bytes: number): void {
     const next = this.#pageIndex + 1;
     const page = this.#page(this.#pageIndex);
-    const position = ~this.#found;
+    const position = ~this.#found; // Where a new key belongs; negative if the key exists.
     const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
     const kept = position >= 0 && (this.#isAfterLast() || isLarge) ? position : page.count >> 1;
     PAGE_SPLIT.hitIf(kept > 0 && kept < page.count);

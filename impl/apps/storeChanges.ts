@@ -219,6 +219,7 @@ export class StoreChanges {
       earliest.set(key, Math.min(since, earliest.get(key) ?? since));
       first = Math.min(first, since);
     }
+    // The change at `index` has the revision `first + index + 1`. For a watched key, that must be at most `since`.
     const isAllowed = (key: ByteString, index: number) =>
       first + index < (earliest.get(key) ?? this.revision);
     return first >= this.forgotten && this.keysAfter(first).every(isAllowed);

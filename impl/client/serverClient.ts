@@ -64,7 +64,7 @@ export class ServerClient {
   ) {
     this.#isReplyTo = isReplyTo;
     const onChange = (): void => this.#firstConnections.notifyChange();
-    // A server may send before it has compared the tables. Its hello shows that it has.
+    // A server may send before it has compared `messages` with its own. Its replies count once its hello accepts them.
     const accepting = new Set<number>();
     const listener: NetworkListener = {
       connected: onChange,

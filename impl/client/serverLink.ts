@@ -139,6 +139,7 @@ export class ServerLink implements HandshakeListener {
   #outboxBytes = 0;
   /** True if `send` has signalled backpressure for a message in the outbox. */
   #owesDrain = false;
+  /** The attempt to connect that is in progress, if any. */
   #opening: Pick<PendingConnection, 'fail'> | undefined;
   #dialledAt = 0;
   #cancelRedial: (() => void) | undefined;
@@ -148,6 +149,7 @@ export class ServerLink implements HandshakeListener {
   /** Counted since the last stable connection. */
   #failedAttempts = 0;
   #closed = false;
+  /** True during `#cancelRenewal`, so that `failed` ignores the cancelled attempt. */
   #isCancelling = false;
   #isRetired = false;
   /** True if the server took signals when it last responded. */
@@ -315,7 +317,7 @@ export class ServerLink implements HandshakeListener {
     if (reason !== 'unreachable' || this.#failedAttempts === 0) {
       this.#context.log.line(`${prefix} ${address}: ${detail}`);
     }
-    if (this.#connection !== undefined) return;
+    if (this.#connection !== undefined) return; // Only its replacement has failed.
     this.#dialLater();
     this.#reportFailure();
   }

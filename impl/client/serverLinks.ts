@@ -80,7 +80,9 @@ export class ServerLinks implements ClientNetwork {
       failed: () => {
         if (this.isRefused) listener.refused?.();
       },
+      // A server with an unexpected key may have a newer service file, if an administrator can sign one.
       hearsStrangers: listener.membersChanged !== undefined && service.administrators !== undefined,
+      // Only a service in compatible mode can include the original IronFleet's servers.
       survivesBrokenHandshakes: () =>
         this.#links.some(
           ({ greeting: { parameters } = {} }) => parameters && parameters['compatible'] !== true,
@@ -167,12 +169,12 @@ export class ServerLinks implements ClientNetwork {
   #onServiceFile(members: string): void {
     const { listener, log } = this.#context;
     if (listener.membersChanged === undefined) return;
-    const { file } = this;
+    const previousFile = this.file;
     const previousMembership = this.servers.map((_, server) => this.isMember(server));
     const problem = this.#known.receiveFile(members);
     if (problem !== undefined)
       log.line(`Ignored a service file received from a server: it ${problem}`);
-    if (this.file === file) return;
+    if (this.file === previousFile) return;
     this.#connectToMembers();
     for (const [server, wasMember] of previousMembership.entries()) {
       if (wasMember && !this.isMember(server)) this.#links[server]?.retire();

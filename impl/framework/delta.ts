@@ -81,7 +81,10 @@ export const replacement = (value: unknown): Comparison => ({
   shadow: shadowOf(value),
 });
 
-/** `from` indexes the shadows in `before`, and `to` the items of `after`, which are replaced by their shadows. */
+/**
+ * Each round skips the unchanged items, compares the changed ones in pairs, and turns the surplus on either side into
+ * an edit. `from` indexes the shadows in `before`, and `to` the items of `after`, which are replaced by their shadows.
+ */
 function diffLists(before: List, after: unknown[]): Delta | undefined {
   const nested: [number, Delta][] = [];
   const edits: Edit[] = [];
@@ -155,13 +158,13 @@ function changedLengths(
       if (aligns(count + changed, changed)) return [count + changed, changed];
       if (aligns(changed, count + changed)) return [changed, count + changed];
     }
-    const added = count + restAfter - restBefore;
+    const added = count + restAfter - restBefore; // Leaves equally many items in both lists.
     if (added > 0 && aligns(count, added)) return [count, added];
   }
   return [restBefore, restAfter];
 }
 
-/** Among so few entries, one may hold most of the data. Testing it for a change first would visit it twice. */
+/** Up to this size, `takeUnchanged` is skipped: it visits a changed entry too, which may hold nearly all data. */
 const FEW_ENTRIES = 8;
 
 /** Compares records, maps or sets. Returns `'replace'` if the delta would have to name an existing key that is an object. */

@@ -3,6 +3,9 @@
  *
  * Injects faults. It gets a turn at regular intervals, in which each kind of fault may occur once. Faults that it
  * cannot apply directly to the world or the network are delegated to the simulator.
+ *
+ * Other faults come after a step. A *follow-up* fault comes a few steps after a host has restarted, or has given up or
+ * taken over a role (a *hand-over*): `aimAt` starts a countdown, and `followUp` injects the fault when that ends.
  */
 
 import { type MachineFault, randomImminentFault } from '../hosts/machine.ts';
@@ -19,7 +22,7 @@ export interface FaultInjector<P> {
   /** Crashes a host and restarts it at time `at`. If the host has a machine, the cause is `fault` or a random one. */
   restart(host: number, at: number, fault?: MachineFault): void;
   setClock(host: number, deltaMs: number): void;
-  /** Schedules the delivery of a stranger's packet. */
+  /** Schedules the delivery of a packet from a *stranger*: a sender that is neither a host nor a known client. */
   carry(packet: P): void;
 }
 
@@ -129,6 +132,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     else this.#cut(victim, random.pick([host, other]), now, MAX_FOLLOW_UP_MS);
   }
 
+  /** Cuts one direction of a link. If `from` equals `to`, cuts that host off from all others. */
   #cut(from: number, to: number, now: number, maxMs: readonly number[] = MAX_CUT_MS): void {
     const until = now + this.#random.below(this.#random.pick(maxMs));
     const leak = this.#random.pick(LEAK_RATES);

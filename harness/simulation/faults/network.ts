@@ -41,7 +41,7 @@ export class FaultyNetwork<P extends SimPacket<unknown>> {
   readonly #random: Random;
   readonly #faults: FaultCounts;
   readonly #indexOf: ReadonlyMap<string, number>;
-  /** For each link, the share of packets that it loses. */
+  /** For each link, the share of packets that it loses. With `n` hosts, a link's index is `from * n + to`. */
   readonly #loss: readonly number[];
   /** For each link, the latest send time among the packets delivered so far. */
   readonly #latestSent: number[];
@@ -53,11 +53,10 @@ export class FaultyNetwork<P extends SimPacket<unknown>> {
     this.#faults = faults;
     this.#indexOf = new Map(names.map((name, index) => [name, index]));
     this.#latestSent = new Array<number>(names.length ** 2).fill(0);
-    this.#loss = this.#latestSent.map((_, link) =>
-      link % (names.length + 1) === 0
-        ? 0
-        : Math.min(plan.loss * random.pick(LOSS_FACTORS), MAX_LOSS),
-    );
+    this.#loss = this.#latestSent.map((_, link) => {
+      const isLoopback = link % (names.length + 1) === 0;
+      return isLoopback ? 0 : Math.min(plan.loss * random.pick(LOSS_FACTORS), MAX_LOSS);
+    });
   }
 
   /** Returns the index of a packet's source, or `undefined` if it is not a host. */

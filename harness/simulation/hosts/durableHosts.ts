@@ -6,10 +6,10 @@
  * on these under the monitor, but its packets are discarded. The recovered host must then match the result of the
  * protocol's restart step (B5).
  *
- * A disk may be wrong only briefly, until the next snapshot, and a crash seldom hits that time. So *trial recoveries* read
- * a copy of it while the host keeps running, and make the same comparison: when a snapshot starts and when it is complete,
- * after the actions that the service names, at random steps, and at the end. Before each flush of the
- * folder, also during a start, the files of a copy must at least be readable.
+ * The next snapshot may replace a wrong record before any crash exposes it. So *trial recoveries* read a copy of the
+ * disk while the host keeps running, and make the same comparison: when a snapshot starts and when it is complete,
+ * after the actions in `recoversAfter`, at random steps, and at the end. A due trial waits for a *quiet* machine: its
+ * host has taken the step of every record. Before each flush of the folder, a copy must at least be readable.
  */
 import type { DurableHost, Storage } from '../../../impl/framework/durable.ts';
 import type { ReceivedPacket } from '../../../impl/framework/io.ts';
@@ -266,6 +266,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       return machine.stopped === undefined ? this.#monitor.takeSent(host) : undefined;
     } catch (error) {
       if (machine.stopped === undefined || error instanceof RecoveryViolation) throw error;
+      // A machine fault has interrupted the step.
       this.#monitor.observeUnwritten(host, machine.host);
       this.#recover(host, machine, { received });
       return undefined;
@@ -327,6 +328,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     const { kept, savedUpTo } = result;
     this.#catchUpBatch = kept;
     const catchUp = (received: ReceivedPacket | undefined): void => {
+      // A busy host takes other steps before it receives the packet.
       while (!this.#monitor.observe(host, oldHost, received, this.#clock(host)));
     };
     if (step !== undefined && result.hasStep) catchUp(step.received);

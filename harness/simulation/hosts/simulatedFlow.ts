@@ -99,7 +99,7 @@ export class SimulatedFlow implements FlowControl {
   }
 
   hold(src: EndPoint): void {
-    this.held.set(src, Number.NEGATIVE_INFINITY);
+    this.held.set(src, Number.NEGATIVE_INFINITY); // `check` fills in the clock reading.
     this.#newlyHeld.push(src);
   }
 

@@ -9,9 +9,15 @@ import { type ClientHttp2Stream, connect, constants, type IncomingHttpHeaders } 
 import { prefixEnd } from '../../../impl/store/client/storeClient.ts';
 import type { BenchClient } from './benchClient.ts';
 
+/** A protobuf field begins with a tag: its number, then three bits of wire type. That is 0 for a varint. */
+const LENGTH_DELIMITED = 2;
+
 /** Encodes a protobuf field. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range end. */
 export const field = (number: number, content: Uint8Array): Buffer =>
-  Buffer.concat([Buffer.of((number << 3) | 2, ...varintBytes(content.length)), content]);
+  Buffer.concat([
+    Buffer.of((number << 3) | LENGTH_DELIMITED, ...varintBytes(content.length)),
+    content,
+  ]);
 
 const varintBytes = (value: number): readonly number[] =>
   value < 128 ? [value] : [128 + (value % 128), ...varintBytes(value >>> 7)];
@@ -23,6 +29,7 @@ const integerField = (number: number, value: number): Buffer =>
 const LEASE_SECONDS = 3_600;
 let lastLease = 0;
 
+/** A gRPC message begins with a compression flag (1 byte) and its length (4). */
 export const HEADER_BYTES = 5;
 
 export function grpcMessage(fields: readonly Buffer[]): Buffer {
@@ -89,7 +96,7 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
         await call('Lock/Lock', name, integerField(2, lease));
         // etcd names a holder's key after its lease.
         await call('Lock/Unlock', `${name}/${lease.toString(16)}`);
-        return 2;
+        return 2; // The number of requests.
       };
     },
     watch(prefix, onChange, signal) {
@@ -100,11 +107,9 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
       let buffered: Buffer = Buffer.alloc(0);
       stream.on('data', (chunk: Buffer) => {
         buffered = buffered.length === 0 ? chunk : Buffer.concat([buffered, chunk]);
-        while (
-          buffered.length >= HEADER_BYTES
-          && buffered.length >= HEADER_BYTES + buffered.readUInt32BE(1)
-        ) {
+        while (buffered.length >= HEADER_BYTES) {
           const end = HEADER_BYTES + buffered.readUInt32BE(1);
+          if (buffered.length < end) break;
           forEachField(buffered.subarray(HEADER_BYTES, end), EVENTS_FIELD, onChange);
           buffered = buffered.subarray(end);
         }
@@ -140,7 +145,7 @@ function forEachField(
     const tag = varint();
     let start = offset;
     const length = varint();
-    if (tag % 8 === 2) {
+    if (tag % 8 === LENGTH_DELIMITED) {
       start = offset;
       offset += length;
     }

@@ -74,7 +74,7 @@ const isComplete = (outcome: Outcome | undefined): boolean =>
   && 'tables' in outcome
   && outcome.tables.every(({ failures = [] }) => failures.length === 0);
 
-function updatePage(benchmark: Benchmark, outcome: Outcome, run: BenchRun): void {
+function writeSection(benchmark: Benchmark, outcome: Outcome, run: BenchRun): void {
   const { file } = RESULT_PAGE;
   const previous = readFileSync(join(ROOT, file), 'utf8');
   const outcomes = { [benchmark.name]: outcome };
@@ -96,7 +96,7 @@ const OPTIONS = {
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume, write: updatesPage, alone, baseline } = values;
+  const { help, json, quick, render, resume, write: writesSections, alone, baseline } = values;
   if (help) {
     process.stdout.write(HELP);
     return 0;
@@ -107,7 +107,7 @@ async function main(): Promise<number> {
   if ((render || resume) && !writesPage) {
     throw new UsageError('--render and --resume take neither a name nor --quick');
   }
-  if (updatesPage && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
+  if (writesSections && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
     throw new UsageError('--write takes only benchmarks of the page, and not --quick');
   }
   process.once('exit', () => deleteFoldersOf(process.pid));
@@ -125,16 +125,13 @@ async function main(): Promise<number> {
       ? { ...readSavedRun(), ...(!render && { versions }) }
       : { date, machine: describeMachine(), versions, quick, numbers, outcomes: {} };
   const unmeasured = () => selected.filter(({ name }) => !isComplete(run.outcomes[name]));
-  const report = (): string =>
-    json
-      ? `${JSON.stringify({ ...run, comparisons })}\n`
-      : renderResults(
-          selected.filter(({ name }) => name in run.outcomes),
-          run,
-        )
-        + (baseline === undefined || Object.keys(comparisons).length === 0
-          ? ''
-          : `\n${renderComparisons(baseline, comparisons)}`);
+  const report = (): string => {
+    if (json) return `${JSON.stringify({ ...run, comparisons })}\n`;
+    const attempted = selected.filter(({ name }) => name in run.outcomes);
+    const results = renderResults(attempted, run);
+    if (baseline === undefined || Object.keys(comparisons).length === 0) return results;
+    return `${results}\n${renderComparisons(baseline, comparisons)}`;
+  };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       log('Interrupted: printing the results so far');
@@ -146,8 +143,8 @@ async function main(): Promise<number> {
     const { name, peers = [], timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = peers.filter((peer) => missing.includes(peer));
-    // The page has no comparisons with a commit.
-    const alternates = benchmark.alternatesWithBaseline && !writesPage && !updatesPage;
+    // Such a benchmark measures the baseline itself, and adds columns that do not belong on the page.
+    const alternates = benchmark.alternatesWithBaseline && !writesPage && !writesSections;
     const options = {
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
@@ -163,7 +160,7 @@ async function main(): Promise<number> {
     run.outcomes[name] = outcome;
     if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
-    if (updatesPage) updatePage(benchmark, outcome, run);
+    if (writesSections) writeSection(benchmark, outcome, run);
     if (baselineFolder === undefined || alternates) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(

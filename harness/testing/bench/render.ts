@@ -2,6 +2,7 @@
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { Benchmark, BenchRun, Cell, Outcome, Page, Table } from './benchmark.ts';
 
+/** As many words as fit into 120 columns, or one longer word. */
 const LINE = /(?=\S)(?:.{1,120}|\S+)(?= |$)/g;
 
 /** Removes the indentation of a template literal, and wraps each paragraph and list item. */
@@ -35,9 +36,9 @@ function formatTable({ caption, columns, rows }: Table): string {
     const isText = cells.every((cell) => typeof cell === 'string');
     const texts = [heading, ...cells.map(formatCell)];
     const width = Math.max(3, ...texts.map(({ length }) => length));
-    return texts
-      .map((text) => (isText ? text.padEnd(width) : text.padStart(width)))
-      .toSpliced(1, 0, (isText ? '' : ':').padStart(width, '-'));
+    const padded = texts.map((text) => (isText ? text.padEnd(width) : text.padStart(width)));
+    const delimiter = (isText ? '' : ':').padStart(width, '-');
+    return padded.toSpliced(1, 0, delimiter);
   });
   const lines = formatted[0]?.map(
     (_, line) => `| ${formatted.map((each) => each[line]).join(' | ')} |`,
@@ -69,7 +70,7 @@ function blocksOf(benchmark: Benchmark, { outcomes, numbers }: BenchRun): readon
   ];
 }
 
-/** Names only the peers that these benchmarks use. */
+/** Formats the date, the machine, and the versions of the peers (such as etcd) that these benchmarks use. */
 function formatSetting(benchmarks: readonly Benchmark[], run: BenchRun): string {
   const peers = benchmarks.flatMap((each) => each.peers ?? []);
   const versions = run.versions.filter((each) => peers.some((peer) => each.startsWith(`${peer} `)));
@@ -114,6 +115,7 @@ export function renderPage(
   const bodyOf = (benchmark: Benchmark): readonly string[] => {
     if (previous === undefined) return blocksOf(benchmark, run);
     if (!(benchmark.name in run.outcomes)) return blocksOnPage(benchmark, previous);
+    // A section that was measured again states its own date and machine, after its method.
     return blocksOf(benchmark, run).toSpliced(1, 0, formatSetting([benchmark], run));
   };
   const under = (heading: string, blocks: readonly string[]) =>

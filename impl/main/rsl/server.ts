@@ -4,6 +4,9 @@
  * Runs one replica of any service on the network. Without a data folder, its promises are only in memory, and a restart
  * would break them. So the server deletes its private key as soon as startup can no longer fail.
  *
+ * The options are parsed three times: to wait for the files, to find the data folder, and with its state budget. Only
+ * the store has an `extension`, so each `extension && …` is undefined for other services.
+ *
  * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
  * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
  */

@@ -18,7 +18,7 @@ const SECONDS = 10;
 const SHORT_RUNS = 21;
 /** etcd's default `--snapshot-count`. */
 const ETCD_SNAPSHOT_SETS = 100_000;
-/** A generator that uses this share of a core is the limit. */
+/** If the load generator uses this share of a core, it limits the rate, and not the servers. */
 const SATURATED_SHARE = 0.9;
 
 interface Load {
@@ -81,6 +81,7 @@ export const HIGHEST_RATES: Benchmark = {
     const settings = [keys, 1_000 * seconds, windowMs] as const;
     const ours = await prepare(deployStore, ...settings);
     const peer = skipsPeer ? undefined : await prepare(deployEtcd, ...settings);
+    // With `--baseline`, the store of that build is a third system in the comparison.
     const module = baselineFolder && (await import(join(baselineFolder, 'deployed/ownServers.js')));
     const earlier = module ? await prepare(module.deployStore, ...settings) : undefined;
     const rows: Row[] = [];
