@@ -9,7 +9,8 @@
  *
  * A client library needs connections, which deliver all messages in order, but the simulated network loses, duplicates
  * and reorders packets. So when a packet arrives, all earlier messages of its connection are delivered with it, in
- * order. Lost packets are retransmitted, as in TCP.
+ * order: each step takes the oldest, and sets `needsRedelivery` until it has reached the packet itself. Lost packets
+ * are retransmitted, as in TCP.
  *
  * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `clients/connectionRules.ts`.
  */
@@ -68,6 +69,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     }
   }
 
+  /** A caller receives a message, makes a move, or only runs its timers. `random` is undefined after healing. */
   override step(
     index: number,
     packet: FramedPacket | undefined,
@@ -159,6 +161,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const inFlight = connections?.toHost(index);
     const message = inFlight === undefined ? packet : firstUpTo(packet, inFlight);
     this.needsRedelivery = false;
+    // The packet was delivered before, or was lost with its connection.
     if (packet !== undefined && message === undefined) return undefined;
     const sent = this.deliver(index, message, clock);
     if (packet !== undefined && inFlight !== undefined && !this.needsRedelivery) {

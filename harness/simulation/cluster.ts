@@ -155,6 +155,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.listener?.event({ type: 'step', host, parcel: packet, clock, move: undefined });
     if (packet !== undefined) this.inFlight?.arrived(packet);
     const arrived = packet && { src: packet.src, bytes: this.#unframe(host, packet) };
+    // A real host preprocesses a long message between steps. Here that runs to its end at once.
     const preparing = arrived && this.hosts[host]?.prepare?.(arrived);
     while (preparing?.next().done === false);
     if (this.#durable !== undefined) {

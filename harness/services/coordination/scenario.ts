@@ -1,8 +1,9 @@
 /**
  * # Scenarios of a coordination campaign
  *
- * They have the session clients and the lock clients of `campaign store`, but are short, and have no operator's tasks.
- * Times are in milliseconds.
+ * `randomScenario` draws one of three kinds: *lock* clients use locks and watches; *session* clients send rounds of
+ * commands, with a *focus* on one feature; or in a *long* scenario, the leader changes several times. The clients are
+ * those of `campaign store`, but the operator has no tasks. Times are in milliseconds.
  */
 import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -173,32 +174,30 @@ export function randomSessionScenario(
   const base = emptyScenario({ servers, login, data, limits }, randomLatency(random), until);
   const calm = withSessions(random, base, { kinds: [], times: ROUND_TIMES, focus });
   const count = random.pick(servers > 1 ? [0, 1, 2, 3] : [0, 0, 0, 2]);
-  const { faults } = withAimedFaults(random, calm, kinds, count, until);
-  const restarts = Array.from(
-    { length: data && kinds.includes('crash') ? random.below(4) : 0 },
-    () => ({
-      ...({ kind: 'crash', program: 'server1', for: 30, by: 0 } as const),
-      at: START_MS + random.below(until - START_MS - ROUND_MS),
-    }),
-  );
+  const faults = [...withAimedFaults(random, calm, kinds, count, until).faults];
+  const restarts = data && kinds.includes('crash') ? random.below(4) : 0;
+  for (let restart = 0; restart < restarts; restart++) {
+    const at = START_MS + random.below(until - START_MS - ROUND_MS);
+    faults.push({ kind: 'crash', program: 'server1', for: 30, by: 0, at });
+  }
+  const fewRoundsMs = (): number => random.pick([1, 2, 4]) * ROUND_MS;
   // A follower that falls behind still has its Redis clients, and then needs the state of another.
-  const lags =
-    servers > 1 && kinds.includes('cut') && random.happens('catchUpMs' in limits ? 0.8 : 0.3);
-  const cuts = (lags ? SERVERS.slice(0, -1) : []).map((program) => ({
-    ...({ kind: 'cut', program, peer: 'server3', by: 0 } as const),
-    at: START_MS + ROUND_MS / 2,
-    for: random.pick([1, 2, 4]) * ROUND_MS,
-  }));
+  const mayLag = servers > 1 && kinds.includes('cut');
+  if (mayLag && random.happens('catchUpMs' in limits ? 0.8 : 0.3)) {
+    const at = START_MS + ROUND_MS / 2;
+    for (const program of SERVERS.slice(0, -1))
+      faults.push({ kind: 'cut', program, peer: 'server3', by: 0, at, for: fewRoundsMs() });
+  }
   // Until all servers have been connected, a store without users serves only the requests of version 1.
-  const isLate =
-    servers > 1 && login !== 'users' && kinds.includes('partition') && random.happens(0.6);
-  const absences = (isLate ? ['server3'] : []).map((program) => ({
-    ...({ kind: 'partition', program, at: 0, by: 0 } as const),
-    for: START_MS + random.pick([1, 2, 4]) * ROUND_MS,
-  }));
-  return withStranger(random, { ...calm, faults: [...faults, ...restarts, ...cuts, ...absences] });
+  const mayConnectLate = servers > 1 && login !== 'users' && kinds.includes('partition');
+  if (mayConnectLate && random.happens(0.6)) {
+    const absentMs = START_MS + fewRoundsMs();
+    faults.push({ kind: 'partition', program: 'server3', at: 0, by: 0, for: absentMs });
+  }
+  return withStranger(random, { ...calm, faults });
 }
 
+/** Sometimes adds a *stranger*, a client that sends malformed input. */
 function withStranger(random: Random, base: ServerScenario): ServerScenario {
   // The model of sessions does not know what a stranger uses of these limits.
   const { logins, respHeldBytes } = base.setup.limits ?? {};

@@ -6,10 +6,11 @@
  *
  * 1. every pending request ends, and the replicas agree on a view;
  * 2. every member executes all that was decided. The invariants then require equal states;
- * 3. the leader answers a read of each key. B4 and B7 require that the replies are current;
+ * 3. the leader answers a read of each key. The safety checks (B4, B7) require that the replies are current;
  * 4. queues, timers and traffic return to idle, and every voter is ready.
  *
- * Only a leader reads its own state. So in behaviours with quiet phases, each replica gets to lead and is read from.
+ * Only a leader reads its own state. So in behaviours with *quiet phases*, in which the faults pause for an audit,
+ * each replica gets to lead and is read from.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
@@ -101,9 +102,11 @@ class Audit {
     healed = yield this.#expectCaughtUp(healed);
     healed = yield this.#expectLeader(healed);
     healed = yield* this.#readAtLeader(healed);
-    const hasSpare = hasFixedMembers(states) && start.live.length > this.#state(0).constants.quorum;
-    const terms = config.quietPhases !== undefined && hasSpare ? start.live.length : 1;
+    const canLoseOne =
+      hasFixedMembers(states) && start.live.length > this.#state(0).constants.quorum;
+    const terms = config.quietPhases !== undefined && canLoseOne ? start.live.length : 1;
     for (let term = 1; term < terms; term++) {
+      // Cut the leader off until another is elected. Then reconnect it, and wait until all follow one leader.
       healed = yield this.#expectLeader(healed, this.#leader());
       healed = yield this.#expectLeader(healed);
       healed = yield* this.#readAtLeader(healed);

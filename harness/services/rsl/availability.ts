@@ -161,7 +161,10 @@ class Traffic {
 
 type Check = LivenessCheck<Message>;
 
-/** One run of the check. `states` always has the replicas' current states. */
+/**
+ * The simulator runs each yielded check until its `waitsFor` is empty. A topology's `contact` is the replica that the
+ * client reaches. `states` always has the replicas' current states.
+ */
 class AvailabilityRun {
   readonly #states: readonly Replica[];
   readonly #client: EndPoint;
@@ -215,8 +218,8 @@ class AvailabilityRun {
         yield this.#endure(outage(random, replicas), random.below(MAX_MS_BETWEEN_CHANGES));
       }
       const topology = randomTopology(random, replicas, this.#leaderSeenBy(previous.contact));
-      const isCalm = !hasOutage && (previous.slowDisk ?? topology.slowDisk) === undefined;
-      yield* this.#checksIn(topology, isCalm ? previous.contact : undefined);
+      const hasSlowDisk = previous.slowDisk !== undefined || topology.slowDisk !== undefined;
+      yield* this.#checksUnder(topology, hasOutage || hasSlowDisk ? undefined : previous.contact);
       previous = topology;
     }
   }
@@ -275,8 +278,8 @@ class AvailabilityRun {
     };
   }
 
-  /** `witness` is a replica that has just answered, so that its view has a working leader. */
-  *#checksIn(topology: Topology, witness: number | undefined): Generator<Check> {
+  /** Checks availability and cost. Checks stability too, given a `witness`: a replica that has just answered. */
+  *#checksUnder(topology: Topology, witness: number | undefined): Generator<Check> {
     const { view } = this.#state(witness ?? 0).election;
     // A replica may have begun a later view just before it was cut off.
     const isLatest = this.#states.every(({ election }) => !isBelow(view, election.view));

@@ -1,4 +1,9 @@
-/** # The simulated replicated service, at the protocol and implementation levels */
+/**
+ * # The simulated replicated service, at the protocol and implementation levels
+ *
+ * Start at `simulatedSystem`. It assembles the replicas, clients, forged messages, coverage goals and checks
+ * of one configuration. `SimulatedSystem` documents the fields.
+ */
 
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
@@ -79,6 +84,7 @@ import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 import { countWork } from './work.ts';
 
+/** By message type, the names of the actions that may receive it. */
 const RECEIVERS = Object.fromEntries(
   Object.entries(RECEIVED_BY).map(([type, actions]) => [
     type,

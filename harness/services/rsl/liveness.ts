@@ -6,6 +6,9 @@
  * at the time when the theorem's assumptions start to hold. The bound is not tight, but a protocol that is not live
  * exceeds every bound. `availability.ts` has a property with a fixed bound, under faults that stay.
  *
+ * In short, `replyBound` sums the durations of the current view, views that time out too soon, views whose leader
+ * cannot succeed, and one view that serves the request. The rest of this comment derives them.
+ *
  * Notation: a packet is delivered within L. A replica with an enabled spontaneous action starts within R, and continues
  * until it is idle. A is the client's retry period, H the idle heartbeat period, B the initial epoch length, W the
  * window, n the number of replicas and Q the quorum size.
@@ -142,12 +145,12 @@ export function expectReply(
       waitsFor: () =>
         client.answeredBy.size > 0 || !required().includes(index) ? [] : [replyOf(contact)],
       story: () => formatReplicas(states, healed),
-      after: begin,
+      after: beginWithAll,
     };
   };
   const catchUp = (healed: HealedConditions): number =>
     catchUpBound(replicas.length, timing, parameters, healed);
-  const begin = (healed: HealedConditions): LivenessCheck<Message> => {
+  const beginWithAll = (healed: HealedConditions): LivenessCheck<Message> => {
     const targets = healed.live.map((index) => replicas[index] as EndPoint);
     const client = clientOf(targets);
     const common = { client, observe: () => {}, story: () => formatReplicas(states, healed) };
@@ -179,7 +182,7 @@ export function expectReply(
     ? [replicas.length]
     : (decidingConfigurations(states) ?? []).map(({ voters }) => voters.length);
   const silent = Math.min(...sizes.map((size) => size - quorumOf(size)));
-  return { silent, begin: parameters.compatible ? begin : beginWithOneReplica };
+  return { silent, begin: parameters.compatible ? beginWithAll : beginWithOneReplica };
 }
 
 /** Expects that, after the last reply, eventually no request is pending and all live replicas stay in one view. */
@@ -281,15 +284,15 @@ export function replyBound(
   const times = { L, R, propagation, period };
   const service = serviceTime(live, { ...parameters, maxLogLength }, times);
   const doublings = Math.max(0, Math.ceil(Math.log2(service / parameters.baselineViewTimeout)));
-  const short = Math.floor((states.length * doublings) / quorum) + 1;
-  const longest = Math.max(...live.map(({ election }) => election.epochLength));
+  const shortViews = Math.floor((states.length * doublings) / quorum) + 1;
+  const longestEpoch = Math.max(...live.map(({ election }) => election.epochLength));
   const dead = states.length - live.length;
-  const lost = dead + ballotsAhead(states, live) + 1 + pendingChanges(live) + extraViews;
-  const shortViews = 4 * states.length * service + short * 2 * propagation;
-  const lostViews =
-    2 * Math.max(2 * service, 2 * longest) * (2 ** lost - 1) + lost * 2 * propagation;
-  const first = timersLeft(live, healed) + period + L + 2 * longest + 2 * propagation;
-  return first + shortViews + lostViews + service;
+  const lostViews = dead + ballotsAhead(states, live) + 1 + pendingChanges(live) + extraViews;
+  const shortViewsMs = 4 * states.length * service + shortViews * 2 * propagation;
+  const firstLostEpoch = Math.max(2 * service, 2 * longestEpoch);
+  const lostViewsMs = 2 * firstLostEpoch * (2 ** lostViews - 1) + lostViews * 2 * propagation;
+  const firstViewMs = timersLeft(live, healed) + period + L + 2 * longestEpoch + 2 * propagation;
+  return firstViewMs + shortViewsMs + lostViewsMs + service;
 }
 
 interface Times {
@@ -299,6 +302,7 @@ interface Times {
   readonly period: number;
 }
 
+/** S in the header, in milliseconds. */
 function serviceTime(live: readonly Replica[], parameters: Parameters, times: Times) {
   const { L, R, propagation, period } = times;
   const { maxLogLength, maxBatchSize, maxBatchBytes, maxBatchDelay } = parameters;

@@ -83,7 +83,7 @@ export const LIST = storeMessages.encodeRequest({
   keysOnly: false,
 });
 
-/** The share of values that a mix makes longer. */
+/** The share of values that are padded, if the behaviour's mix of requests has `maxValueBytes`. */
 const LONG_VALUE_RATE = 0.15;
 
 export const randomKey = (random: Random, mix?: RequestMix): string =>
@@ -136,7 +136,10 @@ const USER: storeMessages.User = {
 };
 const ADD_USER = storeMessages.encodeManagement({ type: 'addUser', user: USER });
 
-/** Simulated hosts run without a server, so clients also send the upgrade and the ticks. */
+/**
+ * Version 2 of the store's requests has expiry, changes, batches and users. Simulated hosts run without a server, so
+ * clients also send the upgrade that enables it, and the *ticks* that advance the store's time.
+ */
 function randomVersion2Request(random: Random, mix?: RequestMix): Bytes {
   const key = randomKey(random, mix);
   const value = randomValue(random, mix);
@@ -208,7 +211,7 @@ export const MAX_REQUEST_BYTES = Math.max(
   ...Object.values(WORKLOADS).map(({ longest }) => longest),
 );
 
-/** The share of requests that belong to sweeps, if a behaviour has them. */
+/** The share of requests that belong to *sweeps*, which fill and drain many keys, if a behaviour has them. */
 const SWEEP_RATE = 0.75;
 const SWEPT_VALUE_LENGTHS = [4, 20, 20, 100];
 

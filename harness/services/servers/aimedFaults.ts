@@ -73,19 +73,19 @@ export const canAim = (kinds: readonly FaultKind[]): boolean =>
 export const hasAimedFaults = ({ faults }: ServerScenario): boolean =>
   faults.some(({ aim }) => aim);
 
+interface AimOptions {
+  readonly kinds: readonly FaultKind[];
+  readonly from: number;
+  readonly until: number;
+  readonly count: number;
+}
+
 /** Returns about `count` faults for the calls and probes before `until`, and one for each task of the operator. */
 export function randomAimedFaults(
   random: Random,
   served: ServiceDeployment,
   { setup, calls, latency }: ServerScenario,
-  {
-    kinds,
-    from,
-    until,
-    count,
-  }: { readonly kinds: readonly FaultKind[] } & Readonly<
-    Record<'from' | 'until' | 'count', number>
-  >,
+  { kinds, from, until, count }: AimOptions,
 ): readonly Fault[] {
   const servers = serverNames(setup.servers);
   const due = calls.filter(({ at }) => from <= at && at < until);
@@ -132,6 +132,7 @@ export function randomAimedFaults(
       count: 1 + random.below(isSingle ? 1 : random.pick([2, 4, 10])),
       delay: randomDelay(),
     };
+    // The fault hits the client, all servers at once, or the server that last sent to the client or began to lead.
     if (random.happens(0.4)) return randomFault(CLIENT_FAULTS, client, at, after);
     if (name === 'the arrival of an answer' && random.happens(0.3))
       return randomFault(['crash', 'powerCut'], '', at, after).flatMap((fault) =>
@@ -173,10 +174,9 @@ export function withAimedFaults(
 ): ServerScenario {
   // Random faults often stop the service, and then there are few events to aim at.
   const isOnlyAimed = random.happens(0.4);
-  const faults = base.faults.filter(
-    ({ kind, fromStart, aim }) =>
-      !isOnlyAimed || fromStart || aim || kind === 'jump' || kind === 'drift',
-  );
+  const isAlwaysKept = ({ kind, fromStart, aim }: Fault) =>
+    fromStart || aim || kind === 'jump' || kind === 'drift';
+  const faults = base.faults.filter((fault) => !isOnlyAimed || isAlwaysKept(fault));
   for (let from = 0; from < duration; from += AIM_INTERVAL_MS) {
     const until = Math.min(duration, from + EPISODE_MS);
     const count = Math.ceil((until - from) / (isOnlyAimed ? 750 : 2_000));

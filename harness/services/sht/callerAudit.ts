@@ -37,7 +37,10 @@ export interface AuditedCallers {
   readonly availability: Availability | undefined;
 }
 
-/** A `Stage` starts a chain of liveness checks. The first of `hostAudit` waits for moves, and must send no request. */
+/**
+ * A `Stage` returns a liveness check, whose `after` is the rest of its chain. The first check of `hostAudit` waits for
+ * moves, and must send no request. The callers' checks go before and after the rest.
+ */
 export function withCallerAudit(
   callers: AuditedCallers,
   states: readonly Host[],
@@ -47,8 +50,8 @@ export function withCallerAudit(
   const boundOf = (healed: HealedConditions): number => callBound(callers, healed);
   const callsEnd = expectRequestsComplete(all, { hosts: names.hosts, silent: 0, boundOf }).begin;
   const librariesIdle: Stage<never> = (healed) => expectLibrariesIdle(all, boundOf(healed));
-  const before = inStages(callsEnd, librariesIdle);
-  const after = inStages<never>(
+  const pendingCalls = inStages(callsEnd, librariesIdle);
+  const newCalls = inStages<never>(
     expectOwnersServe(callers, states),
     librariesIdle,
     (healed) => expectHostsIdle(states, [names.newcomer, ...acknowledging(callers)])(healed),
@@ -60,9 +63,9 @@ export function withCallerAudit(
     return {
       ...moves,
       after: inStages<Uint8Array>(
-        untilTurnedAway(callers, states, before),
+        untilTurnedAway(callers, states, pendingCalls),
         ...(moves.after ? [moves.after] : []),
-        untilTurnedAway(callers, states, after),
+        untilTurnedAway(callers, states, newCalls),
       ),
     };
   });

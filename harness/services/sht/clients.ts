@@ -147,10 +147,9 @@ export class AdminProfile implements ClientProfile {
 
   wish(random: Random): NextShtRequest {
     const { hosts } = this.#names;
-    if (
-      this.mayForget
-      && random.happens(this.#wasRejected ? POLL_AFTER_REJECTION_RATE : POLL_RATE)
-    ) {
+    const pollRate = this.#wasRejected ? POLL_AFTER_REJECTION_RATE : POLL_RATE;
+    // `mayForget` is false in compatible mode, which has no status requests.
+    if (this.mayForget && random.happens(pollRate)) {
       const content: Content = this.#wasRejected
         ? { type: 'statusRequest', from: KEY_ZERO, samples: 0 }
         : statusRequest(this.#keys, random);
@@ -167,7 +166,11 @@ export class AdminProfile implements ClientProfile {
     if (!random.happens(VALID_COMMAND_RATE)) {
       return { content: { type: 'shard', range: candidate, recipient }, host: random.pick(hosts) };
     }
-    if (this.#gathers) return this.#gather(random);
+    return this.#gathers ? this.#gather(random) : this.#scatter(candidate, recipient, random);
+  }
+
+  /** Moves the range of a random key: all of it, or up to those bounds of `candidate` that lie within it. */
+  #scatter(candidate: KeyRange, recipient: EndPoint, random: Random): NextShtRequest {
     const index = rangeIndexOf(this.#map, random.pick(this.#keys));
     const { low, owner } = this.#map[index] as OwnedRange;
     const high = this.#map[index + 1]?.low ?? KEY_INF;

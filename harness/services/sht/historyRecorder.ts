@@ -9,8 +9,8 @@
  * them in that order, so an answer belongs to the first request that it matches. Only requests that never get an answer
  * can be skipped: accepted shard commands, meaningless messages, and some more in compatible mode. If a client uses one
  * sequence number for two different requests, it is unknown which was accepted, and all later answers from that host to
- * that client are ambiguous. So they are after an answer that fits both a set that may have been dropped, and a later request.
- * A host that has forgotten a client continues after a number that it announces.
+ * that client are ambiguous. The same holds after an answer that fits both a set that may have been dropped and a later
+ * request. A host that has forgotten a client continues after a number that it announces.
  */
 
 import type { Content } from '../../../protocol/sht/messages.ts';
@@ -147,8 +147,8 @@ export class ShtHistoryRecorder extends HistoryRecorder {
     const { replies } = session;
     for (const [seqno, reply] of repliesIn(bytes)) {
       const last = seqno - 1;
-      if (last > session.lastReply && this.#announced.has(`${src} ${last}`))
-        session.beginAfter(last);
+      const wasForgotten = last > session.lastReply && this.#announced.has(`${src} ${last}`);
+      if (wasForgotten) session.beginAfter(last);
       const first = replies.get(seqno);
       if (first === undefined) replies.set(seqno, reply);
       else if (!bytesEqual(first, reply)) {

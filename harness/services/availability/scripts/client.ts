@@ -1,4 +1,9 @@
-/** # A client with default options, except that the checker decides when a call is late */
+/**
+ * # The client of the availability campaign
+ *
+ * It runs one activity of `workload.ts`, until that ends or the operator sends SIGHUP. It has default options but no
+ * timeout, because the checker decides when a call is late.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
@@ -84,6 +89,7 @@ class Client {
     return store;
   }
 
+  /** Writes `value`, or reads the key and expects `value`. */
   #call(op: 'get' | 'set', index: number, value: string): Promise<boolean> {
     const { firstKey, route } = this.#workload;
     const key = `${firstKey + index}`;

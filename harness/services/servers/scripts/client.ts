@@ -65,6 +65,7 @@ export class ScriptedClient {
   readonly #shell: Shell;
   readonly #kind: ClientKind;
   #directory = directory();
+  /** The current attempt to connect, and its result. A call that fails closes only the attempt that it has used. */
   #connectionPromise: Promise<ScriptConnection> | undefined;
   #openConnection: ScriptConnection | undefined;
   #coordination: Promise<Coordination> | undefined;
@@ -113,27 +114,20 @@ export class ScriptedClient {
       return;
     }
     if (op === 'get') this.#lastRead = key;
-    if (op !== 'probe') {
-      const isAnswered = await this.request(
-        op as ClientOperation,
-        key,
-        op === 'get' ? '' : value,
-        ttl,
-      );
-      if (isAnswered && op === 'set' && ttl !== undefined && ttl <= MAX_AWAITED_TTL_MS)
-        this.background.push(this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl));
+    if (op === 'probe') {
+      const probe = () => (kind === 'monitor' ? this.#monitor() : this.#read(KEYS[0] ?? ''));
+      const isAfterFaults = at >= this.#script.healsAt;
+      const execute = isAfterFaults ? () => retryUntilSuccess(probe) : probe;
+      await recordCall(this.#shell, ['a probe'], { op }, execute);
       return;
     }
-    const probe = () => (kind === 'monitor' ? this.#monitor() : this.#read(KEYS[0] ?? ''));
-    const isLast = at >= this.#script.healsAt;
-    await recordCall(
-      this.#shell,
-      ['a probe'],
-      { op },
-      isLast ? () => retryUntilSuccess(probe) : probe,
-    );
+    const written = op === 'get' ? '' : value;
+    const isAnswered = await this.request(op as ClientOperation, key, written, ttl);
+    if (isAnswered && op === 'set' && ttl !== undefined && ttl <= MAX_AWAITED_TTL_MS)
+      this.background.push(this.#readAroundExpiry(key, value, startedAt + 0.9 * ttl, ttl));
   }
 
+  /** Reads the key at the time `early`, and again when it must have expired even on the slowest clock. */
   async #readAroundExpiry(key: string, value: string, early: number, ttl: number): Promise<void> {
     const { slowest, latency } = this.#script;
     const late = performance.now() + slowest * (ttl + MAX_EXPIRY_DELAY_MS) + TICK_PACKETS * latency;
@@ -198,7 +192,7 @@ export class ScriptedClient {
     if (!(await this.request('get', key))) throw new Error('no reply');
   }
 
-  /** Sends a request. Returns whether it was answered. */
+  /** Sends a request. Returns whether it was answered, or skipped because no server has a Redis port. */
   async request(op: ClientOperation, key: string, value = '', ttl?: number): Promise<boolean> {
     const { service, resp } = this.#directory;
     if (this.#kind === 'redis' && resp.length === 0) return true;
@@ -260,11 +254,11 @@ export class ScriptedClient {
 
   async #runCommand({ op, key, value }: KeyRequest, service: DeployedServiceName) {
     const { served, cli } = this.#script;
-    const [verb, ...rest] =
-      op === 'scan' ? ['list', PREFIX] : op === 'get' ? [op, key, '--json'] : [op, key, value];
+    const verb = op === 'scan' ? 'list' : op;
+    const rest = op === 'scan' ? [PREFIX] : [key, op === 'get' ? '--json' : value];
     const args = [
       served.shell ?? '',
-      verb ?? '',
+      verb,
       serviceFile(served, service),
       ...rest,
       ...keyOption(this.#script, service),

@@ -16,6 +16,7 @@ import {
   encodeManagement,
   encodeRequest,
 } from '../../../../spec/apps/storeMessages.ts';
+import type { HistoryWriter } from '../../../evidence/history/writer.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { RecordedStore } from '../../rsl/recordedStore.ts';
 import { type DeployedServiceName, RECOVERY_MS, serviceFile } from '../deployments.ts';
@@ -72,6 +73,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   for (const { at, id, library } of script.calls) {
     client ??= await connect();
     if (at + delay > performance.now()) await sleepUntil(at + delay);
+    // The operator may have suspended this client meanwhile, which disconnects it.
     client ??= await connect();
     if (performance.now() > at + delay + MAX_LATENESS_MS) delay = performance.now() - at;
     if (library) started.push(client.perform({ ...library, id }));
@@ -118,11 +120,7 @@ class Client {
     this.#unrecorded = store;
     this.#script = script;
     this.#reporter = reporter;
-    const record: ConstructorParameters<typeof RecordedStore>[1]['record'] = async (
-      _,
-      bytes,
-      submit,
-    ) => {
+    const record: HistoryWriter['record'] = async (_, bytes, submit) => {
       const value = latin1(bytes);
       const request = decodeRequest(value);
       const lock = request && lockCallOf(request);
@@ -132,10 +130,8 @@ class Client {
         value,
         service,
       } as const;
-      return Buffer.from(
-        await this.#reporter.record<string>(call, () => submit(bytes).then(latin1)),
-        'latin1',
-      );
+      const reply = await this.#reporter.record<string>(call, () => submit(bytes).then(latin1));
+      return Buffer.from(reply, 'latin1');
     };
     this.#store = new RecordedStore(store, { record }, name);
   }
@@ -169,10 +165,9 @@ class Client {
     const execute = () => this.#execute(call, value ?? '', signal);
     const reply = await this.#reporter.attempt({ ...call, value }, execute, signal);
     if (op !== 'set' || ttl === undefined || ttl > MAX_AWAITED_TTL_MS) return reply;
-    for (const at of [
-      startedAt + 0.9 * ttl,
-      performance.now() + 1.1 * (ttl + promptMs(this.#script)),
-    ]) {
+    const beforeExpiry = startedAt + 0.9 * ttl;
+    const afterExpiry = performance.now() + 1.1 * (ttl + promptMs(this.#script));
+    for (const at of [beforeExpiry, afterExpiry]) {
       await sleepUntil(at);
       await this.perform({ op: 'get', key, id });
     }
@@ -266,16 +261,17 @@ class Client {
     const stop = new AbortController();
     const options = { prefix, signal: signal ?? stop.signal };
     let lastWrite: Promise<void> | undefined;
-    let isEnding = false;
+    let hasSentLastWrite = false;
     const writeLast = async (): Promise<void> => {
       await sleepUntil(healsAt);
-      isEnding = true;
+      hasSentLastWrite = true;
       const failure = await this.perform({ op: 'set', key: lastKey, id });
       if (failure !== undefined) stop.abort();
     };
     const watch = async (): Promise<void> => {
       const since = await this.#store.revision({ signal });
-      if (isEnding) return;
+      // A watch that starts after the last write might never see it.
+      if (hasSentLastWrite) return;
       if (signal === undefined) lastWrite ??= writeLast();
       for await (const { type, key, value } of this.#store.watch({ ...options, since })) {
         await this.#reporter.record(
@@ -290,6 +286,7 @@ class Client {
         'a watch goes on until it is stopped',
       );
     };
+    // Starts the watch again whenever it has fallen behind the changes that the store keeps.
     while ((await this.#reporter.attempt(call, watch, signal)) === FORGOTTEN);
     await lastWrite;
   }

@@ -62,7 +62,8 @@ async function upgrade(runner: TaskRunner): Promise<void> {
     if (isLast) shell.addOutput({ type: 'note', text: LAST_UPGRADE });
     await runner.restartServer('upgrade', machine, { ...old, cli });
     await sleep(randomBelow(1_500));
-    if ((isLast && served.type === 'IronRSLStore') || randomBelow(4) > 0) continue;
+    const isIrreversible = isLast && served.type === 'IronRSLStore';
+    if (isIrreversible || randomBelow(4) > 0) continue;
     // Stop it first: a running server may change the format at any time.
     await shell.stop(machine);
     if (format === formatOf(machine)) {
@@ -154,6 +155,7 @@ async function runShtAdmin(
   const text = [verb, ...rest].join(' ');
   const move = async (): Promise<void> => {
     const claim = claimOfMove(runner, rest);
+    // The move stays counted if the command throws.
     cluster.abandonedMoves++;
     await runner.runChecked(args, claim);
     cluster.abandonedMoves--;

@@ -119,11 +119,13 @@ export class RespClient {
       throw new RedisProtocolViolation(`a reply arrived with no command pending: ${reply}`);
     else if (`${kind}`.endsWith('subscribe')) {
       const names = `${kind}`.startsWith('p') ? this.#patterns : this.#channels;
-      names[`${kind}`.includes('un') ? 'delete' : 'add'](name);
-      const count = command.confirmations.push(reply);
-      const wanted = command.words.length - 1;
-      if (wanted > 0 ? count === wanted : names.size === 0)
-        this.#pending.shift()?.resolve(command.confirmations);
+      if (`${kind}`.includes('un')) names.delete(name);
+      else names.add(name);
+      command.confirmations.push(reply);
+      const named = command.words.length - 1;
+      // An UNSUBSCRIBE without names gets one confirmation for each subscription.
+      const isComplete = named > 0 ? command.confirmations.length === named : names.size === 0;
+      if (isComplete) this.#pending.shift()?.resolve(command.confirmations);
     } else {
       if (reply === 'RESET') for (const names of [this.#channels, this.#patterns]) names.clear();
       this.#pending.shift()?.resolve(reply);
@@ -133,10 +135,12 @@ export class RespClient {
 
 /** Parses the RESP reply at `start`. Returns `undefined` if it is incomplete. A map becomes a flat array. */
 function parse(text: string, start: number): { reply: RespReply; end: number } | undefined {
-  let end = text.indexOf('\r\n', start) + 2;
-  if (end === 1) return undefined;
+  const lineEnd = text.indexOf('\r\n', start);
+  if (lineEnd < 0) return undefined;
+  let end = lineEnd + 2;
+  // + status, : integer, - error, _ null, $ string of `count` bytes, * array, % map, > pushed array.
   const type = text[start];
-  const line = text.slice(start + 1, end - 2);
+  const line = text.slice(start + 1, lineEnd);
   const count = Number(line);
   if (type === '+' || type === ':') return { reply: type === '+' ? line : count, end };
   if (type === '-')

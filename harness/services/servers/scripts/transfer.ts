@@ -202,16 +202,15 @@ export class Transfer {
     const { revision } = file;
     const own = new Map([...file.entries].filter(([key]) => key.startsWith(this.#prefix)));
     // The export must equal the last version known to be complete at its revision, or one that may have been.
-    const first = this.#versions.findLastIndex(({ by }) => by <= revision);
-    const [closest = ['The revision is older than the command.']] = this.#versions
-      .filter(
-        ({ after }, index) =>
-          first >= 0 && (index === first || (index > first && after < revision)),
-      )
+    const lastComplete = this.#versions.findLastIndex(({ by }) => by <= revision);
+    const mayBeExported = ({ after }: Version, index: number): boolean =>
+      index === lastComplete || (index > lastComplete && after < revision);
+    const candidates = lastComplete >= 0 ? this.#versions.filter(mayBeExported) : [];
+    const [closest = ['The revision is older than the command.']] = candidates
       .map(({ entries }) => differences(entries, own, `the export of revision ${revision}`))
       .sort((a, b) => a.length - b.length);
     this.#require('an export has the keys, values and times to live of its revision', closest);
-    if (first > 0) this.#note('finds a concurrent write in its export');
+    if (lastComplete > 0) this.#note('finds a concurrent write in its export');
     return own;
   }
 
@@ -224,6 +223,7 @@ export class Transfer {
     const args = ['--prefix', this.#prefix];
     if (ifMissing) args.push('--if-missing');
     if (randomBelow(3) > 0) await this.#interrupt('import', args);
+    // The operator races with the import for the keys that the import has to change.
     const contested = [...exported.keys()].filter((key) =>
       ifMissing ? !before.has(key) : before.get(key)?.value !== exported.get(key)?.value,
     );
@@ -237,8 +237,10 @@ export class Transfer {
     await operator.maybeCutPower();
     await operator.task('read the imported keys', async () => {
       const actual = await this.#readStore();
-      for (const { key, entry, hasWon } of ifMissing ? outcomes : [])
-        if (hasWon ?? actual.get(key)?.value === entry.value) expected.set(key, entry);
+      for (const { key, entry, hasWon } of outcomes) {
+        const precededImport = hasWon ?? actual.get(key)?.value === entry.value;
+        if (ifMissing && precededImport) expected.set(key, entry);
+      }
       this.#require(
         `\`kv import${ifMissing ? ' --if-missing' : ''}\` stores the keys, values and times to live of its file`,
         differences(expected, actual, 'the store'),
