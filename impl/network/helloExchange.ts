@@ -56,6 +56,7 @@ const ANY_CLIENT = 'client';
 export class HelloExchange {
   host: HostInfo = {};
   versions: RequestVersions | undefined;
+  /** The ids of this server's latest starts, from which clients detect a rollback of its data. */
   starts: readonly string[] | undefined;
   /** The encoded hellos for servers and for clients, cached until their content changes. */
   #toServers: readonly Uint8Array[] = [];
@@ -218,12 +219,10 @@ export class HelloExchange {
       ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello), this.#tunable);
     const rejection = mismatch ?? this.#checkStores(server, hello);
     if (rejection === undefined) return undefined;
-    const advice =
-      mismatch === undefined
-        ? 'if its data is lost, leave it stopped'
-        : versionMismatch === undefined
-          ? 'all servers of a service must be given the same'
-          : 'upgrade the earlier one';
+    let advice: string;
+    if (versionMismatch !== undefined) advice = 'upgrade the earlier one';
+    else if (mismatch !== undefined) advice = 'all servers of a service must be given the same';
+    else advice = 'if its data is lost, leave it stopped';
     this.#warnAbout(server.endPoint, `Refused ${describe(server)}: it ${rejection}; ${advice}`);
     return rejection;
   }

@@ -80,15 +80,18 @@ interface Sender {
   readonly frames: Fifo<QueuedFrame>;
   /** The inboxes that are not closed. */
   readonly open: Set<Inbox>;
-  /** Bytes in all its inboxes, including closed ones. */
+  /** Bytes buffered in all its inboxes, including closed ones. Unrelated to `holds`. */
   held: number;
   /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
-  /** Number of active holds. While positive, its frames do not count as waiting. */
+  /**
+   * Number of active holds: one each for `#onHold`, `#throttled`, `#deferred` and `isSharing`. While it is positive,
+   * its frames are not delivered, and do not count as waiting.
+   */
   holds: number;
   /** True while one of its messages is being sent ahead. */
   isSharing: boolean;
-  /** True if its next frame is delivered regardless of congestion: it has waited in line, or was sent ahead. */
+  /** True if its next frame is delivered regardless of congestion: it has been throttled, or was sent ahead. */
   isAdmitted: boolean;
 }
 
@@ -191,9 +194,8 @@ export class Inboxes implements FlowControl {
     if (sender.held < BULK_BYTES.value || sender.standing !== 'client') return false;
     if (sender.isAdmitted || sender.holds > 0 || sender.frames.length === 0) return false;
     const beginsTurn = this.#framesLeft === FRAMES_PER_TURN.value;
-    return THROTTLED.hitIf(
-      (beginsTurn && this.#throttled.length > 0) || this.#isCongestedFor(sender),
-    );
+    const wouldOvertakeThrottled = beginsTurn && this.#throttled.length > 0;
+    return THROTTLED.hitIf(wouldOvertakeThrottled || this.#isCongestedFor(sender));
   }
 
   #isCongestedFor({ frames }: Sender): boolean {
@@ -312,8 +314,8 @@ export class Inboxes implements FlowControl {
   }
 
   /**
-   * Shares one message of a sender at a time. A second one would wait for the host to use the first, while holding that
-   * back. A client's retries could then hold it forever.
+   * Sends a client's long message ahead, and holds the client meanwhile. Only one is sent at a time: a second would
+   * wait until the host has used the first, which the second's hold prevents. Retries could then hold a client forever.
    */
   #shareLong(sender: Sender, frames: readonly Uint8Array[]): void {
     for (const bytes of frames) {

@@ -11,6 +11,11 @@
  * - `begin`: the length of the body (8 bytes)
  * - `chunk`: the next bytes of the body, starting at {@link HEADER_RESERVE}
  * - `end`: the length of the prefix (8 bytes), the prefix, and the suffix
+ *
+ * The receiver's buffer has padding on both sides of the body, so that the message is completed without copying that:
+ *
+ *     buffer    | PADDING_BYTES | HEADER_RESERVE | chunks | PADDING_BYTES |
+ *     message            |        prefix         | chunks | suffix |
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -28,6 +33,8 @@ import type { Inbox, Inboxes, InboxOwner } from './inboxes.ts';
 
 /** This many leading bytes of a client's message are not sent ahead, because its header will be overwritten. */
 export const HEADER_RESERVE = 64;
+
+const LENGTH_BYTES = 8;
 
 /** Small enough that a frame typically arrives in one read, and is copied only once. */
 const FRAME_PAYLOAD_BYTES = new Limit(16 * 1024 - 32, {
@@ -95,9 +102,9 @@ class LongMessage implements Transfer {
     const { byteOffset: from, length: size } = this.#message;
     const start = byteOffset + HEADER_RESERVE;
     const end = byteOffset + length;
-    const before = new Uint8Array(buffer, from, start - from);
-    const after = new Uint8Array(buffer, end, from + size - end);
-    return { kind: 'end', parts: [encodeU64(before.length), before, after], isLast: true };
+    const prefix = new Uint8Array(buffer, from, start - from);
+    const suffix = new Uint8Array(buffer, end, from + size - end);
+    return { kind: 'end', parts: [encodeU64(prefix.length), prefix, suffix], isLast: true };
   }
 
   arrived(): void {
@@ -118,7 +125,7 @@ class LongMessage implements Transfer {
 }
 
 function encodeU64(value: number): Uint8Array {
-  const bytes = Buffer.allocUnsafe(8);
+  const bytes = Buffer.allocUnsafe(LENGTH_BYTES);
   bytes.writeBigUInt64BE(BigInt(value));
   return bytes;
 }
@@ -146,11 +153,12 @@ export class LongSender {
     return this.#messages.some((ahead) => ahead.isBodyOf(message));
   }
 
-  /** Queues a message ahead of queued bodies without one. Calls `onEnd` when it has arrived or is abandoned. */
+  /** Queues a message. Calls `onEnd` when it has arrived or is abandoned. */
   send(message: Uint8Array, onEnd?: () => void): void {
     const transfer = this.#messages.find((ahead) => ahead.isBodyOf(message)) ?? this.#add(message);
     transfer.complete(message, onEnd);
     this.#sender.resume();
+    // Bodies without a message move to the back of the queue, and an idle one at its front is cancelled.
     const bodies = this.#removeQueuedBodies();
     this.#messages.push(...bodies);
     if (this.#messages[0]?.isIdle) this.#sender.cancel();
@@ -320,7 +328,7 @@ export class LongReceiver implements InboxOwner {
   /** Applies the next frame. Returns false if it is invalid. */
   #add(kind: ChunkFrame['kind'], bytes: Buffer): boolean {
     if (kind === 'begin') {
-      if (this.#frameCount > 0 || bytes.length !== 8) return false;
+      if (this.#frameCount > 0 || bytes.length !== LENGTH_BYTES) return false;
       const length = Number(bytes.readBigUInt64BE());
       if (length < HEADER_RESERVE || length > this.#maxBytes) return false;
       this.#buffer = new ArrayBuffer(PADDING_BYTES + length + PADDING_BYTES);
@@ -337,19 +345,16 @@ export class LongReceiver implements InboxOwner {
       this.#inboxes.put(this.#inbox, [], this.#offset - PADDING_BYTES);
       return true;
     }
-    const before = bytes.length < 8 ? Number.NaN : Number(bytes.readBigUInt64BE());
-    const after = bytes.length - 8 - before;
-    const from = PADDING_BYTES + HEADER_RESERVE - before;
-    if (
-      kind !== 'end'
-      || this.#offset !== end
-      || !(from >= 0 && after >= 0 && after <= PADDING_BYTES)
-    )
-      return false;
-    const message = new Uint8Array(this.#buffer, from, end + after - from);
+    if (kind !== 'end' || this.#offset !== end || bytes.length < LENGTH_BYTES) return false;
+    const prefixBytes = Number(bytes.readBigUInt64BE());
+    const suffixBytes = bytes.length - LENGTH_BYTES - prefixBytes;
+    const from = PADDING_BYTES + HEADER_RESERVE - prefixBytes;
+    const fitsBuffer = from >= 0 && suffixBytes >= 0 && suffixBytes <= PADDING_BYTES;
+    if (!fitsBuffer) return false;
+    const message = new Uint8Array(this.#buffer, from, end + suffixBytes - from);
     if (message.length > this.#maxBytes) return false;
-    message.set(bytes.subarray(8, 8 + before));
-    message.set(bytes.subarray(8 + before), end - from);
+    message.set(bytes.subarray(LENGTH_BYTES, LENGTH_BYTES + prefixBytes));
+    message.set(bytes.subarray(LENGTH_BYTES + prefixBytes), end - from);
     this.#buffer = undefined;
     this.#inboxes.put(this.#inbox, [message], 0);
     return true;

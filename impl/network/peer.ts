@@ -9,6 +9,9 @@
  * checks the peer's *hello*, its announcement of parameters and capabilities. A server with different parameters is
  * rejected. It is still dialled occasionally, but is sent no messages until its hello has the right parameters.
  *
+ * Between servers that take *signals*, the frames for flow control (`signals.ts`), each connection also has a *send
+ * queue* (`sendQueue.ts`). *Long* messages are sent in chunks, by `#transfers`.
+ *
  * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, queues are bounded, and a connection that appears
  * stalled is replaced.
  */
@@ -269,12 +272,12 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#outbox.push(bytes) === 1;
   }
 
-  /** A client may use the capacity that all share. An urgent message to a server passes the send queue. */
+  /** A client may use the capacity that all share. An urgent message to a server bypasses the send queue. */
   #mayExceedLimit(bytes: Uint8Array, cost: number): boolean {
     if (this.server === undefined) return this.#context.takeSpareRoom(cost);
-    const passed = this.#connections[0]?.flow.queue?.shortBytes ?? 0;
+    const bypassedBytes = this.#connections[0]?.flow.queue?.shortBytes ?? 0;
     const isUrgent = this.#context.classifier?.priorityOf?.(bytes) === 'urgent';
-    return isUrgent && this.queued - passed < this.#limit;
+    return isUrgent && this.queued - bypassedBytes < this.#limit;
   }
 
   /** Long messages have a limit of their own, so that they do not displace short ones. */
@@ -457,7 +460,10 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#context.delayed?.();
   }
 
-  /** Dials again, unless the connection has been replaced. Closing it keeps it from delivering stale messages later. */
+  /**
+   * Called while a server does not respond on a connection. Dials again, unless a newer connection has replaced it.
+   * If stale messages must be dropped, destroys a replaced or dead connection, so that it cannot deliver them later.
+   */
   silent(connection: PeerConnection, isDead: boolean): void {
     const isReplaced = connection !== this.#writableConnection();
     if (!isReplaced && !this.#context.isRemoved) this.dial();

@@ -96,9 +96,9 @@ export class Relay {
    * Forwards a client's messages to the leader. Returns the ones that the local host must also receive, so that it
    * notices requests that stay unanswered. Without a connection to a leader, as on the leader itself, returns all.
    *
-   * Drops the messages and disconnects the client, which then resends, if its earlier requests may be lost because the
-   * connection to the leader has just changed, or if the outbox has grown to four times its limit although clients are
-   * paused.
+   * In two cases it drops the messages and disconnects the client, which then resends them:
+   * - The connection to the leader has just changed, so the client's earlier requests may be lost.
+   * - The outbox has grown to four times its limit, although clients are paused.
    */
   forward(
     client: RelayPeer,
@@ -107,7 +107,8 @@ export class Relay {
   ): readonly Uint8Array[] {
     this.#removeRoute(client.endPoint);
     const hasBegun = client.relaying === 'begun';
-    if (this.#checkLeaderConnection() && hasBegun) return [];
+    const hasLeaderConnectionChanged = this.#checkLeaderConnection();
+    if (hasLeaderConnectionChanged && hasBegun) return [];
     client.relaying = 'begun';
     const { counters, inboxes, limits } = this.#context;
     const leader = this.#leaderConnection && this.#leader;

@@ -251,6 +251,7 @@ export class SendQueue {
     }
   }
 
+  /** Takes the next frame from the ordered messages or from the chunks, whichever is behind by `#orderedLead`. */
   #nextFrame(): Frame | undefined {
     const entry = this.#nextEntry();
     const before = this.window.written;
@@ -304,6 +305,6 @@ export class SendQueue {
   }
 }
 
-/** The writer copies the first part of each frame. */
+/** The writer copies the first part of each frame. An empty first part avoids copying a whole message. */
 const withShortFirstPart = (frame: Frame): Frame =>
   frame.length > 1 ? frame : [new Uint8Array(0), ...frame];

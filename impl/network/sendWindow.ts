@@ -154,18 +154,20 @@ export class SendWindow {
     const roundTripMs = now - sentAt;
     const { value: minBytes } = MIN_WINDOW_BYTES;
     const targetMs = this.#minRoundTripMs + Math.max(TARGET_DELAY_MS, this.#minRoundTripMs / 2);
-    this.#lateSince = roundTripMs > targetMs ? (this.#lateSince ?? now) : undefined;
+    const isLate = roundTripMs > targetMs;
+    this.#lateSince = isLate ? (this.#lateSince ?? now) : undefined;
     // A pause of either process delays all pings in flight, but only a queue also delays later ones. A long link waits for
     // those, because it would take seconds to open the window again.
-    if (this.#minRoundTripMs >= LONG_LINK_MS && sentAt < (this.#lateSince ?? sentAt)) return;
-    if (roundTripMs > targetMs && 2 * inFlight >= this.#size) this.#isStarting = false;
-    // The constant term makes connections that share a link converge to equal shares.
-    const target = (inFlight * targetMs) / roundTripMs + minBytes / PINGS_PER_WINDOW;
+    const mayBePause = this.#lateSince !== undefined && sentAt < this.#lateSince;
+    if (this.#minRoundTripMs >= LONG_LINK_MS && mayBePause) return;
+    const isLoaded = 2 * inFlight >= this.#size;
+    if (isLate && isLoaded) this.#isStarting = false;
+    // What the link carries in `targetMs`. The constant term makes connections on one link converge to equal shares.
+    const targetBytes = (inFlight * targetMs) / roundTripMs + minBytes / PINGS_PER_WINDOW;
     const grown = this.#isFarFromFull(roundTripMs)
       ? FAST_START.factor * inFlight
-      : Math.min(target, 2 * inFlight);
-    const size =
-      roundTripMs > targetMs ? Math.min(this.#size, target) : Math.max(this.#size, grown);
+      : Math.min(targetBytes, 2 * inFlight);
+    const size = isLate ? Math.min(this.#size, targetBytes) : Math.max(this.#size, grown);
     this.#size = Math.floor(Math.min(Math.max(size, minBytes), MAX_WINDOW_BYTES));
   }
 }

@@ -102,7 +102,8 @@ export class SocketWriter {
       return;
     }
     this.#socket.write(frames);
-    if (this.#socket.writableLength > 0) shared.buffer = newSharedBuffer();
+    const isBufferStillInUse = this.#socket.writableLength > 0;
+    if (isBufferStillInUse) shared.buffer = newSharedBuffer();
   }
 
   /** Like `write`, but always calls `onDrained` afterwards. */

@@ -37,7 +37,7 @@ const MAX_IN_FLIGHT = new Knob(1024, {
   small: [1, 2],
 });
 
-/** With the writer, one more request that writes may be in flight. */
+/** The number of clients for writes besides `writer`; see {@link StoreClients.singles}. */
 const TRANSACTION_CLIENTS = 2;
 
 /** Commands are merged after the input of all connections has been read. */
@@ -109,7 +109,10 @@ function featuresOf(
   };
 }
 
-/** Notifications need no values, so they continue over forgotten changes whose keys are known. */
+/**
+ * Yields the changes after `revision`. If the store no longer has some of them, `forgottenEvents` may supply their keys
+ * once this server's replica has caught up. That suffices, because notifications need no values.
+ */
 async function* keyEvents(
   store: StoreClient,
   forgottenEvents: ForgottenEvents | undefined,

@@ -48,7 +48,7 @@ class TableConnection implements Keyspace {
 
   execute(request: StoreRequest, done: ReplyCallback): void {
     const key = 'key' in request ? parseKey(request.key) : undefined;
-    const rejection = rejectUnsupported(request) ?? (key === undefined ? INVALID_KEY : undefined);
+    const rejection = rejectUnsupported(request);
     if (key === undefined || rejection !== undefined) {
       done(rejection ?? INVALID_KEY);
       return;

@@ -106,7 +106,7 @@ class StoreConnection implements Keyspace {
     const reads = commands.every((command) => command.reads);
     if (this.#inFlight === 0)
       this.#client = reads ? reader : (singles.find(({ inFlight }) => inFlight === 0) ?? writer);
-    else if (this.#client === reader && !reads) return;
+    else if (this.#client === reader && !reads) return; // The last read in flight dispatches these commands again.
     this.#waiting = [];
     for (const command of commands) this.#submit(command);
   };

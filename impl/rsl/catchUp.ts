@@ -101,7 +101,7 @@ export class CatchUp {
       this.#bytes -= oldest.size;
       entries[this.#start++] = undefined;
     }
-    // Entries get older than a window only while a member lags.
+    // Compacts the entry that is now `maxLogLength` operations old. There is one only while a member lags.
     const index = entries.length - 1 - this.#parameters.maxLogLength;
     const aged = index < this.#start ? undefined : entries[index];
     if (aged !== undefined) entries[index] = { ...aged, batch: new CompactBatch(aged.batch) };
@@ -191,6 +191,7 @@ export function supplyDecisions(
   src: EndPoint,
   { ballot, operation }: Message & { type: 'appStateRequest' },
 ): string | undefined {
+  // `operation - 1` is the first operation that the requester lacks. One that has executed nothing gets a snapshot.
   const isAllowed = operation > 1 && !isBelow(ballot, r.executor.maxBallotReflected);
   if (!isAllowed || r.flow.takesLinks?.(src) !== true) return undefined;
   const decisions = r.catchUp.messageFrom(operation - 1);
@@ -215,8 +216,9 @@ const checkpointOf = ({ acceptor }: CatchUpContext, replica: number): number =>
   acceptor.lastCheckpointed[replica] ?? 0;
 
 /**
- * The neighbour with the latest checkpoint, among those that keep a log. Ties go to one with a link to the leader. A leader
- * whose link is busy with proposals ranks only above those that are not ahead. The sender of a snapshot ranks first.
+ * The neighbour to fetch from, among those that keep a log: their heartbeats have a report. The supplier ranks first
+ * while it is ahead. The others rank by their checkpoints, which are doubled so that a link to the leader only breaks
+ * ties. A leader whose link is busy with proposals ranks as if it were just one operation ahead.
  */
 function bestSource(r: CatchUpContext): number | undefined {
   const { links, transfers, executor } = r;

@@ -33,7 +33,7 @@ export class Forwarding {
   isDue = false;
   /** True if requests are due, but the next hop is too far ahead. */
   isBlocked = false;
-  /** The replica that has the pending requests up to this arrival number. */
+  /** The replica last forwarded to. It was sent the pending requests with arrival numbers up to `sentUpTo`. */
   nextHop: number | undefined;
   sentUpTo = 0;
   /** The oldest pending request, the running time since which it waits, and how often it was forwarded. */

@@ -158,7 +158,7 @@ export class Journal {
     if (operation > this.#highestLogged) this.#highestLogged = operation;
   }
 
-  /** Not at the start: until a new version has logged a request or a state, it can be rolled back. */
+  /** Raises the version on disk. That waits until a request or a state is logged, so that an upgrade can be undone. */
   #requireVersion(): void {
     const { storage } = this;
     if ((storage.requestsVersion ?? 1) < this.#requestsVersion)
@@ -206,9 +206,12 @@ export class Journal {
   }
 
   /**
-   * A checkpoint's record follows those of proposals that the replica has yet to receive, and recovery applies
-   * these first. They may evict old votes. And unless the replica has promised the ballot in which the operations were
-   * decided, they may replace a vote with one for another batch.
+   * Builds a checkpoint. `otherBatches` are the executed batches that recovery might not find in `voted`: those that
+   * differ from the vote, and all before `firstKept`.
+   *
+   * The log may have proposals that the replica has yet to receive, and recovery applies them before this checkpoint.
+   * They may evict old votes. And unless the replica has promised the ballot in which the operations were decided,
+   * they may replace any vote with one for another batch.
    */
   #checkpointFields(
     { operation, reflected: ballot, executed, checksums }: PendingCheckpoint,

@@ -88,7 +88,7 @@ export class ReplayCheck {
   #acceptFrom: number | undefined;
   /** The operation of the latest state on disk. */
   #savedAt = 0;
-  /** The operation of the latest state that has replaced a wrong replay, or 0. Only after it, the replay is the past. */
+  /** The operation of the latest state that has replaced a wrong replay, or 0. */
   correctedAt = 0;
   /** The operations whose replay was discarded for saved states, unless an earlier start has reported that. */
   #discarded: OperationRange | undefined;
@@ -133,7 +133,7 @@ export class ReplayCheck {
     } catch (error) {
       const problem = `Operation ${executor.operationsComplete} of the log cannot be replayed: ${messageOf(error)}`;
       executor.app = new InvalidState(problem, CLEAN_STOP_ADVICE);
-      replayBatch(this.#replica, batch);
+      replayBatch(this.#replica, batch); // Completes the operation, so that recovery can reach a later state.
     }
   }
 
@@ -163,7 +163,7 @@ export class ReplayCheck {
     );
   }
 
-  /** Call after replaying up to a saved state. */
+  /** Call after replaying up to a saved state. Loads it, unless the replayed state is valid, and equal or accepted. */
   onSavedState(record: SavedState): void {
     const { operation, correctedAt, accepted, chunks } = record;
     if (accepted[0] === this.#acceptFrom) this.#acceptFrom = undefined;
@@ -224,6 +224,7 @@ export class ReplayCheck {
       .length;
   }
 
+  /** True if `acceptreplay=` is in force from an operation before this one. */
   #acceptsBefore(operation: number): boolean {
     return this.#acceptFrom !== undefined && this.#acceptFrom < operation;
   }

@@ -30,9 +30,11 @@ export const PERIODS_BETWEEN_STATES = 10;
 const SUPPLIER_TRIES = 4;
 
 export class Retry {
+  /** The earliest time of the next progress check. `view` and `operation` are those at the last progress noted. */
   time = 0;
   view: Ballot = NO_BALLOT;
   operation = 0;
+  /** Retries since the last progress. */
   tries = 0;
   /** The back-off exponent: retries since the last progress, or since a link was restored. */
   failedTries = 0;
@@ -172,8 +174,8 @@ export function retryTime(r: RetryContext): number {
 }
 
 /**
- * When data that the replica may be waiting for was last in transit. A lost proposal is not among it: `catchUp.ts` fetches
- * that meanwhile, unless the leader is of a release without a log of decisions.
+ * When data that the replica may be waiting for was last in transit. Retries wait for it, while `catchUp.ts` fetches
+ * any lost proposal. That fails if the leader's release has no log of decisions, so a loss then yields −∞: no wait.
  */
 function dataArrivedAt({
   transfers,

@@ -155,7 +155,7 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
   }
 }
 
-/** True if the case number is that of a snapshot with a reply cache. */
+/** True if the case number is that of a snapshot with a reply cache: the `supplyWith…` cases of `messages.ts`. */
 export const isSupply = (bytes: Uint8Array): boolean =>
   bytes[0] === 0
   && (bytes[CASE_OFFSET] === 11 || bytes[CASE_OFFSET] === 13 || bytes[CASE_OFFSET] === 15);

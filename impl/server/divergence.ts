@@ -101,7 +101,8 @@ export class DivergenceDetector {
     const majority = groups.find(({ length }) => length > service.servers.length / 2) ?? [];
     this.#incomplete.delete(tally);
     if (majority.includes(this.#me)) this.#onConfirmed(tally);
-    if (groups.every(({ length }) => length === compared.length)) return;
+    const allAgree = groups.every(({ length }) => length === compared.length);
+    if (allAgree) return;
     const expectsMore = [this.#me, ...reached].some((server) => !checksums.has(server));
     if (majority.length === 0 && expectsMore && performance.now() < tally.deadline) {
       this.#incomplete.add(tally);

@@ -106,7 +106,7 @@ export class ServerMonitor {
         ? formatReachable(reach)
         : undefined;
     if (this.#host.notReadyReason === undefined) return shortfall;
-    // A server that reaches only the leader is ready, too.
+    // The host decides, because a server that reaches only the leader is ready too. A shortfall is the clearer reason.
     const reason = this.#host.notReadyReason();
     return reason && (shortfall ?? reason);
   }

@@ -152,7 +152,7 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   #runAction(io: Io, wake: WakeReason): string {
     if (this.received !== undefined && this.isBusy) return processPending(this, io, this.received);
-    // A packet could make the host resend placeholders.
+    // Placeholders stand for answers that recovery had no memory for. They go first: a packet could get them resent.
     const mayForgetNow = wake === 'deadline' || this.answers.placeholders > 0;
     if (mayForgetNow && this.#isForgettingDue) return this.#forgetClients();
     if (wake === 'packet') return receive(this, io);
@@ -194,7 +194,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     return 'forgetClients';
   }
 
-  /** Leaves time for clients between two chunks. */
+  /** Leaves time for clients between two chunks. The pause also ends if the clock is set back before its start. */
   #pause(now: number): string {
     if (this.#resumesAt === Number.NEGATIVE_INFINITY) this.#resumesAt = now + PAUSE_MS;
     else if (now >= this.#resumesAt || now < this.#resumesAt - PAUSE_MS) {

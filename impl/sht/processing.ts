@@ -106,7 +106,10 @@ function reject(h: ProcessingHost, io: Io, src: EndPoint, reason: Reason): strin
   return 'refuse';
 }
 
-/** True if an otherwise valid shard command names a recipient that would reject the keys. */
+/**
+ * True if an otherwise valid shard command names a recipient that would reject the keys. A durable host has decided
+ * that when it logged the command, so that recovery decides the same.
+ */
 const isDeclined = (
   h: ProcessingHost,
   { src, isDeclined }: PendingMessage,

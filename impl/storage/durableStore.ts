@@ -7,7 +7,7 @@
  * which enters it in the *manifest*, the list of current files.
  *
  * A snapshot is due when the logs are longer than both `longLogBytes` and the last snapshot. Short requests take longer to
- * replay than their bytes suggest, so each counts as some more. The logs that a snapshot replaces are deleted, so a
+ * replay than their size suggests, so each counts as extra bytes. The logs that a snapshot replaces are deleted, so a
  * folder does not grow while clients overwrite the same data.
  *
  * Any disk error is fatal. The store stops writing and reports the error once, through `onFailure` or as an exception
@@ -102,6 +102,7 @@ export class DurableStore implements Storage {
   #pendingSnapshot: PendingSnapshot | undefined;
   /** True while a new snapshot is replacing the previous one. */
   #isReplacing = false;
+  /** The numbers of the last snapshot begun, the last batch appended, and the last batch flushed. */
   #lastSnapshot = 0;
   #lastBatch = 0;
   #flushed = 0;
@@ -211,7 +212,10 @@ export class DurableStore implements Storage {
     return this.#failure === undefined;
   }
 
-  /** Starts a new log. Batches that may not be durable yet are rewritten, because the host now depends on them. */
+  /**
+   * Starts a new log: a pair of files, each of which begins with a `NEW_LOG` entry; see `log.ts`. The recovered batches
+   * that may not be durable yet (`replay.tail`) are written again, because the host now depends on them.
+   */
   #startNewLog(replay: LogReplay): void {
     const disk = this.#disk;
     const { id, state } = this.#manifest;

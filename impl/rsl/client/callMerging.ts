@@ -46,6 +46,7 @@ export interface QueuedCall
   /** Lowered whenever the service rejects a group with this call as a whole. */
   maxGroupSize: number;
   lostReplies: number;
+  /** `undefined` while the call waits, and after it has been answered or abandoned. */
   group: Group | undefined;
   entry: ListNode<QueuedCall> | undefined;
 }
@@ -246,7 +247,8 @@ export class MergingQueue {
     const replies =
       merged && typeof reply !== 'number' ? merged.split(reply) : calls.map(() => reply);
     if (replies.length === 0) {
-      // Halving finds the cause in a few round trips. Reads overlap, so they can all be sent singly at once.
+      // The service has rejected the group as a whole. Halving it finds the call at fault in a few round trips.
+      // Reads overlap, so they can all be sent singly at once.
       for (const call of calls)
         call.maxGroupSize = group.mayOverlap ? 1 : Math.ceil(calls.length / 2);
     }

@@ -5,8 +5,8 @@
  * flight* until they are answered, fail or are abandoned. No number is reused.
  *
  * A read bypasses the log only if no logged request is in flight, and logged requests wait for such reads. So requests
- * take effect in order. A read follows a write into the log, but waits if only logged reads are in flight: otherwise
- * overlapping reads would never leave the log again.
+ * take effect in order. While a write is in flight, a new read goes through the log too. While only logged reads are in
+ * flight, it waits instead: otherwise a stream of overlapping reads would never bypass the log again.
  */
 
 import type { ListNode } from '../../client/linkedList.ts';
@@ -182,6 +182,7 @@ export class RequestWindow {
       if (MAX_IN_FLIGHT.hitIf(count >= this.#limits.inFlight)) break;
       if (count > 0 && MAX_IN_FLIGHT_BYTES.hitIf(bytes > this.#limits.inFlightBytes)) break;
       const isRead = mayRead && request.reads && this.#writesInFlight === 0;
+      // Either all requests in flight bypass the log, or none does. A request of the other kind waits.
       if (this.#readsInFlight !== (isRead ? count : 0)) break;
       if (this.#waiting.shedIfLate(request, now)) continue;
       this.#waiting.delete(request);

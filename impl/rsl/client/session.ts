@@ -302,8 +302,8 @@ export class RslSession implements NetworkListener {
   }
 
   /**
-   * Idle time does not count as silence, but the wait for dropped requests does. Otherwise a caller with short timeouts
-   * would never find a new leader.
+   * Moves both timers forward by the time without requests in flight. The wait for requests that ended unanswered still
+   * counts as silence. Otherwise a caller with short timeouts would never find a new leader.
    */
   #resumeTimers(): void {
     const now = this.#timers.now();
@@ -329,7 +329,7 @@ export class RslSession implements NetworkListener {
     }
   }
 
-  /** A long first request goes to one other server, because each server that receives it would forward it. */
+  /** Drops an unavailable guess. If the first request is long and unsent, tries one server: each would forward it. */
   #replaceGuess(): void {
     this.guess.forget();
     const first = this.#requests.get(0);
@@ -370,7 +370,7 @@ export class RslSession implements NetworkListener {
     this.#route();
   }
 
-  /** Without a guess, every server would receive a long request and forward it. An earlier request finds one server first. */
+  /** True if a long request waits until an earlier one has yielded a guess. Otherwise every server would forward it. */
   #waitsForGuess({ number, message, waiter }: SessionRequest): boolean {
     if (this.guess.target !== undefined || message.length <= LONG_MESSAGE_BYTES.value) return false;
     return number !== this.#requests.oldest || waiter.signal?.aborted === true;

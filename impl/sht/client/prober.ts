@@ -148,7 +148,7 @@ export class Prober {
     if (!this.#reportsStatus) return this.#hasAnsweredRecently(now);
     const claims = this.#claims;
     if (claims === undefined || now >= claims.expiresAt) return false;
-    // With more ranges than fit into one status, the cache must do for the others.
+    // A status lists a limited number of ranges. For a key outside them, the client trusts its cache of owners.
     if (covers(claims, key) && ownerIn(claims.ranges, key) !== this.#host) return false;
     if (CLAIM_REFRESHED.hitIf(now >= claims.refreshAt && !this.#isProbing))
       this.#requestStatus(key);
