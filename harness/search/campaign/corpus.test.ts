@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -43,6 +43,15 @@ const open = (maxBytes = 1_000_000, options = {}) => new Corpus(folder, lock, op
 const bySeed = ({ behaviours }: Corpus) => behaviours.toSorted((a, b) => a.plan.seed - b.plan.seed);
 
 describe('a corpus', () => {
+  test("deletes its own stale temporary files, and keeps a user's", () => {
+    for (const name of ['notes.tmp', '0123456789abcdef.behaviour.json.42.tmp']) {
+      writeFileSync(join(folder, name), '');
+      utimesSync(join(folder, name), 1, 1);
+    }
+    open();
+    expect(readdirSync(folder)).toEqual(['notes.tmp']);
+  });
+
   test('loads the behaviours and failures that were saved', () => {
     const corpus = open();
     corpus.save(TEST_CASES);
