@@ -7,6 +7,7 @@ import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { TestService } from '../../../testing/servers/testService.ts';
 import { until } from '../../../testing/servers/transports.ts';
 import { testFolder } from '../../../testing/testFolder.ts';
+import { saveBackup } from './backupCommand.ts';
 
 const directory = testFolder();
 const inFolder = (name: string): string => join(directory, name);
@@ -45,6 +46,24 @@ async function withClient<T>(
     client.close();
   }
 }
+
+test('one of two overlapping backups succeeds, and deletes only its unfinished predecessors', async () => {
+  const service = await createService('overlap', 1);
+  const data = inFolder('overlap1');
+  await service.startAll(() => [`data=${data}`]);
+  await withClient(service, async (client) => {
+    for (let key = 0; key < 20; key++) await client.set(`${key}`, LARGE);
+  });
+  const folder = inFolder('overlapping');
+  mkdirSync(folder);
+  for (const name of ['a', 'b']) writeFileSync(join(folder, `${name}.0123abcd.unfinished`), '');
+  const save = () => saveBackup(data, join(folder, 'a'), { overwrite: true });
+  expect(await Promise.allSettled([save(), save()])).toContainEqual({
+    status: 'fulfilled',
+    value: 0,
+  });
+  expect(readdirSync(folder).sort()).toEqual(['a', 'b.0123abcd.unfinished']);
+});
 
 test('a server that starts without the backup is rejected by the others', async () => {
   const service = await createService('refusing');

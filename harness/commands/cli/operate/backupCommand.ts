@@ -1,15 +1,17 @@
 /** # The command `ironfleet backup` */
+import { randomBytes } from 'node:crypto';
 import {
   accessSync,
   constants,
   createWriteStream,
   existsSync,
+  readdirSync,
   renameSync,
   rmSync,
   type WriteStream,
 } from 'node:fs';
 import type { Socket } from 'node:net';
-import { dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { plural } from '../../../../impl/commandLine/counts.ts';
 import { retryWhileHeld } from '../../../../impl/commandLine/heldFile.ts';
@@ -42,10 +44,25 @@ interface BackupReport extends Omit<BackupHeader, 'format' | 'version'> {
 export async function saveBackup(data: string, target: string, options: Options): Promise<0 | 1> {
   if (options.keep !== undefined) return saveDated(data, target, options.keep, options);
   if (target !== '-') requireWritableTarget(target, options);
-  const report = await save(data, target, `${target}.unfinished`);
+  // Two backups to one target may overlap, so each has its own temporary file.
+  const report = await save(data, target, `${target}.${randomBytes(4).toString('hex')}.unfinished`);
   if (report === undefined) return 1;
+  if (target !== '-') deleteUnfinished(target);
   printResult(report, target, options);
   return 0;
+}
+
+/** Deletes the temporary files that interrupted backups to `target` have left. */
+function deleteUnfinished(target: string): void {
+  const folder = dirname(target);
+  try {
+    for (const name of readdirSync(folder)) {
+      const [, finalName] = /^(.*)\.[0-9a-f]{8}\.unfinished$/.exec(name) ?? [];
+      if (finalName === basename(target)) rmSync(join(folder, name), { force: true });
+    }
+  } catch (error) {
+    process.stderr.write(`WARNING - Could not delete an unfinished backup: ${reasonOf(error)}\n`);
+  }
 }
 
 /** Saves the next backup of a series, and only then deletes old ones. */
