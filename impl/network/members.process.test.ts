@@ -329,3 +329,15 @@ describe('a peer that has sent a hello', () => {
     expect(client.hellos[0]).not.toHaveProperty('status');
   });
 });
+
+test("a client's capacity shrinks if more clients are allowed", async () => {
+  const limits = { clients: 10 * DEFAULT_LIMITS.clients };
+  const terms = { parameters: { compatible: false }, warn: () => {} };
+  const one = await bench.start(0, { service: initial, limits, terms });
+  const { hellos } = await connectWithHello(identity(4), { takesNews: true });
+  await until(() => hellos.length > 0);
+  expect(one.hasCapacityFor(endPoint(4))).toBe(true);
+  for (let sent = 0; sent < DEFAULT_LIMITS.clientOutboxBytes / 8; sent += 1_000)
+    one.send(endPoint(4), new Uint8Array(1_000));
+  expect(one.hasCapacityFor(endPoint(4))).toBe(false);
+});
