@@ -123,7 +123,7 @@ function campaignProgress(request: CampaignRequest, { showsProgress, corpus, que
     const rate = Math.round(stepsPerSecond ?? tally.steps / seconds());
     const throughput =
       tally.behaviours === 0 && request.level === 'program'
-        ? `starting the programs for the first behaviour, ${Math.round(seconds())} s`
+        ? `waiting for the first behaviour, ${Math.round(seconds())} s`
         : `${tally.behaviours} behaviours, ${rate} steps/s`;
     const violationCount = violations === 0 ? undefined : `${violations} failed`;
     const status = [violationCount, corpus?.writeError, queue?.summary, throughput]

@@ -43,7 +43,7 @@ async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {
 
 test('batches alternate in proportion, and a note counts those of the companion', async () => {
   expect(await run()).toMatchObject({
-    order: 'other own other own other other',
+    order: 'other own other other own other',
     verdict: 'green',
     notes: ['campaign other ran too: no violation in 4 behaviours'],
   });

@@ -37,10 +37,13 @@ export interface CombinedResult extends CampaignResult {
   readonly companions?: readonly Part[];
 }
 
-/** Gives each free core to the campaign that has started the smaller share of its default length. */
+/**
+ * Gives each free core to the campaign that has started the smallest share of its default length. Ties go to the longest
+ * one, whose behaviours are the cheapest.
+ */
 class Cores {
   #free: number;
-  readonly #waiting: { readonly share: number; start(): void }[] = [];
+  readonly #waiting: { readonly share: number; readonly defaultRuns: number; start(): void }[] = [];
 
   constructor(count: number) {
     this.#free = count;
@@ -56,7 +59,7 @@ class Cores {
         const share = runs / defaultRuns;
         runs += job.runs;
         this.#dispatchSoon();
-        await new Promise<void>((start) => this.#waiting.push({ share, start }));
+        await new Promise<void>((start) => this.#waiting.push({ share, defaultRuns, start }));
         try {
           if (stop.search.aborted) return { tally: emptyTally(), failure: undefined };
           return await runner.run(job, onInterim);
@@ -73,7 +76,8 @@ class Cores {
   /** The delay lets all campaigns submit their next batch. */
   #dispatchSoon(): void {
     setImmediate(() => {
-      const next = this.#waiting.sort((a, b) => a.share - b.share).splice(0, this.#free);
+      this.#waiting.sort((a, b) => a.share - b.share || b.defaultRuns - a.defaultRuns);
+      const next = this.#waiting.splice(0, this.#free);
       this.#free -= next.length;
       for (const { start } of next) start();
     });
