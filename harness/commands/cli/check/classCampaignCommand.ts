@@ -118,7 +118,10 @@ export async function classCampaignCommand(module: string, options: Options): Pr
       ...locationInRepository(json.findings[0]?.source),
       title: `campaign ${service}`,
     };
-    process.stderr.write(`${formatAnnotation(isGreen ? 'notice' : 'error', properties, text)}\n`);
+    const levelIfGreen = json.caveats.length > 0 ? 'warning' : 'notice';
+    process.stderr.write(
+      `${formatAnnotation(isGreen ? levelIfGreen : 'error', properties, text)}\n`,
+    );
   }
   const testCase = {
     name: 'the class keeps the rules for a service',
