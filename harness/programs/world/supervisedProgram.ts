@@ -298,9 +298,10 @@ export class SupervisedProgram implements SimProgram {
 
   reportLimitation(text: string): void {
     const { limitations } = this.machine;
+    const shortened = text.slice(0, MAX_LIMITATION_LENGTH);
     const bounded =
-      limitations.size < MAX_LIMITATIONS || limitations.has(text)
-        ? text.slice(0, MAX_LIMITATION_LENGTH)
+      limitations.size < MAX_LIMITATIONS || limitations.has(shortened)
+        ? shortened
         : 'made further calls that were not simulated';
     if (this.isTerminated || limitations.has(bounded)) return;
     limitations.add(bounded);
