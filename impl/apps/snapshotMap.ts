@@ -10,7 +10,7 @@ import { Knob, Limit } from '../framework/probes.ts';
 /** A tombstone, which hides an entry of a lower layer. */
 const DELETED = Symbol('deleted');
 
-/** Entries moved down per write. Must exceed 1, so that the upper layer empties. */
+/** Entries moved down per write. */
 const MOVES_PER_WRITE = new Knob(8, {
   name: 'movesPerWrite',
   scope: 'store',

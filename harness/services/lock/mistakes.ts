@@ -281,7 +281,7 @@ export const SAFE_VARIANTS: readonly (readonly [name: string, change: LockChange
   ['never sends locked', dropsSent('accept')],
   // This is safe because a host's transfer names an epoch that its destination held at some time.
   [
-    'answers every transfer of a host, whatever its epoch',
+    'answers every transfer of a host, up to its own epoch',
     changes('answer', {
       guard: (h, { packet }) =>
         isTransfer(packet) && isFromHost(h, packet) && epochOf(packet) <= h.epoch
