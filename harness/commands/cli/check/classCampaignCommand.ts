@@ -114,14 +114,12 @@ export async function classCampaignCommand(module: string, options: Options): Pr
   printReport(options.json ? JSON.stringify(json) : text);
   const isGreen = verdict === 'green';
   if (options.ci) {
-    const properties = {
-      ...locationInRepository(json.findings[0]?.source),
-      title: `campaign ${service}`,
-    };
+    const location = locationInRepository(json.findings[0]?.source);
+    const properties = { ...location, title: `campaign ${service}` };
     const levelIfGreen = json.caveats.length > 0 ? 'warning' : 'notice';
-    process.stderr.write(
-      `${formatAnnotation(isGreen ? levelIfGreen : 'error', properties, text)}\n`,
-    );
+    const level = isGreen ? levelIfGreen : 'error';
+    process.stderr.write(`${formatAnnotation(level, properties, text)}
+`);
   }
   const testCase = {
     name: 'the class keeps the rules for a service',
