@@ -8,6 +8,7 @@ import { commandsOf } from './scripts.ts';
 /** A shell command that creates the tables, or the path of an SQL file or of a folder of them. */
 export type Preparation = { readonly command: string } | { readonly path: string };
 
+/** Names of scripts, such as `migrate`, `db:migrate`, `migration:run` and `run-migrations`. */
 const MIGRATE_SCRIPT =
   /^(?:(?:db|typeorm|knex|orm)[:-])?(?:migrat(?:e|ions?)(?:[:-](?:up|run|latest|deploy))?|run[:-]migrations?)$/;
 const MIGRATE_COMMAND =
@@ -16,7 +17,7 @@ const MIGRATE_COMMAND =
 const NON_MIGRATING_COMMAND =
   /(?:migrat\w+|kit)[: ](?:generate|create|make)\b|typeorm\S*(?: -d \S+)?$/;
 
-/** These cannot connect to the server of `prepare`, which runs their SQL files instead. */
+/** Tools that cannot connect to the database during `prepare`. Their scripts are ignored in favour of SQL files. */
 const ISOLATED_TOOL = /(?:^|&& )(?:dbmate|goose|migrate|atlas|docker(?:-compose)?) /;
 
 /** True if the first version in a dependency's range is below `major.minor`. */
@@ -55,6 +56,7 @@ function drizzlePreparation(project: NodeProject): Preparation | undefined {
     : { command: 'drizzle-kit migrate' };
 }
 
+/** Finds the script of package.json that migrates, by its name or else by its commands. Returns how to run it. */
 function scriptCommand(project: NodeProject): string | undefined {
   const { scripts } = project.manifest;
   const candidates = Object.keys(scripts)
@@ -80,7 +82,8 @@ function scriptCommand(project: NodeProject): string | undefined {
   if (script === undefined) return undefined;
   // Bypass a script that loads .env: the file may be missing, or override `env` with the user's own database.
   const command = script.loadsEnvFile ? script.text : `npm run ${posixQuote(script.name)}`;
-  return /(?:node-pg|db)-migrate$/.test(script.text) ? `${command} up` : command;
+  const lacksDirection = /(?:node-pg|db)-migrate$/.test(script.text);
+  return lacksDirection ? `${command} up` : command;
 }
 
 function toolCommand(project: NodeProject): string | undefined {
@@ -106,10 +109,9 @@ export function preparationOf(project: NodeProject): Preparation | undefined {
   if (byOrm !== undefined) return byOrm;
   const command = scriptCommand(project) ?? toolCommand(project);
   if (command !== undefined) return { command };
-  const path = [
-    /^(?:.*\/)?migrations(?=\/.*\.sql$)/,
-    /^(?:.*\/)?(?:schema|init|database|db|tables)\.sql$/,
-  ]
+  const sqlMigrationsFolder = /^(?:.*\/)?migrations(?=\/.*\.sql$)/;
+  const schemaFile = /^(?:.*\/)?(?:schema|init|database|db|tables)\.sql$/;
+  const path = [sqlMigrationsFolder, schemaFile]
     .flatMap((pattern) => project.files.map((file) => pattern.exec(file)?.[0]))
     .find(Boolean);
   return path === undefined ? undefined : { path };

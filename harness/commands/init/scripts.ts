@@ -10,12 +10,17 @@ export interface Command {
   readonly loadsEnvFile: boolean;
 }
 
+/** A shell operator, or a word, which may have quoted parts. */
 const TOKEN = /&&|\|\|?|[;&]|(?:"[^"]*"|'[^']*'|[^\s;&|"'])+/g;
 const OPERATOR = /^[;&|]+$/;
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
+/** Leading words that can be dropped, because the command or assignment follows them. */
 const PREFIX = /^(?:cross-env(?:-shell)?|env|export|set|exec|npx|--|-y|--yes)$/;
 const ENV_LOADER = /^(?:dotenvx?|env-cmd|dotenv-flow)$/;
 const PACKAGE_MANAGER = /^(?:npm|pnpm|yarn|bun)$/;
+const LOADER_OPTION_WITH_VALUE = /^(?:-[cefv]|--file|--environments)$/;
+const WATCHER = /^(?:nodemon|tsc-watch|tsup)$/;
+const MODULE_WITHOUT_GLOB = /^[^*-][^*]*\.[cm]?[jt]s$/;
 const MAX_EXPANSIONS = 100;
 
 const unquoted = (word: string): string => word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2');
@@ -24,10 +29,19 @@ const unquoted = (word: string): string => word.replace(/"([^"]*)"|'([^']*)'/g, 
 function afterLoader(args: readonly string[]): readonly string[] {
   const start = args.findIndex(
     (word, index) =>
-      !/^(?:-|run$)/.test(word)
-      && !/^(?:-[cefv]|--file|--environments)$/.test(args[index - 1] ?? ''),
+      !/^(?:-|run$)/.test(word) && !LOADER_OPTION_WITH_VALUE.test(args[index - 1] ?? ''),
   );
   return start < 0 ? [] : args.slice(start);
+}
+
+/** Removes options such as `--env-file=.env` and `--env-file .env`. */
+function withoutEnvFile(command: Command): Command {
+  const words = command.words.filter(
+    (word, index) =>
+      !word.startsWith('--env-file') && !/^--env-file[\w-]*$/.test(command.words[index - 1] ?? ''),
+  );
+  const loadsEnvFile = command.loadsEnvFile || words.length < command.words.length;
+  return { ...command, words, loadsEnvFile };
 }
 
 class Expansion {
@@ -85,23 +99,13 @@ class Expansion {
     if (tool === 'concurrently' || (/^(?:ba)?sh$/.test(tool) && args[0] === '-c'))
       return operands.flatMap((each) => expandText(each.replace(/^(npm|pnpm|yarn):/, '$1 ')));
     const exec = args.findIndex((word) => /^(?:--exec|-x|--onSuccess)$/.test(word));
-    if (exec >= 0 && /^(?:nodemon|tsc-watch|tsup)$/.test(tool)) {
-      const files = args.slice(0, exec).filter((word) => /^[^*-][^*]*\.[cm]?[jt]s$/.test(word));
+    if (exec >= 0 && WATCHER.test(tool)) {
+      // `nodemon a.ts --exec tsx b` becomes `tsx b a.ts`. Only nodemon passes its files on.
+      const files = args.slice(0, exec).filter((word) => MODULE_WITHOUT_GLOB.test(word));
       const words = [...args.slice(exec + 2), ...(tool === 'nodemon' ? files : [])];
       return this.ofText(args[exec + 1] ?? '', { ...command, words });
     }
-    const words = command.words.filter(
-      (word, index) =>
-        !word.startsWith('--env-file')
-        && !/^--env-file[\w-]*$/.test(command.words[index - 1] ?? ''),
-    );
-    return [
-      {
-        ...command,
-        words,
-        loadsEnvFile: command.loadsEnvFile || words.length < command.words.length,
-      },
-    ];
+    return [withoutEnvFile(command)];
   }
 }
 

@@ -50,15 +50,19 @@ function parsePair(value: string): readonly [string, string] | undefined {
 /** The structure of a history's values. A field is `undefined` while it is unknown. */
 interface ValueLayout {
   readonly isCounter?: boolean | undefined;
-  /** Whether each value is a tuple with a key. */
+  /** Whether each value is a tuple with a key. False if the key is in a separate field, `:key`. */
   readonly hasKeys?: boolean | undefined;
   /** Whether each value, without its key, is a pair with a version. */
   readonly hasVersions?: boolean | undefined;
 }
 
 /**
- * Infers what it can from one operation. A written pair is ambiguous: it may be a plain value. But a read is invoked
- * with `nil`, and a cas with `[old new]`. A version wraps that as `[nil …]`, and a key wraps the result as `[key …]`.
+ * Infers what it can from one operation. A written pair is ambiguous: it may be a plain value. But the invocation
+ * of a read or a cas shows the layout:
+ *
+ *           plain       versions          keys              both
+ *     read  nil         [nil nil]         [key nil]         [key [nil nil]]
+ *     cas   [old new]   [nil [old new]]   [key [old new]]   [key [nil [old new]]]
  */
 function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
   const isCounter = FUNCTIONS[f] === 'read' ? undefined : f === ':add';
@@ -156,6 +160,7 @@ export class JepsenReader extends FileReader<OperationFile> {
       );
     }
     this.#isCounter = isCounter;
+    // If still undecided, all writes were invoked with pairs, which are taken to be `[key value]`.
     this.#hasKeys = hasKeys ?? true;
     this.#hasVersions = !isCounter && (hasVersions ?? false);
     const service = match({ isCounter, isKeyed: this.#hasKeys || Boolean(first.key) })
@@ -166,7 +171,7 @@ export class JepsenReader extends FileReader<OperationFile> {
       .exhaustive();
     this.header = { service, clock: undefined };
     this.unit = first.time === undefined ? 'events' : 'nanoseconds';
-    // By default, the values of a key-value store start as empty strings.
+    // Without `initial`, the values of a key-value store (with `:key`) start as "", and other models use their default.
     const value = initial === undefined ? first.key && '""' : parseInitialValue(initial, isCounter);
     this.model = match({ isCounter, hasVersions: this.#hasVersions })
       .with({ isCounter: true }, () => new CounterCalls(initial && value))
@@ -197,8 +202,9 @@ export class JepsenReader extends FileReader<OperationFile> {
     }
     const [open] = this.#open;
     if (open === undefined) return undefined;
-    this.#open.delete(open[0]);
-    return this.#callOf(open[1]);
+    const [process, unfinished] = open;
+    this.#open.delete(process);
+    return this.#callOf(unfinished);
   }
 
   #read(): JepsenOperation | undefined {
@@ -313,13 +319,16 @@ export class JepsenReader extends FileReader<OperationFile> {
 const abbreviate = (value: string): string =>
   value.length > 60 ? `${value.slice(0, 60)}…` : value;
 
+/** Recognises an EDN value by its start. Rejects a bare word, such as a string whose quotes the shell removed. */
+const EDN_LITERAL = /^(?:[-+\d:"#[{]|(?:nil|true|false)$)/;
+
 /** Parses the argument of `--initial`. */
 function parseInitialValue(text: string, isCounter: boolean): string {
   const form = text.trim();
   const value = isSingleForm(form) ? canonical(form) : '';
   const isValue = isCounter
-    ? Number.isSafeInteger(Number(value || NIL))
-    : /^(?:[-+\d:"#[{]|(?:nil|true|false)$)/.test(value);
+    ? value !== '' && Number.isSafeInteger(Number(value))
+    : EDN_LITERAL.test(value);
   if (isValue) return value;
   const expected = isCounter ? 'an integer' : `an EDN value, such as 0, nil or '"text"'`;
   throw new UsageError(`--initial must be ${expected}, not ${text}`);
@@ -379,6 +388,7 @@ export class OperationOrder {
       const isInOrder = (indexed[0]?.index ?? 0) > this.#lastIndex && isSortedBy(indexed, 'index');
       return isInOrder ? operations : this.#sortByIndex(operations);
     }
+    // Keep the order of the lines if the times agree with it, or are unusable.
     if (isSortedBy(operations, 'time') || !haveConsistentTimes(operations)) return operations;
     this.#isByTime = true;
     return operations.sort((a, b) => (a.time as number) - (b.time as number));

@@ -103,8 +103,8 @@ export class FollowedTrace implements CheckedSource {
   }
 
   /**
-   * True if every step recorded before `time` must have been read by now. A file may be a delayed copy, and a pipe's
-   * backlog is unknown.
+   * True if every step recorded before `time` must have been read by now. A file may be a delayed copy, so it must have
+   * grown more than the maximum delay after `time`. Never true once the server has stopped recording early.
    */
   isCompleteUpTo(time: number): boolean {
     return !this.isBehind && this.early === undefined && this.#grewAt > time + MAX_COPY_DELAY_MS;
@@ -130,6 +130,7 @@ export class FollowedTrace implements CheckedSource {
     try {
       return reader.next();
     } catch (error) {
+      // A file that was cut, and then grew back with unreadable content, counts as replaced too.
       const isReplaced = this.#change === 'cut' || this.#lines?.detectChange() === 'replaced';
       if (!isReplaced && !(error instanceof UsageError)) throw error;
       this.#abandon(isReplaced ? CHANGE_MESSAGES.replaced : (error as Error).message);
@@ -181,7 +182,10 @@ const CLOSED = 'its pipe is closed';
 /** A change to a file while it is being read. `CHANGE_MESSAGES` explains each. */
 export type FileChange = 'deleted' | 'continued' | 'replaced' | 'cut';
 
-/** The start of the file that a server creates after its trace was moved away. */
+/**
+ * The start of the file that a server creates after its trace was moved away. Its header has either the version that
+ * is reserved for such files, or the field `restart`.
+ */
 const CONTINUED_PREFIX = new RegExp(
   `^\\{"format":"${TRACE_FORMAT}","version":(?:${CONTINUED_TRACE_VERSION},|\\d+,"restart":)`,
 );
@@ -201,7 +205,7 @@ export class TailReader extends LineReader {
   #file: Pick<Stats, 'dev' | 'ino'> | undefined;
 
   constructor(path: string) {
-    super(path, MAX_LINE, 'trace', true);
+    super(path, MAX_LINE, 'trace', /* grows */ true);
     this.#file = statSync(path, { throwIfNoEntry: false });
   }
 
@@ -217,6 +221,7 @@ export class TailReader extends LineReader {
   override next(): Buffer | undefined {
     for (let line = super.next(); line !== undefined; line = super.next()) {
       this.#firstLine ??= Buffer.from(line);
+      // The repeated header may be appended to a torn line, so only the line's end is compared.
       const isReplayStart =
         this.isPipe && this.#linesReturned > 0 && endsWith(line, this.#firstLine);
       if (!isReplayStart && this.#linesToSkip === 0) {

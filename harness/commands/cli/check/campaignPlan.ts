@@ -80,6 +80,7 @@ function requestFor(
   };
   const errors = service.objections(campaignOptions);
   if (errors.length > 0) throw new UsageError(errors.join('; '));
+  // The bug that `--wrong` plants, if any.
   const mistake = service.mistakeIn?.(campaignOptions);
   if (mistake !== undefined && options.corpus !== undefined)
     throw new UsageError(
@@ -100,6 +101,7 @@ function requestFor(
     usualRuns: service.runs,
     specifiesOnlyPackets: service.specifiesOnlyPackets || undefined,
     batch: service.programs?.batch,
+    // Only programs with probes, which mark rare states in their code, have the method `steer`.
     hasProbes: service.programs?.steer && true,
     keepGoing: options.keepGoing ?? options.corpus !== undefined,
     guided: options.guided || options.corpus !== undefined,
@@ -159,6 +161,7 @@ async function companionsOf(
   const systems = await Promise.all(system.companions.map((name) => loadSystem(name)));
   return systems.map((companion) => {
     const service = campaignAt(companion);
+    // With only `--time`, `runs` is undefined, and the companion gets the same time limit.
     const length = runs && { runs: Math.ceil((service.runs * runs) / usualRuns) };
     return { service, request: requestFor(service, undefined, { ...options, seed, ...length }) };
   });

@@ -105,19 +105,20 @@ export async function runInTurns(
     signal: own.signal,
     onFailure,
     onInterim(failure) {
+      // This campaign has found a violation. It is spared, so that it can finish shrinking.
       if (!keepGoing && !own.signal.aborted) stopAllBut(own);
       onInterim?.(failure);
     },
     runnerFor: (stop) =>
       cores.schedule(runnerFor?.(stop) ?? new BatchThreads(jobs, stop), usualRuns, stop),
   });
-  let tally = emptyTally();
+  let mainTally = emptyTally();
   const runCompanion = async ({ companion, stop }: (typeof turns)[number]): Promise<Part> => ({
     request: companion,
     result: await runCampaign(companion, {
       ...hooksFor(companion, stop),
       onProgress(_, shrinking) {
-        if (shrinking !== undefined) onProgress?.(tally, shrinking);
+        if (shrinking !== undefined) onProgress?.(mainTally, shrinking);
       },
     }),
   });
@@ -127,8 +128,9 @@ export async function runInTurns(
       runCampaign(request, {
         ...hooksFor(request, stopMain),
         onProgress(...args) {
-          [tally] = args;
-          if (signal?.aborted || !stopMain.signal.aborted) onProgress?.(...args);
+          [mainTally] = args;
+          const isStoppedByCompanion = !signal?.aborted && stopMain.signal.aborted;
+          if (!isStoppedByCompanion) onProgress?.(...args);
         },
       }),
     ]);
@@ -159,8 +161,8 @@ export function decisivePart(
   const isGreen = (part: Part): boolean => verdictOf(part.request, part.result) === 'green';
   const isRequired = (part: Part): boolean =>
     request.requireCoverage === true || part.result.stoppedBy === 'signal';
-  const notGreen = isGreen(own) && companions.find((part) => isRequired(part) && !isGreen(part));
-  const decisive = notGreen || own;
+  const overrules = (part: Part): boolean => isRequired(part) && !isGreen(part);
+  const decisive = isGreen(own) ? (companions.find(overrules) ?? own) : own;
   return { ...decisive, notes: parts.filter((part) => part !== decisive).map(summaryOf) };
 }
 

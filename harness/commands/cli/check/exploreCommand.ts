@@ -1,4 +1,9 @@
-/** # The command `ironfleet explore` */
+/**
+ * # The command `ironfleet explore`
+ *
+ * Model-checks each *instance*, a small configuration of the system, in parallel if possible. A *mutant* has a bug that
+ * `--wrong` planted. Its instances are explored in turn, and only until one has a violation, which *kills* it.
+ */
 
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
@@ -54,13 +59,13 @@ export async function exploreCommand(
   };
   const time = new TimeBudget(options.maxSeconds);
   let startedCount = 0;
-  /** Returns `undefined` if the time ran out, or a signal arrived, before the search started. */
+  /** Returns `undefined` if the time has run out or a signal has arrived. The first search starts regardless. */
   const exploreOne = (
     instance: ExploredInstance,
     maxStates = options.maxStates,
-    pending = 1,
+    searchesLeft = 1,
   ): InstanceFindings | undefined => {
-    const maxSeconds = time.share(pending);
+    const maxSeconds = time.share(searchesLeft);
     if (startedCount++ > 0 && (signal.aborted || maxSeconds === 0)) return undefined;
     const search = (bounds: ExploreOptions) =>
       exploreInstance(instance, { ...bounds, ...checksOf(options) });
@@ -112,6 +117,7 @@ interface Unexplored {
   readonly leftOut: number;
 }
 
+/** True if all instances were explored, and only the system's own state constraint limited the searches. */
 const isExhaustive = (
   results: readonly InstanceFindings[],
   { notBegun, leftOut }: Unexplored,
@@ -170,6 +176,7 @@ function printInstance(
   options: ExploreCommandOptions,
 ): void {
   if (!isBrief(options)) {
+    // `about` is the instance's description, which the short report omits.
     const isKnown = earlier.some(({ about }) => about.join() === result.about.join());
     process.stdout.write(`${isKnown ? result.shortReport : result.report}\n\n`);
   } else if (earlier.length < MAX_BRIEF_INSTANCES) {
