@@ -245,7 +245,10 @@ export abstract class ProgramChecker {
     if (diagnosis.period) this.addContact(violation, diagnosis.period);
   }
 
-  /** Checks that the clients' history is linearizable. */
+  /**
+   * Checks that the clients' history is linearizable. Each partition, such as a key, has a table of calls, and
+   * `place.about` names the violating one. A reply that is `impossible` in any order has no row.
+   */
   protected checkHistory(callHistory: EncodedHistory): HistoryCheckStats {
     const timeOf = (step = 0): number => this.steps[step]?.time ?? 0;
     const history = historyOf(callHistory, timeOf);
@@ -288,24 +291,24 @@ export abstract class ProgramChecker {
       );
     };
     const { refused: violatingRow = -1, unexplained = [], writers = [] } = violation.calls ?? {};
-    const last =
+    const culprit =
       callInRow(violatingRow) ?? callInvokedAt(impossible?.call.client, impossible?.call.invoked);
-    const { length = 0 } = table?.op ?? {};
+    const { length = 0 } = table?.op ?? {}; // The number of rows.
     const rows =
       length <= FEW_CALLS ? Array.from({ length }, (_, row) => row) : [...unexplained, ...writers];
-    const step = last?.endStep ?? this.steps.length - 1;
-    const explained = findExplanations(callHistory, step, timeOf, options);
-    const shown = [last, ...rows.map(callInRow), ...explained.map(({ original }) => original)];
+    const step = culprit?.endStep ?? this.steps.length - 1;
+    const anomalies = findExplanations(callHistory, step, timeOf, options);
+    const shown = [culprit, ...rows.map(callInRow), ...anomalies.map(({ original }) => original)];
     this.causes = shown.flatMap((original) => [original?.startStep ?? -1, original?.endStep ?? -1]);
     violation.place = { ...violation.place, step };
     violation.story = [
       ...violation.story,
-      ...explained.map(({ original: { client, text, request, startStep }, anomaly }, index) => {
+      ...anomalies.map(({ original: { client, text, request, startStep }, anomaly }, index) => {
         const call = `${client}'s ${text ?? show(request, 60)} (step ${startStep})`;
         return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;
       }),
     ];
-    this.addDiagnosis(violation, callHistory, last, shown);
+    this.addDiagnosis(violation, callHistory, culprit, shown);
     throw violation;
   }
 }

@@ -33,10 +33,10 @@ import {
   RecordBuilder,
 } from './recordBuilder.ts';
 
-/** An ongoing fault, and the virtual time at which it ends. */
+/** An ongoing fault, and the virtual time at which it ends. A draft's `before` and `until` are step indexes. */
 interface ActiveFault {
   readonly fault: DraftFault;
-  readonly until: number;
+  readonly endTime: number;
 }
 
 /** A system's hosts and the specification that they refine. */
@@ -159,6 +159,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     this.#packets.set(simPacket, packet);
   }
 
+  /** Drafts a host's step, which has not been checked yet. */
   told(report: StepReport<Payload>): void {
     const { host, action, packet, now, choice, io, recorded, recovery } = report;
     const note = report.note ?? recovery?.note ?? (recorded?.saves ? SNAPSHOT_STARTED : undefined);
@@ -191,13 +192,14 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     if (action !== RESTART) return;
     // A restart loses the delivered packets that were not on disk.
     this.#queued = this.#queued.filter(({ to }) => to !== name);
-    const before = this.#builder.count - 1;
+    const restartIndex = this.#builder.count - 1;
     const hosts = [host];
     if (recovery?.stoppedBy === 'flush' || recovery?.stoppedBy === 'full')
-      this.#addFault('disk failed', hosts, before);
-    this.#addFault('host crashed', hosts, before);
+      this.#addFault('disk failed', hosts, restartIndex);
+    this.#addFault('host crashed', hosts, restartIndex);
   }
 
+  /** Completes the latest step, which the checks have allowed, with the resulting states. */
   passed(chose?: readonly unknown[]): void {
     const { spec } = this.#world;
     if (spec !== this.#spec.state) {
@@ -222,10 +224,12 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     }
   }
 
+  /** Advances virtual time. */
   passes(time: number): void {
     this.#time = this.#timeOffset + time;
   }
 
+  /** Records a fault that the simulator has injected. */
   trouble(event: FaultEvent<P>): void {
     switch (event.type) {
       case 'packet lost':
@@ -264,9 +268,9 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     this.#activeFaults = [];
     const { inFlight } = this.#world;
     for (const packet of steps.flatMap(({ sent }) => sent)) {
-      const arrives = packet.receivedBy.length > 0 || !this.#world.names.includes(packet.to);
+      const awaitsHost = packet.receivedBy.length === 0 && this.#world.names.includes(packet.to);
       const isKept = inFlight?.isReliable && inFlight.covers({ src: packet.from, dst: packet.to });
-      if (!arrives && !isKept) packet.fate ??= 'lost';
+      if (awaitsHost && !isKept) packet.fate ??= 'lost';
     }
     this.#timeOffset = this.#time ?? 0;
     this.#builder.healed = count;
@@ -281,7 +285,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     this.#builder.healed = undefined;
   }
 
-  /** Returns the record once the behaviour has ended, normally or with a violation. */
+  /** Returns the record once the behaviour has ended, normally or with a violation. Active faults get no end. */
   finish(violation: BoundaryViolation | undefined): BehaviourRecord {
     const { system, level } = this.#world;
     for (const { fault } of this.#activeFaults) delete fault.until;
@@ -358,8 +362,8 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     if (time !== undefined) {
       step.time = time;
       const { count } = this.#builder;
-      this.#activeFaults = this.#activeFaults.filter(({ fault, until }) => {
-        if (until > time) return true;
+      this.#activeFaults = this.#activeFaults.filter(({ fault, endTime }) => {
+        if (endTime > time) return true;
         fault.until = count;
         return false;
       });
@@ -367,21 +371,21 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     return this.#builder.add(step);
   }
 
-  /** Records an instantaneous fault. */
+  /** Records a fault that began before the step at `stepIndex`. It ends now, unless it is extended. */
   #addFault(
     kind: DraftFault['kind'],
     hosts: readonly number[],
-    before = this.#builder.count,
+    stepIndex = this.#builder.count,
   ): DraftFault {
     const participants = hosts.map((host) => this.#nameOf(host));
-    const fault = { kind, participants, before, until: this.#builder.count };
+    const fault = { kind, participants, before: stepIndex, until: this.#builder.count };
     this.#builder.faults.push(fault);
     return fault;
   }
 
   /** Makes a fault last until the given virtual time. */
-  #extendFault(fault: DraftFault, until: number): void {
-    this.#activeFaults.push({ fault, until: this.#timeOffset + until });
+  #extendFault(fault: DraftFault, endTime: number): void {
+    this.#activeFaults.push({ fault, endTime: this.#timeOffset + endTime });
   }
 
   /** The cast is safe: only implementations do IO, and their payloads are bytes. */

@@ -17,6 +17,9 @@ const MAX_VALUE_CHARS = 50;
 const MAX_CHANGES_CHARS = 120;
 const MAX_STATE_CHARS = 300;
 
+/** The boundaries that check an implementation: its wire format, steps, atomicity, recovery and application. */
+const IMPLEMENTATION_BOUNDARY = /^B[01256]$/;
+
 /** Returns a user-defined host's fields without its timers, or `undefined` for other hosts. */
 function fieldsOf(host: unknown): unknown {
   const { state, timers } = Object(host);
@@ -64,9 +67,11 @@ export function changedFields(record: BehaviourRecord, step: RecordedStep): stri
   const before = fieldsOf(step.before);
   const after = fieldsOf(step.after);
   if (before === undefined || after === undefined) return undefined;
-  if (record.initial.text !== '' && step.sent.length > 0) return undefined;
+  const showsSpecState = record.initial.text !== '';
+  if (showsSpecState && step.sent.length > 0) return undefined;
   const { step: violatingStep = -1, boundary = '' } = record.refusal ?? {};
-  if (record.steps[violatingStep] === step && /^B[01256]$/.test(boundary)) return undefined;
+  if (record.steps[violatingStep] === step && IMPLEMENTATION_BOUNDARY.test(boundary))
+    return undefined;
   return truncatedChanges(before, after);
 }
 
@@ -99,7 +104,8 @@ export function initialStates(record: BehaviourRecord): readonly string[] {
   const rename = displayNamesIn(record);
   const chosen: Readonly<Record<string, readonly unknown[]>> = Object(config).initial ?? {};
   const hostsByText = new Map<string, readonly string[]>();
-  for (const { name, initial } of omitted === 0 ? participants : []) {
+  const hasFirstSteps = omitted === 0;
+  for (const { name, initial } of hasFirstSteps ? participants : []) {
     const fields = fieldsOf(initial);
     if (fields === undefined) continue;
     const chose = chosenValues({ chose: chosen[name] });

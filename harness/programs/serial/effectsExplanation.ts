@@ -56,9 +56,8 @@ function formatChangedRow(
     return `${found.path.slice(name.length + 1)} is ${actual} instead of ${serial}`;
   });
   const others = Object.keys(row).filter((column) => !columns.includes(column));
-  const key = others.includes('id')
-    ? 'id'
-    : others.find((column) => [...mask.child(column).entries()].length === 0);
+  const isUnmasked = (column: string): boolean => [...mask.child(column).entries()].length === 0;
+  const key = others.includes('id') ? 'id' : others.find(isUnmasked);
   const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
   return `In ${name}${where}, ${changes.join(', and ')}.`;
 }
@@ -86,7 +85,7 @@ function formatTables(tables: readonly TableDifference[]): readonly string[] {
   ];
 }
 
-/** The most specific differences, one for each field. They may only follow from a difference in other tables. */
+/** One difference per field, of the first (narrowest) kind. None if tables differ, which may be their cause. */
 function mainValues({ tables, values }: EffectDifferences): readonly ValueDifference[] {
   const specific = values.filter(({ kind }) => tables.length === 0 && kind === values[0]?.kind);
   return [...new Map(specific.map((each) => [each.mask.path, each])).values()].slice(0, MAX_TABLES);
@@ -101,7 +100,7 @@ function formatValue({ kind, mask: { path }, actual, expected }: ValueDifference
       return `${path} is ${value} instead of ${show(expected?.text, MAX_ROW_LENGTH)}.`;
     case 'lifetime':
       return `${path} expires in ${seconds(actual?.amount)} instead of ${seconds(expected?.amount)}.`;
-    case 'age':
+    case 'age': // An `amount` of 1 means that `setup` left the value.
       return actual?.amount === 1
         ? `${path} is ${value} as before the requests, instead of a new value.`
         : `${path} has the new value ${value} instead of one from before the requests.`;
@@ -121,6 +120,7 @@ export const differingTables = (differences: EffectDifferences): readonly Differ
   ...differences.tables.map((table) => ({ table: table.name, columns: differingColumns(table) })),
   ...mainValues(differences).map(({ part, mask }) => ({
     table: part.mask.path,
+    // The column follows the table in the path: `items` in `db.orders.items.id`.
     columns: mask.path.slice(part.mask.path.length).split('.').slice(1, 2),
   })),
 ];
@@ -134,7 +134,9 @@ export function formatAdvice(differences: EffectDifferences): readonly string[] 
     return ['Claim the work in one atomic step before the call, or send an idempotency key.'];
   const stored = differences.tables.filter(({ kind }) => kind !== 'calls');
   const kinds = mainValues(differences).map(({ kind }) => kind);
-  if (stored.some(({ missing }) => missing.length > 0) || kinds.some((kind) => kind !== 'equality'))
+  const hasLostRow = stored.some(({ missing }) => missing.length > 0);
+  // Extra rows and repeated ids (`equality`) suggest duplicates. Anything else suggests a wrong update.
+  if (hasLostRow || kinds.some((kind) => kind !== 'equality'))
     return [
       'An update may be lost or repeated. Lock what you read, or change it in one statement.',
     ];

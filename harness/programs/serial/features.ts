@@ -7,6 +7,7 @@
  * (Weisfeiler and Leman, 1968) approximates that: in each round, a node's colour becomes a digest of its own and its
  * neighbours' colours. Isomorphic graphs always get equal colours, so this causes no false alarm.
  * `renaming.ts` compares the features. A `Mask` stands for one field, and a *cell* is one generated value in it.
+ * An id's *domain* is its generator: one database sequence, or randomness. Equal texts of one domain are the same id.
  */
 import type { EffectTable } from './effects.ts';
 import { MIN_RANDOM_LENGTH } from './generatedValues.ts';
@@ -139,6 +140,7 @@ export class Features {
     mask: Mask,
     item: FeatureItem,
   ): void {
+    // A field may be generated in only some rows, so each shape of row has its own `value` feature.
     const key = `${kind} ${this.#interner.numberOf(mask)} ${kind === 'value' ? shape : ''}`;
     const feature = this.byKey.get(key) ?? { kind, part, mask, items: [] };
     this.byKey.set(key, feature);
@@ -163,7 +165,7 @@ export class Features {
 
   /**
    * A time is compared by its distance, and any other value by its text without UUIDs and by its ids. Both are compared
-   * by their *age*, which is whether `setup` left them, unless they can recur by chance.
+   * by their *age*, which is whether `setup` left them, unless they can recur by chance (`repeatable`).
    */
   #addCell(row: RowNode, cell: GeneratedCell): void {
     const { mask, source, text } = cell;
@@ -178,7 +180,8 @@ export class Features {
     const rest = text.replace(UUIDS, '*');
     if (source) this.#add('value', row, mask, { label: rest, text, amount: 0 });
     for (const uuid of text.match(UUIDS) ?? []) this.#addReference(row, cell, RANDOM_DOMAIN, uuid);
-    if (rest === text && source?.domain !== undefined)
+    const hasNoUuid = rest === text;
+    if (hasNoUuid && source?.domain !== undefined)
       this.#addReference(row, cell, source.domain, text);
   }
 
@@ -197,7 +200,8 @@ export class Features {
     const id = this.#ids.get(key) ?? { text, references: [], directColour: -1, colour: -1 };
     this.#ids.set(key, id);
     if (this.#isFromSetup({ ...cell, text })) {
-      // An old number of a sequence is the same in all runs. An old random id is known by the responses that have it.
+      // An id from `setup` starts with a colour that identifies it across runs: for a sequence its number, and for a
+      // random id the list of the responses to `setup` that contain it.
       const paths = [...(this.#setup.get(text) ?? [])];
       const responses = paths.filter((path) => path.startsWith(RESPONSE_PREFIX));
       id.colour = this.#interner.numberOf(domain === RANDOM_DOMAIN ? `${responses}` : key);

@@ -4,7 +4,9 @@
  * Two runs of one serial order, the *twins*, differ only in random numbers, clocks and sequences. What differs between
  * them is an id, a time or a token. A mask separates these from the rest, which must be equal; `renaming.ts` compares
  * them. A mask has one node for each path of a JSON value. All items of a list have one path.
- * After the twins `{id: "k3F", n: 1}` and `{id: "Zt7", n: 1}`, both values have the key `{"id":*,"n":1}`.
+ * After the twins `{id: "k3F", n: 1}` and `{id: "Zt7", n: 1}`, both values have the `keyOf` `{"id":*,"n":1}`.
+ * A twin's *lesson* specifies which of its differences are generated: `all`, or only the `ids` from database sequences.
+ * `clock` masks nothing more; it shows which values are computed from the time.
  */
 import type { Difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
@@ -88,10 +90,12 @@ export interface Leaf {
 
 export class Mask {
   readonly path: string;
+  /** How the scalars at this path are generated. It has a `domain` unless they may be equal by coincidence. */
   readonly source = new ValueSource();
   readonly #options: MaskOptions;
   readonly #depth: number;
   readonly #children = new Map<string, Mask>();
+  /** The property names of the objects at this path, which may be ids too. */
   readonly #keys = new Vocabulary();
   readonly #words: Vocabulary | undefined;
   #items: Mask | undefined;
@@ -146,6 +150,7 @@ export class Mask {
     return this.#items;
   }
 
+  /** Splits values by type. JSON in a string is parsed, and anything at `MAX_DEPTH` counts as a scalar. */
   #partsOf(values: readonly unknown[]) {
     const all = values.map(parsed);
     const isNested = (value: unknown): boolean =>
@@ -245,6 +250,7 @@ export class Mask {
     return { mask: this, source: this.source, text: textOf(scalar) };
   }
 
+  /** Yields the scalars and list lengths that are not left out. `labelOf` labels the generated scalars. */
   *leavesOf(
     original: unknown,
     labelOf: (cell: GeneratedCell) => string | undefined,

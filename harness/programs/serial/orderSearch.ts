@@ -11,6 +11,8 @@
  * A campaign calls `take` for scenarios, and `record` with each result, which queues more. A *choice* is a point at
  * which `../world/gate.ts` picks the request that continues. An order lists its *switches*: the choices that depart
  * from the default. After its run alone, a request is also tried in a burst, and with crashes if those are enabled.
+ * A *job* is one run, and a *task* counts the jobs of one kind with the same requests. The kind `further` has the
+ * orders beyond the exhaustive search. Priorities run in the order `first`, `early`, `conflict`, `other`, `reduced`.
  */
 import { plural } from '../../../impl/commandLine/counts.ts';
 import type { SystematicSearch, TestCase } from '../../search/campaign/services.ts';
@@ -50,7 +52,7 @@ export class OrderSearch implements SystematicSearch {
   /** The jobs that were taken and have no feedback yet, oldest first. */
   readonly #running: Job[] = [];
   readonly #tasks: Task[] = [];
-  /** By index in `concurrent`. */
+  /** By index in `concurrent`: the durations of the timers that fired when the request ran alone. */
   readonly #sleeps = new Map<number, number[]>();
   /** The programs with work that no request has caused. */
   readonly #unordered = new Set<string>();
@@ -97,6 +99,7 @@ export class OrderSearch implements SystematicSearch {
     this.#queue.push({ task, priority, order, preemptions: 0, ...rest });
   }
 
+  /** True while a job runs that is more urgent than all queued ones, since its result may add jobs before them. */
   get needsFeedback(): boolean {
     return this.#running.some(({ priority }) => priority < this.#queue.nextPriority);
   }
@@ -135,15 +138,16 @@ export class OrderSearch implements SystematicSearch {
       const faults = [{ kind: 'crash', at: 0, for: DOWN_MS, by: 0, ...crash } as const];
       return { ...scenarioOf(requests, programs, [...sent, ...repeated]), order, faults };
     }
-    // The sleeps are known by now, since no pair is taken before every single request has run.
-    const isKnown = kind !== 'alone' && !order.alternates;
+    // Only pairs that take turns may be taken before each request has run alone and reported its sleeps.
+    const usesSleeps = kind !== 'alone' && !order.alternates;
     const sleeps = calls.map(({ index }) => this.#sleeps.get(index) ?? []);
     return {
       ...scenarioOf(requests, programs, sent),
-      order: isKnown ? { ...order, sleeps } : order,
+      order: usesSleeps ? { ...order, sleeps } : order,
     };
   }
 
+  /** `reported` is undefined after a violation, and has only `hasSuccess` after an incomplete run. */
   record(reported: unknown): void {
     const job = this.#running.shift();
     const feedback = ORDER_FEEDBACK.safeParse(reported).data;
@@ -191,10 +195,10 @@ export class OrderSearch implements SystematicSearch {
         if (task.kind !== 'alone' && (other === request || isMirrored(task.calls, other, started)))
           continue;
         const isLikely = cost === 0 || conflicts.includes(other);
-        const isRequired = task.kind !== 'further' && cost <= 1;
+        const isExhaustive = task.kind !== 'further' && cost <= 1;
         const order = { switches: [...switches, { at, to }] };
         const priority = isLikely ? PRIORITY.conflict : PRIORITY.other;
-        if (isRequired) this.#add(task, priority, order, { preemptions: cost });
+        if (isExhaustive) this.#add(task, priority, order, { preemptions: cost });
         else if (isLikely && task.kind !== 'alone' && this.#queue.size < MAX_QUEUED)
           this.#add(this.#furtherTaskOf(task), PRIORITY.reduced, order, { preemptions: cost });
       }
@@ -210,17 +214,17 @@ export class OrderSearch implements SystematicSearch {
   }
 
   summary(behaviours: number): readonly string[] {
-    const of = (...kinds: readonly Task['kind'][]) => {
+    const tallyOf = (...kinds: readonly Task['kind'][]) => {
       const tasks = this.#tasks.filter(({ kind }) => kinds.includes(kind));
       const passed = tasks.reduce((sum, task) => sum + task.passed, 0);
       return { passed, left: tasks.reduce((sum, task) => sum + task.added, 0) - passed, tasks };
     };
     if (this.isFutile)
       return ['Stopped, since every request fails when it is sent alone or twice.'];
-    const orders = of('alone', 'pair');
-    const crashes = of('crash');
-    const bursts = of('burst');
-    const further = of('further').passed;
+    const orders = tallyOf('alone', 'pair');
+    const crashes = tallyOf('crash');
+    const bursts = tallyOf('burst');
+    const further = tallyOf('further').passed;
     const random = behaviours - orders.passed - crashes.passed - bursts.passed - further;
     const isTruncated = orders.tasks.some((task) => task.isTruncated);
     const subject = 'with at most one preemption, of each request alone and of each pair';
@@ -231,7 +235,7 @@ export class OrderSearch implements SystematicSearch {
       plural(random, 'random timing'),
     ];
     // A request's burst and crash points are known once it has run alone.
-    const notAlone = of('alone').tasks.filter(({ passed }) => passed === 0).length;
+    const notAlone = tallyOf('alone').tasks.filter(({ passed }) => passed === 0).length;
     const left = {
       order: orders.left,
       burst: bursts.left + notAlone,

@@ -45,6 +45,10 @@ export class OutcomeMasks {
     return [...this.#twins.keys()];
   }
 
+  /**
+   * Masks `all` differences from the twin, or only `ids` from sequences. `clock` only finds values computed from the
+   * time. Twins for `all` and `ids` are kept if their statuses agree: they show `Renaming` what varies without a race.
+   */
   learn(one: Outcome, twin: Outcome, wanted: Lesson): void {
     if (this.#twins.has(twin)) return;
     if (wanted === 'clock' || !haveSameStatuses(one, twin)) {
@@ -60,6 +64,7 @@ export class OutcomeMasks {
     }
   }
 
+  /** Also notes the tables whose number of rows varies. Unless the lesson is `all`, that needs equal statuses. */
   learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     this.#renaming = undefined;
     if (lesson === 'all' || haveSameStatuses(one, twin)) this.tables.learnCounts(one, twin);
@@ -91,6 +96,7 @@ export class OutcomeMasks {
 
   /** Splits the concurrent bodies into values. Corresponding ids of two runs get the same label. */
   bodiesOf(outcome: Outcome): readonly LabelledBody[] {
+    // Parts come in pairs, so the outcome is paired with itself.
     const parts = this.#generatedParts(outcome, outcome).map(([part]) => part);
     const features = this.#featuresOf(outcome, parts);
     return outcome.replies.flatMap((request) => {

@@ -175,6 +175,7 @@ export class RequestChecker extends SpecChecker {
   override countExercised(count: AddCount): void {
     super.countExercised(count);
     countRequests(this.#deployment.description, this, count);
+    // The verdict lists each expected item whose count stays 0.
     for (const warning of this.warnings) count('expected', warning, 0);
     for (const { name, reply } of this.exchanges('concurrent'))
       if (reply?.isTooLarge) this.addUncompared(`${routeOf(name)}.body`, TOO_LARGE_REASON);
@@ -193,12 +194,15 @@ export class RequestChecker extends SpecChecker {
       this.contentsStep = this.steps.length - 1;
       for (const { name, reason } of this.effects.omitted) this.addUncompared(name, reason);
     }
+    // The rest handles a client's request: its start (`call`), and then its `reply` or `failure`.
     if (!('call' in output)) return;
     const planned = this.#plan.filter(({ client }) => client === step.program)[output.call];
     if (planned === undefined || !isRequest(planned)) return;
     const { burst } = this.#scenario;
-    if (burst && planned.call) {
+    const isConcurrent = planned.call !== undefined;
+    if (burst && isConcurrent) {
       const status = output.type === 'reply' ? Number(Object(output.value).status) : 0;
+      // A server error after a long silence suggests a deadlock that a timeout has broken.
       if (status >= 500) this.#checkProgress(step.time, minStallMs(burst.aloneMs), status);
       this.#progressAt = step.time;
     }
