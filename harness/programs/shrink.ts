@@ -90,15 +90,18 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     return this.run.violation as BoundaryViolation;
   }
 
+  /** The time of the violating step. It is infinite if no single step is at fault, as for liveness. */
   get time(): number {
     const step = this.violation.boundary === 'liveness' ? undefined : this.violation.place.step;
     return this.run.checker.steps[step ?? -1]?.time ?? Number.POSITIVE_INFINITY;
   }
 
   shrink(): void {
+    // Ties each fault that aims at a probe to the probe where it struck, so that later changes do not move it.
     this.try({ faults: pinned(this.scenario.faults, this.run.checker.steps) } as Partial<Scenario>);
     // Faults after the violation are dropped without a run, unless the check needs the complete history (B7).
     if (this.violation.boundary !== 'B7') {
+      // `afterObservations` can trigger a fault before its time `at`.
       const mayPrecede = (fault: Fault) => fault.at <= this.time || fault.afterObservations;
       this.scenario = { ...this.scenario, faults: this.scenario.faults.filter(mayPrecede) };
     }
@@ -114,6 +117,7 @@ class GreedyShrinker<Scenario extends AnyScenario> implements ScenarioShrinker<S
     const { calls } = before;
     const clients = [...new Set(calls.map(({ client }) => client))];
     const withCalls = (subset: typeof calls) => ({ calls: subset }) as Partial<Scenario>;
+    // Whole clients are removed first, then single calls. A simpler scenario may then need fewer faults.
     const remainingClients = this.#shrinkList(clients, (subset) =>
       withCalls(calls.filter(({ client }) => subset.includes(client))),
     );

@@ -12,6 +12,8 @@ const SHORT = 60;
 const LONG = 140;
 /** How many characters of a literal are kept. */
 const MAX_LITERAL = 32;
+/** A literal is cut only if it has more than this many further characters. */
+const LITERAL_SLACK = 8;
 /** How many items of a list are kept. */
 const MAX_ITEMS = 3;
 /** Maximum length of the title that replaces a Lua script. */
@@ -35,7 +37,7 @@ const isName = (token = ''): boolean => /^[\p{L}_][\p{L}\p{N}_]*$/u.test(token);
 
 function truncateLiteral(literal: string): string {
   const characters = Array.from(literal);
-  if (characters.length <= MAX_LITERAL + 8) return literal;
+  if (characters.length <= MAX_LITERAL + LITERAL_SLACK) return literal;
   return `${characters.slice(0, MAX_LITERAL).join('')}…${/['"]$/.exec(literal)?.[0] ?? ''}`;
 }
 
@@ -80,6 +82,7 @@ function withoutQualifiers(all: readonly string[]): readonly string[] {
     tokens.filter((token, position) => isName(token) && tokens[position + 1] === '.'),
   );
   const [only] = qualifiers;
+  // Tables are counted by the keywords before them. The UPDATE of `FOR UPDATE` precedes none.
   const tables = tokens.filter((token) => /^(?:from|join|update|into|using)$/i.test(token));
   const isLocking = tokens.some(
     (token, position) => /^for$/i.test(token) && /^update$/i.test(tokens[position + 2] ?? ''),
@@ -167,6 +170,7 @@ function summarizeCommand(text: string): string {
     : [name, `${script.slice(0, 8)}…`];
   const keys = foldKeys(rest.slice(0, Number(count)));
   const args = rest.slice(Number(count));
+  // Drops binary and empty arguments, and one that only repeats the prefix of the folded keys.
   const legible = args
     .filter((word) => !/^(?:0x|""$)/.test(word) && `${word}*` !== keys[0])
     .slice(0, MAX_ITEMS + 1);
@@ -180,6 +184,10 @@ export const summarize = (
   parameters: readonly string[],
 ): string => (kind === 'redis' ? summarizeCommand(text) : summarizeSql(text, parameters, kind));
 
+/**
+ * Matches SET, SHOW and the like, unless about isolation, autocommit, timeouts or durability; a SELECT of 1, of facts
+ * about the server or from the catalogue; and the empty statement.
+ */
 const SQL_SETUP =
   /^(?:(?:set|show|use|reset|discard|deallocate)\b(?!.*\b(?:isolation|autocommit|\w*timeout|synchronous_commit)\b)|select (?:1(?: ?\+ ?1)?(?: as \w+)?|(?:\* from )?(?:version|current_schema|current_database|database)\(\)(?: as \w+)?|@@.*)$|select\b.*\b(?:pg_type|pg_class|pg_namespace|pg_range|information_schema)\b|$)/i;
 const REDIS_SETUP =

@@ -32,8 +32,10 @@ export class TableMasks {
     this.#leftOut = leftOut;
   }
 
+  /** `twin` repeats `one` with other random numbers, clocks or sequences. Each table's mask hides what differs. */
   learn(one: Outcome, twin: Outcome, lesson: Lesson): void {
     for (const { name, first, second } of differingTablePairs(one, twin)) {
+      // If the numbers of expiring keys differ, short-lived ones are skipped, or they would look generated.
       const hasExpired = first?.lifetimes?.length !== second?.lifetimes?.length;
       const minMs = hasExpired ? minLifetimeOf(one, twin) : 0;
       this.#maskOf(name).learn(lastingRowsOf(first, minMs), lastingRowsOf(second, minMs), lesson);
@@ -123,6 +125,7 @@ const isOmitted = ({ omitted }: Effects, table: string): boolean =>
 const rowsOf = (table: EffectTable | undefined): readonly unknown[] =>
   JSON.parse(table?.rows ?? '[]');
 
+/** The rows that never expire, or have at least `minMs` left. */
 const lastingRowsOf = (table: EffectTable | undefined, minMs: number): readonly unknown[] =>
   rowsOf(table).filter((_, index) => (table?.lifetimes?.[index] ?? minMs) >= minMs);
 

@@ -11,15 +11,19 @@ export const IGNORE_ADVICE = '(if that is harmless, add it to `requests.ignore`)
 /** The statuses of a lockout and of a rate limit. */
 const THROTTLED: readonly (number | undefined)[] = [423, 429];
 
+const repliesMatch = ({ mismatches }: SerialComparison): boolean => mismatches.length === 0;
+
 export function* compareTolerantly(
   comparer: SerialComparer,
   orders: readonly Order[],
 ): Coroutine<Verdict> {
-  let verdict = yield* comparer.compare(orders, (mixed) => acceptWithWarnings(comparer, [mixed]));
+  let verdict = yield* comparer.compare(orders, (each) => acceptWithWarnings(comparer, [each]));
   if (verdict === 'explained') return verdict;
   const [closest] = verdict;
+  // If only generated values or bodies are left to explain, more reruns (twins) may show that they vary by chance.
   const mayBeChance =
-    closest?.mismatches.length === 0
+    closest !== undefined
+    && repliesMatch(closest)
     && closest.tables.every((table) => warningForTable(comparer, table))
     && closest.values.length + closest.bodyFields.length + closest.renamedBodyFields.length > 0;
   if (mayBeChance) verdict = yield* comparer.compareWithFurtherTwins(closest.order, orders);
@@ -32,7 +36,7 @@ export function* acceptWithWarnings(
   comparer: SerialComparer,
   comparisons: readonly SerialComparison[],
 ): Coroutine<boolean> {
-  for (const comparison of comparisons.filter(({ mismatches }) => mismatches.length === 0)) {
+  for (const comparison of comparisons.filter(repliesMatch)) {
     const warnings = [
       ...comparison.tables.map((table) => warningForTable(comparer, table)),
       ...comparison.values.map((value) => warningForValue(comparer, value)),
@@ -40,6 +44,7 @@ export function* acceptWithWarnings(
     if (!warnings.every((warning) => warning !== undefined)) continue;
     const field = comparison.bodyFields[0] ?? comparison.renamedBodyFields[0];
     if (field !== undefined) {
+      // A body may mix two states. A value that no mixture explains is a violation, whatever the order.
       if (yield* searchForeignValue(comparer, comparison)) return false;
       warnings.push(
         `a concurrent body matches no single serial order in ${field} ${IGNORE_ADVICE}`,
@@ -84,7 +89,8 @@ function warningForValue(comparer: SerialComparer, { part }: ValueDifference): s
 }
 
 function warningForRejected(comparer: SerialComparer, table: string): string | undefined {
-  if (comparer.executed.length === comparer.concurrent.length) return undefined;
+  const isNoneRejected = comparer.executed.length === comparer.concurrent.length;
+  if (isNoneRejected) return undefined;
   return `a request that was rejected as \`retryable\` changed ${table}, or another lost an update there ${IGNORE_ADVICE}`;
 }
 

@@ -90,6 +90,7 @@ export class CandidateSearch {
       subject,
       annotations,
       lift(this.hosts) as Collection,
+      // The last argument bounds the size of collections. Those in the settings have at most one element.
       (type, label) => arbitrary(type, label, type === subject.settings ? 1 : bounds.entries),
     );
   }
@@ -156,6 +157,7 @@ export class CandidateSearch {
     // A restart may change the host's tunable settings. For other actions this is `before`.
     const retuned = withConstantsOf(this.protocol.initAfter(action, me), before);
     const { result, failures } = this.protocol.take(action, retuned, packet, (step) => {
+      // The step is unreachable or always fails, so it has no goals.
       if (step === NO_VALUE) return;
       const hostStep = new RecordValue({ action: action.name, before, packet, step });
       goals = stepGoals(proof, h, me, hostStep, interpret(proof.record, h, hostStep));
@@ -165,12 +167,14 @@ export class CandidateSearch {
     const premises = and(
       allHoldFor(proof.lemmas, h),
       allHoldFor(proof.hostInvariants, h, before),
+      // Packet invariants cover only what hosts send. Others may send anything that decodes.
       packet === undefined || implies(isFromHost, allHoldFor(proof.packetInvariants, h, packet)),
       isWellFormed,
       not(occurs(failures, ['unsupported', 'excluded'])),
     );
     const fails = (some: readonly Goal[]): Bool =>
       and(result.isEnabled, or(...some.map(({ holds }) => not(holds))));
+    // First the target's goal, then any exception or goal.
     const violations = [
       fails(goals.filter(({ name }) => name === target.condition)),
       or(occurs(failures, ['throws']), fails(goals)),

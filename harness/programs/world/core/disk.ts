@@ -50,7 +50,7 @@ export class MemoryDisk {
   readonly #rootPath: string;
   readonly #root = new Inode(1, FOLDER | 0o755);
   #inodeCount = 1;
-  /** An upper bound: files that have shrunk or were deleted count until it reaches `MAX_BYTES`. */
+  /** An upper bound: freed bytes are subtracted only when it would exceed `MAX_BYTES`, and `canHold` recounts. */
   #usedBytes = 0;
   readonly #undoLog: UndoLog | undefined;
   /** The size of the file in `RECORDS` that was written last. */
@@ -229,6 +229,7 @@ export class MemoryDisk {
     }
     for (const [folder, name, unlinked] of names.toReversed())
       this.notify({ inode: folder, name, unlinked });
+    // A power cut undoes nothing in `RECORDS`, and what is linked there inherits that exemption.
     if (!names[0]?.[0].isRecord) this.#undoLog?.recordEntryChange(names, inode);
     else if (inode) inode.isRecord = true;
   }
@@ -270,7 +271,7 @@ export class MemoryDisk {
     });
   }
 
-  /** Whether the files fit into memory after one of them has grown to this size, or was copied from the project. */
+  /** Counts the bytes of a file that grows to `size` or is copied from the project. Returns true if all files fit. */
   canHold(file: Inode, size: number): boolean {
     const growth = size - file.storedBytes;
     if (growth <= 0) return true;
@@ -292,6 +293,7 @@ export class MemoryDisk {
   /** Returns a text for the path of each written or deleted file, which changes when the file does. */
   fileVersions(): ReadonlyMap<string, string> {
     const versions = new Map<string, string>();
+    // A deleted entry has no inode. A project file that was neither written nor moved still mirrors its own path.
     const visit = (inode: Inode | undefined, path: string): void => {
       if (inode === undefined) {
         if (this.isVisible(path) && realStat(path)) versions.set(path, 'deleted');

@@ -53,6 +53,7 @@ const { streamBaseState: state, ...stateIndexes } = internalBinding<
 >('stream_wrap');
 
 interface Request {
+  /** Set only in a request that `#write` creates for Node. */
   readonly writeStatus?: null;
   oncomplete?(status: number, ...more: unknown[]): void;
 }
@@ -88,7 +89,7 @@ const UV_WRITABLE = 2;
 
 const { kBuffer: USER_BUFFER } = builtIn<{ kBuffer: symbol }>('internal/stream_base_commons');
 
-/** Set while socket data is passed to native code. In a real process no JavaScript would be on the stack then. */
+/** Set while socket data is passed to native code. See `runTicksAfterBody` in `http.ts`. */
 export const polling = { isEmittingData: false };
 
 /** Listening sockets by port, or by the inode of a Unix domain socket. */
@@ -279,7 +280,7 @@ export class Tcp extends JSStream {
     if (address === UNROUTABLE_ADDRESS && world.config.rareResults) return errno('ENETUNREACH');
     const to = port === undefined ? machine : machineAt(this.#program, address, port);
     reportMongodbPort(this.#program, to, port);
-    // The listener's port or socket file, or else the error code for the path.
+    // The listener's port (a number) or socket file (an object), or else the error code for the path (a string).
     const key = port ?? socketFileAt(machine, address);
     if (this.#state === 'connecting') return errno('EALREADY');
     if (this.#state === 'open') return errno('EISCONN');
@@ -348,6 +349,7 @@ export class Tcp extends JSStream {
         && this.#state === 'connecting'
         && !world.faults.findActive(['refuse'], to, machine);
       if (isAccepted) listener.#accept(this, direct === undefined);
+      // For the note on a refusal: where the machine listens instead. A Unix domain socket counts as port 0.
       const ports = [...to.ports].filter((port) => port > 0 && port !== key);
       const otherPorts = hasProxy && ports.length > 0 ? `port ${ports.join(' and ')}` : undefined;
       const elsewhere = candidates[0] ? candidates[0].#local.address : otherPorts;
@@ -356,6 +358,7 @@ export class Tcp extends JSStream {
         transmit(to, machine, () => finish(isAccepted ? undefined : 'ECONNREFUSED', reason)),
       );
     };
+    // `transmit` only waits out outages: here for the SYN and for the way back, and in `respond` for the answer.
     world.runAfter(latencyOf(world, machine, to), () =>
       transmit(machine, to, () => transmit(to, machine, respond)),
     );

@@ -68,6 +68,9 @@ export interface Loader {
 
 const NodeModule = builtIn<ModuleClass & typeof import('node:module')>('node:module');
 
+/** `module.constants.compileCacheStatus.DISABLED`, which Node 20 lacks. */
+const COMPILE_CACHE_DISABLED = 3;
+
 const readSource = (file: string): string =>
   computeOnce(`source ${file}`, () => readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
 
@@ -86,11 +89,12 @@ function processWideOverrides(program: SimProgram, loader: Loader): object {
       const parent = /^file:/.test(`${parentURL}`) ? fileURLToPath(`${parentURL}`) : '/';
       // Hooks run in this thread, so a port is passed as it is.
       const copy = transferList?.length ? data : structuredClone(data);
+      // The loader resolves from a file, so a folder gets a file name appended.
       loader.register(`${specifier}`, parent.replace(/[/\\]$/, '$&index.js'), copy);
     },
     registerHooks: () => program.rejectUnsupported('module.registerHooks'),
     runMain: () => program.rejectUnsupported('module.runMain'),
-    enableCompileCache: () => ({ status: 3 }),
+    enableCompileCache: () => ({ status: COMPILE_CACHE_DISABLED }),
     flushCompileCache() {},
     // Imports of Node's modules are always up to date here.
     syncBuiltinESMExports() {},
@@ -113,8 +117,10 @@ function createResolver(program: SimProgram, loader: Loader): ModuleClass['_reso
         failure ??= error;
       }
     }
+    // A package name is also sought in folders that the program has added to `module.paths`, and in NODE_PATH.
     const isBare = !specifier.startsWith('.') && !isAbsolute(specifier);
     const extraPaths = parent?.paths?.filter((path) => basename(path) !== 'node_modules') ?? [];
+    // Reading from a copy keeps NODE_PATH out of the program's `missingVariables`.
     const { NODE_PATH = '' } = { ...process.env };
     for (const folder of isBare ? [...extraPaths, ...NODE_PATH.split(':').filter(Boolean)] : []) {
       try {
@@ -155,6 +161,7 @@ export function createModuleClass(program: SimProgram, loader: Loader): ModuleCl
   });
   const _extensions = {
     '.js'(module: CommonJsModule, file: string): void {
+      // Only a patched `_compile` needs the source text.
       if (module._compile === _compile) loader.run(module, file);
       else module._compile(readSource(file), file);
     },

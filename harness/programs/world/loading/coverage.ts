@@ -35,6 +35,7 @@ let sliceCount = 0;
 /** Records the compiled code of a file, if it is one of the user's files or of the servers. */
 export function registerScript(file: string, code: string, map: string | undefined): void {
   if (file.startsWith(SERVERS_ROOT)) scripts.set(file, { code, map, isLoadedByProgram: true });
+  // The rest is for the user's files. The servers are inside `PACKAGE_ROOT`.
   if (INSTALLED.test(file) || file.startsWith(PACKAGE_ROOT)) return;
   scripts.set(file, { code, map, isLoadedByProgram: false });
   unloaded.add(file);
@@ -72,8 +73,8 @@ function collect(): void {
 }
 
 /**
- * Called between the slices of a behaviour. V8 does not inline a function until it has reported it, so coverage is
- * collected after 1, 2, 4, … slices of the thread, before hot code is optimised.
+ * Called before each slice: the steps that one request to the thread runs. V8 does not inline a function until it has
+ * reported it, so coverage is collected at 1, 2, 4, … slices of the thread, before hot code is optimised.
  */
 export function collectEarly(): void {
   if (session === undefined || unloaded.size > 0) return;
@@ -96,6 +97,7 @@ export function takeCoverage(folder: string, ofServers: boolean): Record<string,
     if (!script?.isLoadedByProgram || file.startsWith(SERVERS_ROOT) !== ofServers) continue;
     const positionOf = createPositionMapper(script);
     for (const { functionName: name, ranges } of functions) {
+      // V8's own functions have names such as `<instance_members_initializer>`.
       const position = ranges[0] && !name.startsWith('<') && positionOf(ranges[0]);
       if (!position) continue;
       const key = `${withSlashes(relative(folder, file))}:${position} ${name.replace(DEFAULT_EXPORT, 'default') || '(anonymous)'}`;
@@ -105,10 +107,11 @@ export function takeCoverage(folder: string, ofServers: boolean): Record<string,
   return counts;
 }
 
-/** The helpers of esbuild and tsc, and the getters by which a module with top-level `await` exports. */
+/** The start of a line that defines a helper of esbuild or tsc, such as `var __toESM = `. */
 const GENERATED_LINE = /^(?:"use strict";.*?\{(?:yield;)*)?var __\w+ = /;
 /** The code before the generator that contains an ES module. */
 export const BEFORE_MODULE = '"use strict";return(';
+/** A getter by which a module with top-level `await` exports. */
 const GENERATED_GETTER = /^get [\w$]+\(\) \{\s*return [\w$]+;\s*\}$/;
 /** V8 compiles a function in parentheses early, and then misses its first call if that comes after a report. */
 const OPENING_PARENTHESIS = /(?:[^\w$)\]\s.]|\breturn)\s*\(\s*$/;
@@ -136,7 +139,8 @@ function createPositionMapper({
       || (start === BEFORE_MODULE.length && code.startsWith(BEFORE_MODULE))
       || GENERATED_LINE.test(code.slice(start - column, start))
       || GENERATED_GETTER.test(code.slice(start, end));
-    if (isGenerated || end - start >= code.length) return undefined;
+    const isWholeModule = end - start >= code.length;
+    if (isGenerated || isWholeModule) return undefined;
     if (OPENING_PARENTHESIS.test(code.slice(Math.max(0, start - 20), start))) return undefined;
     if (!sourceMap) return `${line + 1}:${column + 1}`;
     const entry = sourceMap.findEntry(line, column);
