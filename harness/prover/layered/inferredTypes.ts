@@ -6,7 +6,8 @@
  *
  * An expression often seems to have an alternative that it never takes, such as `undefined` for an index out of range. Such
  * an alternative would spread through all types. So it is left out at first, and becomes a failure that must be proved
- * impossible. Only if that fails does the type get it.
+ * impossible. Only if that fails does the type get it. Such a failure has a `position`: a string that names the
+ * alternative and its path, such as "`undefined` in `state.best`". Only `undefined` and `null` are added in this way.
  */
 import { apply, type Bool, cached, freeIn, lt, type Unknown } from '../smt/terms.ts';
 import { context, type Failure } from '../symbolic/context.ts';
@@ -54,7 +55,7 @@ export class InferredTypes implements TypePolicy {
   version = 0;
   readonly #hints: TypeHints;
   readonly #slots = new Map<string, Type>();
-  /** The positions that may be `undefined` or `null`. */
+  /** The `position` strings that `allow` has accepted. */
   readonly #optional = new Set<string>();
   readonly #functions = new Map<string, Unknown>();
 
@@ -91,11 +92,13 @@ export class InferredTypes implements TypePolicy {
   /** Whether the type is to include this alternative. If not, it must be proved impossible. */
   covers(value: Single, { path, occurs }: Position): boolean {
     if (value === Infinity && this.#hints.unlimitedFields?.includes(fieldAt(path))) return true;
+    // Only opaque values and primitives that the solver lacks, such as `undefined` or a fraction, are left out.
     if (isExpression(value) || !(isPrimitive(value) || value instanceof Opaque)) return true;
     if (value === undefined && this.#hints.optionalFields?.includes(fieldAt(path))) return true;
     const isAbsent = value === undefined || value === null;
     const what = `${value instanceof Opaque ? value.what : `\`${value}\``} in \`${path}\``;
     if (this.#optional.has(what)) return true;
+    // `occurs(true)` is the condition that the value takes this alternative.
     requireImpossible(what, 'Rule this case out first.', occurs(true), isAbsent ? what : undefined);
     return false;
   }
@@ -119,7 +122,7 @@ export class InferredTypes implements TypePolicy {
     return Object.hasOwn(maxLengths, field) ? maxLengths[field] : undefined;
   }
 
-  /** An unknown function from the slot `<name> takes` to the slot `<name> returns`. */
+  /** An unknown function from slot `<name> takes` to `<name> returns`. `isClosed`: `args` has no free variable. */
   applyFunction(
     name: string,
     args: Value,

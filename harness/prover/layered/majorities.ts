@@ -48,6 +48,7 @@ function isMajorityWith(set: Term, list: Int, holds: (member: Term) => Bool): Bo
 /** Whether more than half of a list has a property. */
 export function hasMajority(list: Int, holds: (member: Term) => Bool): Bool {
   const set = variable('number');
+  // `same` equals `list`. A trigger may contain a variable, but not every term that `list` can be, such as an `ite`.
   const same = variable('number');
   return exists([set, same], and(isMajorityWith(set, same, holds), samePrimitive(same, list)));
 }
@@ -83,6 +84,7 @@ const lacks = (items: Items, member: Term): Bool =>
 function unfiltered(items: Items) {
   const source = filtered.get(items) ?? [];
   const [whole, ...others] = source;
+  // The list must be a single item with a `count`, which stands for the elements at all indices below that.
   if (whole?.count === undefined || others.length > 0 || !isInteger(whole.value)) return undefined;
   return { whole, length: whole.count, list: new Collection('array', source) };
 }
@@ -125,7 +127,7 @@ export function majorityAxiom(hosts: Hosts, collection: Collection, size: Int): 
 function keptMajorityAxiom(items: Items, size: Int): Bool {
   const source = unfiltered(items);
   const [kept] = items;
-  // A subsequence has a count, and indices of its own.
+  // `dropped` needs the indices of the source. A `filter` that keeps the order renumbers them, and sets `count`.
   if (source === undefined || kept === undefined || kept.count !== undefined) return true;
   const { variables, value, guard } = source.whole;
   const dropped = { variables, value, guard: and(guard, not(instantiate(kept, variables).guard)) };

@@ -26,13 +26,15 @@ type Table = Readonly<Record<string, object>>;
 
 export const srcOf = (packet: RecordValue): Term => packet.fields['src'] as Term;
 
-/** Stands for any number of elements, each built from its index. */
+/** Stands for any number of elements, each built from its index. The predicate `label` holds for those indices. */
 function anyElements(label: string, build: (index: Term) => Value): Item {
   const index = variable('number');
+  const maySend = false;
   return {
     variables: [index],
     guard: apply({ name: label, sort: 'boolean', isTrigger: true }, [index]),
-    value: execute(() => inRegion([index], false, () => build(index))).result,
+    // In the region, each fresh unknown is a function of the index, so the elements may differ.
+    value: execute(() => inRegion([index], maySend, () => build(index))).result,
   };
 }
 
@@ -127,6 +129,7 @@ export class Premises {
     const states = new Collection('array', [{ ...host, count: hosts.count }]);
     const sent = new Collection('array', packets);
     const index = host.variables[0] as Term;
+    // The trigger `isHost(i)` means that i is the index of a host.
     const definesHost = (each: Term): Bool =>
       eq(instantiate(host, [each]).guard, isBelow(each, hosts.count));
     const premises = and(

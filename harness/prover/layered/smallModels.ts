@@ -48,18 +48,19 @@ const MAX_NUMBERS = [9, 2 ** 40];
 const EFFORT = 10_000_000;
 
 export function anyValue(type: Type, name: string, bounds: Bounds): Value {
+  const hasKnownKeyOrder = false;
   if (type.kind === 'record' && !isSealedType(type))
     return newRecord(
       Object.fromEntries(
         type.fields.map(([field, part]) => [field, anyValue(part, `${name}.${field}`, bounds)]),
       ),
-      false,
+      hasKnownKeyOrder,
     );
   const mayBePerHost = type.kind === 'array' && type.element.kind === 'integer';
   return arbitrary(type, name, mayBePerHost ? bounds.hosts : bounds.entries);
 }
 
-/** A Map with bigint keys stands for a sorted one. */
+/** A Map with bigint keys stands for a sorted one. Its keys ascend, and the first exceeds -1. */
 export function hasSortedKeys(value: Value): Bool {
   return and(
     ...alternativesOf(value).flatMap(({ value: single }) => {
@@ -120,7 +121,9 @@ export class SmallModels {
     const complete = withDefinitions(formula);
     const isInRange = (term: Term): Bool => {
       const { unknown, args, sort } = term;
+      // Only free constants are bounded. One with a `search` or `axioms` gets its value from that definition.
       if (unknown === undefined || args.length > 0 || unknown.search || unknown.axioms) return true;
+      // -1 is the hash table's `KEY_ZERO`, the bound before all keys.
       if (sort === 'bigint') return and(le(-1n, term), le(term, BigInt(max)));
       // A parameter may have to be the largest number, which stands for no limit.
       const limit = unknown.name.startsWith('settings') ? Number.MAX_SAFE_INTEGER : max;
@@ -142,11 +145,13 @@ export class SmallModels {
       answer.values,
       (number) => OTHER_STRINGS[number - 1] ?? `s${number}`,
     );
+    // A string without a value in the model is arbitrary. It gets a letter that is not in `OTHER_STRINGS`.
     return new Model(
       (unknown) => values.get(unknown) ?? (unknown.sort === 'string' ? 'o' : undefined),
     );
   }
 
+  /** Builds a Map with bigint keys as the class that is modelled as a Map (it has `methods`), such as `OrderedMap`. */
   #sortedMap({ items }: Collection, entries: Iterable<unknown>): unknown {
     const { real } = this.#subject.unread.find(({ methods }) => methods !== undefined) ?? {};
     return real && items.some(({ key }) => isBigInteger(key))

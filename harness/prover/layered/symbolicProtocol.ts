@@ -80,12 +80,14 @@ function anyElement(collection: Value): Pick<Item, 'guard' | 'value'> {
       item.variables.map(({ sort }) => fresh('choice', sort)),
     ),
   );
+  // `select` takes the first case that holds. A free boolean in each guard lets that be any of the items.
   const cases = items.map(({ guard, value }) =>
     itemOf(value, and(items.length === 1 || fresh('isChosen', 'boolean'), guard)),
   );
   return { guard: or(...cases.map(({ guard }) => guard)), value: select(cases, NO_VALUE) };
 }
 
+/** The list may depend on the settings. Each alternative is an action that `exists` under its path condition. */
 function actionsOf(protocol: Value): readonly SymbolicAction[] {
   const actions: SymbolicAction[] = [];
   const items = iterate(getProperty(protocol, 'actions'));
@@ -199,7 +201,8 @@ export class SymbolicProtocol {
         reject('a protocol with other hosts than it was given', 'Keep the list as it is.');
       return { holds, instance, protocol };
     });
-    // After code outside of the subset, it is not known whether the constructor throws.
+    // The first failure that occurs decides. After `throws`, the settings are rejected. After any other, such as code
+    // outside of the subset, the constructor may return, so they count as accepted. `excluded` is no failure.
     const returns = failures.reduceRight<Bool>((rest, { kind, condition }) => {
       if (kind === 'throws') return and(not(condition), rest);
       return kind === 'excluded' ? rest : or(condition, rest);

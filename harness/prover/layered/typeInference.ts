@@ -2,6 +2,9 @@
  * # Interprets all actions until their types are a fixpoint
  *
  * Loop invariants take half of the time and rarely matter to types. So an action is first interpreted without them, as a *draft*.
+ *
+ * A type at first omits `undefined` and `null`. Where a value may be one of them, `inferredTypes.ts` records a failure
+ * whose `position` names that alternative. Unless the solver rules the failure out, the type gets the alternative.
  */
 import { and, type Bool } from '../smt/terms.ts';
 import { type Execution, type Failure, reject } from '../symbolic/context.ts';
@@ -32,7 +35,7 @@ class TypeInference {
     this.#discharger = discharger;
   }
 
-  /** Widens the types by each left-out `undefined` or `null` that the solver cannot rule out. True if any grew. */
+  /** Widens the types by each omitted `undefined` or `null` that the solver cannot rule out. True if any grew. */
   async allowPossible(failures: readonly Failure[], premises: Bool): Promise<boolean> {
     const { version } = this.#system.types;
     await Promise.all(
@@ -61,7 +64,8 @@ class TypeInference {
   /** If a type grows meanwhile, the steps are left in an attempt that is no longer current. */
   async interpret(action: SymbolicAction, allowsDraft: boolean): Promise<void> {
     const attempt = await this.current();
-    if (attempt.steps.has(action) && (allowsDraft || !attempt.drafts.has(action))) return;
+    const isDone = attempt.steps.has(action) && (allowsDraft || !attempt.drafts.has(action));
+    if (isDone) return;
     const run = () =>
       this.#system.inputsOf(action).map((message) => this.#system.step(attempt, action, message));
     const { result: steps, isDraft } = allowsDraft
@@ -94,7 +98,9 @@ export async function inferTypes(
     for (const { failures = [] } of annotations.contracts.parts())
       await inference.allowPossible(failures, true);
     const { history, me, steps, version } = await inference.current();
-    if (steps.size < actions.length) continue;
+    // A type that grew in this round began a new attempt, which lacks the earlier actions.
+    const hasAllActions = steps.size >= actions.length;
+    if (!hasAllActions) continue;
     for (const action of selected)
       if (version === types.version) await inference.interpret(action, false);
     if (version === types.version)

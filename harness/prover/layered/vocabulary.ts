@@ -94,13 +94,13 @@ const ofArrays =
 function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
   const names = new Map<Value, string>();
   const fold = (list: Collection, count: Int, initial: Value, step: Value): Value => {
-    // The variables that `step` captures can still change there.
+    // In the constructor, the variables that `step` captures can still change, so it is not one fixed function.
     if (contracts.isInConstructor)
       reject('`foldPrefix` in the constructor or the initial history', 'Use `reduce`.');
     const name = cached(names, step, () => contracts.reserve(`fold${names.size + 1}`));
     contracts.noteAssumed(name);
     const args = (length: Int): Value => new RecordValue({ initial, length, list: tokenOf(list) });
-    // Infers the types of the state and the elements. If they grow, `step` is checked again.
+    // Infers the types of the state (`returns`) and the elements (`folds`). If they grow, `step` is checked again.
     const { version } = types;
     types.observe(`${name} returns`, initial);
     mapItems(list.items, ({ value }) => void types.observe(`${name} folds`, value));
@@ -111,7 +111,7 @@ function foldFormula(types: InferredTypes, contracts: Contracts): Formula {
       contracts.checkFold(name, () => stepOf(any('returns'), any('folds')));
     types.observe(`${name} takes`, args(count));
     const { value: result, isClosed } = types.applyFunction(name, args(count));
-    if (!isClosed) return result;
+    if (!isClosed) return result; // The arguments depend on a quantified variable.
     const previous = subtract(count, 1);
     const { result: next, failures } = execute(() =>
       stepOf(
@@ -177,6 +177,8 @@ const comparing =
   (a, b) =>
     [a, b].some(hasUnlistedFields) ? unexpected(UNLISTED, 'data') : formula(a, b);
 
+const isEmpty = (items: Items): Bool => all(items, () => false);
+
 const COMPARISONS: Formulas = new Map<unknown, Formula>([
   [identical, areIdentical],
   [has, (facts, fact) => withArray(facts, ({ items }) => hasFact(items, fact))],
@@ -190,14 +192,16 @@ const COMPARISONS: Formulas = new Map<unknown, Formula>([
       ),
   ],
   [added, ofArrays((before, after) => new Collection('array', factsBesides(after, before)))],
-  [keeps, ofArrays((before, after) => all(factsBesides(before, after), () => false))],
+  [keeps, ofArrays((before, after) => isEmpty(factsBesides(before, after)))],
 ]);
 
 function majorityFormula(voters: Collection, holds: Value): Bool {
+  // Records a failure if a voter may not be an integer.
   mapItems(voters.items, ({ value }) => withInteger(value, (voter) => voter));
+  const maySend = false;
   return hasMajority(tokenOf(voters), (voter) =>
     // Failures and assumptions concern only the voters.
-    inRegion([voter], false, () =>
+    inRegion([voter], maySend, () =>
       asBool(under(hasFact(voters.items, voter), () => isTruthy(call(holds, voter)))),
     ),
   );
@@ -232,6 +236,6 @@ const missingIn = (facts: Items, others: Items): Items =>
 export const BOUNDED_FORMULAS: Formulas = new Map<unknown, Formula>([
   [identical, haveSameContents],
   [added, ofArrays((before, after) => new Collection('array', missingIn(after, before)))],
-  [keeps, ofArrays((before, after) => all(missingIn(before, after), () => false))],
+  [keeps, ofArrays((before, after) => isEmpty(missingIn(before, after)))],
   [withFacts, ofArrays((facts, recorded) => new Collection('array', [...facts, ...recorded]))],
 ]);

@@ -70,6 +70,9 @@ const DEEP_QUANTIFIERS = 3;
 /** The sizes of collections in the last search for a counterexample, and how many elements nested ones may have. */
 const DEFAULT_LARGE_SIZE = 12;
 const MAX_ELEMENTS = 300;
+/** How many later obligations are started early, for each solver process but the first. */
+const LOOKAHEAD = 4;
+const ONE_ATTEMPT = 1;
 
 /** Each round makes this many attempts at a proof, and then seeks a counterexample with collections of these sizes. */
 const ROUNDS = [
@@ -107,6 +110,7 @@ async function decide(
     const candidate = await search(sizes);
     if (candidate) return candidate;
   }
+  // Code outside of the subset is reported as the cause, unless two attempts show that it is unreachable.
   const failure = goal.failures.find(({ kind }) => kind === 'unsupported');
   if (failure && !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
     return outsideSubset(failure.what, failure.hint, failure.locate());
@@ -122,7 +126,7 @@ async function decide(
   );
 }
 
-/** Sizes of collections that exceed the constants in a goal, such as the capacity of a queue. */
+/** Sizes of collections for the last search. They exceed a goal's constants, such as a queue's capacity, by 2. */
 function largerSizes(
   { hypothesis, facts }: Obligation,
   { premise, conclusion }: Goal,
@@ -178,6 +182,7 @@ export async function establishTypes(
   for (let round = 0; round < MAX_WIDENINGS; round++) {
     const hypothesis = new Hypothesis(subject, inferTypes(subject, states));
     const text = formatTypes(subject, hypothesis.types).join();
+    // The real steps from the last round's counterexamples should have widened a type.
     if (text === previous)
       return mismatch(
         `The formulas violate "${WELL_TYPED}", but the real code does not confirm that.`,
@@ -204,8 +209,8 @@ export async function establishTypes(
 }
 
 /**
- * The invariants with quantifiers that follow from the later ones in any state, as a guarantee often does. No step needs
- * to be shown to keep them, which can be much harder.
+ * The invariants with nested quantifiers that follow from the later ones in any state, as a guarantee often does. No
+ * step needs to be shown to keep them, which can be much harder.
  */
 async function impliedInvariants(
   hypothesis: Hypothesis,
@@ -218,7 +223,7 @@ async function impliedInvariants(
     if (invariant.name === NO_EXCEPTION || depthOf(goal.conclusion) < 2) continue;
     const facts = and(...invariants.slice(index + 1).map(necessary));
     const label = `any state: ${invariant.name}`;
-    if (await queries.refutes(label, facts, negationOf(facts, [goal]), 1))
+    if (await queries.refutes(label, facts, negationOf(facts, [goal]), ONE_ATTEMPT))
       implied.push(invariant.name);
   }
   // A packet invariant may have the same name.
@@ -235,7 +240,12 @@ async function discharge(
   const { facts, label } = obligation;
   const goals = obligation.goals.filter(({ name }) => !implied.includes(name));
   const simple = goals.filter(({ conclusion }) => depthOf(conclusion) === 0);
-  const areSimpleProved = await queries.refutes(label, facts, negationOf(facts, simple), 1);
+  const areSimpleProved = await queries.refutes(
+    label,
+    facts,
+    negationOf(facts, simple),
+    ONE_ATTEMPT,
+  );
   for (const goal of goals) {
     if (isCancelled()) return solverLimit('The proof was cancelled.', 'Run it again.');
     if (areSimpleProved && simple.includes(goal)) continue;
@@ -258,10 +268,10 @@ async function dischargeAll(
   try {
     for (const index of obligations.keys()) {
       onProgress?.(index, obligations.length);
-      // Starts this obligation and, for each solver process but the first, four later ones.
-      for (const obligation of obligations.slice(started.length, index + 4 * solver.jobs - 3)) {
+      const end = index + 1 + LOOKAHEAD * (solver.jobs - 1);
+      for (const obligation of obligations.slice(started.length, end)) {
         started.push(discharge(queries, obligation, implied, () => isFinished));
-        started.at(-1)?.catch(() => {});
+        started.at(-1)?.catch(() => {}); // It is awaited later, so its rejection is not unhandled.
       }
       const result = await started[index];
       if (result?.verdict === 'counterexample' || result?.cause === 'unsupported') return result;
@@ -306,6 +316,7 @@ async function proveByInduction(
   const failure = await dischargeAll(queries, obligations, implied, options);
   fieldReads.current = undefined;
   if (failure?.verdict === 'undecided' && failure.cause === 'unsupported') return failure;
+  // The formulas treat captured data as constant. So a change of it is reported before any failed obligation.
   options.captured.requireUnchanged(() => subject.symbolic.runUnproved(hypothesis.state));
   if (failure) return failure;
   const empty = subject.symbolic.findEmptyCheck(hypothesis.state);
@@ -316,6 +327,7 @@ async function proveByInduction(
   if (typeof counterBits !== 'number') return counterBits;
   const names = obligations.flatMap(({ goals }) => goals.map(({ name }) => name));
   const general = [REFINES, CORRESPONDS, NO_EXCEPTION];
+  // The system's own conditions (index -1) come first, by name, and then the general ones.
   const conditions = [...new Set(names)].sort(
     (a, b) => general.indexOf(a) - general.indexOf(b) || (a < b ? -1 : 1),
   );

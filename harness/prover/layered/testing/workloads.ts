@@ -4,6 +4,7 @@ import { encodeCommand } from '../../../../protocol/rsl/membership.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import * as shtParameters from '../../../../protocol/sht/configuration.ts';
 import type { Host } from '../../../../protocol/sht/host.ts';
+import { KEY_ZERO } from '../../../../protocol/sht/keys.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import { HOSTS, type Workload } from './realSteps.ts';
 
@@ -30,7 +31,7 @@ const rslSettings = (modes: readonly object[]) =>
     TIMINGS.map((timing, index) => ({
       initial: '',
       lacksReads: false,
-      lacksMinimum: index === 0,
+      lacksMinimum: index === 0, // Covers applications with and without `minCachedReplies`.
       parameters: {
         ...mode,
         maxLogLength: 4,
@@ -48,6 +49,7 @@ export const RSL_WORKLOAD: Workload = {
   settings: rslSettings([DEFAULT, NOT_DURABLE, COMPATIBLE]),
   load: 0.08,
   request(_replica, now, random) {
+    // The application is a register: 'r' reads it, and the others are values to write.
     const request = random.pick(['r', 'x', 'y']);
     const isRead = request === 'r' && random.happens(0.8);
     return {
@@ -76,8 +78,9 @@ export const MEMBERS_WORKLOAD: Workload = {
     const last = replica.executor.configurations?.at(-1);
     if (last === undefined || random.happens(0.6))
       return RSL_WORKLOAD.request(replica as never, now, random);
+    // Each remaining host joins as a learner. After that, the voters change at random.
     const members =
-      last.next < 3
+      last.next < HOSTS.length
         ? { voters: last.voters, learners: [...last.learners, last.next] }
         : { voters: random.pick(VOTERS), learners: [] };
     const request = encodeCommand({ after: last.number, file: '', ...members });
@@ -106,6 +109,7 @@ export const SHT_WORKLOAD: Workload = {
   request(host: Host, _now, random) {
     const src = random.pick(['alice', 'alice', 'alice', 'bob', 'carol', 'dave', 'erin']);
     const key = BigInt(random.below(4));
+    // Mostly the next sequence number, and sometimes a duplicate or a gap.
     const seqno = (host.peers.get(src)?.accepted ?? host.forgotten) + random.pick([0, 1, 1, 1, 2]);
     const requests: Request[] = [
       { type: 'get', key },
@@ -116,7 +120,7 @@ export const SHT_WORKLOAD: Workload = {
       ...requests,
       { type: 'shard', range, recipient: random.pick(HOSTS) },
       { type: 'statusRequest', from: key, samples: 1 },
-      { type: 'shard', range: { low: -1n, high: key }, recipient: random.pick(HOSTS) },
+      { type: 'shard', range: { low: KEY_ZERO, high: key }, recipient: random.pick(HOSTS) },
       { type: 'done' },
     ]);
     const other = random.pick<Message>([

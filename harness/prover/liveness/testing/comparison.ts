@@ -50,7 +50,7 @@ function accept(
 ): Scope | undefined {
   const { obligations } = scope.derivation;
   const evaluation = new Evaluation(scope.derivation, world);
-  obligations.length = 0;
+  obligations.length = 0; // All scopes of a proof share this list. Only the new lines are to be checked.
   try {
     const next = applyRules(scope, lines as never);
     return obligations.every((each) => evaluation.holds(each, ranges)) ? next : undefined;
@@ -114,6 +114,7 @@ export function caseOf(claim: ToyClaim): Case | undefined {
   const states = statesOfToy(claim);
   if (states === undefined) return undefined;
   const ranges = rangesOf(states);
+  // The rule `holds` requires that its nested proof ends in a contradiction.
   const closed: Proof<Toy> = { theorem: { holds: () => false, otherwise: claim.proof } };
   return {
     claim,
@@ -138,6 +139,7 @@ export function casesOf(seed: number): readonly Case[] {
   const generator = new Generator(random);
   const claim = generator.claim();
   const states = statesOfToy(claim);
+  // A theorem needs fairness if it has a counterexample without its fair groups.
   const unfair = livenessOf({ ...claim, fairness: {} });
   if (!states || !findCounterexample(states, unfair, BOTH_LIVE)) return [];
   const proof = searchProof(random, claim, rangesOf(states));

@@ -67,18 +67,20 @@ export class Evaluation {
           [...ranges['all steps'], ...ranges['every packet']].every((t) => holds(t, c)),
       }));
     const facts = [...throughout('cycle', eventually), ...throughout('whole', always)];
-    const isTrue = facts.map(({ binding, holds }) => ({
+    // The same facts, ignoring the candidate transition, so that they and an event share the values of the constants.
+    const sameFacts = facts.map(({ binding, holds }) => ({
       binding,
       holds: (_: unknown, c: Constants) => holds(behaviour, c),
     }));
+    // As in `fairCycle.ts`, a packet that no action takes counts as received.
     const refused = behaviour.cycle['every packet'].filter((t) => !t.mayTake());
     const repeated = [...behaviour.cycle['its own steps'], ...refused];
     const recurs = (each: Scope['event']): boolean =>
-      each === undefined || this.#isSatisfiable([each.isHost, each.occurs, ...isTrue], repeated);
+      each === undefined || this.#isSatisfiable([each.isHost, each.occurs, ...sameFacts], repeated);
     return this.#isSatisfiable(facts, [behaviour]) && recurs(event) && recurs(delivery);
   }
 
-  /** The indices of the constants that a binding reads. */
+  /** The indices of the constants that a binding reads. A proxy for the values records them. */
   #indicesOf(binding: Binding): readonly number[] {
     return cached(this.#indices, binding, () => {
       const indices: number[] = [];

@@ -39,6 +39,7 @@ function problemOf(level: number): string | undefined {
 /** Under this precondition the function only returns `undefined`. */
 const NARROW_CONTRACT = {
   contracts: { problemOf: { requires: (level: number) => level > TOP } },
+  // Always true. It only calls the function, because a contract that is never used is rejected.
   hostInvariants: { calls: (_: unknown, { level }: Host) => problemOf(level) !== 'other' },
 };
 const isBeyondTop = ({ level }: Host): boolean => problemOf(level) === undefined;
@@ -66,7 +67,7 @@ function ascends(length: number): boolean {
   return true;
 }
 
-/** The lemma would assume `false`, and its application would see no premise. */
+/** Forges the `map` and `reduce` that the rule `lemma` calls: it would assume `false`, and `apply` see no premise. */
 function forgedPremises(list: object, rejection: string): InvalidProof {
   const reduce = (assume: (scope: object, fact: object) => object, scope: object): object =>
     assume(scope, { constants: () => false });
@@ -234,6 +235,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
     proof: { flaw: { ...absurdBy('rise'), by: { fair: 'rise', due: () => 1 } } },
     rejection: 'flaw: rise is enabled',
   },
+  // The guard leaves the subset for the literal `LARGE`. That failure must not be ignored when showing it enabled.
   'a guard that is readable only for an unknown choice': {
     moves: {
       rise: {
@@ -262,6 +264,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
     ),
     rejection: '2^53',
   },
+  // One function is cited in two roles. The lemma must not get the rule's cached formula, which is false for `idle`.
   'a rule that is also a lemma': {
     moves: { rise, idle: { when: (level) => level > TOP, to: (level) => level + 1 } },
     goal: UNREACHABLE,
@@ -277,6 +280,7 @@ export const EVASIONS: Readonly<Record<string, InvalidProof>> = {
     },
     rejection: 'flaw: it follows',
   },
+  // If `isEnabled` passed `packet: undefined`, unlike a step, the assumed invariant would be false and prove anything.
   'a loop invariant that holds only in a step': {
     moves: { rise: { ...rise, when: countsBeyondTop } },
     goal: { at: 'a', state: isHigh },

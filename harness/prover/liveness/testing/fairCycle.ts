@@ -28,7 +28,16 @@ interface Keys {
 const concerns = (at: string | undefined, { me }: Transition, c: Constants): boolean =>
   at === undefined || c[at] === me || (at === 'live' && c.isLive(me));
 
-/** The keys of a stuttering step, an arrival, or a step of a live host. */
+/**
+ * The keys of a live host's state (`isIdle`), of a packet that may arrive there, or of its step.
+ *
+ * | Key          | Demanded by                       | Granted by                                                   |
+ * | ------------ | --------------------------------- | ------------------------------------------------------------ |
+ * | a packet     | sending it to a live host         | receiving it, or a state in which no action takes it         |
+ * | a fair group | every state                       | its actions, or a state in which it is disabled or may wait  |
+ * | `receives`   | every state                       | receiving such a packet, or a state where no action takes it |
+ * | `takesTurns` | a step that could choose the peer | a step that chooses the peer                                 |
+ */
 function keysOf(
   t: Transition,
   fairness: Liveness<Untyped>['fairness'],
@@ -118,6 +127,7 @@ export function findCounterexample(
     },
     actionOf: () => 'step',
   };
+  // The explorer seeks a fair cycle without a goal state or progress. Here that is one in which all of `late` holds.
   const { lasso } = checkLiveness(model, {
     name: 'the theorem',
     isGoal: (index) => !stateAt(index).locals.every((t) => satisfies(late, t, c)),
