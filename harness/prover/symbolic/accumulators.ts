@@ -131,12 +131,14 @@ export class Accumulators {
       const value = before.kind === 'set' ? other : this.#hide('number', other);
       return { variables: [other], key: other, guard, value };
     };
+    // The probe is a copy and would miss changes of the original, so that becomes read-only.
     before.owner = undefined;
     const own = entryOf(before, key);
     // A single item would absorb a new entry, and hide its value.
     return new Collection(before.kind, [others(), own.guard === false ? others() : own]);
   }
 
+  /** The item's only variable, which is the one key that an iteration may access. */
   #keyOf({ variables: [key, other] }: Item): Term {
     return key !== undefined && other === undefined && this.#isLockstep ? key : rejectDependent();
   }
@@ -170,6 +172,7 @@ export class Accumulators {
     const direction = directionOf(best, after);
     this.#requireOneDirection(cell, direction);
     const { betterOf, operator, toWorse } = EXTREMA[direction];
+    // The guard holds if the candidate would replace a `best` that is worse by 1.
     const guard = eq(replacing(best, add(candidate, toWorse))(after), candidate);
     const isGuessWrong = not(eq(after, ite(guard, betterOf(best, candidate), best)));
     const any = variable('number');
@@ -195,7 +198,7 @@ const EXTREMA = {
   falls: { betterOf: min, operator: '<', toWorse: 1 },
 } as const;
 
-/** A maximum stays if it is on the greater side of each `<=`, and a minimum if it is on the lesser side. */
+/** A maximum stays if it exceeds all else, so that `<=` holds only with `best` on side 1, the right. A minimum: 0. */
 function directionOf(best: Term, after: Int): Direction {
   const staysOn = (side: 0 | 1): boolean =>
     rewriting(({ operator, args }) =>
@@ -207,13 +210,13 @@ function directionOf(best: Term, after: Int): Direction {
 
 function differOnlyAt(key: Term, a: Collection, b: Collection): boolean {
   const other = variable(key.sort);
-  const differs = rewriting((term) =>
+  const assumeDistinct = rewriting((term) =>
     term === eq(other, key) || term === eq(key, other) ? false : undefined,
   );
   const atOtherKey = ({ items }: Collection): Value => {
     const entries = items.flatMap((item) => entriesAt(item, other));
     const anonymous = entries.map((entry) => ({ ...entry, key: undefined }));
-    return substitute(new Collection('array', anonymous), differs);
+    return substitute(new Collection('array', anonymous), assumeDistinct);
   };
   return a.kind === b.kind && isIdentical(atOtherKey(a), atOtherKey(b));
 }

@@ -69,7 +69,7 @@ import {
 } from './values.ts';
 import { groupOf, partsOf, type TypePolicy, typeOfValue } from './valueTypes.ts';
 
-/** Supplies the leaves of a value, by their paths. */
+/** Supplies the leaves of a value, by their paths. In a path, `.` marks a field, `?` a union's tag, and `#` a token. */
 interface Leaves {
   scalar(path: string, sort: Sort, isNatural?: boolean): Expression;
   /** Whether the value at `path` is of this part of its union. */
@@ -178,7 +178,7 @@ function elementLeaves(token: Int, key: Expression, isKeyed: boolean): Leaves {
   return { scalar, isOf };
 }
 
-/** The ages of a Map's keys are the numbers below its size, each once. */
+/** A key's *age* is the number of keys inserted after it. So ages are distinct, and below the size of the Map. */
 function ageAxiom(age: Unknown, sort: Sort): Bool {
   const token = variable('number');
   const a = variable(sort);
@@ -315,10 +315,13 @@ function describeContents({ kind, items, isKeyed }: Collection, token: Int): Boo
   );
 }
 
+/** `createdIn` has the variables of the quantifiers within which the collection was created. */
 function newToken(collection: Collection, createdIn: readonly Term[]): Int {
   const { kind, items, isKeyed } = collection;
+  // With a placeholder as the token, this formula depends only on the collection.
   const contents = describeContents(collection, apply(shared('token', 'number')));
   const axiomOf = (token: Term): Bool => describeContents(collection, token);
+  // If the formula leaves the order open, it may describe different collections, so the token must be fresh.
   if (items.length > 0 && (isKeyed || !hasOrder(items)))
     return defined('contents', 'number', axiomOf, [
       ...new Set([...createdIn, ...freeIn(contents)]),
@@ -337,6 +340,7 @@ export function tokenOf(collection: Collection): Int {
     typeof origin === 'function'
       ? origin((source) => tokenOf(new Collection(kind, source)))
       : newToken(collection, origin);
+  // Caches the token.
   derived(items, () => token);
   return token;
 }

@@ -99,6 +99,7 @@ function groupsOf(items: Items): readonly Items[] {
   return groups;
 }
 
+/** Sorts a group symbolically: at position p is whichever item has exactly p predecessors. */
 function orderedGroup(group: Items): Items {
   if (group.length > 1 && !isBounded(group)) rejectUnbounded('the order');
   const positions = group.map((_, j) => countTrue(group.map((_other, i) => precedes(group, i, j))));
@@ -126,7 +127,7 @@ export const segmentsOf = (items: Items): readonly Segment[] =>
 export const areInLockstep = (group: Items): boolean =>
   group.length === 1 || group.every(({ order }) => order?.isLockstep);
 
-/** Marks the unbounded items that the iterations of one loop yield. `isLockstep` is that of the items it runs over. */
+/** Puts the items that one loop yields into `group`, or a new one. `isLockstep` is that of the items it runs over. */
 export const interleaved = (items: Items, isLockstep: boolean, group?: object): Items => {
   if (items.length === 1 && group === undefined)
     return items.map((item) => ({ ...item, order: undefined }));
@@ -253,7 +254,8 @@ function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
     && isExpression(entry.key)
     && kindOf(entry.key) === kindOf(only.key as Term)
   ) {
-    // The order is unknown anyway, and one item needs fewer quantifiers than two.
+    // A lone unbounded item *absorbs* a key of its own kind, by widening its guard. Its order is unknown anyway, and
+    // one item needs fewer quantifiers than two.
     const item = renamed(only);
     return [{ ...item, order: undefined, guard: or(item.guard, hasKey([entry], item.key)) }];
   }
@@ -267,7 +269,8 @@ function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
 
 /** Inserts entries into a Map or Set. An existing key keeps its position. */
 export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): Items {
-  // An unbounded item absorbs the keys of its kind, which would move them before the others.
+  // A group needs no sorting if its insertions commute. Keys of different kinds do not: `withEntry` may absorb one of
+  // them, which moves it before the other.
   const commute = (a: Value, b: Value): boolean =>
     samePrimitive(a, b) === false && kindOf(a as Single) === kindOf(b as Single);
   const mayStayAsListed = (group: Items): boolean =>
@@ -310,6 +313,7 @@ export function equalValues(a: Value, b: Value): Bool {
       if (!(isPrimitive(each) || each instanceof RecordValue || each instanceof Collection))
         reject('comparing functions', 'Compare data.');
     }
+    // A sealed value has an unknown type, so it may or may not equal any other.
     if (isSealed(x) !== isSealed(y)) return fresh('isEqual', 'boolean');
     if (kindOf(x) !== kindOf(y)) return false;
     if (x instanceof RecordValue && y instanceof RecordValue) {
