@@ -21,8 +21,9 @@ import { isAnotherThreadRunnable, processMs } from '../simulation/supervision/pr
  * time on a busy machine.
  */
 const MAX_PROCESSOR_MS = 10_000;
-/** How long the thread may be idle: while the module loads, and afterwards. */
+/** How long the thread may be idle while the module loads. */
 const MAX_IDLE_MS = 20_000;
+/** How long it may be idle after that, until its event loop is empty. */
 const EXIT_TIMEOUT_MS = 5_000;
 /** A module that uses less processor time than this counts as idle, even if its timers fire. */
 const ACTIVITY_THRESHOLD_MS = 500;
@@ -31,7 +32,7 @@ const POLL_MS = 250;
 
 const MODULE_RULE = 'it must export a system and do nothing else';
 
-/** The messages from a thread to its parent. */
+/** The messages from a thread to its parent. `passed` follows `loaded` if the module has left nothing running. */
 export type TrialMessage =
   | { readonly trial: 'started'; readonly path: string }
   | { readonly trial: 'failed'; readonly problem: string }
@@ -57,7 +58,7 @@ export const isWatchedThread = (): boolean => isWatched;
 /** Loads a module in this thread, which must be idle otherwise. After a failure it waits to be terminated. */
 export async function runTrial(path: string): Promise<void> {
   const post = (message: TrialMessage): void => parentPort?.postMessage(message);
-  // Without this, Node would print a warning about an import that never settles.
+  // If the event loop empties during the import, the import can never settle. Exiting avoids Node's warning about it.
   const exit = (): void => process.exit();
   post({ trial: 'started', path });
   process.once('beforeExit', exit);
@@ -70,6 +71,7 @@ export async function runTrial(path: string): Promise<void> {
   }
   process.off('beforeExit', exit);
   post({ trial: 'loaded' });
+  // Waits until the event loop is empty. A timer or server of the module prevents that, and the parent times out.
   await once(process, 'beforeExit');
   // Restarts the event loop.
   await new Promise(setImmediate);

@@ -66,8 +66,8 @@ async function proveConfiguration(
   const search = (limits: SearchLimits) =>
     searchReachable(claim.searchedSystem(), configuration.campaignOptions, limits);
   onProgress(0, 'searching for a violation');
-  const atOnce = violationFound(claim, configuration, await search(FIRST_SEARCH));
-  if (atOnce) return atOnce;
+  const earlyViolation = violationFound(claim, configuration, await search(FIRST_SEARCH));
+  if (earlyViolation) return earlyViolation;
   onProgress(0, 'reading the code');
   let subject: Subject | undefined;
   const createSubject = (): Subject => {
@@ -83,7 +83,7 @@ async function proveConfiguration(
   });
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
   if (outcome.verdict === 'proved') return result;
-  // Code outside the subset may hang, or be impure.
+  // No further search: unsupported code may hang or be impure, and a vacuous check is no sign of a violation.
   if (
     outcome.verdict === 'undecided'
     && (outcome.cause === 'unsupported' || outcome.cause === 'vacuous')
@@ -91,6 +91,7 @@ async function proveConfiguration(
     return result;
   solver.close();
   onProgress(undefined, 'not proved; searching for a reachable violation');
+  // A counterexample without a step is an initial state, which is known to be reachable.
   const isInitial = 'state' in outcome && !outcome.step;
   const { search: found, reached } = await searchAfterFailure(
     async () => (isInitial ? NO_SEARCH : search(DEFAULT_SEARCH)),
@@ -114,6 +115,7 @@ export async function proveClaim(
   options: ProofSolverOptions,
   onProgress?: OnProgress,
 ): Promise<ClaimResult> {
+  // Records the captured data before any search runs the code. If that fails, each proof tries again by itself.
   const data = await withTerms(
     async () => new CapturedData(codeOf(validateDescription(claim.description))),
   );

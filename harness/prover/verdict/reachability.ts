@@ -87,7 +87,7 @@ export async function searchReachable(
   { states: maxStates, behaviours, steps }: SearchLimits = DEFAULT_SEARCH,
 ): Promise<Reachability> {
   const first = maxStates > 0 ? await exploreFirst(system, options, maxStates) : NOT_EXPLORED;
-  // The interpreter names the code that hangs or is impure.
+  // Code that hangs or is impure cannot be searched. Locating it is left to the prover's interpreter.
   if (first === undefined || first.impurity !== undefined) return NOT_RUNNABLE;
   const { explored, failure: shortest, report, isExhaustive = false } = first;
   const request = { ...BATCH, runs: behaviours, options: { ...options, ...(steps && { steps }) } };
@@ -98,6 +98,7 @@ export async function searchReachable(
         signal: timeLimit(MAX_CAMPAIGN_SECONDS),
       });
   const found = shortest ?? batch?.failure;
+  // Only a violation of safety refutes the proof.
   const failure = found?.refusal.boundary === 'liveness' ? undefined : found;
   return {
     states: explored.reduce((sum, { states }) => sum + states, 0),
@@ -129,6 +130,8 @@ async function exploreFirst(
         Math.max(STEP_TIMEOUT_MS, maxStates * MAX_MS_PER_STATE),
       );
     };
+    // The first search merges states that differ only in the order of a collection. If that alone keeps it from being
+    // exhaustive, a second search keeps them apart.
     const merged = explore(false);
     return merged?.lacksOnlyOrders ? explore(true) : merged;
   } catch (error) {

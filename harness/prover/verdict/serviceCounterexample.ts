@@ -42,8 +42,8 @@ const ROOT = fileURLToPath(
   new URL('../../../', import.meta.url.replace(/dist\/(?=harness\/prover)/, '')),
 );
 
-/** Follows from the hosts and the settings, which are shown. */
-const CONSTANTS = ['constants'];
+/** A host's constants follow from the hosts and the settings, which are shown. */
+const OMITTED_FIELDS = ['constants'];
 
 const CONTRACT_ADVICE =
   'Correct the function. If no host can pass these arguments, exclude them in `requires` of its contract.';
@@ -54,6 +54,7 @@ export interface ServiceCounterexample extends ExplainedCounterexample {
 
 type FailedOutcome = LayeredCounterexample | LayeredUndecided;
 
+/** True if an initial state is at fault; it is then in `after`. A counterexample to a contract has no `host`. */
 const isInitial = (outcome: LayeredCounterexample): boolean =>
   'host' in outcome && outcome.before === undefined;
 
@@ -67,6 +68,7 @@ export async function explainFailedProof(
   const title = `${system.name}, ${variant.subject.name}`;
   const isCounterexample = outcome.verdict === 'counterexample';
   const obligation = isCounterexample ? outcome : outcome.obligation;
+  // An initial state is known to be reachable. Of the undecided outcomes, only `unproved` suggests a violation.
   const isSearched = isCounterexample ? !isInitial(outcome) : outcome.cause === 'unproved';
   let total = NO_SEARCH;
   for (const hosts of isSearched ? claim.sizes : []) {
@@ -103,6 +105,7 @@ function explainUnreached(
     );
     return {
       ...search,
+      // A call involves no hosts, so the first searched number is reported.
       hosts: claim.sizes[0] as number,
       isReachable: search.exploredViolation !== undefined,
       text,
@@ -152,6 +155,7 @@ export function explainLiveness(
     `COUNTEREXAMPLE to the proof of liveness: ${system.name}, ${subject.name}.`,
     ...LIVENESS_ADVICE,
   ].join('\n');
+  // Without `after`, the obligation is about one state. It is recorded as an initial state, without a step.
   const shown =
     after === undefined ? { ...outcome, before: undefined, after: outcome.before } : outcome;
   return {
@@ -222,7 +226,7 @@ function formatState(counterexample: StepCounterexample): readonly string[] {
     ...outline('settings', settings),
     ...outlineChanges(settings, counterexample.hostSettings, `on ${nameOf(hosts, host)}, settings`),
     ...outline('history', history),
-    ...outline(`state of ${nameOf(hosts, host)}`, before ?? after, CONSTANTS),
+    ...outline(`state of ${nameOf(hosts, host)}`, before ?? after, OMITTED_FIELDS),
   ];
 }
 

@@ -116,6 +116,7 @@ const isSafe = ({ claim, results }: ServiceResult): boolean =>
   && results.length === claim.variants.length
   && results.every((each) => hasPassed(each.outcome) || failsLiveness(each));
 
+/** True if only liveness was checked, and passed. Its proof assumes that of safety. */
 const isLiveIfSafe = ({ claim, unproved }: ServiceResult): boolean =>
   unproved === undefined && claim.only === undefined && claim.property === 'liveness';
 
@@ -128,6 +129,7 @@ function formatPassed(result: ServiceResult): readonly string[] {
       '',
     ];
   const conditions = claim.only ? 'selected conditions' : 'conditions';
+  // A variant that fails only liveness has passed safety, and the variants after it are checked only for safety.
   const property = claim.property ?? (results.some(failsLiveness) ? 'safety' : undefined);
   const passed = results.filter(
     (each) => each !== unproved || (property === 'safety' && failsLiveness(each)),
@@ -255,9 +257,10 @@ function formatUndecided(
   const title = `${system}, ${subject.name}${property ? `, ${property}` : ''}`;
   const located = location === undefined ? message : `${relative('.', location)}: ${message}`;
   return section(`UNDECIDED: ${title}: ${SERVICE_CAUSES[cause]}.`, [
-    // The obligation says the same.
+    // The message of an unproved obligation would repeat the next lines.
     ...(cause === 'unproved' && obligation ? [] : [located]),
     ...(obligation ? formatObligation(system, obligation) : []),
+    // `property` is set only if liveness failed, and no search follows that.
     ...(searchErrors ?? (cause === 'unproved' && !property ? [NOT_REACHED] : [])),
     hint,
   ]);
@@ -317,6 +320,7 @@ function variantJson(result: VariantResult | undefined): object {
       ...NO_SAMPLES,
     };
   }
+  // `known`, the list of all parts that --only accepts, is not a result.
   if (outcome.verdict === 'partial') return { ...outcome, known: undefined, scope };
   if (counterexample === undefined) return { ...outcome, scope };
   const failed = outcome.verdict === 'counterexample' ? outcome : outcome.obligation;

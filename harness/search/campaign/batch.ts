@@ -94,6 +94,7 @@ export const emptyTally = (): CampaignTally => ({
 export function runBatch(service: AnyCampaignService, request: BatchRequest): BatchResult {
   const { onShrink } = request;
   const tally = emptyTally();
+  const isGuided = request.again !== undefined;
   const known = request.known && new Set(request.known);
   const failures: CampaignFailure[] = [];
   const reached: NewCoverage[] = [];
@@ -102,7 +103,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     tally,
     failure,
     others,
-    ...(request.again && { reached }),
+    ...(isGuided && { reached }),
     ...(feedback.length > 0 && { feedback }),
   });
   for (const result of search(service, request)) {
@@ -119,8 +120,8 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
       if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
       continue;
     }
-    const name = violationKey(outcome.refusal);
-    if (known?.has(name)) continue;
+    const key = violationKey(outcome.refusal);
+    if (known?.has(key)) continue;
     request.onInterim?.(
       resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
     );
@@ -131,7 +132,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     request.onInterim?.(resultWith(failures));
     if (failure === undefined) continue;
     if (known === undefined) break;
-    known.add(name);
+    known.add(key);
   }
   return resultWith(failures);
 }
@@ -179,6 +180,7 @@ function shrinkFailure(
     const shrunk = programs.shrink(testCase, { signal: limit, lasting: heartbeat, onShrink });
     return { ...common, world: programs.world, ...shrunk };
   }
+  // The search records no schedule, so the behaviour is run again. Only a deterministic violation can be shrunk.
   const outcome = behaviours.run(plan, {
     schedule: true,
     signal: heartbeat,
@@ -192,23 +194,24 @@ function shrinkFailure(
       difference ?? determinismViolation('two runs were not the same, but more runs were');
     return { ...common, refusal: nondeterminism, length: seen.steps };
   }
+  // The violation is a single step from an arbitrary state, so only the configuration can be simplified.
   if (anyState) {
     return { ...common, foundIn: config, ...simplestStep(service, testCase, refusal), length: 1 };
   }
-  // An aborted replay counts as having no violation.
+  // The shrinker's runs get the signal and the step timeout. An aborted run counts as having no violation.
   const stopped = { ...outcome, refusal: undefined };
   const stoppable = {
     usual: defaultConfigFor(service, config),
     behaviours: (simpler: unknown): Behaviours => {
-      const behaviours = service.behaviours(simpler);
+      const inner = service.behaviours(simpler);
       return {
-        ...behaviours,
+        ...inner,
         run: (plan, options) =>
-          unlessStopped(() => behaviours.run(plan, { ...options, signal, patience: stepTimeoutMs }))
+          unlessStopped(() => inner.run(plan, { ...options, signal, patience: stepTimeoutMs }))
           ?? stopped,
         replay: (shorter, options) =>
           unlessStopped(() =>
-            behaviours.replay(shorter, { ...options, signal, patience: stepTimeoutMs }),
+            inner.replay(shorter, { ...options, signal, patience: stepTimeoutMs }),
           ) ?? stopped,
       };
     },

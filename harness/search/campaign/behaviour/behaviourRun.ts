@@ -223,6 +223,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   /** Checks single steps from arbitrary states before the behaviour starts. They do not count as its steps. */
   #checkArbitraryStates({ seed }: Plan): void {
     const recorder = this.#recorder;
+    // The record keeps only the latest of these steps, and none if they all pass.
     const recordStep = (step: StepReport<Payload>): void => {
       recorder?.clear();
       recorder?.told(step);
@@ -239,13 +240,14 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   ): BehaviourOutcome {
     const world = this.#world;
     const requests = world.requests();
-    const hasLivenessCheck =
+    // A run that failed or was cut short may lack a liveness check. In any other, that means a missing checker (NaN).
+    const isLivenessAccountedFor =
       promise !== undefined || refusal !== undefined || endedAfter !== undefined;
     const checked = {
       ...world.monitor.checked,
       B6: requests,
       B7: world.testimony?.calls,
-      liveness: hasLivenessCheck ? Number(promise === 'kept') : undefined,
+      liveness: isLivenessAccountedFor ? Number(promise === 'kept') : undefined,
     };
     // The history checker does not know the hosts' step count.
     if (refusal instanceof HistoryViolation) {
@@ -315,6 +317,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         if (event.type === 'send') digest?.packet(event.parcel);
         recorder?.event(event);
       },
+      // `told` precedes the check of a step, and `passed` follows its success. `passes` advances virtual time.
       told: (step) => {
         digest?.step(step);
         recorder?.told(step);

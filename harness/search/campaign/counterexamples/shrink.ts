@@ -115,9 +115,9 @@ export function shrinkAll(
 }
 
 /**
- * Returns the simplest configuration that produces the same violation. With a plan, the search is coarse, because the
- * schedule is still long. Fewer hosts may need different events, which are easier to find while a long schedule is
- * still acceptable.
+ * Returns the simplest configuration that produces the same violation. `plan` is given only in the first round, when
+ * the schedule is still long. That round tries few configurations, but also generates new behaviours from the plan,
+ * because fewer hosts may need different events. Later rounds replay the schedule, and simplify field by field.
  */
 function simplerConfig(
   service: Pick<AnyCampaignService, 'behaviours' | 'usual'>,
@@ -166,7 +166,7 @@ export function behavioursIfValid(
 const hasSameClause = (found: ShrinkTarget, wanted: ShrinkTarget): boolean =>
   found.clause === wanted.clause && hasSameInvariant(found, wanted);
 
-/** True if both violate the same invariant. At B1, where all actions share their clauses, the action must match too. */
+/** At B1, where all actions share their clauses, the action must match too, if `wanted` names one. */
 const hasSameInvariant = (found: ShrinkTarget, wanted: ShrinkTarget): boolean =>
   found.boundary === wanted.boundary
   && invariantOf(found.clause) === invariantOf(wanted.clause)
@@ -204,6 +204,7 @@ class Shrinker {
     this.#events = eventsOf(schedule, outcome);
   }
 
+  /** True if no attempt may be made. A stall ends only the fine pass; the budget and the signal end all shrinking. */
   get isExhausted(): boolean {
     const { attempts, events } = this.#sinceRemoval;
     const hasStalled = this.#isFinePass && attempts >= STALL.attempts && events >= STALL.events;
@@ -305,6 +306,7 @@ class Shrinker {
   /** Moves the events of later hosts to unused earlier ones, so that the later hosts can be dropped. */
   preferFirstHosts(): void {
     const { hosts = [] } = this.#behaviours;
+    // The events mention a host if renaming it changes them.
     const isUsed = (host: string): boolean =>
       !equal(withNamesSwapped(this.#events.all, [host, '']), this.#events.all);
     for (const host of hosts) {
@@ -394,6 +396,7 @@ class Shrinker {
     const key = hash('sha1', JSON.stringify(schedule), 'base64');
     const isAccepted = (found?: ShrinkTarget): boolean =>
       found !== undefined && this.accepts(found);
+    // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
     if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
     const outcome = this.#replay(schedule);
     const { refusal: found } = outcome;

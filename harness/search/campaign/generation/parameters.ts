@@ -28,6 +28,7 @@ export const orElse = <T>(
 
 /** The probability that a parameter added in a later release gets a low value. */
 const LOW_PROBABILITY = 0.25;
+const LOW_VALUE_COUNT = 5;
 
 /**
  * Occasionally sets parameters added in later releases, which a campaign need not generate, low enough for their limits
@@ -45,7 +46,7 @@ export function withNewerParameters(table: ParameterTable, fixed: object) {
     const random = new Random(plan.seed);
     const low = newer
       .filter(() => random.happens(LOW_PROBABILITY))
-      .map(([name, { least: min = 1 }]) => [name, min + random.below(5)]);
+      .map(([name, { least: min = 1 }]) => [name, min + random.below(LOW_VALUE_COUNT)]);
     const parameters = { ...config.parameters, ...Object.fromEntries(low) };
     return { config: { ...config, parameters }, plan };
   };
@@ -64,7 +65,9 @@ const LONG_TIME_FACTOR = 2;
 export function extremesOf(row: Parameter, compatible: boolean): readonly number[] {
   const { least = 1, most = LONG_TIME_FACTOR * row.default, original = row.default } = row;
   if (!compatible) return [least, row.default, most];
-  return isNew(row) ? [] : [least, original, row.originalRule === undefined ? most : original];
+  // Compatible mode defaults to IronFleet's value, `original`, and does not vary parameters that IronFleet lacks.
+  const mayExceedOriginal = row.originalRule === undefined;
+  return isNew(row) ? [] : [least, original, mayExceedOriginal ? most : original];
 }
 
 /**

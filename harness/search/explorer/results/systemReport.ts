@@ -26,6 +26,7 @@ export function instanceReport(result: InstanceResult, isBrief = false): string 
   const { instance, model, found, standFor, unmet, notChecked = [] } = result;
   const { liveness, livenessModel, whyNotLiveness } = result;
   const { distinctStates, transitions, depth, seconds } = found;
+  // `standFor` is the number of states without symmetry reduction.
   const reduction =
     standFor === undefined || standFor === distinctStates
       ? ''
@@ -64,7 +65,7 @@ export function briefInstanceReport(result: InstanceResult): BriefInstanceReport
   const outcome = isRefused ? 'violation' : `${found.complete ? 'complete' : 'cut'}${live}`;
   const livenessLines =
     liveness && !liveness.holds ? [livenessReport(livenessModel, liveness)] : [];
-  const isOmitted = whyNotLiveness && whyNotLiveness !== NOT_REQUESTED && found.complete;
+  const skipsLiveness = whyNotLiveness && whyNotLiveness !== NOT_REQUESTED && found.complete;
   const gaps = [
     ...(found.stuck === undefined ? [] : ['Messages wait for ever in a deadlock.']),
     ...(found.deadlocks > 0 ? ['No step leads from some states; --check-deadlock shows one.'] : []),
@@ -72,7 +73,7 @@ export function briefInstanceReport(result: InstanceResult): BriefInstanceReport
     ...found.bounds.map(({ bound }) => `A search was cut by ${BOUND_NAMES[bound]}.`),
     ...(instance.without.length > 0 ? ['Instances leave out some actions.'] : []),
     ...livenessLines,
-    ...(isOmitted ? [`Liveness: not checked because ${whyNotLiveness}.`] : []),
+    ...(skipsLiveness ? [`Liveness: not checked because ${whyNotLiveness}.`] : []),
   ];
   return {
     line: `${plural(found.distinctStates, 'state').padStart(17)}  ${outcome.padEnd(14)}  ${instance.name}`,
@@ -177,7 +178,7 @@ export function summary(
       ? `REFUSED in ${violated.join('; ')}.`
       : formatOverallCompleteness(cutNames, notBegun, [
           ...livenessGaps(results),
-          ...gapsOf(results),
+          ...uncheckedGaps(results),
           ...missing,
         ]),
   ].join('\n');
@@ -194,14 +195,13 @@ function briefChecks(checks: readonly string[]): string {
 
 const nameOf = ({ instance }: InstanceStatistics): string => instance.name;
 
-/** Reports where liveness is undecided or unchecked although all states were explored. */
+/** Reports liveness checks that had no result, were skipped although all states were explored, or were turned off. */
 function livenessGaps(results: readonly InstanceStatistics[]): readonly string[] {
-  const undecided = results.filter(({ found, liveness, whyNotLiveness }) =>
-    whyNotLiveness === undefined
-      ? liveness !== undefined && liveness.holds === undefined
-      : whyNotLiveness !== NOT_REQUESTED
-        && found.bounds.every(({ bound }) => bound === 'constraint'),
-  );
+  const undecided = results.filter(({ found, liveness, whyNotLiveness }) => {
+    if (whyNotLiveness === undefined) return liveness !== undefined && liveness.holds === undefined;
+    const isExploredWithinConstraint = found.bounds.every(({ bound }) => bound === 'constraint');
+    return whyNotLiveness !== NOT_REQUESTED && isExploredWithinConstraint;
+  });
   return [
     ...(undecided.length > 0
       ? [`liveness was not decided in ${undecided.map(nameOf).join('; ')}`]
@@ -212,7 +212,7 @@ function livenessGaps(results: readonly InstanceStatistics[]): readonly string[]
   ];
 }
 
-function gapsOf(results: readonly InstanceStatistics[]): readonly string[] {
+function uncheckedGaps(results: readonly InstanceStatistics[]): readonly string[] {
   const gaps = [...new Set(results.flatMap(({ notChecked = [] }) => notChecked))];
   return gaps.length > 0 ? [`not checked: ${gaps.join('; ')}`] : [];
 }

@@ -123,7 +123,7 @@ export class ClassCampaign {
     if (this.#ownFinding) return;
     const found = this.#differenceBetweenProcesses(this.#samples);
     if (found === undefined) return;
-    // Starting a process is slow, so all shorter candidates are tried in one.
+    // Starting a process is slow, so one tries all candidates: no event, the last alone, or with one earlier event.
     const { events } = found;
     const last = events.slice(-1);
     const candidates = [[], last, ...events.slice(0, -1).map((event) => [event, ...last])];
@@ -152,6 +152,7 @@ export class ClassCampaign {
     const transcript = checkReplicas(this.#subjects[0], events);
     const { service, application } = this.current;
     if (application) runEvents(checkedService(service, application, { every: 1 }), events);
+    // Replies to malformed requests would hide from `seen` that all valid ones are rejected.
     if (events.some((event) => event.type === 'ask' && event.isMalformed)) return;
     const { states, replies } = this.seen;
     if (states.size < 2) states.add(stateIn(transcript));
@@ -176,6 +177,7 @@ export class ClassCampaign {
     if (found !== undefined) this.#findings.set(name, { ...found, check: name });
   }
 
+  /** Runs old requests and a change of version, followed by old requests (`oldEvents`) or new ones (`newEvents`). */
   #compareVersions({ requests }: Version, random: Random, maxLength: number): void {
     const [current, previous] = this.#subjects;
     const before = randomSequence(requests, random, maxLength).filter(({ type }) => type === 'ask');
@@ -191,7 +193,7 @@ export class ClassCampaign {
     if (this.#ownFinding) return;
     this.#try('previous', checkPrevious, oldEvents);
     const mistake = this.#findings.get('previous')?.refusal;
-    // A sequence on which the previous version fails cannot be compared.
+    // A sequence on which the previous version fails cannot be compared. After a hang, none is tried: it is too slow.
     if (mistake?.clause === RULES.hangs.clause) return;
     if (mistake && attempt(this.#subjects, checkPrevious, oldEvents)) return;
     this.tally.comparisons++;
@@ -200,6 +202,7 @@ export class ClassCampaign {
       this.#try(name, check, newEvents);
     if (this.ambiguousRequest) return;
     const found = attempt(this.#subjects, this.#findAmbiguousRequest, newEvents);
+    // The previous version may throw on new requests. Only a hang is a finding, which also ends the comparisons.
     if (found?.refusal.clause === RULES.hangs.clause)
       this.#findings.set('previous', { ...found, check: 'previous' });
   }
@@ -209,6 +212,7 @@ export class ClassCampaign {
     const [current, previous] = this.#subjects;
     const replies = repliesIn(transcriptOf(previous, events));
     const { step = 0 } = firstMismatch(replies, transcriptOf(current, events)) ?? {};
+    // Steps count from 1, so there is no event without a mismatch. A request was executed if it changed the state.
     const event = events[step - 1];
     const stateAt = (end: number) => stateIn(transcriptOf(previous, events.slice(0, end)));
     if (event?.type === 'ask' && stateAt(step - 1) !== stateAt(step))

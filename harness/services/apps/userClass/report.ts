@@ -26,6 +26,7 @@ const callSiteOf = ({ refusal }: Finding): string | undefined =>
 
 /** The `file:line` of the call or the throw, or else of the method, if the module defines it exactly once. */
 export function locate(finding: Finding, module: string): string | undefined {
+  // `module` is the current version, so it cannot locate a method of the previous one.
   if (callSiteOf(finding) || finding.check === 'previous') return callSiteOf(finding);
   const definition = new RegExp(`^[\\w\\s]*\\*?\\b${finding.refusal.place.action}(?:\\(| =|:)`);
   const lines = readFileSync(module, 'utf8')
@@ -52,7 +53,8 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
   const rows = events.map(
     (event, index) => `${`${index + 1}`.padStart(5)}  ${describe(event, index)}`,
   );
-  // A sequence that changes module state for good fails only once, so it keeps its steps after the violation.
+  // A sequence that changes module state for good fails only once, so it cannot be shrunk. Its steps after the
+  // violation are hidden instead.
   const end =
     !isFull && refusal.clause === RULES.deterministic.clause ? refusal.place.step : rows.length;
   const start = isFull ? 0 : Math.max(0, end - MAX_SHOWN_EVENTS);
@@ -77,6 +79,7 @@ export function caveatsOf(campaign: ClassCampaign): readonly string[] {
     seen.states.size < 2 && 'no request changed the snapshot',
     tally.restarts === 0 && 'the service was never restarted',
     tally.malformed === 0 && 'no request was malformed',
+    // The only finding that does not fail a campaign is `lateRollback`: see `ClassCampaign.hasFailed`.
     findings.length > 0 && 'a rollback after new requests is unsafe',
     ambiguousRequest
       && `the previous version executes the new request ${showRequest(ambiguousRequest)} differently; `
@@ -143,6 +146,7 @@ export function conclusionOf(campaign: ClassCampaign, verdict: CampaignVerdict):
       : `GREEN: ${name} kept all rules for a service${upgrade}.`;
   }
   if (deployments.length === 0) return `REFUSED: ${name} violates "${findings[0]?.refusal.clause}"`;
+  // The first three deployments are the upgrades: after clean stops, after a crash, and rolling.
   const [clean, crash, rolling] = deployments.map((each) => each.verdict);
   if (clean === 'UNKNOWN') return `REFUSED: no upgrade of ${name} is known to be safe.`;
   if (clean === 'UNSAFE') return `REFUSED: no upgrade of ${name} is safe.`;
