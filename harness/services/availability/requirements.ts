@@ -71,7 +71,7 @@ export class Requirements {
     this.servers = scenario.setup.servers;
   }
 
-  /** How often a value crosses a server's link on its way to all replicas. */
+  /** How often a value crosses a server's link on its way to all replicas. An indirect route adds a relay. */
   #copies(route: TimedCall['route']): number {
     const replicas = this.#scenario.setup.service === 'store' ? this.servers : 1;
     return replicas + (route === 'direct' ? 0 : 1);
@@ -100,8 +100,9 @@ export class Requirements {
   bytesFor({ op, bytes, route }: TimedCall): number {
     if (op === 'connect') return BYTES_PER_CONNECT * this.servers;
     if (op === 'task') return bytes * OVERHEAD + BYTES_PER_CONNECT * this.servers;
-    const copies =
-      op === 'set' ? this.#copies(route) : this.#copies(route) - this.#copies('direct');
+    // A server receives the value of a read only if it relays the reply.
+    const relays = this.#copies(route) - this.#copies('direct');
+    const copies = op === 'set' ? this.#copies(route) : relays;
     return bytes * copies * OVERHEAD + BYTES_PER_CALL * this.servers ** 2;
   }
 

@@ -26,7 +26,7 @@ const episodeOf = <Kind extends string, Fields extends z.ZodRawShape>(kind: Kind
   z.strictObject({
     kind: z.literal(kind),
     client: z.literal(OPERATOR),
-    /** Selects one of the followers. */
+    /** Selects one of the followers, modulo their number. */
     follower: z.int().min(0),
     ...fields,
   });
@@ -34,6 +34,7 @@ const episodeOf = <Kind extends string, Fields extends z.ZodRawShape>(kind: Kind
 /** The client does not merge its calls, like those of other services and of earlier releases. */
 const isPipelined = z.boolean().optional();
 
+/** Each kind is run, and described, by the function of the same name in `scripts/`. */
 const episode = z.discriminatedUnion('kind', [
   episodeOf('burst', {
     sizes,
@@ -43,14 +44,18 @@ const episode = z.discriminatedUnion('kind', [
     hasSlowFollower: z.boolean(),
     isPipelined,
   }),
+  // With `isCutLater`, the client is cut off from the leader while it writes, instead of before it connects.
   episodeOf('followers', { gapMs: z.int().min(1), isCutLater: z.boolean(), isPipelined }),
   episodeOf('lag', {}),
+  // With `isEarly`, the client writes before its server has noticed the partition.
   episodeOf('giveUp', { how: z.enum(['timeout', 'abort', 'close']), isEarly: z.boolean() }),
   episodeOf('deadConnection', {
     of: z.enum(['client', 'holder', 'server']),
+    /** Only one of the connections to the leader dies, instead of all. */
     isSingle: z.boolean(),
   }),
   episodeOf('hungDisk', {}),
+  // For `staleMs`, the name of the first restarted server resolves to a dead address.
   episodeOf('restart', { sizes, staleMs: z.int().min(0) }),
   episodeOf('failover', { sizes }),
   episodeOf('members', { sizes, how: z.enum(['replace', 'add']), removesLeader: z.boolean() }),
@@ -125,7 +130,7 @@ export function randomScenario(random: Random, options: ScenarioOptions): Availa
     sendBufferMs: random.pick([100, 200, 400]),
     isScaled: service === 'store' && (hasLag || random.happens(0.3)),
   };
-  // There is one spare machine.
+  // There is one spare machine, so only the first `members` episode is kept.
   const possible = kinds.filter(
     (kind, index) => kind !== 'members' || kinds.indexOf(kind) === index,
   );

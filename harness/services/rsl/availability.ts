@@ -207,7 +207,7 @@ class AvailabilityRun {
     return { count: this.#states.length, live: this.#healed.live, voters };
   }
 
-  /** All links must have worked before. */
+  /** Checks `rounds` random topologies. The preceding check must have run with all links working. */
   *#checksInTopologies(rounds: number): Generator<Check> {
     const random = this.#random;
     const replicas = this.#replicas;
@@ -250,6 +250,7 @@ class AvailabilityRun {
     const { number, from = 0 } = this.#members ?? {};
     const latest = `the latest configuration is number ${number}`;
     yield this.#require(healthy, ACCEPTS_CHANGE, number === command.after + 1, latest);
+    // `from` is the first operation that the new voters decide.
     while (this.#states.every(({ executor }) => executor.operationsComplete <= from))
       yield call(this.#setRequest(''));
     for (const check of this.#recover(0)) yield { ...check, observe };
@@ -262,7 +263,7 @@ class AvailabilityRun {
     yield { ...result, story };
   }
 
-  /** All links work for at least `minMs`. Every live member must catch up. */
+  /** Writes once while all links work, for at least `minMs`. Every live member must catch up. */
   *#recover(minMs: number): Generator<Check> {
     const healthy = allLinksWork(this.#replicas);
     yield this.#write(healthy, '', minMs);
@@ -278,12 +279,15 @@ class AvailabilityRun {
     };
   }
 
-  /** Checks availability and cost. Checks stability too, given a `witness`: a replica that has just answered. */
+  /**
+   * Checks availability and cost. Checks stability too, given a `witness`: a replica that has just answered, so that
+   * its view names the leader. Without one, the view of replica 0 only decides whether a waiver is reported.
+   */
   *#checksUnder(topology: Topology, witness: number | undefined): Generator<Check> {
     const { view } = this.#state(witness ?? 0).election;
     // A replica may have begun a later view just before it was cut off.
     const isLatest = this.#states.every(({ election }) => !isBelow(view, election.view));
-    const isStable =
+    const mustKeepLeader =
       witness !== undefined && isLatest && isQuorumConnected(topology, view.proposer);
     yield this.#write(topology);
     const traffic = new Traffic(this.#state(topology.contact));
@@ -298,9 +302,10 @@ class AvailabilityRun {
     yield this.#require(topology, PROPORTIONAL, traffic.bytes <= allowed, cost);
     const after = this.#state(topology.contact).election.view;
     const change = `view ${showBallot(view)} gave way to ${showBallot(after)}`;
-    const isWaived = !isStable && isQuorumConnected(topology, view.proposer);
+    const isWaived = !mustKeepLeader && isQuorumConnected(topology, view.proposer);
     const waived = () => (isWaived ? [RSL_WAIVERS.unstableLeader] : []);
-    yield { ...this.#require(topology, STABLE, !isStable || isSame(view, after), change), waived };
+    const holds = !mustKeepLeader || isSame(view, after);
+    yield { ...this.#require(topology, STABLE, holds, change), waived };
   }
 
   /** A write that must be answered in time. The check lasts at least `minMs`. */
@@ -361,6 +366,7 @@ class AvailabilityRun {
     return { src, targets: replicas.map((index) => this.#nameOf(index)), msg };
   }
 
+  /** Short values have at most one character. The large value has its own key, so that it stays in the state. */
   #setRequest(value: string): string {
     return encodeRequest({ type: 'set', key: value.length > 1 ? 'large' : 'short', value });
   }

@@ -68,12 +68,15 @@ export class ClassAsSpecification {
     });
   }
 
+  /** Restates an error of the trace checker as the service's violation. Returns `undefined` if it is not to blame. */
   blame(error: unknown, step: number): BoundaryViolation | undefined {
     const violation = error instanceof BoundaryViolation ? error : undefined;
+    const hasThrown = ({ result }: Execution): boolean => result === undefined;
     const suspects = this.#recent.filter(
-      (each) => !each.result || (violation && !isReproducible(each)),
+      (each) => hasThrown(each) || (violation && !isReproducible(each)),
     );
     if (suspects.length === 0 && !concernsService(error)) return undefined;
+    // The first broken rule supplies the evidence. An execution may break one and still be reproducible.
     const broken = [...suspects, ...this.#recent].map(brokenRule).find(Boolean);
     const subject = new GuardedClass(this.#service);
     subject.step = violation?.place.step ?? step;

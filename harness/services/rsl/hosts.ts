@@ -84,7 +84,7 @@ import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 import { countWork } from './work.ts';
 
-/** By message type, the names of the actions that may receive it. */
+/** By message type, the names of the actions that may receive it. They are the same for all applications. */
 const RECEIVERS = Object.fromEntries(
   Object.entries(RECEIVED_BY).map(([type, actions]) => [
     type,
@@ -150,6 +150,7 @@ function checksOf(
   'boundaries' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock' | 'steadyDelays'
 > {
   const { application, availability, audit, quietPhases, steadyDelays, parameters } = config;
+  // B6: the application refines its specification. B7: linearizability.
   const boundaries: readonly Boundary[] = executesOnce(config) ? ['B6', 'B7'] : ['B6'];
   const waived = isImpl && !executesOnce(config) ? [RSL_WAIVERS.repeatedRequests] : [];
   if (parameters.maxInteger < Number.MAX_SAFE_INTEGER)
@@ -175,7 +176,7 @@ export const hasPendingRequest = ({ election }: ProtocolReplica, name: EndPoint)
     ({ client }) => client === name,
   );
 
-/** Some behaviours keep the log of a user's service. The code never changes, so recovery must accept it. */
+/** Logs checksums of replies, as for a user's service. The code never changes here, so a replay must match them. */
 const CHECKED_REPLAY = { hasChecksums: true, warn() {} };
 
 /** Forged messages of the implementation are bytes, and name these clients. */
@@ -187,6 +188,7 @@ const IMPL_FORGERIES = {
 const arbitraryStates: NonNullable<RslSystem['arbitraryStates']> = (random) =>
   random.below(ARBITRARY_STATES_EVERY) === 0 ? arbitraryReplicas(COUNTER, random) : undefined;
 
+/** Checks the application by itself, without replicas. Returns which coverage goals were met. */
 function checkAlone(name: ApplicationName, random: Random): Record<string, boolean> {
   const goals = checkApplication(name, random);
   if (name !== 'counter') checkFillAndDrain(name, random);
@@ -198,6 +200,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const { application: name, parameters, stateBytes = NO_BUDGET, clientLibrary, founders } = config;
   const isImpl = level === 'impl';
   const replicated = limitedTo(stateBytes, {
+    // Sweeps fill many keys, and use snapshot chunks of the default size instead of one per key.
     service: name === 'kv' && config.sweptKeys ? KeyValueService : SERVICES[name],
     application: WORKLOADS[name].application,
   });

@@ -146,8 +146,9 @@ function randomVersion2Request(random: Random, mix?: RequestMix): Bytes {
   const revision = random.below(3);
   const set = { type: 'set', key, value } as const;
   const operations = [set, { type: 'expire', key, ttl: 1 }] as const;
+  // No key has the value '-', so the user's write is in the `otherwise` branch.
   const never = { type: 'transaction', conditions: [{ type: 'is', key, value: '-' }] } as const;
-  const request = { ...never, operations: [], otherwise: [set] };
+  const userWrite = { ...never, operations: [], otherwise: [set] };
   const expiring = { type: 'transaction', conditions: [], operations, otherwise: [] } as const;
   const requests: readonly storeMessages.StoreRequest[] = [
     ...[expiring, expiring, expiring],
@@ -156,12 +157,13 @@ function randomVersion2Request(random: Random, mix?: RequestMix): Bytes {
     { type: 'batch', watched: [{ type: 'unchanged', key, since: revision }], requests: [set] },
     { type: 'batch', watched: [], requests: [set, { type: 'status' }] },
   ];
-  // A tick is stale until a timer is set. The first valid tick starts that timer.
+  // A tick is valid only if `from` is the store's time and at least `seen` timers were set. The tick from 0 starts
+  // the first timer, and the tick from 2 passes its deadline.
   const from = random.pick([0, 0, 2]);
   const tick = { type: 'tick', from, to: from + 2, seen: 1 } as const;
   if (random.happens(0.4)) return random.happens(0.6) ? UPGRADE : ADD_USER;
   if (random.happens(0.25))
-    return storeMessages.encodeRequest({ type: 'as', user: USER.key, request });
+    return storeMessages.encodeRequest({ type: 'as', user: USER.key, request: userWrite });
   return random.happens(0.4)
     ? storeMessages.encodeManagement(tick)
     : storeMessages.encodeRequest(random.pick(requests));
@@ -245,7 +247,8 @@ export const clientProtocolFor = (
     const request = random.happens(MALFORMED_RATE)
       ? random.pick(MALFORMED_REQUESTS)
       : generate(random, mix);
-    const isRead = application.reads?.(request) ? seqno % 2 === 0 : seqno % 16 === 0;
+    const flaggedEvery = application.reads?.(request) ? 2 : 16;
+    const isRead = seqno % flaggedEvery === 0;
     return { type: 'request', seqno, request, ...(reads && isRead && { isRead }) };
   },
   answered: (msg) => (msg.type === 'reply' ? msg.seqno : undefined),

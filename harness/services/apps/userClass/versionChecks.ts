@@ -27,9 +27,10 @@ export const versionOf = ({ serviceClass }: GuardedClass): number =>
 /** The checks for sequences of old requests. */
 export const oldRequestChecks = (previous: GuardedClass, current: GuardedClass) =>
   ({
+    // The previous version must itself be a valid service.
     previous: (events) => checkReplicas(previous, events),
     identity() {
-      current.step = 0;
+      current.step = 0; // A violation is reported at the initial state.
       const isRenamed = previous.serviceClass.serviceName !== current.serviceClass.serviceName;
       if (isRenamed || versionOf(current) < versionOf(previous))
         throw current.violation(RULES.sameService);
@@ -41,6 +42,7 @@ export const oldRequestChecks = (previous: GuardedClass, current: GuardedClass) 
       requireSame(current, RULES.sameReplies, expected, transcriptOf(current, events));
     },
     upgradedState: (events) => checkConverges(previous, current, events),
+    // With the same `requestsVersion`, both versions must write the same snapshot of a state.
     snapshotVersion(events) {
       if (versionOf(current) !== versionOf(previous)) return;
       const state = stateIn(transcriptOf(previous, events));
@@ -67,6 +69,7 @@ export const oldRequestChecks = (previous: GuardedClass, current: GuardedClass) 
 /** The checks for sequences that have new requests after the upgrade. */
 export const newRequestChecks = (previous: GuardedClass, current: GuardedClass) =>
   ({
+    // The current version must be a valid service when it starts from an old snapshot.
     upgraded(events) {
       const { before, after } = splitAtChange(events);
       const chunks = snapshotAfter(previous, before);
@@ -80,6 +83,7 @@ export const newRequestChecks = (previous: GuardedClass, current: GuardedClass) 
       );
       requireNoLoss(current, RULES.lateRollback, state, actual);
     },
+    // With the same `requestsVersion`, the previous version must handle new requests as the current one does.
     requestsVersion(events) {
       if (versionOf(current) !== versionOf(previous)) return;
       blaming(previous, RULES.versionRaised, () => {
@@ -143,6 +147,7 @@ export function deploymentsGiven(
   return [
     ...upgrades,
     { name: 'rollback to the lower requestsVersion', verdict: 'BLOCKED', because: [] },
+    // These two deploy the old logic with the raised `requestsVersion`.
     judge('rollback before any new request', ['identity', 'rollback']),
     judge('rollback after new requests', ROLLBACK),
   ];

@@ -26,6 +26,7 @@ type Packets = readonly InventedPacket<Message>[];
 export const ADMINISTRATOR = '0a';
 const CLIENTS = listOf(4, (index) => hexClientName(index + 1));
 const READ = '';
+/** A reply cache may hold only the length of a reply, as those of invented snapshots do. */
 const REPLY_BYTES = 8;
 
 /** The probability of each unexpected value, such as another ballot or a client instead of a replica. */
@@ -71,6 +72,7 @@ export class ReplicaPackets {
     ])();
   }
 
+  /** The packets that let the replica advance in its current role. It first needs a snapshot to reach `base`. */
   #awaited(): Packets {
     const { proposer, reads, election, constants } = this.#replica;
     if (this.#next < this.#base) return this.#fromOne(this.#snapshot(this.#base));
@@ -82,6 +84,7 @@ export class ReplicaPackets {
     }
     if (proposer.proposed.has(this.#next)) return this.#votes();
     if (proposer.phase === 2) return [this.#fromClient(this.#request())];
+    // A follower mostly gets its next operation decided. Otherwise it learns of a later view, which it leads.
     if (!this.#deviates()) return [...this.#fromOne(this.#proposal(this.#next)), ...this.#votes()];
     const view = {
       seqno: Math.max(this.#base, election.view.seqno + 1),
@@ -112,6 +115,7 @@ export class ReplicaPackets {
     return this.#fromMany(() => (proposed ? this.#random.pick([vote, accepted]) : vote));
   }
 
+  /** The highest ballot of either the acceptor or the learner. */
   #highestBallot(): Ballot {
     const { acceptor, learner } = this.#replica;
     return this.#random.pick([acceptor.maxBallot, learner.maxBallotSeen]);
@@ -167,7 +171,7 @@ export class ReplicaPackets {
     const replies = served.map(
       ({ client, seqno }) => [client, { seqno, reply: REPLY_BYTES }] as const,
     );
-    const known = durable
+    const configurations = durable
       ? []
       : (executor.configurations ?? []).map((each, index, all) =>
           index === all.length - 1 ? this.#changed(each) : each,
@@ -179,12 +183,13 @@ export class ReplicaPackets {
       app: BigInt(this.#base),
       replyCache: hasReplies ? replies.slice(0, maxCachedReplies) : undefined,
       ...(members && {
-        configurations: known.length > 0 ? known : [this.#allJoined(members.founders)],
+        configurations:
+          configurations.length > 0 ? configurations : [this.#allJoined(members.founders)],
       }),
     };
   }
 
-  /** Any one field may differ, because the sender may have executed changes that undo each other. */
+  /** Alters at most one field: the sender may have executed two changes that otherwise undo each other. */
   #changed(known: MemberConfiguration): MemberConfiguration {
     const changes = [
       {},
@@ -286,7 +291,8 @@ export class ReplicaPackets {
   }
 
   #fromClient({ client, seqno, request }: Request): InventedPacket<Message> {
-    const isRead = (request === READ) !== this.#deviates();
+    const isMislabelled = this.#deviates();
+    const isRead = isMislabelled ? request !== READ : request === READ;
     return { src: client, msg: { type: 'request', seqno, request, ...(isRead && { isRead }) } };
   }
 
