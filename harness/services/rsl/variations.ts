@@ -89,8 +89,10 @@ export const withRoomyService =
   (testCase: RslTestCase): RslTestCase => {
     if (!fixesNothing(options)) return testCase;
     const random = new Random(testCase.plan.seed ^ STREAMS.parameters);
-    const isQuiet = random.happens(QUIET_RATE) && testCase.config.founders === undefined;
+    const hasFixedMembers = testCase.config.founders === undefined;
+    const isQuiet = random.happens(QUIET_RATE) && hasFixedMembers;
     const { config, plan } = roomyService(testCase, random);
+    // `withClientLibrary` later selects these seeds, if the service executes each request at most once.
     if (plan.seed % LIBRARY_EVERY === 0)
       return executesOnce(testCase.config)
         ? testCase
@@ -104,7 +106,7 @@ export const withRoomyService =
     };
   };
 
-/** One in this many behaviours has many state transfers. */
+/** One in this many behaviours has many state transfers. Their seeds differ from those of client libraries. */
 const LAGGING_EVERY = 8;
 const LAGGING_STEPS = 1_500;
 const FAST_DISKS = [0.1, 0.1, 0.1];
@@ -175,16 +177,17 @@ const SWEEPING_CLIENTS = 32;
 const SMALL_PAGES = { entryChunkBytes: 200 };
 
 /**
- * Fills and drains the state that an overloaded replica keeps fetching. A store's ranges would join too many keys for
- * the linearizability check.
+ * In a *sweep*, clients fill and drain many keys, while an overloaded replica keeps fetching the state. The service is
+ * `kv`, because a store's range reads would join too many keys for the linearizability check.
  */
 export const withSweeps =
   (options: CampaignOptions) =>
   (testCase: RslTestCase): RslTestCase => {
     const { founders, clientLibrary, handOverEveryMs } = testCase.config;
-    const isSpecial = (founders ?? clientLibrary ?? handOverEveryMs) !== undefined;
+    // `laggingService` would drop these settings.
+    const hasOtherVariation = (founders ?? clientLibrary ?? handOverEveryMs) !== undefined;
     const random = new Random(testCase.plan.seed ^ STREAMS.sweeps);
-    if (!fixesNothing(options) || isSpecial || !random.happens(SWEEP_RATE)) return testCase;
+    if (!fixesNothing(options) || hasOtherVariation || !random.happens(SWEEP_RATE)) return testCase;
     const { config, plan } = laggingService(options, testCase);
     const filled = {
       application: 'kv',
@@ -208,7 +211,10 @@ export const withChecksums = ({ config, plan }: RslTestCase): RslTestCase =>
     ? { config: { ...config, checksums: true }, plan }
     : { config, plan };
 
-/** Adds an audit. The write of the liveness check must succeed before it, too, so either may come first. */
+/**
+ * Adds an audit, before or after the write of the liveness check: each must pass without help from the other. The audit
+ * comes first with quiet phases, otherwise last with an availability check, and otherwise at random.
+ */
 export function withAuditOrder({ config, plan }: RslTestCase): RslTestCase {
   if (config.parameters.compatible) return { config, plan };
   const random = new Random(plan.seed ^ STREAMS.audit);

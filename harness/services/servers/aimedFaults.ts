@@ -69,7 +69,7 @@ export const AT_LEADER = {
 export const canAim = (kinds: readonly FaultKind[]): boolean =>
   SERVER_FAULTS.some((kind) => kinds.includes(kind));
 
-/** A scenario without aimed faults must get no further ones, because its checks may rely on that. */
+/** True if a fault waits for a probe. Later generators test this, so that a calm scenario, for one, stays calm. */
 export const hasAimedFaults = ({ faults }: ServerScenario): boolean =>
   faults.some(({ aim }) => aim);
 
@@ -114,7 +114,7 @@ export function randomAimedFaults(
     if (possible.length === 0) return [];
     const kind = random.pick(possible);
     const victims = [...servers, ...(CLIENT_PROBE_FAULTS.includes(kind) ? clients : [])];
-    // Roles change only when the leader goes, and only a stopped server starts.
+    // Some probes fire only in an election or a restart. Terminating the leader causes both.
     const cause = random.happens(0.4)
       ? randomFault(['stop', 'crash'], random.pick(servers), at, AT_LEADER)
       : [];
@@ -125,16 +125,17 @@ export function randomAimedFaults(
     const { client, at, op } = random.pick(random.pick(groups));
     const [name, event] = random.pick(Object.entries(callEventsOf(served, client)));
     // A lock, a watch, a scan or a transaction is a sequence of different requests.
-    const isSingle = op !== 'scan' && served.operations.some((each) => each === op);
+    const isOneRequest = op !== 'scan' && served.operations.some((each) => each === op);
     const after = {
       name,
       event,
-      count: 1 + random.below(isSingle ? 1 : random.pick([2, 4, 10])),
+      count: 1 + random.below(isOneRequest ? 1 : random.pick([2, 4, 10])),
       delay: randomDelay(),
     };
     // The fault hits the client, all servers at once, or the server that last sent to the client or began to lead.
     if (random.happens(0.4)) return randomFault(CLIENT_FAULTS, client, at, after);
     if (name === 'the arrival of an answer' && random.happens(0.3))
+      // The fault is drawn once, without a program, and copied to each server.
       return randomFault(['crash', 'powerCut'], '', at, after).flatMap((fault) =>
         servers.map((program) => ({ ...fault, program })),
       );
@@ -174,6 +175,7 @@ export function withAimedFaults(
 ): ServerScenario {
   // Random faults often stop the service, and then there are few events to aim at.
   const isOnlyAimed = random.happens(0.4);
+  // These are already aimed, at a start or a probe, or affect only a clock.
   const isAlwaysKept = ({ kind, fromStart, aim }: Fault) =>
     fromStart || aim || kind === 'jump' || kind === 'drift';
   const faults = base.faults.filter((fault) => !isOnlyAimed || isAlwaysKept(fault));

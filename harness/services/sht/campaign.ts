@@ -3,6 +3,8 @@
  *
  * `shapes` generates test cases: a configuration, and a plan with a seed and fault rates. Each `with…` function, here
  * and in `variations.ts`, turns some into a special kind. It selects by the seed, so that the others stay the same.
+ *
+ * `orElse(n, value, other)` draws `value` n times as often as from `other`. `weighted` also takes the weight first.
  */
 import fc from 'fast-check';
 import { withMinimumPeers } from '../../../impl/sht/parameters.ts';
@@ -175,7 +177,7 @@ const withFullRecipient =
 /** Enough for two or three clients. */
 const SMALL_CLIENT_BUDGET = 1_500;
 
-/** Lowers the budget in half of the behaviours whose checks allow for forgotten clients. */
+/** Lowers `maxClientBytes` in half of the behaviours whose checks allow for forgotten clients. */
 function withClientBudget({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> {
   if (!forgetsClients(config) || new Random(plan.seed).happens(0.5)) return { config, plan };
   const parameters = { ...config.parameters, maxClientBytes: SMALL_CLIENT_BUDGET };
@@ -258,7 +260,7 @@ const withForgetting =
 const LONG_VALUES_EVERY = 32;
 const LONG_VALUES_STEPS = 20;
 
-/** Selects test cases by their seed, and only if no option fixes the configuration. */
+/** One host, and one client that writes huge values and reads them in batches. */
 const withLongValues =
   (options: CampaignOptions<ShtSettings>) =>
   ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
@@ -277,8 +279,9 @@ const LONG_LIVED_STEPS = 2_000;
 const withLongLives =
   (options: CampaignOptions<ShtSettings>) =>
   ({ config, plan }: TestCase<ShtConfig>): TestCase<ShtConfig> => {
-    const isSpecial = (config.clientLibrary ?? config.longValues) !== undefined;
-    if (!isLongLived(options, plan) || isSpecial) return { config, plan };
+    // The new configuration would drop these settings.
+    const hasOtherVariation = (config.clientLibrary ?? config.longValues) !== undefined;
+    if (!isLongLived(options, plan) || hasOtherVariation) return { config, plan };
     const { clients, keys, administrators, durable } = config;
     const hosts = config.hosts > 2 ? 3 : 2;
     const { maxDelegationKeys, maxDelegationsUnderWay } = config.parameters;
@@ -323,6 +326,7 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withSweeps(options))
       .map(withFollowUpFaults(options))
       .map(withLessIdling(options))
+      // Again, for the test cases that have since got a client library or a new configuration.
       .map(withWorkload)
       .map(withDisks)
       .map((testCase) => withSteadyDelays(testCase, testCase.config.hosts))

@@ -35,8 +35,9 @@ const POLL_MS = 37;
 /** The actions of a host that has nothing to do. */
 const IDLE_ACTIONS = /Heartbeat$|^(?:idle|startEpoch)$/;
 /**
- * Retries, state transfers and elections. No tick needs them, except for a request for votes: the leader announces a lone
- * decision with its next heartbeat, which may come after a follower's retry.
+ * Retries, state transfers and elections. They must end even while the leader submits *ticks*, the requests that
+ * advance a store's time. Requests for votes are exempt: the leader announces a lone decision with its next heartbeat,
+ * which may come after a follower's retry.
  */
 const RECOVERY_ACTIONS = /^(?:repeat|request|supply|suspect|startPhase)(?!Votes)/;
 
@@ -114,21 +115,24 @@ export class Audit {
     await this.#eventually(
       'a server without clients empties its queues and closes its handles',
       () => {
-        for (const server of performance.now() >= resetAt ? this.#programs : [])
-          if (resetHalfOpen(server)) waive(this.#shell, 'halfOpen');
+        if (performance.now() >= resetAt)
+          for (const server of this.#programs)
+            if (resetHalfOpen(server)) waive(this.#shell, 'halfOpen');
         const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
         return [...backlogs(this.#views), ...heldResources(this.#views), ...leaks];
       },
     );
   }
 
-  /** Adds a byte to the state that one member compares. Its real state stays, because the data is checked later. */
+  /** Falsifies one member's checksum, which all must report. Its state stays, because the data is checked later. */
   async #checkPlantedDivergence(): Promise<void> {
     // A server of an earlier release compares nothing.
     const views = this.#views.filter(({ replica }) => replica?.observer.executed !== undefined);
     const replica = views[randomInt(Math.max(1, views.length))]?.replica;
     if (replica === undefined) return;
-    const othersAreMajority = views.length - 1 > (replica.membership.others.length + 1) / 2;
+    const memberCount = replica.membership.others.length + 1;
+    // Only a majority of equal checksums singles out the wrong one.
+    const othersAreMajority = views.length - 1 > memberCount / 2;
     if (!othersAreMajority) return;
     for (const view of views)
       view.plantedDivergence = { replica: replica.constants.me, isReported: false };

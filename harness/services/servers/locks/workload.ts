@@ -22,7 +22,7 @@ import {
   SMALL_CHANGES_BYTES,
 } from './calls.ts';
 
-/** `at` counts from the start of a burst. */
+/** A call without an id. `at` counts from the start of a burst, until `withLockClients` adds that start. */
 type Draft = LockAction & { readonly client: string; readonly at: number };
 
 export interface LockWorkload {
@@ -107,6 +107,7 @@ export function withLockClients(
   };
 }
 
+/** Locks are safe only if the clocks of holder and leader run at nearly the same rate. */
 const withTolerableDrift = (fault: Fault): Fault =>
   fault.kind === 'drift' ? { ...fault, by: Math.sign(fault.by) * DRIFT_PERCENT } : fault;
 
@@ -137,12 +138,14 @@ const LONG_LIVED_CALL_COUNTS = {
   keys: [3, 6],
   grants: [0, 2],
 } as const;
+/** The last area holds the locks. */
+const LOCK_AREAS = AREAS.slice(-1);
 const NO_CALLS: CountRange = [0, 0];
 
 /** This share of the calls starts at any time. The others start in one of a few slots, so that they coincide. */
 const UNALIGNED_SHARE = 0.5;
 const START_SLOTS = 5;
-/** The other grants revoke a right, which lets the user write again. */
+/** The other `grant` calls remove the user's rule for the area, so that its initial write access applies again. */
 const EXPLICIT_ACCESS_SHARE = 0.8;
 
 function randomDrafts(
@@ -181,7 +184,7 @@ function randomDrafts(
       client: GRANTER,
       op: 'grant',
       user: random.pick(clients),
-      key: random.pick(focus === 'locks' ? AREAS.slice(-1) : AREAS),
+      key: random.pick(focus === 'locks' ? LOCK_AREAS : AREAS),
       ...(random.happens(EXPLICIT_ACCESS_SHARE) && {
         access: random.pick(['none', 'none', 'read', 'write'] as const),
       }),
@@ -253,7 +256,7 @@ const ISOLATED_HOLDER = {
   /** The partition begins before the pause ends, and outlasts the TTL, so that no further renewal succeeds. */
   partitionDelayMs: 150,
   partitionMs: 800,
-  /** Only an isolated holder depends on its clock. That is set this long after the pause. */
+  /** Only an isolated holder depends on its clock. The clock jumps this long after the pause ends. */
   jumpDelayMs: 20,
 };
 
@@ -388,9 +391,10 @@ function randomFaults(
     const hasLostServer = faults.some(
       ({ kind, program }) => FAULTS[kind].mayKill && servers.includes(program),
     );
-    const mayKill = !isOnServer || setup.data || !hasLostServer;
+    // Without durable data, at most one of these faults kills a server.
+    const allowsKill = !isOnServer || setup.data || !hasLostServer;
     const kinds = (isOnServer ? LOCK_FAULTS : CLIENT_FAULTS).filter(
-      (kind) => wanted.includes(kind) && (mayKill || !FAULTS[kind].mayKill),
+      (kind) => wanted.includes(kind) && (allowsKill || !FAULTS[kind].mayKill),
     );
     if (kinds.length === 0) continue;
     const kind = random.pick(kinds);

@@ -94,7 +94,7 @@ class BulkClient {
     }
   }
 
-  /** The hash table does not keep the order of a client's calls, so it gets one for each key. */
+  /** The calls on one key in a burst. The hash table gets only one, because it may reorder a client's calls. */
   #randomOperations(op: 'set' | 'delete'): readonly ScriptRequest['op'][] {
     if (randomBelow(6) > 0) return [op];
     if (this.#script.served.type === 'IronSHT') return ['get'];
@@ -158,6 +158,7 @@ class BulkClient {
       const outcomes = await this.#callAll(connection, requests, callers);
       for (const [index, request] of requests.entries()) this.#apply(request, outcomes[index]);
       const error = outcomes.find((outcome) => outcome instanceof Error);
+      // Errors are expected if the operator has suspended this client meanwhile, which closes the connection.
       if (error && callers === 'patient' && connection === this.#connection) throw error;
     };
     return recordCall(this.#shell, [verb, `in ${requests.length} calls`], { op: 'bulk' }, execute);
@@ -204,12 +205,12 @@ class BulkClient {
     const written = op === 'set' ? value : undefined;
     if (isBug(outcome)) throw outcome;
     if (outcome instanceof Error) {
-      const isExcluded = outcome instanceof RequestError && outcome.fate !== 'unknown';
-      if (op !== 'get' && !isExcluded)
+      const hadNoEffect = outcome instanceof RequestError && outcome.fate !== 'unknown';
+      if (op !== 'get' && !hadNoEffect)
         this.#unknown.set(key, [...(this.#unknown.get(key) ?? []), written]);
     } else if (op === 'get') this.#check(key, outcome as Value);
     else {
-      // A deletion that is executed twice reports that it has found no value.
+      // `false` means that a deletion found no value. Checking that as a read exposes one that was executed twice.
       if (outcome === false) this.#check(key, undefined);
       this.#acknowledged.set(key, written);
     }

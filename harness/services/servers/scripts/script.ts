@@ -79,7 +79,7 @@ export const loginKey = (
 ): string | undefined =>
   setup.sessions?.login === 'users' ? keyFile(served, service, owner) : undefined;
 
-/** A service with users lets a client connect only once it serves, and a restore may end it before. */
+/** With users, connecting waits until the service answers. It never will, if a restore has replaced it meanwhile. */
 const CONNECT_MS = 12_000;
 
 /** Requests have no timeout, so that the checker notices a reply that never arrives. */
@@ -101,6 +101,7 @@ export function checkExitCode(
   ...expected: readonly number[]
 ): void {
   if (code === 0 || expected.includes(code ?? -1)) return;
+  // A fault may make a command fail (code 1) or kill it (no code). No fault excuses another code.
   const Failure = code === 1 || code === undefined ? Error : UnexpectedError;
   throw new Failure(`exit code ${code}: ${stderr.join(' ')}`);
 }
@@ -132,7 +133,7 @@ const MAX_CALL_DELAY_MS = 2_000;
 export const isLate = (at: number, { healsAt }: ScriptConfig): boolean =>
   performance.now() > at + MAX_CALL_DELAY_MS && at < healsAt;
 
-/** Waits for the operator's first signal. */
+/** Waits for the operator's first signal, which follows its write of `DIRECTORY_FILE`, for at most `healsAt` ms. */
 export const awaitDeployment = ({ healsAt }: ScriptConfig): Promise<unknown> =>
   new Promise((done) => {
     process.once('SIGHUP', done);

@@ -72,6 +72,9 @@ const VALUE_ENDINGS = ['', ' \\"\r\n ', '\xe2\x82\xac', '\0\xff\xfe', '.'.repeat
 /** The writes during an export end, so that it completes in a store that keeps few changes. */
 const MAX_CONCURRENT_WRITES = 10;
 
+/** The share of keys that `#change` deletes, in quarters. */
+const DELETED = { none: 0, quarter: 1, half: 2 } as const;
+
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
 const daysOf = (ttl = Number.POSITIVE_INFINITY): number => Math.ceil(ttl / DAY_MS);
 
@@ -127,7 +130,7 @@ export class Transfer {
   async #export(): Promise<Entries> {
     const shell = this.#shell;
     const operator = this.#operator;
-    await operator.task('write keys to export', () => this.#change(this.#keys, 0));
+    await operator.task('write keys to export', () => this.#change(this.#keys, DELETED.none));
     if (randomBelow(3) === 0) {
       shell.write(shell.name, `${HOME}/${FILE}`, OLD_FILE);
       await this.#interrupt('export', ['--overwrite', '--prefix', this.#prefix]);
@@ -136,7 +139,7 @@ export class Transfer {
         this.#require('an interrupted export leaves the earlier file or a complete one', [
           `${FILE} has ${file.length} bytes, and is neither.`,
         ]);
-      // The temporary file of a killed export need not survive a later power cut.
+      // A killed export may leave an unflushed temporary file. Lose it now, or `checkDurable` would report its loss.
       if (this.#script.setup.cutsPower) await shell.cutPower([shell.name], 0);
     }
     let exported: Entries | undefined;
@@ -181,7 +184,9 @@ export class Transfer {
     const write = async (): Promise<void> => {
       await sleep(randomBelow(4 * this.#script.latency));
       if (isOver || count++ >= MAX_CONCURRENT_WRITES) return;
-      await this.#operator.task('change a key', () => this.#change([pick(this.#keys) ?? ''], 1));
+      await this.#operator.task('change a key', () =>
+        this.#change([pick(this.#keys) ?? ''], DELETED.quarter),
+      );
     };
     const onPage = (): void => {
       pending = pending.then(write);
@@ -206,6 +211,7 @@ export class Transfer {
     const mayBeExported = ({ after }: Version, index: number): boolean =>
       index === lastComplete || (index > lastComplete && after < revision);
     const candidates = lastComplete >= 0 ? this.#versions.filter(mayBeExported) : [];
+    // The differences from the closest candidate. There is no candidate if the revision precedes the first version.
     const [closest = ['The revision is older than the command.']] = candidates
       .map(({ entries }) => differences(entries, own, `the export of revision ${revision}`))
       .sort((a, b) => a.length - b.length);
@@ -216,9 +222,10 @@ export class Transfer {
 
   async #import(exported: Entries): Promise<void> {
     const operator = this.#operator;
-    await operator.task('damage the keys', () => this.#change(this.#keys, 2));
+    await operator.task('damage the keys', () => this.#change(this.#keys, DELETED.half));
     const before = new Map(this.#entries);
     const ifMissing = randomBelow(3) === 0;
+    // Later entries win: the store's with `--if-missing`, and otherwise the file's.
     const expected = new Map(ifMissing ? [...exported, ...before] : [...before, ...exported]);
     const args = ['--prefix', this.#prefix];
     if (ifMissing) args.push('--if-missing');
@@ -320,7 +327,8 @@ export class Transfer {
   }
 
   #run(verb: string, args: readonly string[], interruption?: Interruption) {
-    const { cli, served } = this.#script;
+    const { cli, served, setup } = this.#script;
+    const signalsBatches = !interruption && setup.audit !== undefined;
     return this.#shell.run(this.#shell.name, {
       ...commandOf(cli, [
         'kv',
@@ -330,10 +338,7 @@ export class Transfer {
         ...args,
         ...keyOption(this.#script, this.#service),
       ]),
-      env: transferEnvironment(
-        interruption,
-        !interruption && this.#script.setup.audit !== undefined,
-      ),
+      env: transferEnvironment(interruption, signalsBatches),
     });
   }
 
