@@ -63,12 +63,14 @@ function scriptCommand(project: NodeProject): string | undefined {
     .filter((name) => /migrat|db/.test(name) && !/test|reset|fresh|^(?:pre|post)/.test(name))
     .map((name) => {
       const commands = commandsOf(scripts[name] ?? '', scripts);
-      const lines = commands.map(({ env, words }) =>
-        [
-          ...Object.entries(env).map(([key, value]) => `${key}=${posixQuote(value)}`),
-          ...words.map(posixQuote),
-        ].join(' '),
-      );
+      const lines = commands.flatMap(({ env, words, cwd }, index) => {
+        const assignments = Object.entries(env).map(
+          ([key, value]) => `${key}=${posixQuote(value)}`,
+        );
+        const line = [...assignments, ...words.map(posixQuote)].join(' ');
+        const folder = posix.relative(commands[index - 1]?.cwd ?? '.', cwd);
+        return folder === '' ? [line] : [`cd ${posixQuote(folder)}`, line];
+      });
       return {
         name,
         text: lines.join(' && '),
