@@ -80,7 +80,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     if (caller === undefined) return this.#stepHost(index, packet, clock);
     this.#isHealed = random === undefined;
     if (packet !== undefined) return this.#stepCaller(caller, index, packet, clock, undefined);
-    const retransmits = random === undefined || random.happens(RETRANSMIT_RATE);
+    const retransmits = random === undefined || random.happens(RETRANSMIT_RATE); // Always after healing.
     const undelivered = retransmits ? this.#undeliveredTo(caller) : undefined;
     const move = undelivered === undefined ? caller.choose(clock, random) : undefined;
     const hasWork =
@@ -164,8 +164,10 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     // The packet was delivered before, or was lost with its connection.
     if (packet !== undefined && message === undefined) return undefined;
     const sent = this.deliver(index, message, clock);
-    if (packet !== undefined && inFlight !== undefined && !this.needsRedelivery) {
+    const wasHostBusy = this.needsRedelivery;
+    if (packet !== undefined && inFlight !== undefined && !wasHostBusy) {
       connections?.dequeueAtHost(index);
+      // Continue with the connection's next message, unless the host has stopped reading from this caller.
       this.needsRedelivery =
         firstUpTo(packet, inFlight) !== undefined && !this.isHeld(index, packet.src);
     }
@@ -184,7 +186,8 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   ): readonly FramedPacket[] | undefined {
     const { connections } = caller;
     const host = packet === undefined ? -1 : this.names.indexOf(packet.src);
-    const inFlight = this.hosts[host] === undefined ? [] : connections.toClient(host);
+    const isFromHost = this.hosts[host] !== undefined;
+    const inFlight = isFromHost ? connections.toClient(host) : [];
     const message = firstUpTo(packet, inFlight);
     this.needsRedelivery = false;
     if (packet !== undefined && message === undefined) return undefined;
@@ -281,7 +284,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   }
 }
 
-/** Returns the oldest message in flight, unless it was sent after `packet`. */
+/** Returns the message to deliver when `packet` arrives: the oldest in flight, unless that was sent after `packet`. */
 const firstUpTo = (
   packet: FramedPacket | undefined,
   inFlight: readonly FramedPacket[],

@@ -42,8 +42,8 @@ const MAX_PAYLOAD = 1 << 20;
 /** One in this many packets on a link arrives in two chunks. */
 const SPLIT_EVERY = 8;
 /**
- * On a real connection a long message has a buffer of its own, which a host may keep instead of copying from it. So do
- * payloads of this length, except for one in a few.
+ * On a real connection a long message has a buffer of its own, which a host may keep instead of copying from it. Here
+ * a payload of at least this length gets its own buffer, except for one in `SHARED_BUFFER_EVERY`.
  */
 const OWN_BUFFER_BYTES = 150;
 const SHARED_BUFFER_EVERY = 3;
@@ -89,6 +89,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#callers = callers;
     this.#isolation = service.snapshotOf && new SnapshotIsolation(service.snapshotOf);
     this.strangers = service.strangers ?? STRANGERS;
+    // See `BOUNDARIES` for the names. Hosts that receive nothing may have no packets to check at B0 and B4.
     this.boundaries = [
       ...(service.isSilent
         ? (['B1', 'B2', 'B3'] as const)
@@ -99,9 +100,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#recorder = service.historyRecorder?.(callers?.reported);
     this.monitor = new Monitor(service.refinement);
     this.seen = this.monitor.seen;
-    this.flows = this.names.map(
-      () => new SimulatedFlow(service.stopEveryMs, this.steadyDelays !== undefined),
-    );
+    this.flows = this.names.map(() => this.#createFlow());
     const durable =
       service.createDurable && new DurableHosts<Impl & DurableHost>(this.names, this, service);
     this.#durable = durable;
@@ -128,8 +127,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   /**
-   * When a snapshot arrives at a durable host, the oldest pending one is delivered right after it. With random delivery
-   * alone, one flush would hardly ever contain two.
+   * Wakes a host, with a packet or without. If that is a snapshot for a durable host, the oldest other snapshot still
+   * pending for it follows at once. With random delivery alone, one flush would hardly ever contain two.
    */
   step(
     host: number,
@@ -189,7 +188,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       clock,
       isToStop: isStopping,
     };
-    const checkSnapshot = this.#isolation?.begin(impl);
+    const checkSnapshotUnchanged = this.#isolation?.begin(impl);
     const action = takeStep(impl, io, received, context);
     this.lastAction = action;
     this.listener?.told({
@@ -197,7 +196,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
       io: io.operations,
       recorded: this.#durable?.writesOf(host),
     });
-    checkSnapshot?.({ host: context.host, step: steps, action });
+    checkSnapshotUnchanged?.({ host: context.host, step: steps, action });
     this.#checkFrames(host, io);
     this.#checkStep({ host, action, io: io.operations, time: this.time }, impl, context);
     if (flow.hasNewHolds) {
@@ -245,9 +244,14 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   create(host: number, storage: Storage): Impl & DurableHost {
-    const flow = new SimulatedFlow(this.#service.stopEveryMs, this.steadyDelays !== undefined);
+    const flow = this.#createFlow();
     this.flows[host] = flow;
     return this.#createDurable(host, flow, storage);
+  }
+
+  #createFlow(): SimulatedFlow {
+    const isSteady = this.steadyDelays !== undefined;
+    return new SimulatedFlow(this.#service.stopEveryMs, isSteady);
   }
 
   #createDurable(host: number, flow: SimulatedFlow, storage: Storage): Impl & DurableHost {

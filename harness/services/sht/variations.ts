@@ -65,7 +65,10 @@ export function withOneTightParameter({ config, plan }: ShtTestCase): ShtTestCas
   return { config: { ...uniform, parameters }, plan };
 }
 
-/** Programs always get a workload. In the other behaviours without one, each client has its own mix. */
+/**
+ * Sets one mix of requests for all clients: always if they use the client library, and otherwise at random. Without
+ * it, each has its own mix. With `longValues` the clients have a fixed profile, and get no workload.
+ */
 export function withWorkload({ config, plan }: ShtTestCase): ShtTestCase {
   const random = new Random(plan.seed ^ SALTS.workload);
   const isChosen = random.happens(WORKLOAD_RATE) || config.clientLibrary !== undefined;
@@ -79,10 +82,11 @@ export function withDisks({ config, plan }: ShtTestCase): ShtTestCase {
   return { config: { ...config, disks }, plan };
 }
 
+/** Pauses the faults for checks of liveness. The client library's check leaves faults behind, so it must come last. */
 export function withQuietPhases({ config, plan }: ShtTestCase): ShtTestCase {
   const random = new Random(plan.seed ^ SALTS.quiet);
-  const isSpecial = (config.clientLibrary ?? config.longValues) !== undefined;
-  if (isSpecial || !random.happens(QUIET_RATE)) return { config, plan };
+  const hasSpecialClients = (config.clientLibrary ?? config.longValues) !== undefined;
+  if (hasSpecialClients || !random.happens(QUIET_RATE)) return { config, plan };
   return { config: { ...config, quietPhases: 1 + random.below(MAX_QUIET_PHASES) }, plan };
 }
 
@@ -98,13 +102,18 @@ const SWEEP_FAULT_FACTOR = 0.1;
 const BLOCK_SIZES = [2, 4, 4, 8];
 const BLOCK_COUNTS = [6, 12, 20];
 
-/** A table of many small blocks. Delegations stay packed only in messages that are not pooled. */
+/**
+ * Sometimes replaces the configuration with one for *sweeps*: a client fills and drains a table of many small blocks,
+ * while another moves ranges away and back. Not if that would discard the user's options, or a feature under test.
+ */
 export const withSweeps =
   (options: CampaignOptions) =>
   ({ config, plan }: ShtTestCase): ShtTestCase => {
     const random = new Random(plan.seed ^ SALTS.sweeps);
-    const isSpecial = (config.clientLibrary ?? config.longValues ?? config.lastHost) !== undefined;
-    if (!fixesNothing(options) || isSpecial || !random.happens(SWEEP_RATE)) return { config, plan };
+    const testsFeature =
+      (config.clientLibrary ?? config.longValues ?? config.lastHost) !== undefined;
+    if (!fixesNothing(options) || testsFeature || !random.happens(SWEEP_RATE))
+      return { config, plan };
     const tableBlockSize = random.pick(BLOCK_SIZES);
     const maxDelegationKeys = random.pick([2 * tableBlockSize + 1, DEFAULT.maxDelegationKeys]);
     const filled = {
@@ -115,6 +124,7 @@ export const withSweeps =
       parameters: { ...DEFAULT, maxDelegationKeys, resendPeriod: 100 },
       durable: config.durable ?? false,
       sweeps: true,
+      // Delegated entries stay packed in their message only if they fill half of its buffer, so buffers are not pooled.
       limits: { tableBlockSize, packedEntries: 1, pooledBytes: 0 },
     } as const;
     const faults = calmFaults(plan.faults, SWEEP_FAULT_FACTOR);

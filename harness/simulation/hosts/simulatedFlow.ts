@@ -17,23 +17,23 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../liveness.ts';
 
 /**
- * A host is disconnected during one in every `PERIODS` periods of this length on its clock. After `STEADY_AFTER_MS` it
- * is always connected.
+ * A host is disconnected during the last of every `PERIODS` periods of `DISCONNECTED_MS` on its clock. After
+ * `STEADY_AFTER_MS` it is always connected.
  */
 const DISCONNECTED_MS = 300;
 const PERIODS = 3;
 const STEADY_AFTER_MS = 3 * PERIODS * DISCONNECTED_MS;
 
-/** Until the network heals, all peers appear dead at the end of each such period. */
+/** Until the network heals, all peers appear dead for the last `GONE_FOR_MS` of every `GONE_EVERY_MS`. */
 const GONE_EVERY_MS = 1_009;
 const GONE_FOR_MS = 15;
-/** Until then, all clients appear to have given up at the end of each such period. */
+/** Likewise, how often and for how long all clients appear to have given up. */
 const SILENT_CLIENTS_EVERY_MS = 307;
 const SILENT_CLIENTS_FOR_MS = 30;
 /** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
 const OLD_RELEASE_FOR_MS = 700;
 const OLD_RELEASE_EVERY = 3;
-/** By default, the host is notified of a shutdown at the end of each such period. */
+/** How often (by default) and for how long the host is notified of a shutdown. */
 const STOP_EVERY_MS = 503;
 const STOP_FOR_MS = 4;
 
@@ -62,10 +62,12 @@ export class SimulatedFlow implements FlowControl {
     this.#isHealed = isHealed;
   }
 
+  /** True if the peers' processes appear to have exited. */
   isGone(): boolean {
     return this.#isAtPeriodEnd(GONE_EVERY_MS, GONE_FOR_MS);
   }
 
+  /** True if clients appear to be still waiting for their replies. */
   isListening(): boolean {
     return !this.#isAtPeriodEnd(SILENT_CLIENTS_EVERY_MS, SILENT_CLIENTS_FOR_MS);
   }
@@ -80,17 +82,18 @@ export class SimulatedFlow implements FlowControl {
     return !this.#isHealed && this.#clock % period >= period - milliseconds;
   }
 
-  /** False during the periods in which peers appear to run an earlier release. */
+  /** True if peers accept RSL proposals that also announce chosen operations. An earlier release does not. */
   takesChosen(): boolean {
     if (this.#isSteady && this.#isHealed) return true;
     return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
   }
 
-  /** Like {@link takesChosen}, until the network heals. */
+  /** True if peers accept RSL's link reports: like {@link takesChosen} until the network heals, and then always. */
   takesLinks(): boolean {
     return this.#isHealed || this.takesChosen();
   }
 
+  /** Returns true if the host is connected to its peers. */
   connect(): boolean {
     return (
       this.#clock >= STEADY_AFTER_MS

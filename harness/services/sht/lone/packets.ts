@@ -34,17 +34,18 @@ const SAMPLE_COUNTS = [0, 1, 3, MAX_SAMPLES, MAX_SAMPLES + 1];
 
 /** The probability of each unexpected value, such as a wrong sequence number or an empty range. */
 const DEVIATION_RATE = 0.15;
-/** The probability of a long row of packets, or of a long message. */
+/** The probability of many packets in a row, or of a long message. */
 const BURST_RATE = 0.01;
-/** These exceed the default limit of orders, and the ranges of one status. */
+/** Packets in a row. They exceed the default limit of queued shard commands, and the ranges of one status reply. */
 const ROW_LENGTHS = [70, 140];
-/** These exceed the default limits of resent messages, of a block of the table, and of delegations and answers. */
+/** Keys in a long message. They exceed the default limits of resends, table blocks, delegations and answers. */
 const MESSAGE_LENGTHS = [70, 300, 1_100];
 
 const wrapped = (key: bigint): Key => (key + KEY_INF) % KEY_INF;
 
 export class TablePackets {
   readonly #host: Host;
+  /** The power of two around which keys typically lie. */
   readonly #centre: bigint;
   readonly #random: Random;
   readonly #client: EndPoint;
@@ -91,7 +92,7 @@ export class TablePackets {
     ])();
   }
 
-  /** Creates many ranges, orders, clients, keys or unacknowledged answers. */
+  /** Creates many ranges, shard commands, clients, keys or unacknowledged answers. */
   #burst(): Packets {
     const random = this.#random;
     const client = this.#client;

@@ -2,6 +2,8 @@
  * # Mutations in moving keys
  *
  * Each leaves a key with two owners, with none, or without its value, or violates an invariant that prevents this.
+ * `killedBy` lists the checks that may detect it; S1, S2 and so on are in `harness/docs/invariants.md`.
+ * An *order* is a shard command. A host *hands on* (delegates) its range in chunks.
  */
 import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.ts';
 import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
@@ -66,18 +68,21 @@ const commandMutations: readonly ShtMutation[] = [
     ...FREQUENT_MOVES,
     settings: { ...FREQUENT_MOVES.settings, orders: 1 },
   }),
+  // In compatible mode, this reason means that the range does not fit into one delegation.
   acceptsDespite('there are too many orders', ['S15'], {
     compatible: true,
     settings: { delegationKeys: 2 },
   }),
   ...mutationGroup(killedBy(['S4', 'S18', SPEC_STEP]), {
     'looks only at the first key of what it gives': editsGuard('shard', (h, _, isEnabled) => {
-      const { range, recipient } = pendingContent(h, 'shard') ?? { range: { low: 0n, high: 0n } };
+      const command = pendingContent(h, 'shard');
+      if (command === undefined) return isEnabled;
+      const { range, recipient } = command;
       return (
         isEnabled
         || (range.low < range.high
           && ownsKey(h, range.low)
-          && h.constants.hosts.includes(recipient ?? '')
+          && h.constants.hosts.includes(recipient)
           && recipient !== h.constants.me)
       );
     }),
@@ -132,11 +137,12 @@ const altersRemainder = (
   change: (rest: ShardCommand, order: ShardCommand) => Partial<ShardCommand['range']>,
 ): ShtChange =>
   editsState('delegate', (after, h) => {
-    const { place: index, order } = executedCommand(h, after) ?? {};
-    const rest = after.orders[index ?? -1];
-    if (order === undefined || index === undefined || rest?.range.high !== order.range.high) {
-      return {};
-    }
+    const executed = executedCommand(h, after);
+    if (executed === undefined) return {};
+    const { place: index, order } = executed;
+    const rest = after.orders[index];
+    // After its last chunk the command has left the queue, and another may have its index.
+    if (rest === undefined || rest.range.high !== order.range.high) return {};
     const range = { ...rest.range, ...change(rest, order) };
     return { orders: after.orders.with(index, { ...rest, range }) };
   });
@@ -153,7 +159,7 @@ const delegationMutations: readonly ShtMutation[] = [
   }),
   ...mutationGroup(killedBy([SPEC_STEP]), {
     'hands on keys without their values': altersContent(MOVE_ACTIONS, 'delegate', ({ table }) => ({
-      table: table.within(1n, 0n),
+      table: table.within(1n, 0n), // An empty table.
     })),
   }),
   ...mutationGroup(killedBy('S6', FREQUENT_MOVES), {
