@@ -40,8 +40,9 @@ function linesOf(path: string, value: unknown): Schema {
   return Object.entries(value).flatMap(([name, part]) => linesOf(`${path}.${name}`, part));
 }
 
-/** Describes Zod schemas. A field's line shows whether it is optional. */
+/** Describes Zod schemas. A required field appears as `name!`, and an optional one as `name?`. */
 function zodLines(schemas: Readonly<Record<string, z.ZodType>>): Schema {
+  // Zod calls this for each node of the JSON Schema, which it shortens in place.
   const override = ({
     jsonSchema,
   }: {
@@ -66,7 +67,10 @@ function zodLines(schemas: Readonly<Record<string, z.ZodType>>): Schema {
   });
 }
 
-/** Codecs and interfaces have no description at run time. This returns their source, and that of their parts. */
+/**
+ * Codecs and interfaces have no description at run time. This returns the source of a declaration, and recursively of
+ * those that it names. It omits declarations that contain a function, and the generic ones in `framework/` folders.
+ */
 function sourceLines(path: string, name: string): Schema {
   const lines = new Set<string>();
   const add = ({ module, node }: Declared): void => {
@@ -107,6 +111,7 @@ function serviceLines(system: System, grammar: Grammar): Schema {
   ].map((line) => `${name} ${line}`);
 }
 
+/** Whether an export of `storeMessages.ts` is a table of messages, whose rows have a message's `number`. */
 const isMessageTable = (value: unknown): boolean =>
   Object.values(Object(value)).some((row) => 'number' in Object(row));
 

@@ -12,6 +12,13 @@ import type { BenchClient } from './benchClient.ts';
 /** A protobuf field begins with a tag: its number, then three bits of wire type. That is 0 for a varint. */
 const LENGTH_DELIMITED = 2;
 
+/** Field numbers in etcd's messages. */
+const PUT = { value: 2, lease: 3 };
+const GRANT = { ttl: 1, id: 2 };
+const KEEP_ALIVE = { lease: 1 };
+const LOCK = { lease: 2 };
+const WATCH = { create: 1, key: 1, end: 2, events: 11 };
+
 /** Encodes a protobuf field. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range end. */
 export const field = (number: number, content: Uint8Array): Buffer =>
   Buffer.concat([
@@ -79,21 +86,21 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
     send(method, field(1, Buffer.from(key)), ...fields);
   const grantLease = async (seconds: number): Promise<number> => {
     const lease = ++lastLease;
-    await send('Lease/LeaseGrant', integerField(1, seconds), integerField(2, lease));
+    await send('Lease/LeaseGrant', integerField(GRANT.ttl, seconds), integerField(GRANT.id, lease));
     return lease;
   };
   return {
     grantLease,
-    renewLease: (lease) => send('Lease/LeaseKeepAlive', integerField(1, lease)),
-    attach: (key, lease) => call('KV/Put', key, integerField(3, lease)),
+    renewLease: (lease) => send('Lease/LeaseKeepAlive', integerField(KEEP_ALIVE.lease, lease)),
+    attach: (key, lease) => call('KV/Put', key, integerField(PUT.lease, lease)),
     isClosed: () => session.closed || session.destroyed,
     close: () => session.destroy(),
     get: (key) => call('KV/Range', key),
-    set: (key, value) => call('KV/Put', key, field(2, value)),
+    set: (key, value) => call('KV/Put', key, field(PUT.value, value)),
     async prepareLock(name) {
       const lease = await grantLease(LEASE_SECONDS);
       return async () => {
-        await call('Lock/Lock', name, integerField(2, lease));
+        await call('Lock/Lock', name, integerField(LOCK.lease, lease));
         // etcd names a holder's key after its lease.
         await call('Lock/Unlock', `${name}/${lease.toString(16)}`);
         return 2; // The number of requests.
@@ -101,8 +108,8 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
     },
     watch(prefix, onChange, signal) {
       const stream = open('Watch/Watch');
-      const range = Buffer.concat([field(1, Buffer.from(prefix)), field(2, prefixEnd(prefix))]);
-      stream.write(grpcMessage([field(1, range)]));
+      const range = [field(WATCH.key, Buffer.from(prefix)), field(WATCH.end, prefixEnd(prefix))];
+      stream.write(grpcMessage([field(WATCH.create, Buffer.concat(range))]));
       signal.addEventListener('abort', () => stream.close(constants.NGHTTP2_CANCEL));
       let buffered: Buffer = Buffer.alloc(0);
       stream.on('data', (chunk: Buffer) => {
@@ -110,17 +117,14 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
         while (buffered.length >= HEADER_BYTES) {
           const end = HEADER_BYTES + buffered.readUInt32BE(1);
           if (buffered.length < end) break;
-          forEachField(buffered.subarray(HEADER_BYTES, end), EVENTS_FIELD, onChange);
+          forEachField(buffered.subarray(HEADER_BYTES, end), WATCH.events, onChange);
           buffered = buffered.subarray(end);
         }
       });
-      return once(stream, 'data');
+      return once(stream, 'data'); // The first response confirms the watch.
     },
   };
 }
-
-/** In a `WatchResponse`. */
-const EVENTS_FIELD = 11;
 
 /** Returns the encoded content of a field, if the message has it. */
 export function readField(message: Buffer | undefined, number: number): Buffer | undefined {
@@ -144,10 +148,10 @@ function forEachField(
   while (offset < response.length) {
     const tag = varint();
     let start = offset;
-    const length = varint();
+    const valueOrLength = varint();
     if (tag % 8 === LENGTH_DELIMITED) {
       start = offset;
-      offset += length;
+      offset += valueOrLength;
     }
     if (tag >> 3 === number) visit(start, offset);
   }

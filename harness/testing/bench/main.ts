@@ -10,7 +10,7 @@ import { type Benchmark, type BenchRun, FULL, type Outcome, QUICK } from './benc
 import { BENCHMARKS, ON_PAGE, RESULT_PAGE } from './catalogue.ts';
 import { measureIsolated } from './isolated.ts';
 import { deleteFoldersOf, describeMachine } from './machine.ts';
-import { findPeers, formatMissing } from './peers.ts';
+import { findPeers, formatMissing, type Peer } from './peers.ts';
 import { renderComparisons, renderPage, renderResults } from './render.ts';
 
 const SAVED_RUN = 'dist/harness/testing/bench/run.json';
@@ -94,56 +94,29 @@ const OPTIONS = {
   baseline: { type: 'string' },
 } as const;
 
-async function main(): Promise<number> {
-  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume, write: writesSections, alone, baseline } = values;
-  if (help) {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  const named = new Map(positionals.map(parseSelection));
-  const selected = named.size > 0 ? [...named.keys()] : ON_PAGE;
-  const writesPage = named.size === 0 && !quick;
-  if ((render || resume) && !writesPage) {
-    throw new UsageError('--render and --resume take neither a name nor --quick');
-  }
-  if (writesSections && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
-    throw new UsageError('--write takes only benchmarks of the page, and not --quick');
-  }
-  process.once('exit', () => deleteFoldersOf(process.pid));
-  if (baseline !== undefined) log(`preparing ${baseline} …`);
-  const baselineFolder = baseline === undefined ? undefined : prepareBaseline(baseline);
-  const comparisons: BenchRun['outcomes'] = {};
-  const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
-  const { versions, missing } = await findPeers(
-    render ? [] : selected.flatMap(({ peers = [] }) => peers),
-  );
-  if (missing.length > 0) log(`WARNING - ${formatMissing(missing)}`);
-  const date = new Date().toISOString().slice(0, 10);
-  const run: BenchRun =
-    render || resume
-      ? { ...readSavedRun(), ...(!render && { versions }) }
-      : { date, machine: describeMachine(), versions, quick, numbers, outcomes: {} };
-  const unmeasured = () => selected.filter(({ name }) => !isComplete(run.outcomes[name]));
-  const report = (): string => {
-    if (json) return `${JSON.stringify({ ...run, comparisons })}\n`;
-    const attempted = selected.filter(({ name }) => name in run.outcomes);
-    const results = renderResults(attempted, run);
-    if (baseline === undefined || Object.keys(comparisons).length === 0) return results;
-    return `${results}\n${renderComparisons(baseline, comparisons)}`;
-  };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.on(signal, () => {
-      log('Interrupted: printing the results so far');
-      process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
-    });
-  }
-  const pending = render ? [] : unmeasured();
+interface BenchRequest {
+  /** The benchmarks that were selected by name, with their arguments. */
+  readonly named: ReadonlyMap<Benchmark, readonly number[]>;
+  readonly writesPage: boolean;
+  readonly writesSections: boolean;
+  readonly alone: boolean;
+  readonly baseline: string | undefined;
+  readonly baselineFolder: string | undefined;
+  readonly missing: readonly Peer[];
+}
+
+/** Adds each result to `run` or `comparisons` at once, so that an interrupted command can print it. */
+async function measureAll(
+  pending: readonly Benchmark[],
+  { named, writesPage, writesSections, alone, baseline, baselineFolder, missing }: BenchRequest,
+  run: BenchRun,
+  comparisons: BenchRun['outcomes'],
+): Promise<void> {
   for (const [index, benchmark] of pending.entries()) {
     const { name, peers = [], timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = peers.filter((peer) => missing.includes(peer));
-    // Such a benchmark measures the baseline itself, and adds columns that do not belong on the page.
+    // A benchmark that measures the baseline itself adds columns, which do not belong on the page.
     const alternates = benchmark.alternatesWithBaseline && !writesPage && !writesSections;
     const options = {
       ...(run.quick ? QUICK : FULL),
@@ -171,6 +144,55 @@ async function main(): Promise<number> {
     );
     comparisons[name] = compareOutcome(outcome.tables, other);
   }
+}
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
+  const { help, json, quick, render, resume, write: writesSections, alone, baseline } = values;
+  if (help) {
+    process.stdout.write(HELP);
+    return 0;
+  }
+  const named = new Map(positionals.map(parseSelection));
+  const selected = named.size > 0 ? [...named.keys()] : ON_PAGE;
+  const writesPage = named.size === 0 && !quick;
+  if ((render || resume) && !writesPage) {
+    throw new UsageError('--render and --resume take neither a name nor --quick');
+  }
+  if (writesSections && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
+    throw new UsageError('--write takes only benchmarks of the page, and not --quick');
+  }
+  process.once('exit', () => deleteFoldersOf(process.pid));
+  if (baseline !== undefined) log(`preparing ${baseline} …`);
+  const baselineFolder = baseline === undefined ? undefined : prepareBaseline(baseline);
+  const comparisons: BenchRun['outcomes'] = {};
+  const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
+  const { versions, missing } = await findPeers(
+    render ? [] : selected.flatMap(({ peers = [] }) => peers),
+  );
+  if (missing.length > 0) log(`WARNING - ${formatMissing(missing)}`);
+  const date = new Date().toISOString().slice(0, 10);
+  // `--render` keeps the peers' saved versions, and `--resume` replaces them with the installed ones.
+  const run: BenchRun =
+    render || resume
+      ? { ...readSavedRun(), ...(!render && { versions }) }
+      : { date, machine: describeMachine(), versions, quick, numbers, outcomes: {} };
+  const unmeasured = () => selected.filter(({ name }) => !isComplete(run.outcomes[name]));
+  const report = (): string => {
+    if (json) return `${JSON.stringify({ ...run, comparisons })}\n`;
+    const attempted = selected.filter(({ name }) => name in run.outcomes);
+    const results = renderResults(attempted, run);
+    if (baseline === undefined || Object.keys(comparisons).length === 0) return results;
+    return `${results}\n${renderComparisons(baseline, comparisons)}`;
+  };
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    process.on(signal, () => {
+      log('Interrupted: printing the results so far');
+      process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
+    });
+  }
+  const request = { named, writesPage, writesSections, alone, baseline, baselineFolder, missing };
+  await measureAll(render ? [] : unmeasured(), request, run, comparisons);
   if (json || !render) process.stdout.write(report());
   if (writesPage) {
     write(RESULT_PAGE.file, renderPage(RESULT_PAGE, run));

@@ -16,9 +16,11 @@ const VALUE = Buffer.alloc(SETS.valueBytes, 'a');
 /** How many keys a load uses: `key/0/` and so on. */
 const KEYS = 1000;
 
+/** `servers` has either the URL of etcd's leader or the store's service file. */
 async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
   const store = await StoreClient.connect(servers.serviceFile);
+  /** A watcher that falls behind the retained changes starts again at the current revision. */
   const follow = async (options: WatchOptions, onChange: () => void): Promise<void> => {
     try {
       for await (const _ of store.watch(options)) onChange();
@@ -32,6 +34,7 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
     set: (key, value) => store.set(key, value),
     async prepareLock(name) {
       let requests = 0;
+      // Counts the requests of the lock, by intercepting the two methods that send them.
       const counting = new Proxy(store.client, {
         get(client, property) {
           if (property === 'submit' || property === 'poll') requests++;
@@ -53,7 +56,8 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
 const clients: BenchClient[] = [];
 const watchControllers: AbortController[] = [];
 let changes = 0;
-let onChange = (): void => {};
+/** Set by `notify` while it measures. */
+let recordDelay = (): void => {};
 
 const COMMANDS = {
   /** Each client keeps one request for a random key in flight. Returns the number of replies. */
@@ -82,7 +86,7 @@ const COMMANDS = {
     changes = 0;
     const count = (): void => {
       changes++;
-      onChange();
+      recordDelay();
     };
     for (let number = 0; number < watchers; number++) {
       const controller = new AbortController();
@@ -110,10 +114,13 @@ const COMMANDS = {
       const startedAt = performance.now();
       const delays: number[] = [];
       const arrived = new Promise<void>((resolve) => {
-        onChange = () => delays.push(performance.now() - startedAt) === watchers && resolve();
+        recordDelay = () => {
+          delays.push(performance.now() - startedAt);
+          if (delays.length === watchers) resolve();
+        };
       });
       await Promise.all([clients[0]?.set(key, VALUE), arrived]);
-      onChange = () => {};
+      recordDelay = () => {};
       const { median, max } = summarise(delays);
       medians.push(median);
       lasts.push(max);
@@ -136,4 +143,4 @@ process.on(
     process.send?.({ result: await COMMANDS[name](...args) });
   },
 );
-process.send?.({});
+process.send?.({}); // Notifies the parent that all clients are connected.

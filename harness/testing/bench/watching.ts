@@ -25,14 +25,17 @@ const PREFIXES = {
   'one of the 1,000 keys': 'key/#/',
   'all keys': 'key/',
 };
+/** The cases in which writers set watched keys. */
+const CASES_WITH_CHANGES = ['one of the 1,000 keys', 'all keys'];
 
-async function startVariant(
+/** Connects clients and warms up. Each `run` measures all cases once; the other functions summarise the runs. */
+async function prepare(
   servers: ClientTarget,
-  count: number,
+  connections: number,
   { times, windowMs }: BenchOptions,
 ) {
   const writers = await startClients(servers, WRITERS);
-  const watchers = await startClients(servers, count);
+  const watchers = await startClients(servers, connections);
   const withWatchers = async <Result>(
     prefix: string | undefined,
     measure: () => Promise<Result>,
@@ -86,11 +89,11 @@ export const WATCHES: Benchmark = {
     ${WARM_UP_METHOD}`,
   peers: ['etcd'],
   async measure(options) {
-    const [count = options.quick ? 50 : CONNECTIONS, runs = options.runs] = options.numbers;
-    const store = await startVariant((await startService('IronRSLStore')).target, count, options);
-    const etcd = await startVariant(
+    const [connections = options.quick ? 50 : CONNECTIONS, runs = options.runs] = options.numbers;
+    const store = await prepare((await startService('IronRSLStore')).target, connections, options);
+    const etcd = await prepare(
       (await startEtcdCluster(newFolder(IN_MEMORY))).target,
-      count,
+      connections,
       options,
     );
     for (let round = 0; round < runs; round++) for (const { run } of [store, etcd]) await run();
@@ -98,7 +101,7 @@ export const WATCHES: Benchmark = {
     const labels = Object.keys(PREFIXES);
     return [
       {
-        caption: `Milliseconds from a single set until watchers on ${count} connections have the change (lower is better)`,
+        caption: `Milliseconds from a single set until watchers on ${connections} connections have the change (lower is better)`,
         columns: ['watchers', ...compared],
         rows: [
           ['half of them', ...beside(store.delay('median'), etcd.delay('median'))],
@@ -113,9 +116,10 @@ export const WATCHES: Benchmark = {
       {
         caption: 'Changes delivered per second, to all watchers together',
         columns: ['each watches', ...compared],
-        rows: labels
-          .slice(-2)
-          .map((label) => [label, ...beside(store.delivered(label), etcd.delivered(label))]),
+        rows: CASES_WITH_CHANGES.map((label) => [
+          label,
+          ...beside(store.delivered(label), etcd.delivered(label)),
+        ]),
       },
     ];
   },

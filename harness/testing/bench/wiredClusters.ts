@@ -21,7 +21,7 @@ export interface WiredCluster {
   term(): Promise<number>;
   /** Repeated until it succeeds. */
   set(): Promise<unknown>;
-  /** Not repeated. In etcd it goes to the member that led at the start, as does `get`. */
+  /** For etcd, one attempt at the initial leader, like `get`. For the store it is `set`: the library retries. */
   setOnce(): Promise<unknown>;
   get(): Promise<unknown>;
   stop(): Promise<unknown>;
@@ -29,6 +29,7 @@ export interface WiredCluster {
 
 const POLL_MS = 50;
 
+/** Repeats `find`, which returns the leader's index or -1, until there is a leader. */
 export async function pollLeader(find: () => Promise<number>): Promise<number> {
   for (; ; await sleep(POLL_MS)) {
     const leader = await find();
@@ -50,7 +51,7 @@ export async function startWiredStore(
   const servers = await Promise.all(serviceFiles.map((file, index) => start(index + 1, file)));
   const pids = servers.map(({ pid }) => pid);
   const store = await StoreClient.connect(service.serviceFile, { timeout: Infinity });
-  const leads = async (index: number): Promise<boolean> => {
+  const isLeader = async (index: number): Promise<boolean> => {
     const response = await fetch(`http://127.0.0.1:${ports[index]}/status`);
     const { leads, isReady } = (await response.json()) as { leads: number; isReady: boolean };
     return leads === 1 && isReady;
@@ -62,8 +63,9 @@ export async function startWiredStore(
     target: { ...target, pids },
     leader: () =>
       pollLeader(async () =>
-        (await Promise.all(ports.map((_, index) => leads(index)))).indexOf(true),
+        (await Promise.all(ports.map((_, index) => isLeader(index)))).indexOf(true),
       ),
+    // A server prints this line whenever it becomes the leader, which adds one part to its split output.
     term: async () => servers.flatMap(({ stdout }) => stdout.split(LEADER_LINE)).length,
     set: () => store.set('key', 'value'),
     setOnce: () => store.set('key', 'value'),
@@ -97,7 +99,7 @@ export async function startWiredEtcd(count: number): Promise<WiredCluster> {
   ids = (await statuses()).map((status) => BigInt(status?.header?.member_id ?? 0).toString(16));
   const clients = await Promise.all(members.map(({ url }) => connectToEtcd(url)));
   const leader = () => pollLeader(async () => (await statuses()).findIndex(isEtcdLeader));
-  const first = clients[await leader()];
+  const initialLeader = clients[await leader()];
   return {
     links,
     pids: members.map(({ child }) => child.pid ?? 0),
@@ -105,8 +107,8 @@ export async function startWiredEtcd(count: number): Promise<WiredCluster> {
     term: () => etcdTerm(members.map(({ url }) => url)),
     set: () =>
       withRetries(() => Promise.any(clients.map((each) => each.set('key', Buffer.from('value'))))),
-    setOnce: async () => first?.set('key', Buffer.from('value')),
-    get: async () => first?.get('key'),
+    setOnce: async () => initialLeader?.set('key', Buffer.from('value')),
+    get: async () => initialLeader?.get('key'),
     stop: async () => {
       for (const client of clients) client.close();
       for (const { child } of members) child.kill('SIGKILL');

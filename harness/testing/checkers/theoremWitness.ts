@@ -42,6 +42,7 @@ export function recordSteps<T extends Types, Impl extends Host, Ghost, Spec>(
 ): readonly RecordedStep<T>[] {
   const { protocol } = service.refinement;
   const steps: RecordedStep<T>[] = [];
+  // By step. Observers of a healed phase see each step before `watch` does.
   const worlds = new Map<unknown, World<unknown>>();
   let states = protocol.hosts.map((host) => protocol.init(host));
   const { refusal } = behavioursOf({
@@ -65,7 +66,7 @@ export function recordSteps<T extends Types, Impl extends Host, Ghost, Spec>(
   return steps;
 }
 
-/** The indices of the hosts that a condition is about. */
+/** The indices of the hosts that a condition is about. `at` is absent for all, `'live'`, or a constant's name. */
 const hostsOf = <T extends ServiceTypes>({ at }: Goal<T>, c: T['constants']): readonly number[] =>
   [...c.hosts.keys()].filter(
     (index) => at === undefined || (at === 'live' ? c.isLiveAt(index) : c[at] === c.hosts[index]),
@@ -97,10 +98,11 @@ export function isWitness<T extends ServiceTypes>(
 ): boolean {
   const { world, states = [] } = steps[start] ?? {};
   if (world === undefined) return false;
-  const hasValueOfSort = ([name, sort]: [string, unknown]): boolean =>
-    sort === 'host'
-      ? world.isLive(`${values[name]}`)
-      : typeof values[name] === (typeof sort === 'object' || sort === 'numbers' ? 'object' : sort);
+  const hasValueOfSort = ([name, sort]: [string, unknown]): boolean => {
+    if (sort === 'host') return world.isLive(`${values[name]}`);
+    const isRecordOrList = typeof sort === 'object' || sort === 'numbers';
+    return typeof values[name] === (isRecordOrList ? 'object' : sort);
+  };
   if (!Object.entries(given).every(hasValueOfSort)) return false;
   const c: T['constants'] = { ...values, ...world };
   const hosts = hostsOf(goal, c);
@@ -108,8 +110,10 @@ export function isWitness<T extends ServiceTypes>(
   const reachesGoal = (each: RecordedStep<T>): boolean | undefined =>
     hosts.includes(each.host) && (goal.state?.(each.step.state, c) || goal.step?.(each, c));
   const end = steps.findIndex((each, index) => index >= start && reachesGoal(each));
+  const endsInSamePhase = steps[end]?.world === world;
+  // An assumption with `always` must also hold in all steps before the witness.
   return (
-    steps[end]?.world === world
+    endsInSamePhase
     && Object.values(assumes).every((assumption) =>
       holdsIn(steps.slice(assumption.always ? 0 : start, end + 1), assumption, c),
     )

@@ -20,7 +20,7 @@ export interface BehaviourSample {
   readonly seed: number;
   readonly count: number;
   readonly options?: CampaignOptions;
-  /** Samples the campaign's lone hosts instead. */
+  /** Samples the campaign's lone hosts instead: single hosts that receive invented packets. */
   readonly isLone?: boolean;
   /** The step budget for one mutant. */
   readonly maxSteps: number;
@@ -69,11 +69,11 @@ export async function runJob({
   testCaseCache.set(key, testCases);
   const run: Run = (index) => {
     const { config, plan } = testCases[index] as TestCase<unknown>;
-    // A digest bypasses the cache of programs' failing runs, which does not know of mutants.
+    // Failing runs of programs are cached, whichever mutant is active. Requesting a digest bypasses that cache.
     return service.behaviours(config).run(plan, { digest: sample.level === 'program' });
   };
   if (trial === undefined) return measureCoverage(run, testCases.length, sample.level);
-  // Programs may share their modules, which must not be loaded with a mutant active.
+  // Later runs of programs may reuse the modules that the first one loads, so it runs without a mutant.
   if (isFirstJob && sample.level === 'program') run(trial.control);
   const violation = tryToKill(run, trial, sample.maxSteps);
   // Corrupt shared state would make all later mutants appear killed. Throwing makes them run in a new thread.
@@ -98,7 +98,7 @@ function measureCoverage(run: Run, count: number, level: Level): MutantCoverage 
   });
   const byLength = runs.toSorted((a, b) => a.steps - b.steps);
   const byMutant = new Map<number, number[]>();
-  // The shortest behaviours of programs have no faults.
+  // Short behaviours are tried first, to save time. Programs keep the generated order: their shortest have no faults.
   for (const { index, mutants } of level === 'program' ? runs : byLength) {
     for (const mutant of mutants) {
       const indices = byMutant.get(mutant);

@@ -105,6 +105,7 @@ interface Result extends GeneratedMutant {
 export async function regenerateSurvivors(
   options: Pick<GeneratedMutantOptions, 'seed' | 'every'>,
 ): Promise<void> {
+  // Drops the entries of deleted files. An entry begins with its file.
   writeSurvivors(readSurvivors().filter((line) => existsSync(join(ROOT, line.replace(/ .*/, '')))));
   for (const [index, folder] of LISTED_FOLDERS.entries()) {
     console.log(`${folder} (${index + 1} of ${LISTED_FOLDERS.length})`);
@@ -124,6 +125,19 @@ export async function regenerateSurvivors(
   process.exitCode = 0;
 }
 
+/** The source files at `path` that the build's entry point imports, directly or not. */
+function filesToMutate(path: string, build: PatchedBuild, typedPath: string): readonly string[] {
+  const inPath = /^(impl|protocol)\b/.test(path) ? build.filesIn(path) : [];
+  const mutatesClients = CLIENT.test(path) || entryFor(path, PROGRAM_CODE) !== undefined;
+  const files = inPath.filter((file) => mutatesClients || !CLIENT.test(file));
+  if (files.length > 0) return files;
+  throw new RangeError(`"${typedPath}" is not a part of impl/ or protocol/ that campaigns run`);
+}
+
+/** Campaigns of programs are slow, except for `coordination`. They get only the mutants that survive the tests. */
+const isSlow = ({ service, level }: BehaviourSample): boolean =>
+  level === 'program' && service !== 'coordination';
+
 /** Runs the generated mutants of the selected modules, and prints the survivors. */
 export async function runGeneratedMutants(request: GeneratedMutantOptions): Promise<void> {
   const build = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
@@ -131,25 +145,19 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
   if (request.thorough && request.keep)
     throw new RangeError('--keep excludes --thorough: the list is of what survives without it');
   const { testFiles, samples } = await checksOf(path, request);
-  const inPrograms = samples.some(({ level }) => level === 'program');
-  const reachable = inPrograms ? new PatchedBuild('harness/cli.js') : build;
-  const inPath = /^(impl|protocol)\b/.test(path) ? reachable.filesIn(path) : [];
-  const hasClients = CLIENT.test(path) || entryFor(path, PROGRAM_CODE) !== undefined;
-  const files = inPath.filter((file) => hasClients || !CLIENT.test(file));
-  if (files.length === 0) {
-    throw new RangeError(
-      `"${request.path}" is not a part of impl/ or protocol/ that campaigns run`,
-    );
-  }
+  const runsPrograms = samples.some(({ level }) => level === 'program');
+  // Programs run more modules than simulated hosts do, so their files are found from the command line's imports.
+  const importGraph = runsPrograms ? new PatchedBuild('harness/cli.js') : build;
+  const files = filesToMutate(path, importGraph, request.path);
   const { all, sources } = instrumentAll(files);
   // Simulated programs see the active mutant only if their thread has loaded `activeMutant.ts`.
-  if (inPrograms)
+  if (runsPrograms)
     sources.set(
       WORLD,
       `import '../../testing/mutants/activeMutant.ts'; ${readFileSync(join(ROOT, WORLD), 'utf8')}`,
     );
   const known = readSurvivors();
-
+  // A mutant without a result was not run, and keeps its status in the list.
   const isSurvivor = (mutant: GeneratedMutant, result: Result | undefined): boolean =>
     result === undefined ? isKnown(known, mutant) : result.refusedBy === undefined;
   const print = (resultsByMutant: ReadonlyMap<GeneratedMutant, Result>): string => {
@@ -161,14 +169,12 @@ export async function runGeneratedMutants(request: GeneratedMutantOptions): Prom
     return request.json ? JSON.stringify(results) : formatResults(results);
   };
 
-  await build[inPrograms ? 'withProject' : 'withSources'](
+  await build[runsPrograms ? 'withProject' : 'withSources'](
     sources,
     async (main: URL, project?: string) => {
       const behaviours = await measureSamples(main, samples);
       const tests = project === undefined ? [] : await measureTests(project, testFiles);
-      const slow = behaviours.filter(
-        ([{ service, level }]) => level === 'program' && service !== 'coordination',
-      );
+      const slow = behaviours.filter(([sample]) => isSlow(sample));
       const fast = behaviours.filter((each) => !slow.includes(each));
       const mutants = all.filter((_, index) => index % request.every === 0);
       const createRunner = () => {
@@ -254,7 +260,7 @@ async function hostSamples(
   for (const name of services.length > 0 ? services : all) {
     const { system } = await systemNamed(name);
     for (const campaign of system.campaigns) {
-      // Campaigns of complete programs load the unmutated build.
+      // `checksOf` selects the campaigns of programs, which need a copy of the whole project.
       if (campaign.level === 'program') continue;
       // Protocol-level campaigns run no code from `impl/`.
       if (path.startsWith('impl') && campaign.level === 'protocol') continue;
@@ -305,7 +311,7 @@ export async function tryToKill(
       sample,
       trial: { mutant: id, behaviours, control: shortest, prefixes },
     };
-    // A mutant that crashes the thread also counts as killed.
+    // A mutant that crashes the thread also counts as killed, unless only certain violations count.
     const violation = await thread
       .run<string | undefined>(main, job, TIMEOUT_SECONDS)
       .catch((error) => (prefixes === undefined ? String(error) : undefined));

@@ -1,8 +1,8 @@
 /**
  * # Mutants of the storage
  *
- * These are tested on a durable store alone, in random runs with power cuts and damaged files. B5 reports a violation
- * if the host loses a record that it has acted on.
+ * These are tested on a durable store alone, in random runs with power cuts and damaged files. The check of recovery,
+ * B5, reports a violation if the host loses a record that it has acted on.
  */
 import { runOnDelayedFlushDisks } from '../hosts/delayedFlushDisk.ts';
 import { CLAUSES, DAMAGE_NAMES, damaged, StoreRun } from '../hosts/storeRuns.ts';
@@ -12,10 +12,12 @@ import { driverFromCheck } from './testDrivers.ts';
 /** The number of runs for each seed. */
 const RUNS = 20;
 
+/** Each run has three phases: random steps with faults, more without faults, and opening damaged copies. */
 export const stores = driverFromCheck((seed) => {
   let steps = runOnDelayedFlushDisks(seed);
   for (let count = 0; count < RUNS; count++) {
     const run = new StoreRun(seed * RUNS + count);
+    // Six consecutive runs cover both faults, each alone, and neither.
     run.flushFailureRate = count % 3 === 0 ? 0.02 : 0;
     run.powerCutRate = count % 2 === 0 ? 0.01 : 0;
     steps += run.runRandomly();
@@ -23,7 +25,7 @@ export const stores = driverFromCheck((seed) => {
     run.flushFailureRate = 0;
     run.powerCutRate = 0;
     steps += run.runRandomly();
-    run.idle();
+    run.idle(); // Records the last flush, so that damage to the last batch is detectable.
     for (let damages = 0; damages < 8; damages++) {
       run.opensWith(damaged(run, run.disk.files, run.random.pick(DAMAGE_NAMES)));
     }
@@ -38,9 +40,9 @@ const LONG = 'impl/storage/longRecords.ts';
 const NODE_DISK = 'impl/storage/nodeDisk.ts';
 const QUEUE = 'impl/storage/writeAhead.ts';
 const RECOVERY = 'impl/storage/recovery.ts';
-const STATE = 'impl/storage/durableStore.ts';
 const STORE = 'impl/storage/durableStore.ts';
 
+/** Recovery loses a record, changes one, or rejects undamaged files; or the store stalls after a flush. */
 const { lost, changed, refused, stalled } = CLAUSES;
 
 const MUTANTS: readonly ServiceMutant[] = [
@@ -123,7 +125,7 @@ const MUTANTS: readonly ServiceMutant[] = [
       'file.flush(() => {});\n        setImmediate(done, undefined);',
     ],
   }),
-  ...bugsIn(STATE, killedBy(refused), {
+  ...bugsIn(STORE, killedBy(refused), {
     'a snapshot takes effect before it is flushed': [
       'this.#file.flush((error) => {',
       '((onFlushed: (error?: Error) => void) => onFlushed())((error) => {',

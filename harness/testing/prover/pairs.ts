@@ -4,6 +4,9 @@
  * There is one for each thing that a proof covers. The bugs act only from 1,000 on, where no random behaviour gets, so
  * only the formulas can find them. Most pairs replace parts of `counter`: one host whose action `tick` increments `n`,
  * with the invariant `seen <= n`. That invariant is named `SAFE`, and `always` replaces it.
+ * The state also has a `word`, a `list` and a `set`. B3 checks steps against the specification, and B4 packets.
+ *
+ * Guards such as `list.length < 3 || n >= FAR` keep a collection small in random behaviours, but unbounded in a proof.
  */
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { CORRESPONDS, FORGE, NO_EXCEPTION, REFINES } from '../../prover/systems/subject.ts';
@@ -11,7 +14,7 @@ import { defineSystem } from '../../system/defineSystem.ts';
 import type { AnyDescription } from '../../system/description.ts';
 import { always, counter, type Parts, SAFE, ZERO } from './counter.ts';
 
-/** Whether the bug acts at this number. In the right system it never does. */
+/** Whether the bug acts at this number. In the right system it never does, so `bug(FAR)` means "is the wrong one". */
 type Bug = (n: number) => boolean;
 
 const FAR = 1_000;
@@ -135,6 +138,7 @@ const HOSTS = {
     ...always(({ n, seen }) => seen <= (n < FAR ? 1 : 0)),
   })),
   'a timer': pair(SAFE, 'copy', (bug) => ({
+    // `set` starts the timer and returns `undefined`.
     initial: ({ set }) => set('copy', [10, 20]) ?? ZERO,
     timers: {
       copy({ state: { n }, cancel, update }) {
@@ -372,6 +376,7 @@ const DATA = {
     },
     ...always(({ n, set }) => [...set].every((each) => each < n)),
   })),
+  // With the bug, a low element's second check applies before a later, high element's first. So order matters.
   'a loop over interleaved elements': pair(SAFE, 'check', (bug) => ({
     actions: {
       append({ state: { n, list }, update }) {
@@ -419,6 +424,7 @@ const DATA = {
     },
     ...always(({ n, list }) => list.every((each) => each <= n)),
   })),
+  // Each step stores a value that no random behaviour shows, and enables the next: `high`, `undefined`, then -1.
   'types that widen in several rounds': pair(SAFE, 'advance', (bug) => ({
     actions: {
       advance({ state: { n, word, seen }, update }) {

@@ -106,6 +106,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
   },
   async queues(serviceFile) {
     const store = await StoreClient.connect(serviceFile);
+    // Waits until all replicas have upgraded the store to version 4. Before that, `minCachedReplies` is 0.
     await until(() =>
       runningHosts<Replica>().every(({ executor }) => executor.app.minCachedReplies),
     );
@@ -156,7 +157,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     // The second host lacks the capacity for all keys: it accepts some without acknowledging them, and the rest wait.
     await administrator.order(0, { low: 8n, high: 24n }, 1);
     await until(() => runningHosts<ShtHost>().some(({ isBeyondBudget }) => isBeyondBudget));
-    // Answers that really exceed the budget for clients would make the files too large.
+    // Pretends that the stored answers exceed the budget for clients. Real ones would make the files too large.
     for (const { answers } of runningHosts<ShtHost>()) answers.bytes = Number.MAX_SAFE_INTEGER;
     for (const key of [0, 23, 0, 23]) await client.set(key, value(key));
     client.close();
@@ -169,15 +170,18 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
 };
 
 async function generateFixture(name: StoredServiceName, target: string): Promise<void> {
+  // The compiler cannot pair a service with its type of host, so the lock's types stand for all, here and below.
   const { type, durableState } = STORED_SERVICES[name] as (typeof STORED_SERVICES)['lock'];
   const workFolder = mkdtempSync(join(tmpdir(), 'stored-'));
+  // The ports are placeholders: `StoredServers` chooses free ones.
   const addresses = SERVERS.flatMap((server) => [
     `addr${server}=127.0.0.1`,
     `port${server}=${server}`,
   ]);
-  const admins = name === 'members' ? ['admins=1'] : name === 'store' ? ['clients=ann'] : [];
+  // Two workloads need keys besides those of the servers. `clients=` implies one administrator.
+  const extraKeys = name === 'members' ? ['admins=1'] : name === 'store' ? ['clients=ann'] : [];
   await createCerts(
-    ['name=Stored', `type=${type}`, `outputdir=${workFolder}`, ...admins, ...addresses],
+    ['name=Stored', `type=${type}`, `outputdir=${workFolder}`, ...extraKeys, ...addresses],
     {
       now: new Date(),
       print: () => {},

@@ -20,7 +20,7 @@ import {
 } from './deployment.ts';
 
 const CLIENT_OPTIONS = { timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS };
-/** A measurement starts its servers this often. */
+/** A measurement starts its servers once, and restarts them twice. */
 const STARTS = 3;
 const PADDING_BYTES = 100_000;
 const MAX_LOG_BYTES = 1e9;
@@ -37,6 +37,7 @@ const snapshotsIn = (folder: string): readonly number[] =>
 /**
  * Extends the log until a snapshot is almost due, so that one falls into the measured period. Servers have no command
  * for that. So this counts the large writes from one snapshot to the next, and repeats all but the last few.
+ * A snapshot is due when the log is longer than both a fixed minimum and the last snapshot.
  */
 async function padLog(folder: string, client: Client, period: SnapshotPeriod): Promise<void> {
   const padding = Buffer.alloc(PADDING_BYTES, 'a');
@@ -54,12 +55,13 @@ async function padLog(folder: string, client: Client, period: SnapshotPeriod): P
       await pad();
     }
     await waitFor('a snapshot to complete', () => snapshotsIn(folder).length === 1);
-    // A large snapshot's size is the limit of the next log, and varies with the votes in it.
+    // If the previous snapshot's size limited this log, the new one's limits the next. Sizes vary with stored votes.
     const isLimitedBySize = Math.abs(logBytes - previousBytes) < SIZE_TOLERANCE * logBytes;
     return logBytes + (isLimitedBySize ? sizeOf(latest()) - previousBytes : 0);
   };
+  // Padding stops short by at least half of the period's sets, so that the measured load causes the snapshot.
   const halfPeriodBytes = (period.sets / 2) * (keyName(1).length + period.valueBytes);
-  await padUntilSnapshot();
+  await padUntilSnapshot(); // Begins a new log, so that the next count is complete.
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
     // A snapshot's file can appear one write late.
     const marginBytes = attempt * (halfPeriodBytes + PADDING_BYTES);
@@ -80,7 +82,7 @@ const deployService =
     const { service, dataOf } = await startService(type, settings);
     const folders = Array.from({ length: count }, (_, index) => dataOf(index + 1));
     let servers: readonly ServerProcess[] = [];
-    // A peer's client has its key already, so generating one is no part of a restart.
+    // The first client after each start is timed. Its key is generated in advance, as with etcd and Redis.
     const identities = await Promise.all(
       Array.from({ length: STARTS }, () => transientIdentity(settings)),
     );
@@ -108,6 +110,7 @@ const deployService =
         return client;
       },
       scheduleSnapshot: (folder, client) => padLog(folder, client, period),
+      // Snapshots are numbered consecutively. Of two, the newer may be incomplete.
       countSnapshots: (folder) => Math.min(...snapshotsIn(folder)),
     };
   };
