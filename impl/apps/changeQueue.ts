@@ -6,8 +6,8 @@
  * they are packed into segments, which also serve as a snapshot's chunks. Each change is a record of
  * `spec/apps/storeMessages.ts`:
  *
- *     the mark (4 bytes), the length of the rest (4), the record's type (4), the change's type (4), its revision (8),
- *     the key's length (4), the key, and for a set the value's length (4) and the value
+ *     RECORD_MARK (4 bytes), the length of the rest (4), the record's type (4), the change's type (4),
+ *     its revision (8), the key's length (4), the key, and for a set the value's length (4) and the value
  */
 import {
   CHANGES,
@@ -20,6 +20,7 @@ import { type ByteString, endOfField, LENGTH_BYTES, readInt32 } from './fields.t
 import { decode, field, oneOf } from './messages.ts';
 import { changesWith } from './storeMessages.ts';
 
+/** Offsets within a record. `recordType` is thus also the size of the mark and the length together. */
 const OFFSETS = { length: 4, recordType: 8, type: 12, revision: 16, keyLength: 24, key: 28 };
 
 const CHANGE = oneOf(
@@ -176,10 +177,14 @@ export class ChangeQueue {
     return true;
   }
 
-  /** Copies the next change from another queue's segment, without its value and with at most this much of its key. */
+  /**
+   * Copies the next change from another queue's segment, with the first `keyLength` bytes of its key and no value. A
+   * `set` therefore becomes a `setLong`, the type of a set whose value is omitted.
+   */
   pushKeyFrom(source: ChangeSegment, keyLength: number): void {
     const length = OFFSETS.key + keyLength;
     const segment = this.#segmentForNext(length);
+    // `latest` has just advanced to the revision of the change to copy.
     const type = source.type(this.latest);
     const from = source.keyStart(this.latest);
     const to = segment.begin(

@@ -28,7 +28,7 @@ export interface Run {
   readonly isView: boolean;
 }
 
-/** The bytes of an entry without its value. */
+/** The size of an entry's *head*: all that precedes its value. */
 export const headBytesOf = (key: ByteString): number => 2 * LENGTH_BYTES + key.length;
 
 /** Where a key is or belongs, given the result of {@link EntryPage.find}. */
@@ -132,6 +132,7 @@ export class EntryPage {
   append(source: Buffer, { keyBytes, valueBytes }: EntryLimits): number {
     const { usedBytes } = this;
     this.#ensureCapacity(usedBytes + source.length);
+    // The offset of the preceding entry: in this page's buffer in the first iteration, and then in `source`.
     let previous = this.#start(this.count - 1);
     let start = 0;
     for (;;) {
@@ -165,7 +166,10 @@ export class EntryPage {
     this.#external = this.#external?.slice(0, count);
   }
 
-  /** Encodes the entry at `from` alone if its value is external, and otherwise all before `to` or an external one. */
+  /**
+   * Encodes the entries `[from, end)`. An entry with an external value is a run by itself. Any other run ends before
+   * the next such entry, or at `to`.
+   */
   encodeRun(from: number, to: number): Run & { readonly end: number } {
     const external = this.#external;
     const value = external?.[from];

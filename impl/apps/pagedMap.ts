@@ -80,7 +80,8 @@ export class PagedMap {
 
   /**
    * Adds the encoded entries at the start of `source` without a search, while they follow all others, are within the
-   * limits and fit into the last page. Returns their length in bytes.
+   * limits and fit into the last page. Returns their length in bytes. Adds none while a snapshot is open, which
+   * would have to be notified of each key.
    */
   append(source: Buffer, { keyBytes, valueBytes }: EntryLimits): number {
     const last = this.#page(this.#pages.length - 1);
@@ -142,6 +143,7 @@ export class PagedMap {
     return { page, firstIndex, end: this.#bounds[this.#pageIndex + 1] };
   }
 
+  /** Seeks the key, notifies open snapshots that it will change, and makes the next `#seek` search again. */
   #seekForChange(key: ByteString): EntryPage {
     const page = this.#seek(key);
     for (const snapshot of this.#snapshots)
@@ -187,13 +189,15 @@ export class PagedMap {
     const page = this.#page(this.#pageIndex);
     const position = ~this.#found; // Where a new key belongs; negative if the key exists.
     const isLarge = 2 * bytes > this.#pageBytes || page.count === 1;
+    // The number of entries that stay in this page. If all stay, the upper page is empty and receives the new key. If
+    // none does, this page receives it. Otherwise `set` may have to split again.
     const kept = position >= 0 && (this.#isAfterLast() || isLarge) ? position : page.count >> 1;
     PAGE_SPLIT.hitIf(kept > 0 && kept < page.count);
     const upper = new EntryPage(this.#pageBytes);
     upper.copyFrom(page, kept);
     this.#pages.splice(next, 0, upper);
     this.#bounds.splice(next, 0, kept < page.count ? page.keyAt(kept) : key);
-    // The buffer may have grown for the entry that has moved.
+    // An emptied page is replaced, because its buffer may have grown to hold an oversized entry.
     if (kept === 0) this.#pages[this.#pageIndex] = new EntryPage(this.#pageBytes);
     else page.truncate(kept);
     this.#soughtKey = undefined;

@@ -56,7 +56,7 @@ class PendingChunk {
     this.length += run.length;
   }
 
-  /** Returns a copy of the runs, and starts the next chunk. */
+  /** Copies the runs, into the reader's reusable buffer `scratch` if they fit, and starts the next chunk. */
   take(scratch: Scratch): Uint8Array {
     const { length } = this;
     const bytes = scratch && length <= scratch.length ? scratch : Buffer.allocUnsafe(length);
@@ -73,6 +73,7 @@ class PendingChunk {
 export class PagedSnapshot {
   /** All lower keys have been read. Undefined at the end. */
   #cursor: ByteString | undefined = '';
+  /** The saved value or gap of unread keys that have changed. `#changedKeys` has the same keys, in order. */
   readonly #previous = new LargeMap<ByteString, StoredValue | Gap>();
   readonly #changedKeys = new OrderedKeys();
 
@@ -87,6 +88,7 @@ export class PagedSnapshot {
     this.#changedKeys.add(key);
   }
 
+  /** Whether the key's state in the snapshot is saved already: it has an old value, or lies in a gap. */
   #isRecorded(key: ByteString): boolean {
     const start = this.#changedKeys.floor(key);
     const previous = start === undefined ? undefined : this.#previous.get(start);
@@ -120,14 +122,16 @@ export class PagedSnapshot {
     let scratch: Scratch;
     while (this.#cursor !== undefined) {
       const tail = tailFrom(this.#cursor);
-      // Pages change while this generator is suspended, so a chunk must end before a view that may not fit is taken.
+      // Pages change during a `yield`, so no view may be held across one. Make sure first that the whole page fits.
       if (!chunk.fits(tail.page.usedBytes)) {
         scratch = yield chunk.take(scratch);
         continue;
       }
       const run = this.#advance(tail);
       if (run === undefined) continue;
+      // So a run that does not fit is not a view: it has a saved or an external value.
       if (!chunk.fits(run.bytes.length)) scratch = yield chunk.take(scratch);
+      // Views must be copied. Any other run that fills a chunk is yielded without a copy.
       if (run.isView || run.bytes.length < chunkBytes) chunk.add(run.bytes);
       else scratch = yield run.bytes;
     }

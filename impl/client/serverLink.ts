@@ -176,6 +176,7 @@ export class ServerLink implements HandshakeListener {
     return this.#connection?.isReady ? undefined : this.#lastError;
   }
 
+  /** When a long transfer last made progress: as the server reports by signals, or else as the writer measures. */
   get movement(): TransferProgress | undefined {
     if (this.#connection === undefined) return undefined;
     const { writer, receivedAt, signals } = this.#connection;
@@ -185,10 +186,12 @@ export class ServerLink implements HandshakeListener {
     return { at: Math.max(at, receivedAt), msPerByte };
   }
 
+  /** True if the connection works, and holds much data that the server has not read yet. */
   get holdsData(): boolean {
     return this.#connection?.signals?.holdsData === true;
   }
 
+  /** Queues a message. Returns false if the caller should wait for `drained` before it sends more. */
   send(message: Uint8Array): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return true; // The connection is breaking; the client will be notified.
@@ -200,6 +203,7 @@ export class ServerLink implements HandshakeListener {
     return !isFull;
   }
 
+  /** Notifies the server that the client no longer waits for its requests below this sequence number. */
   abandon(below: number): void {
     if (this.greeting?.takesSignals) this.send(encodeSignal('abandon', below));
   }
@@ -232,6 +236,10 @@ export class ServerLink implements HandshakeListener {
     this.#opening = this.#context.handshake.dial(this.#server, this);
   }
 
+  /**
+   * Called when a handshake succeeds. Replaces the current connection, if any. Until its hello arrives, the server is
+   * assumed to take signals if it did before. If it sends a message after the hello has timed out, it takes none.
+   */
   opened(opened: IdentifiedSocket): void {
     const { listener, timers, told: onServiceFile, greeting: hello } = this.#context;
     if (opened.peer !== this.#server.endPoint) {
@@ -259,7 +267,7 @@ export class ServerLink implements HandshakeListener {
     };
     this.#connection = connection;
     this.#setTakesSignals(this.#takesSignals);
-    connection.signals?.onSent(0);
+    connection.signals?.onSent(0); // Watches for silence, although no message has been sent.
     reader.limit = MAX_MESSAGE;
     connection.writer.write(encodeHello(hello));
     const helloReader = new HelloReader();
@@ -387,7 +395,7 @@ export class ServerLink implements HandshakeListener {
     });
   }
 
-  /** The silent connection works again, and replacing it would lose the replies in flight. */
+  /** Called when a silent connection receives again. Stops its replacement, which would lose the replies in flight. */
   #cancelRenewal(): void {
     this.#isCancelling = true;
     this.#opening?.fail('brokenHandshake', 'it is no longer needed');

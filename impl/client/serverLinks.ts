@@ -1,7 +1,7 @@
 /**
  * # A client's connections to all servers
  *
- * Implements {@link ClientNetwork} over sockets, with one connection per server.
+ * Implements {@link ClientNetwork} over sockets, with one connection per server. `network.ts` documents its methods.
  *
  * Any server may send a newer service file, signed by an administrator. The client then connects to the servers in it
  * and stops redialling the others. So an old service file is enough to find all members, as long as one server in it is
@@ -82,7 +82,8 @@ export class ServerLinks implements ClientNetwork {
       },
       // A server with an unexpected key may have a newer service file, if an administrator can sign one.
       hearsStrangers: listener.membersChanged !== undefined && service.administrators !== undefined,
-      // Only a service in compatible mode can include the original IronFleet's servers.
+      // A handshake may be broken off only if no server is the original IronFleet's. That is known once a hello shows
+      // that the service is not in compatible mode.
       survivesBrokenHandshakes: () =>
         this.#links.some(
           ({ greeting: { parameters } = {} }) => parameters && parameters['compatible'] !== true,
@@ -123,6 +124,7 @@ export class ServerLinks implements ClientNetwork {
     return this.#links[server]?.greet(request) ?? false;
   }
 
+  /** Returns false only for backpressure. A message to an unknown server is dropped. */
   send(server: number, message: Uint8Array): boolean {
     return this.#links[server]?.send(message) ?? true;
   }
@@ -151,6 +153,7 @@ export class ServerLinks implements ClientNetwork {
     return this.#links[server]?.greeting;
   }
 
+  /** True if some server rejects this client, and each member is disconnected after a failed attempt. */
   get isRefused(): boolean {
     return (
       this.#links.some(({ greeting }) => greeting?.refusal !== undefined)
@@ -165,7 +168,7 @@ export class ServerLinks implements ClientNetwork {
     for (const link of this.#links) link.close();
   }
 
-  /** Adopts a service file received from a server, if it is newer. */
+  /** Adopts a service file received from a server, if it is newer. Clients opt in by having `membersChanged`. */
   #onServiceFile(members: string): void {
     const { listener, log } = this.#context;
     if (listener.membersChanged === undefined) return;

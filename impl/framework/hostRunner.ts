@@ -173,7 +173,9 @@ class HostRunner {
     const startedAt = this.#observer === undefined ? 0 : performance.now();
     try {
       this.#deliverPackets();
+      // With a recorder, no packet may leave before its step is recorded.
       if (this.#recorder === undefined) this.#network.flushEarly?.();
+      // While the host expects more packets, its due steps are left for a later turn.
       const hasMoreWork = this.#host.expectsMore?.() === true || this.#runDueSteps();
       this.#recorder?.flush();
       this.#network.flush();
@@ -225,7 +227,7 @@ class HostRunner {
     }
   }
 
-  /** Returns true if more steps may be due. */
+  /** Returns true if more steps may be due. A low-priority step is slow, so it is the last of its turn. */
   #runDueSteps(): boolean {
     let deadline = this.#host.nextDeadline();
     if (deadline === Number.POSITIVE_INFINITY) return false;

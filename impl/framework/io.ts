@@ -45,7 +45,7 @@ export interface Io {
   sendInPieces?(dst: EndPoint, begin: () => ChunkedMessage): void;
 }
 
-/** Whether more data is in transit between two servers than their link carries at once, and still makes progress. */
+/** The progress of bulk data between two servers: more data than their link carries at once. */
 export interface TransferStatus {
   readonly isSending: boolean;
   readonly isReceiving: boolean;
@@ -60,8 +60,9 @@ export interface TransferStatus {
 export type Priority = 'urgent' | 'ordered' | 'background';
 
 /**
- * Lets a host pause reading from a client. This takes effect immediately and is not part of a step's IO: the client's
- * packets are only delayed, as they may be in any network.
+ * A host's access to its transport, apart from a step's IO. `hold` and `release` pause reading from a client, with
+ * immediate effect: its packets are only delayed, as they may be in any network. The optional members query and
+ * control connections, long transfers and the membership.
  */
 export interface FlowControl {
   /** Pauses delivery of this peer's packets until `release`. None is lost. */
@@ -176,15 +177,15 @@ export interface Host {
   /** Classifies a message that this host sends to another server. Absent means `background`. */
   priorityOf?(message: Uint8Array): Priority;
   /**
-   * Returns a string that such a message shares only with those that replace it, such as its retransmissions. The network
-   * drops them while it holds the first.
+   * Returns a deduplication key for a long message to another server; a retransmission has the same key. While the
+   * network holds a message, it drops later ones with its key.
    */
   identityOf?(message: Uint8Array): string | undefined;
   /** True if its messages to a server should be lost rather than delivered after an outage of several seconds. */
   readonly prefersLossToDelay?: boolean;
   /**
-   * The size of the requests that the host has received and must still send to other servers. While their links need
-   * long for that, clients with much data take turns.
+   * The size of the requests that the host has received and must still send to other servers. While this backlog is
+   * large for the links' send windows, the transport throttles clients that send much data.
    */
   readonly backlogBytes?: number;
   /**
