@@ -137,7 +137,10 @@ export class HelloExchange {
     });
   }
 
-  /** Returns the encoded hello for a peer, in answer to `request` if there is one. An administrator's is never cached. */
+  /**
+   * Returns the encoded hello for a peer. The second argument is the hello being answered, if any. If an
+   * administrator's names a `successor`, this also requests a transfer of the leadership.
+   */
   helloFor(
     {
       endPoint,
@@ -167,7 +170,7 @@ export class HelloExchange {
     return this.#encode({ starts: this.starts, closeReason });
   }
 
-  /** The fields common to all hellos. */
+  /** The fields common to all hellos. The capabilities set to `initiates` are off with `compatible=true`. */
   get terms(): Hello {
     const { clientPayloadBytes } = this.#limits;
     const { known, required = 1 } = this.versions ?? {};
@@ -266,6 +269,7 @@ export class HelloExchange {
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
   }
 
+  /** Removes the request version from the parameters: it may differ, within what `#checkVersion` allows. */
   #withoutVersion(hello: Hello): Hello {
     if (this.versions === undefined || hello.parameters === undefined) return hello;
     const { [REQUESTS_VERSION]: _, ...parameters } = hello.parameters;

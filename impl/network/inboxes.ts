@@ -80,8 +80,8 @@ interface Sender {
   readonly frames: Fifo<QueuedFrame>;
   /** The inboxes that are not closed. */
   readonly open: Set<Inbox>;
-  /** Bytes buffered in all its inboxes, including closed ones. Unrelated to `holds`. */
-  held: number;
+  /** Bytes buffered in all its inboxes, including closed ones. */
+  bufferedBytes: number;
   /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
   /**
@@ -191,7 +191,7 @@ export class Inboxes implements FlowControl {
   }
 
   #mustThrottle(sender: Sender): boolean {
-    if (sender.held < BULK_BYTES.value || sender.standing !== 'client') return false;
+    if (sender.bufferedBytes < BULK_BYTES.value || sender.standing !== 'client') return false;
     if (sender.isAdmitted || sender.holds > 0 || sender.frames.length === 0) return false;
     const beginsTurn = this.#framesLeft === FRAMES_PER_TURN.value;
     const wouldOvertakeThrottled = beginsTurn && this.#throttled.length > 0;
@@ -347,7 +347,10 @@ export class Inboxes implements FlowControl {
     }
     const peer = newSender(src, role, this.#onHold.has(src) ? 1 : 0);
     this.#peers.set(src, peer);
-    if (role === 'client' && this.#deferred?.add(peer)) this.#hold(peer);
+    if (role === 'client' && this.#deferred !== undefined) {
+      this.#deferred.add(peer);
+      this.#hold(peer);
+    }
     return peer;
   }
 
@@ -360,12 +363,12 @@ export class Inboxes implements FlowControl {
   }
 
   #charge(sender: Sender, amount: number): void {
-    sender.held += amount;
+    sender.bufferedBytes += amount;
     if (sender.standing !== 'self') this.#totalBytes += amount;
   }
 
   #forgetIfGone(sender: Sender): void {
-    if (sender.open.size > 0 || sender.held > 0) return;
+    if (sender.open.size > 0 || sender.bufferedBytes > 0) return;
     this.#peers.delete(sender.src);
     this.#deferred?.delete(sender);
   }
@@ -374,9 +377,9 @@ export class Inboxes implements FlowControl {
     this.onLimit?.(
       `Received messages exceed the limit of ${this.#limits.heldBytes} bytes: the largest senders are disconnected`,
     );
-    const holders = [...this.#peers.values()].filter(({ held }) => held > 0);
+    const holders = [...this.#peers.values()].filter(({ bufferedBytes }) => bufferedBytes > 0);
     const rank = ({ standing }: Sender) => (standing === 'client' ? 0 : 1);
-    holders.sort((a, b) => rank(a) - rank(b) || b.held - a.held);
+    holders.sort((a, b) => rank(a) - rank(b) || b.bufferedBytes - a.bufferedBytes);
     for (const sender of holders) {
       if (this.#totalBytes <= this.#limits.heldBytes) return;
       this.#evict(sender);
@@ -387,7 +390,7 @@ export class Inboxes implements FlowControl {
     this.#counters.droppedQueueFull += sender.frames.length;
     if (sender.holds === 0) this.#waiting -= sender.frames.length;
     sender.frames.clear();
-    this.#charge(sender, -sender.held);
+    this.#charge(sender, -sender.bufferedBytes);
     for (const inbox of sender.open) {
       inbox.cost = 0;
       inbox.incomplete = 0;
@@ -402,7 +405,7 @@ const newSender = (src: EndPoint, standing: PeerRole, holds: number): Sender => 
   standing,
   frames: new Fifo(),
   open: new Set(),
-  held: 0,
+  bufferedBytes: 0,
   inLine: false,
   holds,
   isSharing: false,

@@ -71,7 +71,10 @@ class LongMessage implements Transfer {
     return this.#isDelivered && !this.isComplete;
   }
 
-  /** True if the transfer has no message yet, and this one encloses the body in the same buffer. */
+  /**
+   * True if the transfer has no message yet, and this one encloses the body's chunks in the same buffer. As in the
+   * diagram, it must start in the front padding or the header reserve, and end in the rear padding.
+   */
   isBodyOf(message: Uint8Array): boolean {
     const { buffer, byteOffset, length } = this.body;
     const before = byteOffset - message.byteOffset;
@@ -266,6 +269,7 @@ export class LongReceiver implements InboxOwner {
     return kind === 'begin' || transfer === this.#transfer;
   }
 
+  /** Applies a frame. Confirms at intervals, and whenever the frame is a duplicate or the body is complete. */
   receive({ kind, transfer, place: index, bytes }: ChunkFrame): void {
     if (kind === 'cancel') {
       this.discard();
@@ -288,6 +292,7 @@ export class LongReceiver implements InboxOwner {
     if (isNew && expectsMore && !CONFIRM_INTERVAL_BYTES.isReachedBy(unconfirmed)) return;
     this.#confirmedOffset = this.#offset;
     const confirmation = encodeChunk('confirm', transfer, this.#frameCount);
+    // Backpressure: the sender waits for an earlier message to leave the inbox, but not for the one just ended.
     if (this.#inbox !== undefined && this.#inboxes.isFull(this.#inbox) && kind !== 'end') {
       this.#deferredConfirmation = confirmation;
     } else {

@@ -10,7 +10,7 @@
  * rejected. It is still dialled occasionally, but is sent no messages until its hello has the right parameters.
  *
  * Between servers that take *signals*, the frames for flow control (`signals.ts`), each connection also has a *send
- * queue* (`sendQueue.ts`). *Long* messages are sent in chunks, by `#transfers`.
+ * queue* (`sendQueue.ts`). *Long* messages are sent in chunks: they are those that `#transfers` accepts.
  *
  * Follows Common/Native/IoFramework.cs of IronFleet. Unlike there, queues are bounded, and a connection that appears
  * stalled is replaced.
@@ -105,6 +105,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** The server to dial, or `undefined` for a client. */
   readonly server: ServerIdentity | undefined;
   readonly #context: PeerContext;
+  /** The limit on the bytes queued for this peer. It applies separately to short and to long messages. */
   readonly #limit: number;
   /** Whether to keep a connection at all times, and not only when there is something to send. */
   readonly #eager: boolean;
@@ -336,8 +337,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       this.#waiting = [];
       this.#outbox = [];
       this.#queuedBytes = 0;
-      if (this.server && this.#failureDetector.onSent(connection) && !this.#context.isRemoved)
-        this.dial();
+      const isStalled = this.server !== undefined && this.#failureDetector.onSent(connection);
+      if (isStalled && !this.#context.isRemoved) this.dial();
       return;
     }
     if (!this.isMember) {
@@ -381,7 +382,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;
-    this.#connections[limits.connectionsPerPeer]?.retire(limits);
+    const surplusConnection = this.#connections[limits.connectionsPerPeer];
+    surplusConnection?.retire(limits);
     if (this.server && helloExchange?.initiates) connection.sendHello(helloExchange.helloFor(this));
     if (this.#rejection !== undefined) {
       this.#rejectionTimer ??= setTimeout(() => this.#setRejection(undefined), limits.greetingMs);
@@ -505,18 +507,20 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (helloExchange === undefined) return;
     if (hello.members !== undefined) this.#context.hearMembers(this, hello.members);
     if (this.#closed) return; // The new service file changed this peer's role.
-    const refusal = this.server ? undefined : this.#clientRefusal(hello);
-    if (refusal !== undefined) {
-      connection.reject(limits, encodeHello({ refusal }));
-      return;
-    }
-    const rejection = this.server && helloExchange.checkHello(this.server, hello);
-    connection.sendHello(helloExchange.helloFor(this, hello));
     if (this.server === undefined) {
+      const refusal = this.#clientRefusal(hello);
+      if (refusal !== undefined) {
+        connection.reject(limits, encodeHello({ refusal }));
+        return;
+      }
+      connection.sendHello(helloExchange.helloFor(this, hello));
       if (hello.wantsRelay) this.relaying ??= 'wanted';
       if (hello.isServerClient) this.#context.serverClients?.add(this.endPoint);
       return;
     }
+    const rejection = helloExchange.checkHello(this.server, hello);
+    // A rejected server gets the hello too, so that it can make the same checks.
+    connection.sendHello(helloExchange.helloFor(this, hello));
     this.#setRejection(rejection);
     this.#transfers.onHello(hello);
     this.#hello = hello;
@@ -584,7 +588,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#context.dialFailed(failure, isRepeat);
     if (failure.isRefused && this.#wasConnected && !this.isConnected && !this.#isGone) {
       this.#isGone = true;
-      this.#context.inboxes.onWaiting();
+      this.#context.inboxes.onWaiting(); // Wakes the host, so that it notices.
     }
     const waiting = this.#waiting;
     this.#waiting = [];

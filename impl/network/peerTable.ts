@@ -2,7 +2,8 @@
  * # The peer table
  *
  * Holds all servers of the service, connected or not, and all connected clients. Admits or rejects new connections, and
- * logs the rejections.
+ * logs the rejections. Peers call it through {@link PeerContext}, and the TCP listener through {@link ListenerOwner}.
+ * Those interfaces document the callbacks.
  *
  * The membership may change at run time; see `impl/identity/signedService.ts`. A new server is dialled, and the state
  * and connections that it had as a client are discarded. A removed server keeps its role while it stays connected, and
@@ -45,9 +46,11 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly counters: TransportCounters;
   readonly silenceTimes: FailureDetectorTimes;
   readonly inboxes: Inboxes;
+  /** Reassembles chunked messages, such as snapshots. */
   readonly pieces: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
+  /** Builds and checks hellos. Its `initiates` is false with `compatible=true`. */
   readonly greeter: HelloExchange | undefined;
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   readonly reports: ProgressReports;
@@ -198,7 +201,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.reports.start();
   }
 
-  /** Drops those of the requests that the host has not received, and notifies it of the others. */
+  /** Drops the client's queued requests below this sequence number. Notifies the host, which may have others. */
   requestsAbandoned(client: EndPoint, below: number): void {
     const host = this.classifier;
     this.inboxes.discardWhile(client, (bytes) => (host.seqnoOf?.(bytes) ?? Infinity) < below);
@@ -214,10 +217,10 @@ export class PeerTable implements PeerContext, ListenerOwner {
   #notifyAbandoned(client: EndPoint, below: number): void {
     if (this.classifier.abandon === undefined) return;
     this.classifier.abandon(client, below);
-    this.inboxes.onWaiting();
+    this.inboxes.onWaiting(); // Wakes the host.
   }
 
-  /** The send window within which a majority is reached, in bytes. */
+  /** The smallest send window, in bytes, in the faster half of the other servers. With this one they are a majority. */
   get majorityWindowBytes(): number {
     const windows = this.others().map(({ windowBytes }) => windowBytes);
     return windows.sort((a, b) => b - a)[Math.ceil(windows.length / 2) - 1] ?? Infinity;

@@ -8,6 +8,8 @@
  * - *Urgent* messages are written at once.
  * - *Ordered* messages are written in order, in parts if they are longer than the window allows. One that is sent as a
  *   chunked transfer (`longMessage.ts`) blocks the later ones until it has arrived.
+ * - *Background* messages, the default, are treated as ordered, except that later ones may overtake a chunked transfer.
+ *   A host that does not classify its messages may depend on that.
  * - The frames of chunked transfers share the window equally with ordered messages.
  *
  * A host may resend a message at any time. The queue drops the copy while the connection still holds the original, as
@@ -26,6 +28,7 @@ const SPLIT = new Probe('server', 'a message is sent in parts');
 /** A copy is also dropped for this long after the original has arrived, while the receiver writes that to its disk. */
 const RESEND_GRACE_MS = new Knob(500, { name: 'resendGraceMs', scope: 'server', small: [0] });
 
+/** A frame's payload, as parts to be concatenated. */
 type Frame = readonly Uint8Array[];
 
 /** Classifies messages. */
@@ -53,8 +56,9 @@ interface Entry {
 /** A message that was written completely, and must not be written again yet. */
 interface SentMessage {
   readonly identity: string;
-  /** The bytes written up to its end. */
+  /** The bytes written up to its end. Used only in `#unacknowledged`. */
   readonly end: number;
+  /** Set when it enters `#arrived`. */
   arrivedAt: number;
 }
 
@@ -137,7 +141,6 @@ export class SendQueue {
     for (const message of messages) {
       const priority = this.#classifier().priorityOf?.(message);
       if (priority === 'urgent') urgent.push([message]);
-      // A host that does not classify its messages may depend on short ones to pass.
       else this.#enqueue(message, priority !== 'ordered');
     }
     this.#write(urgent);
@@ -199,6 +202,7 @@ export class SendQueue {
     if (this.#long.accepts(message)) {
       entry.transfer = 'waiting';
       this.#longBytes += message.length;
+      // An ordered transfer waits for its turn, unless its body is already being sent. Either way it blocks the queue.
       if (mayBeOvertaken || this.#long.hasBodyOf(message)) this.#beginTransfer(entry);
       if (mayBeOvertaken) return;
     } else {
@@ -235,8 +239,8 @@ export class SendQueue {
     if (this.#mode !== 'closed') this.#takeFrames(frames);
     this.#isWriting = false;
     if (frames.length === 0) return;
-    if (frames.every(({ length }) => length === 1))
-      this.#writer.write(frames.map(([whole]) => whole as Uint8Array));
+    const areAllSinglePart = frames.every((parts) => parts.length === 1);
+    if (areAllSinglePart) this.#writer.write(frames.map(([whole]) => whole as Uint8Array));
     else this.#writer.writeInParts(frames.map(withShortFirstPart));
   }
 

@@ -81,7 +81,8 @@ export class Notifications {
       const messages: RespReply[][] = [];
       try {
         for (const { text, channel, payload } of published) {
-          if (revision > (channels.get(text)?.since ?? revision))
+          const subscription = channels.get(text);
+          if (subscription !== undefined && revision > subscription.since)
             messages.push(['message', channel, payload]);
           for (const { since, name, matches } of patterns.values()) {
             if (revision > since && matches?.(channel))
@@ -89,6 +90,7 @@ export class Notifications {
           }
         }
       } catch {
+        // A pattern has exceeded its budget of comparisons; see `glob.ts`.
         this.#drop(subscriber);
       }
       if (messages.length === 0) continue;
@@ -96,7 +98,7 @@ export class Notifications {
     }
   }
 
-  /** Only a prefix of the key is known, so the change cannot be published. */
+  /** Disconnects the subscribers that a change may concern. It cannot be published, because its key is truncated. */
   #dropAffected({ type, revision, key }: KeyEvent): void {
     const keyspace = `__keyspace@0__:${key.toString('latin1')}`;
     const keyevent = `__keyevent@0__:${EVENTS[type]}`;
@@ -106,7 +108,8 @@ export class Notifications {
         ({ since, name, matches }) => {
           const start = Buffer.from(matches ? literalPrefix(name) : name).toString('latin1');
           const mayMatch = [keyspace, keyevent].some((channel) => channel.startsWith(start));
-          return revision > since && (mayMatch || start.startsWith(keyspace));
+          const extendsTruncatedKey = start.startsWith(keyspace);
+          return revision > since && (mayMatch || extendsTruncatedKey);
         },
       );
       if (isAffected) this.#drop(subscriber);

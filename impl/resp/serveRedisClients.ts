@@ -52,6 +52,7 @@ const CATCH_UP_MS = new Limit(10_000, {
 });
 const CHECK_MS = 50;
 
+/** Each call of `connect` prepares the network of one more client of the service, with an identity of its own. */
 type OpenKeyspace = (
   connect: () => Promise<NetworkFactory>,
   transport: Transport,
@@ -87,7 +88,7 @@ function featuresOf(
 ): StoreFeatures {
   const store = new StoreClient(client);
   const users = new StoreUsers(client);
-  /** All commands that wait for the upgrade share one check. */
+  /** All commands that wait for the store to support version 2 of its requests share one check. */
   let pending: Promise<void> | undefined;
   let isReady = false;
   const ready = async (): Promise<void> => {
@@ -172,6 +173,7 @@ async function openKeyspace(
   return open(
     async () => {
       const me = await transientIdentity(service);
+      // If the service lists its clients, this one must prove that it acts for the server.
       const proof = service.clients && (await createProof(server, me.endPoint, service));
       return (listener) =>
         new ServerLinks(
@@ -179,7 +181,8 @@ async function openKeyspace(
           me,
           systemTimers,
           listener,
-          undefined,
+          undefined, // No log.
+          // The link to this server stays in the process. The others get the default, a connection.
           ({ endPoint }, index, onServiceFile) =>
             endPoint === server.endPoint
               ? new InProcessLink(

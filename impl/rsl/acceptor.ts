@@ -2,7 +2,7 @@
  * # The acceptor
  *
  * Makes promises, votes, and discards the votes for operations that a quorum has executed. All votes are within a
- * window that starts at the log truncation point.
+ * window that starts at the log truncation point. A function that returns a string names the protocol action it took.
  *
  * Follows Impl/RSL/AcceptorModel.i.dfy of IronFleet.
  */
@@ -18,6 +18,7 @@ import type { RoleContext } from './roleContext.ts';
 export class Acceptor {
   maxBallot: Ballot = NO_BALLOT;
   votes = new Map<number, Vote>();
+  /** The highest checkpoint that each replica has announced, by its index. */
   readonly lastCheckpointed: number[];
   logTruncationPoint = 0;
   /** The highest operation ever voted for. If it has been truncated, the log is empty. */
@@ -37,7 +38,7 @@ export class Acceptor {
     this.lastCheckpointed = constants.replicas.map(() => 0);
   }
 
-  /** Records a vote, unless its operation is below the truncation point. */
+  /** Advances the window to include the operation, and records the vote unless it was already below the window. */
   recordVote(operation: number, ballot: Ballot, batch: Batch): void {
     this.maxBallot = ballot;
     const { logTruncationPoint: logStart } = this;
@@ -149,7 +150,7 @@ function mayRepeatPromise({ maxBallot, votes }: Acceptor, ballot: Ballot): boole
 
 /**
  * Votes for a proposal unless a higher ballot has been promised. Sends the vote to all members, or only to the
- * proposer.
+ * proposer if the proposal has `chosen`, which announces that its proposals before that operation are chosen.
  */
 export function vote(r: VoteContext, io: Io, src: EndPoint, msg: Message & { type: '2a' }): string {
   if (!voteFor(r, msg)) return 'ignore';
@@ -163,7 +164,10 @@ export function vote(r: VoteContext, io: Io, src: EndPoint, msg: Message & { typ
   return 'vote';
 }
 
-/** Votes without sending anything. Returns false if the vote is not allowed. */
+/**
+ * Votes without sending anything. Returns false if the vote is not allowed. The journal remembers the batch for the
+ * record of its execution, which an operation before the latest checkpoint no longer needs.
+ */
 export function voteFor(
   { acceptor, constants, executor, journal }: AcceptorContext,
   { ballot, operation, batch }: Message & { type: '2a' },

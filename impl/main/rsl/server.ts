@@ -99,8 +99,10 @@ export async function runRslServer(
   const { parameters, progress = false, safeguard = true, checksums = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
+  // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters);
+  // `restored` below is the id of that backup. The suffix marks a store that bumps its revision after the restore.
   const suffix = extension && BUMP_SUFFIX;
   const initial = resolveInitialService(limitedClass, type, parsed, isFounder, suffix);
   const hasChangedMembers = service.change !== undefined;

@@ -43,7 +43,7 @@ const OVERHEAD_BYTES = 2 * MAX_END_POINT_BYTES + 1024;
 
 /**
  * The longest delegation that any options of the sender allow. This host's own options do not matter: a delegation that
- * exceeds the limit never arrives, and its keys are lost.
+ * exceeds the limit never arrives, and its keys are lost. Each entry has 16 bytes for its key and its value's length.
  */
 const MAX_DELEGATION_MESSAGE_BYTES =
   OVERHEAD_BYTES + 16 * PARAMETERS.maxDelegationKeys.most + PARAMETERS.maxDelegationBytes.most;
@@ -64,6 +64,7 @@ export async function runShtServer(
   surroundings: Surroundings,
 ): Promise<0 | 1> {
   const warn = announceStart('IronSHTServer', options, surroundings);
+  // The options are parsed three times: to wait for the files, to find the data folder, and with its state budget.
   const initialOptions = parseServerOptions(options);
   const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBytes = storedStateBytes(parseServerOptions(finalArgs).data);
@@ -81,7 +82,7 @@ export async function runShtServer(
       acceptClients: true,
       longestMessage: MAX_DELEGATION_MESSAGE_BYTES,
       longestRequest: maxRequestBytes(parameters),
-      dataFormat: 3,
+      dataFormat: 3, // The version of the durable state's format; see `impl/storage/manifest.ts`.
       parameters: {
         ...tracedParameters(parameters),
         administrators,
