@@ -27,7 +27,7 @@ const NEEDED_DROPPED = new Probe(
   'the catch-up log drops an operation that a replica lacks',
 );
 
-/** A batch in memory of its own. Others are views of larger buffers, which a long log must not keep alive. */
+/** A batch that is copied unless it fills over half its buffer. A long log must not keep large buffers alive. */
 class CompactBatch implements Batch {
   readonly bytes: Uint8Array;
 
@@ -66,7 +66,7 @@ export class CatchUp {
   #entries: (LogEntry | undefined)[] = [];
   #start = 0;
   #bytes = 0;
-  /** In reverse order, so that the next one is last. */
+  /** Fetched decisions that are yet to be executed, in reverse order. Each execution pops the last. */
   #fetched: Decision[] = [];
 
   constructor(parameters: Parameters) {
@@ -184,7 +184,10 @@ export function firstNeeded({
   return first;
 }
 
-/** Answers a request for the state with decisions. Returns `undefined` if that takes a snapshot. */
+/**
+ * Answers a request for the state with decisions. Returns `undefined` if that takes a snapshot, as when the log lacks
+ * them or the requester's release does not accept them (`takesLinks`).
+ */
 export function supplyDecisions(
   r: CatchUpContext,
   io: Io,
@@ -212,6 +215,7 @@ export function receiveDecisions(
   return 'receiveDecisions';
 }
 
+/** How many operations a replica has announced as executed. */
 const checkpointOf = ({ acceptor }: CatchUpContext, replica: number): number =>
   acceptor.lastCheckpointed[replica] ?? 0;
 
@@ -241,8 +245,10 @@ const isAhead = (r: CatchUpContext, replica: number): boolean =>
   checkpointOf(r, replica) > r.executor.operationsComplete;
 
 /**
- * The local time at which to request decisions. A replica without a link to the leader also polls while it owes replies,
- * because checkpoints are announced late.
+ * The local time at which to request decisions, or ∞. A replica fetches from a source that is ahead if it is cut off
+ * from the leader or its voters, has lost a proposal, lags too far to forward, or is fetching already. One that is cut
+ * off also polls while it owes replies, because checkpoints are announced late. As a side effect, this ends the
+ * catch-up when there is nothing to fetch.
  */
 export function fetchTime(r: CatchUpContext): number {
   const { catchUp, links, flow } = r;
@@ -257,7 +263,8 @@ export function fetchTime(r: CatchUpContext): number {
     if (source !== undefined) catchUp.supplier = undefined;
     return Number.POSITIVE_INFINITY;
   }
-  // The answer would be a snapshot, or one is arriving. Retries take care of those, unless data in transit delays them.
+  // A replica that has executed nothing would get a snapshot. Requesting one is left to `retry.ts`, unless a proposal
+  // is lost while retries wait for data in transit. Nothing is requested while a snapshot may be arriving.
   const needsSnapshot = r.executor.operationsComplete === 0 && !hasLostProposal(r);
   if (needsSnapshot || flow.isReceivingLong || r.retry.isSnapshotPending) {
     return Number.POSITIVE_INFINITY;
@@ -288,7 +295,7 @@ function lacksVoters({
 /** While data arrives from the source, a request to it is repeated only after this many retry periods. */
 const ARRIVAL_PERIODS = 100;
 
-/** Proposals arrive in order, so a gap is a loss. Retries would notice it only once no more data is in transit. */
+/** Proposals arrive in order, so a gap is a loss. It is left to retries, unless they wait for data in transit. */
 const hasLostProposal = ({ transfers, acceptor, executor }: CatchUpContext): boolean =>
   transfers.isBlocking && acceptor.hasGapAt(executor.operationsComplete);
 

@@ -46,6 +46,7 @@ const hasNeverJoined = (
   { membership, acceptor, executor }: FailoverContext,
   replica: number,
 ): boolean =>
+  // Indices are assigned in order of joining, and `next` is the first unused one.
   replica >= (membership.last?.next ?? Number.POSITIVE_INFINITY)
   && acceptor.lastCheckpointed.every((checkpoint) => checkpoint <= executor.operationsComplete);
 
@@ -79,6 +80,7 @@ export function scheduleHeartbeatNow(
   r.nextHeartbeat = boundedSum(now, 0, r.constants.parameters);
 }
 
+/** This replica's suspicion ends with its cause. Another's ends when that replica is silent or trusts this view. */
 function isStaleSuspicion(r: FailoverContext, suspector: number): boolean {
   const { constants, election, links } = r;
   if (suspector === constants.index) return !election.isOverdue && !hasLeaderFailed(r);
@@ -161,7 +163,7 @@ function bestNextView(r: ElectionContext): Ballot | undefined {
   return (isAhead ? again : undefined) ?? best;
 }
 
-/** The view to hand over to if this replica leads but lacks operations that no promise reports, and another has them. */
+/** The view to hand over to if this leader has not executed up to the truncation point, and its successor has. */
 function viewWithState(r: FailoverContext): Ballot | undefined {
   const { logTruncationPoint } = r.acceptor;
   if (r.executor.operationsComplete >= logTruncationPoint || !isLeading(r)) return undefined;
@@ -208,6 +210,7 @@ function enterView({ election, proposer }: ElectionContext, view: Ballot, now: n
   proposer.stepDown();
 }
 
+/** Enters the best next view. The step is `changeView` for the very next one, and `nominate` if it skips. */
 export function changeView(r: ElectionContext, io: Io): string {
   const next = r.membership.nextView(r.election.view);
   const view = r.constants.parameters.compatible ? next : (bestNextView(r) ?? next);
@@ -215,7 +218,10 @@ export function changeView(r: ElectionContext, io: Io): string {
   return isSame(view, next) ? 'changeView' : 'nominate';
 }
 
-/** Called before shutdown. A leader enters the next view, so that the others follow without a timeout. */
+/**
+ * Called before shutdown. A leader enters a later view, so that the others follow without a timeout. As in
+ * `changeView`, the step is `nominate` if it skips views.
+ */
 export function handOver(r: FailoverContext, io: Io): string {
   const { index, parameters } = r.constants;
   if (!isLeading(r) || parameters.compatible || !hasNextView(r)) return 'idle';
@@ -262,6 +268,7 @@ export function transferLeadership(r: TransferContext, io: Io): string {
   return 'nominate';
 }
 
+/** True if this replica has promised a ballot above its view. The leader of that view gets no more of its votes. */
 export const mayFollowPromise = ({ election, acceptor, constants }: FailoverContext): boolean =>
   isBelow(election.view, acceptor.maxBallot) && !constants.parameters.compatible;
 

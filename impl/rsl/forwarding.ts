@@ -87,6 +87,7 @@ export function updateForwarding(r: ForwardingContext): void {
   const delayMs = constants.parameters.baselineViewTimeout / 2;
   const isBulk = r.backPressure.hasBulk;
   if (isBulk && state.forwarded.size > 0) state.streamsUntil = links.now + delayMs;
+  // The wait doubles with each try. For bulk data (`hasBulk`), all but the first follower begin with a doubled wait.
   const doublings = Math.max(state.tries, Number(isBulk && !isFirstFollower(r)));
   const timeoutMs =
     delayMs * 2 ** Math.min(doublings, MAX_DOUBLINGS)
@@ -96,6 +97,7 @@ export function updateForwarding(r: ForwardingContext): void {
   state.isBlocked = state.isDue && to !== undefined && !isCloseEnough(r, to);
 }
 
+/** True if this replica is the first in the list of members, apart from the leader and those that it cannot reach. */
 function isFirstFollower({ membership, election, links, constants }: ElectionContext): boolean {
   const isFollower = (replica: number): boolean =>
     replica !== election.view.proposer && links.works(replica);
@@ -111,8 +113,9 @@ function restartWait(r: ForwardingContext): void {
 const CROSSINGS = 2;
 
 /**
- * True if the data in transit may be the pending requests. Short requests do not wait for other clients' data, and a long
- * one is not sent while it is already on its way back.
+ * True if the data in transit may be the pending requests: since the wait began, the link has carried less than they
+ * need. So short requests do not wait for other clients' data, and a long one is not sent while it is on its way back.
+ * A negative difference means that the two counts are not comparable, as after a change of the next hop.
  */
 function mayBeInTransit(r: ForwardingContext, to: number): boolean {
   const { forwarding: state, transfers, backPressure } = r;
@@ -120,7 +123,10 @@ function mayBeInTransit(r: ForwardingContext, to: number): boolean {
   return transfers.isActive(to) && transferred >= 0 && transferred < CROSSINGS * backPressure.total;
 }
 
-/** True if a replica is so little ahead that it cannot have executed a request and evicted the reply. */
+/**
+ * True if a replica is so little ahead that it cannot have executed a request and evicted the reply. Each operation
+ * caches at most `MAX_BATCH_ON_WIRE` replies, and fewer than `maxCachedReplies` must have been added.
+ */
 function isCloseEnough(r: ElectionContext, replica: number): boolean {
   const { maxCachedReplies } = r.constants.parameters;
   return mayForwardTo(r, replica, Math.floor((maxCachedReplies - 1) / MAX_BATCH_ON_WIRE));
@@ -134,7 +140,10 @@ export function onForwarded(
   if (links.linksOf(from)?.has(election.view.proposer) === false) forwarding.isRelaying = true;
 }
 
-/** The guard of `forwardPending`: requests are overdue, have a new next hop, or are new and need not wait. */
+/**
+ * The guard of `forwardPending`. Overdue requests are forwarded. Those that were overdue before (`tries > 0`) are
+ * forwarded to a new next hop. If requests need not wait (`isEager`), all that the next hop lacks are forwarded.
+ */
 export function mayForward(r: ForwardingContext): boolean {
   const { forwarding: state, election, links } = r;
   const { waiting } = election;
@@ -170,6 +179,7 @@ export function mustTakeOverReplies(r: ForwardingContext): boolean {
   return pending.some(({ client, seqno }) => !r.forwarding.owesReply(client, seqno));
 }
 
+/** Undertakes to reply to all pending requests, because `endEpoch` is about to forward them. */
 export function takeOverReplies({ forwarding, election }: ForwardingContext): string {
   for (const { client, seqno } of election.waiting.arrivedAfter(0)) {
     if (!forwarding.owesReply(client, seqno)) forwarding.forwarded.set(client, seqno);

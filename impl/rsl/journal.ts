@@ -76,7 +76,10 @@ export const encodeLocalRecord = (record: LocalRecord): RecordParts => [
   marshal(LOCAL_RECORD, record),
 ];
 
-/** Like {@link encodeLocalRecord}, but does not copy the chunks. */
+/**
+ * Like {@link encodeLocalRecord}, but does not copy the chunks. They are the last field, so the record is encoded
+ * without any, and its final count of 0 is replaced by the real count and the chunks.
+ */
 function encodeSavedState(
   record: Omit<SavedState, 'chunks'>,
   chunks: readonly SnapshotChunk[],
@@ -90,12 +93,13 @@ function encodeSavedState(
   return [LOCAL_MARKER, header, count, ...body];
 }
 
-/** The replica has a record written by sending itself a packet, which is `logged` once it has arrived. */
+/** The replica has a record written by sending itself a packet. It is `logged` once storage has taken the record. */
 export type BackgroundWrite = 'unsent' | 'sent' | 'logged';
 
 /** A checkpoint that has begun and is not on disk yet. */
 export interface PendingCheckpoint {
   readonly operation: number;
+  /** The executor's `maxBallotReflected`: the highest ballot in which an executed operation was decided. */
   readonly reflected: Ballot;
   /** The batches that were executed since the checkpoint before. */
   readonly executed: ReadonlyMap<number, Batch>;
@@ -116,6 +120,7 @@ export class Journal {
   readonly storage: Storage;
   readonly hasChecksums: boolean;
   readonly #requestsVersion: number;
+  /** `maxLogLength`. Once per window, `onVoted` evicts the entries of `voted` that are over two windows old. */
   readonly #window: number;
   /**
    * The batch last voted for, for each operation since the latest checkpoint. Separate from the acceptor's votes, which
@@ -234,7 +239,8 @@ export class Journal {
     promised: Ballot,
   ): void {
     const pending = this.pendingCheckpoint;
-    // The pending one may never reach the disk. Its batches are needed, unless a snapshot was adopted since.
+    // The pending one may never reach the disk, so this one includes its batches. If the operations executed since do
+    // not add up to `state.operation`, a snapshot was adopted in between, and covers those batches.
     if (pending?.operation === state.operation - this.#executed.size) {
       this.#executed = new Map([...pending.executed, ...this.#executed]);
       this.#checksums = [...pending.checksums, ...this.#checksums];

@@ -94,6 +94,7 @@ export class ReplayCheck {
   #discarded: OperationRange | undefined;
   /** The operations since the latest state that have no checksum in the log. */
   #unchecked: OperationRange | undefined;
+  /** `#pendingVotes` at the latest saved state. More at the end of the log show that the replica ran on after it. */
   #votesAtCleanStop = 0;
   /** The checksum of each operation that was replayed since the latest state. */
   #checksums: number[] = [];
@@ -104,11 +105,12 @@ export class ReplayCheck {
     this.#acceptFrom = options.acceptFrom;
   }
 
-  /** True until an accepted replay is on disk. */
+  /** True while `acceptreplay=` is in force, and the state that results from the replay is not on disk yet. */
   get hasUnsavedAcceptance(): boolean {
     return this.#acceptFrom !== undefined;
   }
 
+  /** Loads the snapshot at which the log begins. An `acceptreplay=` before it is void: that part is not replayed. */
   restore(chunks: Iterable<Uint8Array>): void {
     restoreSnapshot(this.#replica, chunks, (state) => this.#load(state));
     this.#onStateLoaded();
@@ -166,8 +168,10 @@ export class ReplayCheck {
   /** Call after replaying up to a saved state. Loads it, unless the replayed state is valid, and equal or accepted. */
   onSavedState(record: SavedState): void {
     const { operation, correctedAt, accepted, chunks } = record;
+    // If the run that saved this state had the same `acceptreplay=`, the option is used up.
     if (accepted[0] === this.#acceptFrom) this.#acceptFrom = undefined;
     this.checkReplies(record);
+    // If that run had made all corrections so far, it has also warned of the discarded operations.
     if (correctedAt >= this.correctedAt) this.#discarded = undefined;
     const { executor } = this.#replica;
     const replayed = executor.app;
@@ -208,6 +212,7 @@ export class ReplayCheck {
     this.#acceptFrom = undefined;
     this.#savedAt = operation;
     executor.checkpoint = operation;
+    // The protocol sees a step only if the checkpoint advances.
     return operation === checkpoint ? 'idle' : 'takeCheckpoint';
   }
 

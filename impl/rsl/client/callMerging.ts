@@ -71,6 +71,7 @@ const MAX_OVERLAPPING_GROUPS = 64;
 
 const MERGES = new Probe('storeServer', 'concurrent calls share a request');
 
+/** A read that has lost a reply is repeated with no other request in flight, so that none can displace its reply. */
 const mayOverlap = ({ isRepeatable, lostReplies }: QueuedCall): boolean =>
   isRepeatable && lostReplies === 0;
 
@@ -101,7 +102,7 @@ export class MergingQueue {
     return this.#waiting.length === 0 && this.#groups.length === 0;
   }
 
-  /** A call without `merging` only keeps its order among the others. */
+  /** Queues a call. One without `merging` is sent alone, and is queued only so that it does not overtake others. */
   submit(
     bytes: Uint8Array,
     timeout: number,
@@ -132,6 +133,7 @@ export class MergingQueue {
     return call;
   }
 
+  /** Drops a call. If its group is unsent, that and all later groups are formed again without it. */
   abandon(call: QueuedCall): void {
     const { group } = call;
     this.#waiting.delete(call);
@@ -182,6 +184,7 @@ export class MergingQueue {
     return oldest.mayOverlap && mayOverlap(call) && this.#groups.length < MAX_OVERLAPPING_GROUPS;
   }
 
+  /** Submits a group without a deadline: `#expire` applies that of each call. */
   #startGroup(first: QueuedCall, now: number): void {
     this.#waiting.delete(first);
     const candidate =
@@ -239,6 +242,7 @@ export class MergingQueue {
     const mayRepeat = calls.every(
       (call) => call.isRepeatable && call.lostReplies < MAX_LOST_REPLIES,
     );
+    // The oldest group's reply is lost if a later group is answered first (all are reads then), or it is unavailable.
     if (group !== this.#groups[0] || (typeof reply === 'number' && mayRepeat)) {
       this.#repeatReads();
       return;
@@ -252,6 +256,7 @@ export class MergingQueue {
       for (const call of calls)
         call.maxGroupSize = group.mayOverlap ? 1 : Math.ceil(calls.length / 2);
     }
+    // Later groups must not overtake the calls that were left out, so they are queued again behind those.
     if (replies.length < calls.length) this.#withdrawFrom(1);
     this.#groups.shift();
     this.#requeue(calls.slice(replies.length));

@@ -134,7 +134,7 @@ export class RslSession implements NetworkListener {
   #lastReceivedAt = 0;
   /** The length of silence at which connections are next replaced. */
   #renewalMs: number;
-  /** The latest time at which a request may have been dropped in flight; −∞ after a timely reply. */
+  /** When requests in flight may last have ended unanswered, which begins the idle time. A reply resets it to −∞. */
   #unansweredAt = Number.NEGATIVE_INFINITY;
   readonly #alarm: Alarm;
   /** Bounds on the numbers of the abandoned requests of which the servers have not been notified. */
@@ -199,7 +199,10 @@ export class RslSession implements NetworkListener {
     this.#setAlarm();
   }
 
-  /** Servers learn only a lower bound of the open requests, so the notice waits until all earlier ones have ended. */
+  /**
+   * Records abandoned requests, and sends any notice that is due. Servers learn only a lower bound of the open
+   * requests, so a notice waits until all earlier ones have ended. Pass no requests to check for that.
+   */
   #notifyAbandoned(requests: readonly SessionRequest[]): void {
     for (const { number = NEVER } of requests) {
       this.#firstAbandoned = Math.min(this.#firstAbandoned, number);
@@ -302,8 +305,9 @@ export class RslSession implements NetworkListener {
   }
 
   /**
-   * Moves both timers forward by the time without requests in flight. The wait for requests that ended unanswered still
-   * counts as silence. Otherwise a caller with short timeouts would never find a new leader.
+   * Moves the retry timer (`#progressAt`) and the silence timer (`#lastReceivedAt`) forward by the idle time, in which
+   * no request was in flight. After a reply, `idleMs` is ∞, so both restart now. But the wait for requests that ended
+   * unanswered still counts. Otherwise a caller with short timeouts would never find a new leader.
    */
   #resumeTimers(): void {
     const now = this.#timers.now();
@@ -329,7 +333,10 @@ export class RslSession implements NetworkListener {
     }
   }
 
-  /** Drops an unavailable guess. If the first request is long and unsent, tries one server: each would forward it. */
+  /**
+   * Drops an unavailable guess. If the session's very first request (number 0) is long and unsent, tries one server
+   * instead of all, because each would forward it.
+   */
   #replaceGuess(): void {
     this.guess.forget();
     const first = this.#requests.get(0);
@@ -370,7 +377,10 @@ export class RslSession implements NetworkListener {
     this.#route();
   }
 
-  /** True if a long request waits until an earlier one has yielded a guess. Otherwise every server would forward it. */
+  /**
+   * True if a long request is held back for lack of a guess, because every server would forward it. The oldest is sent,
+   * so that its reply yields a guess, unless it is aborted and so about to be abandoned.
+   */
   #waitsForGuess({ number, message, waiter }: SessionRequest): boolean {
     if (this.guess.target !== undefined || message.length <= LONG_MESSAGE_BYTES.value) return false;
     return number !== this.#requests.oldest || waiter.signal?.aborted === true;
@@ -384,9 +394,9 @@ export class RslSession implements NetworkListener {
   }
 
   /**
-   * The network replaces each connection that does not answer pings. A server that takes no signals cannot be pinged, and
-   * is silent whenever it does not lead. So its connection is suspected only when all servers are silent. New connections
-   * are expensive, so the threshold backs off.
+   * Replaces the connections to servers that do not support pings; the network watches the others itself. Such a server
+   * is silent whenever it does not lead, so its connection is suspected only when all servers are silent. New
+   * connections are expensive, so the threshold backs off.
    */
   #renewIfSilent(now: number): void {
     if (now - Math.max(this.#lastReceivedAt, this.#inTransitUntil) < this.#renewalMs) return;
@@ -410,7 +420,7 @@ export class RslSession implements NetworkListener {
     return link?.connected === true && link.member;
   };
 
-  /** Handles expired timers. */
+  /** Handles expired timers. Overdue requests are resent only if data in transit does not explain the delay. */
   #wake(): void {
     const now = this.#timers.now();
     if (this.inFlight > 0) this.#unansweredAt = now;
