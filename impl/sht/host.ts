@@ -178,14 +178,18 @@ export class ShtHost implements DurableHost, ShtHostState {
     return hasUnacknowledged(this) ? this.resentAt + resendPeriod : Number.POSITIVE_INFINITY;
   }
 
-  /** Like a delegation, it waits until every logged packet has been received. */
+  /**
+   * True if the clients exceed their budget or have placeholders, and can be forgotten now. That step is logged, so it
+   * waits until every logged packet has been received (`isQuiet`, which is undefined without a storage).
+   */
   get #isForgettingDue(): boolean {
     if (this.answers.placeholders === 0 && clientBytes(this) <= this.#clientBudget) return false;
     return this.received === undefined && this.storage?.isQuiet !== false && !this.#awaitsSnapshot;
   }
 
+  /** Forgets all clients. No limit is set on the remaining peers, so this fails only if sequence numbers run out. */
   #forgetClients(): string {
-    // The format rises only now, so that most folders can be rolled back.
+    // The record needs a newer data format. Until it is first needed, earlier releases can open the folder.
     this.#awaitsSnapshot = this.storage?.requireFormat?.(FORGETTING_FORMAT) === false;
     if (this.#awaitsSnapshot) return 'idle';
     this.storage?.write(recordOfForgetting());
@@ -217,6 +221,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     return this.orders.length > 0 && mayDelegate(this) && !hasUnacknowledged(this);
   }
 
+  /** Starts a snapshot, unless a logged packet awaits its step or placeholders would be saved as real answers. */
   #save(storage: Storage): void {
     if (!storage.isQuiet || this.isBusy) return;
     if (this.answers.placeholders > 0) return;
@@ -235,7 +240,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     return recordOf(this, packet);
   }
 
-  /** Call before recovery, unless the host is only inspected. See `clientAnswers.ts`. */
+  /** Caps the memory for recovered answers (`clientAnswers.ts`). Call before recovery, unless only inspecting. */
   limitRecovery(): void {
     this.answers.maxKeptBytes = RECOVERED_BUDGETS * this.#clientBudget;
   }
@@ -339,6 +344,7 @@ export class ShtHost implements DurableHost, ShtHostState {
     if (content.type === 'reply') this.noteLength(dst, valueBytes(content));
   }
 
+  /** Records that a client was answered with `bytes` of values, and reports a long answer to the observer. */
   noteLength(client: EndPoint, bytes: number): void {
     this.#hasServed = true;
     if (bytes >= LONG_ANSWER_BYTES) this.observer.answeredAtLength?.(client, bytes);

@@ -3,7 +3,7 @@
  *
  * A host that has accepted a shard command delegates the range to another host in chunks. Each chunk is a message with
  * a subrange and all of its entries. The sender stops owning those keys as it sends the message, and the recipient
- * adopts them when it arrives.
+ * adopts them when it arrives. `acceptCommand`, `delegate` and `adopt` return the name of the action taken.
  *
  * Follows NextShard and NextDelegate of Impl/SHT/HostModel.i.dfy of IronFleet. Adds chunks, administrators, and a
  * reason for each rejected command.
@@ -45,7 +45,7 @@ export interface MovingHost extends SendingHost {
   };
 }
 
-/** True if the host is still below its limit of delegations. */
+/** True if the host may send or adopt a delegation. As in the protocol, it stops two short of `maxDelegations`. */
 export const mayDelegate = ({
   constants,
   numDelegations,
@@ -72,6 +72,7 @@ export function rejectionReason(
   if (recipient === me) return 'the recipient is this host itself';
   if (!delegationMap.ownsAll(range, me)) return 'the keys are not all here';
   if (parameters.compatible) {
+    // The range must fit into one message. Any reason will do, because compatible mode never sends it.
     const hasTooManyKeys = h.table.count(range.low, range.high) > parameters.maxDelegationKeys;
     return hasTooManyKeys ? 'there are too many orders' : undefined;
   }

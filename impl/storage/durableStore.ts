@@ -97,7 +97,7 @@ export class DurableStore implements Storage {
   readonly isNew: boolean;
   #manifest: Manifest;
   #log: LogWriter | undefined;
-  /** The next log, created in advance so that a snapshot can start immediately. */
+  /** Created in advance so that a snapshot can start at once. Undefined from `save` until a snapshot is installed. */
   #nextLog: LogWriter | undefined;
   #pendingSnapshot: PendingSnapshot | undefined;
   /** True while a new snapshot is replacing the previous one. */
@@ -215,6 +215,9 @@ export class DurableStore implements Storage {
   /**
    * Starts a new log: a pair of files, each of which begins with a `NEW_LOG` entry; see `log.ts`. The recovered batches
    * that may not be durable yet (`replay.tail`) are written again, because the host now depends on them.
+   *
+   * `LogWriter.append` takes an entry's number, the last batch that it marks as flushed, and its records. The second
+   * file marks the tail as flushed, which is true by the time that the manifest lists the log.
    */
   #startNewLog(replay: LogReplay): void {
     const disk = this.#disk;
@@ -299,6 +302,7 @@ export class DurableStore implements Storage {
     this.#requestsToReplay += requests;
   }
 
+  /** True if a snapshot is due. */
   get isLong(): boolean {
     if (this.#pendingSnapshot !== undefined || this.#isReplacing) return false;
     const { state, parameters } = this.#manifest;
@@ -323,6 +327,7 @@ export class DurableStore implements Storage {
     return isAhead ? FLUSH_BYTES.value / SLOW_SNAPSHOT_BYTES_PER_MS : 0;
   }
 
+  /** Starts a snapshot, abandoning any pending one. Later batches go to the next log, if there is one. */
   save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (!this.isQuiet) throw new Error('A snapshot can be saved only while the storage is quiet');
     SNAPSHOT_BEGINS.hit();
@@ -378,6 +383,7 @@ export class DurableStore implements Storage {
     });
   }
 
+  /** Enters the snapshot and a next log in the manifest. Each yielded file is flushed before the steps continue. */
   *#installSnapshot({ writer, number, after, log }: PendingSnapshot): DiskSteps {
     writer.close();
     const logs = this.#manifest.logs.filter((each) => each >= log);
@@ -405,7 +411,7 @@ export class DurableStore implements Storage {
     return filesOf({ logs }).reduce((sum, name) => sum + this.#disk.size(name), 0);
   }
 
-  /** Replaces the manifest, and removes the files that it no longer lists. */
+  /** Replaces the manifest, and removes the files that it no longer lists. Their space may be freed later. */
   *#replaceManifest(manifest: Manifest): DiskSteps {
     const { state, logs } = this.#manifest;
     yield* writeManifest(this.#disk, manifest);
@@ -427,6 +433,7 @@ export class DurableStore implements Storage {
     return ++this.#lastBatch;
   }
 
+  /** Records a flush. The log switches files, so that each reveals what is missing from the other; see `log.ts`. */
   #onFlushed(number: number): void {
     // A synchronous `write` may have flushed this batch in the meantime.
     if (number <= this.#flushed) return;
@@ -447,7 +454,7 @@ export class DurableStore implements Storage {
     }
   }
 
-  /** Flushes what has been written, and closes the files. Throws if that fails. */
+  /** Flushes the last batch, then the entry that marks it as flushed, and closes the files. Throws if that fails. */
   close(): void {
     const log = this.#log;
     try {

@@ -37,6 +37,7 @@ const REJECTIONS: Partial<Record<ManagementReply['type'], string>> = {
   invalid: `Only an administrator of a service with users can do this, with names and prefixes of at most ${USER_LIMITS.bytes} bytes`,
 };
 
+/** Management messages hold bytes as strings, with one character for each byte. */
 const latin1 = (text: Text): string => Buffer.from(text).toString('latin1');
 
 /**
@@ -125,16 +126,15 @@ export class StoreUsers {
     // A client may read the password with the byte-order mark of its file, which `users password` leaves out.
     const entered = latin1(password);
     for (const candidate of new Set([entered, entered.replace(/^\xef\xbb\xbf/, '')])) {
-      const hash = await hashOf(
-        Buffer.from(candidate, 'latin1'),
-        user?.password.split(':')[1] ?? '',
-      );
+      const salt = user?.password.split(':')[1] ?? '';
+      const hash = await hashOf(Buffer.from(candidate, 'latin1'), salt);
       const actual = Buffer.from(hash);
       if (expected.length === actual.length && timingSafeEqual(expected, actual)) return user?.key;
     }
     return undefined;
   }
 
+  /** Returns the user with this name, if any. The empty name returns all users, so `login` must not pass it. */
   async #find(name: Text): Promise<readonly User[]> {
     const reply = await this.#submit({ type: 'users', name: latin1(name) });
     return reply.type === 'users' ? reply.users : [];
@@ -142,6 +142,7 @@ export class StoreUsers {
 
   async #submit(request: ManagementRequest): Promise<ManagementReply> {
     const bytes = Buffer.from(encodeManagement(request), 'latin1');
+    // `merging` without a merger keeps the request alone in flight, so that no other displaces its cached reply.
     const reply = decodeManagementReply(
       latin1(await this.#client.submit(bytes, { ...this.#options, merging: {} })),
     );
@@ -154,7 +155,7 @@ export class StoreUsers {
 /** Node's default. */
 export const SCRYPT_COST = new Knob(16_384, { name: 'scryptCost', scope: 'cost', small: [2] });
 
-/** Hashes a password with scrypt. */
+/** Returns the stored form of a password: `scrypt:SALT:HASH`. */
 const hashOf = (password: Text, salt: string): Promise<string> =>
   new Promise((resolve, reject) =>
     scrypt(password, salt, 32, { N: SCRYPT_COST.value, r: 8, p: 1 }, (error, hash) =>

@@ -80,6 +80,7 @@ const TURN_MS = new Limit(2, {
 const POLL_REJECTED = encodeReply({ type: 'full' });
 /** Overhead charged per queued poll, in bytes. */
 const POLL_OVERHEAD = 200;
+/** Every reply without changes has the length of this one, whatever its revision, so it need not be decoded. */
 const NO_CHANGES = encodeReply({ type: 'changed', revision: 0, changes: [] });
 
 interface Poll {
@@ -125,7 +126,10 @@ export class Watchers {
     GAUGES.emit(() => this.#gauges());
   }
 
-  /** `user` is the key of the client's user. Without one, the poll may name any user. */
+  /**
+   * Queues or rejects a poll. `user` is the key of the client's user. It is undefined for a server, an administrator
+   * or a service without users, and the poll may then name any user in an `as` request.
+   */
   add(
     client: EndPoint,
     id: number,
@@ -186,6 +190,7 @@ export class Watchers {
   #wake(): boolean {
     const changes = this.#store()?.changes;
     if (changes === undefined || changes.revision === this.#seenRevision) return false;
+    // Changes that were forgotten before they were seen here may match any poll.
     if (this.#seenRevision < changes.forgotten) this.#wakeIf(() => true);
     // These lists have only waiters that remain in a lock's queue, so further changes need not scan them again.
     const stillQueued = new Set<readonly Poll[]>();
@@ -258,8 +263,9 @@ export class Watchers {
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
       // A client that does not read its answers gets no more.
       const reply = this.#network.hasCapacityFor(client) ? this.#replyTo(poll, replies) : undefined;
+      const hasSkipped = poll.since !== since;
       // Report a skip immediately, because the next server that the client polls may not know the forgotten keys.
-      const mayWait = startedAt < deadline && poll.since === since;
+      const mayWait = startedAt < deadline && !hasSkipped;
       if (reply === undefined) this.#release(poll);
       else if (mayWait && isUnchanged(poll, reply)) this.#park(poll);
       else this.#send(poll, reply, startedAt);
@@ -292,6 +298,7 @@ export class Watchers {
     { user, prefix, isForKey, ticket, since }: Poll,
     replies: Map<string, Uint8Array>,
   ): Uint8Array {
+    // Identifies the request below. The length marks where the user ends and the prefix begins.
     const cacheKey = `${ticket ?? isForKey} ${since} ${user?.length} ${user}${prefix}`;
     let reply = replies.get(cacheKey);
     if (reply === undefined) {

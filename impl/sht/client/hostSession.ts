@@ -137,6 +137,7 @@ export class HostSession {
       retrySoon: () => this.#retrySoon(),
       end: (requests, outcome) => this.#finish(requests, outcome),
     };
+    // Until the host shows its kind, it is treated like the original.
     this.#kind = new (kindFor({}, false))(this.#channel);
     this.#stage = settings.nonce === undefined ? 'open' : 'numbers';
   }
@@ -210,6 +211,7 @@ export class HostSession {
   greeted(): void {
     if (this.#connected) this.#chooseKind(); // The hello arrived late.
     const { refusal: reason } = this.#hello;
+    // Only a rejection that closed an established connection concerns the requests in flight.
     if (reason !== undefined && this.#wasRejected) this.#onClientRejected(reason);
     for (const request of this.#queue.takeWaiting()) this.ask(request);
   }
@@ -222,6 +224,7 @@ export class HostSession {
     this.#queue.sendAgainFrom(this.#queue.oldest);
     this.#chooseKind();
     this.#kind.onConnected?.();
+    // The request also tests for extensions: only a host that has them answers it.
     if (this.#stage === 'numbers' || !this.#hasExtensions) this.#requestSeqnos();
     // Acknowledgements may have been lost as well.
     if (this.#acks.accepted > 0) this.#acknowledge();
@@ -259,8 +262,9 @@ export class HostSession {
   }
 
   /**
-   * A host with a full peer table rejects a client at its first request. A server with too many connections also
-   * rejects clients, but that reveals nothing about the requests accepted over an earlier connection.
+   * Fails the requests in flight, unless the host is known to have accepted one. A host with a full peer table rejects
+   * a client at its first request, so none had an effect. A server with too many connections also rejects clients, but
+   * that reveals nothing about the requests accepted over an earlier connection.
    */
   #onClientRejected(reason: string): void {
     const rejection: RequestRejection = { why: 'the client is refused', reason };
@@ -349,7 +353,8 @@ export class HostSession {
   /**
    * The host has forgotten this client, or never knew it. A request that it rejected on first transmission had no
    * effect, nor did any later one, so these are renumbered. Earlier and retransmitted requests may have been accepted,
-   * and their answers are lost.
+   * and their answers are lost. `seqno` is the rejected request, and the new numbers start after `last`. If the queue
+   * is past `last` already, the message is stale.
    */
   #onBeginAfter({ seqno, last }: Extract<HostMessage, { type: 'beginAfter' }>): void {
     this.#chooseKind(true);
@@ -452,6 +457,7 @@ export class HostSession {
     if (this.#isFull || this.#network.holdsData?.(this.#host)) return;
     if (this.#stage === 'numbers') this.#requestSeqnos();
     this.#kind.onRetry();
+    // Repeating the last accepted request makes the host resend its answers.
     const { cursor, lastAcceptedOrOldest } = this.#queue;
     this.#queue.sendAgainFrom(Math.min(cursor, lastAcceptedOrOldest));
     this.#pump();

@@ -32,6 +32,7 @@ const MAX_CLAIM_MS = 2000;
 /** Stands for an owner that is not in the service file. */
 const UNKNOWN_HOST = -1;
 
+// A `Probe` object is a coverage goal for campaigns, not a query to a host.
 const PROBE_LOST = new Probe('tableClient', 'a client loses the answer to a probe');
 const CLAIM_REFRESHED = new Probe('tableClient', 'a client refreshes the claims of a host');
 
@@ -41,7 +42,7 @@ export interface ProbeResult {
   readonly owners: readonly (readonly [key: bigint, owner: number | undefined])[];
   /** The host's status, if the probe was a status request. */
   readonly status?: Status;
-  /** Keys whose writes need no probe of their own, because the host has no status to report and has just answered. */
+  /** Other queued keys whose calls may now be sent: if a host reports no status, any answer counts as its claim. */
   readonly admitted: readonly bigint[];
 }
 
@@ -178,6 +179,7 @@ export class Prober {
     this.#session.ask({ content, ended });
   }
 
+  /** Requests a page of ranges, without sample keys: the first page if it may cover `key`, else the page from `key`. */
   #requestStatus(key: bigint): void {
     const from = key < this.#firstPageEnd ? KEY_ZERO : key;
     const sentAt = this.#hosts.timers.now();
@@ -212,6 +214,7 @@ export class Prober {
     };
   }
 
+  /** Probes with a get. If the host `wasIdle`, its claim had expired, and the answer renews it for the queued keys. */
   #requestValue(key: bigint): void {
     const wasIdle = !this.#hasAnsweredRecently(this.#hosts.timers.now());
     this.#sendProbe(getRequest(key), (answer) => {

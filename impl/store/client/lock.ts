@@ -128,6 +128,7 @@ export class StoreLock {
     watches?: Watches,
   ): Promise<StoreLock | undefined> {
     const lock = new StoreLock(requests, key, ttl, value);
+    // A caller that waits for the lock also waits for the servers, without a timeout.
     const options = { signal, ...(watches && { timeout: Number.POSITIVE_INFINITY }) };
     const turn = new LockTurn(requests, key, signal);
     const mode = watches ? 'enqueue' : 'acquire';
@@ -218,6 +219,7 @@ export class StoreLock {
     return SAFE_FRACTION * this.#ttl - Math.max(monotonic - renewedAt[0], wall - renewedAt[1]);
   }
 
+  /** The time left until `RENEWAL_FRACTION` of the time to live has passed since the last renewal. */
   get #untilRenewalMs(): number {
     return this.#remainingMs - (SAFE_FRACTION - RENEWAL_FRACTION) * this.#ttl;
   }
@@ -256,15 +258,16 @@ export class StoreLock {
         ?? (await this.#requests.ask(batch, options));
       if (reply.type !== 'batched') throw errorOf(batch, reply);
       const { replies } = reply;
+      // The replies are to `enqueue` and `setIfFree`, if they were sent, and then to the renewal and `status`.
       const ticket = replies[0]?.type === 'ticket' ? replies[0].ticket : undefined;
       const [renewal, status] = replies.slice(-2);
       const failed = replies.find(({ type }) => type === 'aborted');
       if (failed || renewal?.type !== 'committed' || status?.type !== 'status') {
         throw errorOf(batch, failed ?? { type: 'invalid' }, this.#requests.client);
       }
-      // A lock that has run out meanwhile stays lost.
-      if (ticket !== undefined || (renewal.holds && (mayAcquire || this.isHeld)))
-        this.#renewedAt = sentAt;
+      const isQueued = ticket !== undefined;
+      // The timer of the queue entry or of the key has restarted. A held lock that has run out meanwhile stays lost.
+      if (isQueued || (renewal.holds && (mayAcquire || this.isHeld))) this.#renewedAt = sentAt;
       return { holds: renewal.holds, revision: status.revision, ticket };
     } catch (error) {
       if (error instanceof FateUnknownError || error instanceof ReplyUnavailableError)

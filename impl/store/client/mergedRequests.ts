@@ -113,6 +113,7 @@ function parsePart(message: Uint8Array, isUpgraded: boolean): Part | undefined {
   };
 }
 
+/** Unwraps a transaction without conditions. Its last word, the count of the empty `otherwise`, is cut off. */
 function unconditionalOperations(item: Item, bytes: Uint8Array): Elements | undefined {
   if (item.type !== 'transaction' || item.conditions.length + item.otherwise.length > 0)
     return undefined;
@@ -135,6 +136,7 @@ const returnsValue = (item: Item): boolean => stepsOf(item).some(({ type }) => t
 export class StoreMerger {
   /** Returns true if the store is known to be past its first version. */
   readonly isUpgraded: () => boolean;
+  /** Counts down the merged requests until a batch is tried again. */
   requestsWithoutBatch = 0;
 
   constructor(isUpgraded: () => boolean) {
@@ -150,7 +152,10 @@ export class StoreMerger {
 class MergedStoreRequest implements MergedRequest {
   readonly #merger: StoreMerger;
   readonly #parts: Part[] = [];
-  /** The keys that conditional transactions may delete. Such a lock passes to its next holder only after the request. */
+  /**
+   * The keys that batch-only parts may delete, as the release of a lock does. The store hands a lock to its next waiter
+   * only at the end of the request, so later parts must not use these keys: they would find the lock free.
+   */
   readonly #releasedKeys = new Set<string | undefined>();
   #stepCount = 0;
   #bytes = 0;
@@ -188,11 +193,13 @@ class MergedStoreRequest implements MergedRequest {
     this.#fitsTransaction = fitsTransaction;
     this.#readOnly = reads;
     this.#returnsValues ||= items.some(returnsValue);
-    if (part.transaction === undefined)
+    const isBatchOnly = part.transaction === undefined;
+    if (isBatchOnly)
       for (const { type, key } of steps) if (type === 'delete') this.#releasedKeys.add(key);
     return true;
   }
 
+  /** Splices the encoded parts into an empty container, and corrects the count before its list. */
   encode(): Uint8Array {
     const elements = this.#elements;
     const empty = encodeRequest(EMPTY_REQUESTS[this.#container]);
@@ -231,6 +238,7 @@ class MergedStoreRequest implements MergedRequest {
     const results: Uint8Array[] = [];
     let start = 0;
     for (const { items, reply: type } of this.#elements) {
+      // The first call always gets its reply: no other call can have caused its `invalid`.
       if (start >= executed && results.length > 0) break;
       const replies = all.slice(start, start + items.length) as OperationReply[];
       const reply = type === undefined ? replies[0] : { type, holds: true, replies };

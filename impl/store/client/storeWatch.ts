@@ -86,7 +86,7 @@ export class ChangesForgottenError extends Error {
   }
 }
 
-/** The interval between ordinary reads while polls fail. */
+/** The pause after a server has rejected a poll, which it does at once. An unanswered poll is followed by none. */
 const FALLBACK_INTERVAL_MS = 100;
 
 /** How often a watcher polls without an answer before it believes an ordinary read that returns `forgotten`. */
@@ -141,7 +141,7 @@ export class Watches {
         if (!isUnchanged || status?.type !== 'status') return;
         since = Math.max(since, status.revision);
       } else if (polled !== undefined) await requests.sleep(FALLBACK_INTERVAL_MS, signal);
-      // The server that was polled may be cut off from the others.
+      // The polled server may be cut off from the others, so an ordinary read checks that the key still exists.
       const reply = await this.#read(read, signal);
       if (reply?.type === 'notFound') return;
       if (reply !== undefined && reply.type !== 'number') throw errorOf(read, reply);
@@ -196,6 +196,7 @@ export class Watches {
         const request = { type: 'changes', prefix, since } as const;
         // Use single polls until the first change: many watches end there, and would leave a stream behind.
         if (lastYielded !== undefined) stream ??= this.#requests.stream(request, signal);
+        // A stream is a promise of one reply and the `next` stream. `polled` is undefined if no reply came.
         const streamed = await stream;
         const polled = stream
           ? streamed && decodeReply(streamed.message)
@@ -240,7 +241,8 @@ export class Watches {
       );
     }
     if (reply.type !== 'changed') throw errorOf(request, reply);
-    if (reply.changes.length === 0 && polled !== undefined)
+    const wasPollRejected = polled !== undefined;
+    if (reply.changes.length === 0 && wasPollRejected)
       await requests.sleep(FALLBACK_INTERVAL_MS, signal);
     return reply;
   }
