@@ -8,6 +8,9 @@
  * The log is in memory and has a size limit. A replica that is further behind gets a snapshot: see `stateTransfer.ts`.
  * It then needs all that was executed during the transfer, so the sender's limit is higher for a *grace period*.
  *
+ * A replica whose next operation is n sends an `appStateRequest` with `operation` n + 1: it wants a state in which n is
+ * executed. So the recipient reads `operation - 1` as the first operation that the requester lacks.
+ *
  * **Why a decision can be trusted.** Its sender has executed it, so it is chosen, and no other batch is ever chosen for
  * that operation (R24, `refinement/rsl/invariants/executors.ts`).
  *
@@ -83,7 +86,10 @@ const isNeeded = (r: CatchUpContext, operation: Operation): boolean =>
       checkpoint <= operation && index !== r.constants.index && isMemberAt(r, index),
   );
 
-/** Adds an executed decision to the log, and drops the oldest ones that no member needs or that exceed the limit. */
+/**
+ * Adds an executed decision to the log, and drops the oldest ones that no member needs or that exceed the limit. The
+ * first fetched decision, if any, is for the same operation, so it is dropped too.
+ */
 export function afterExecuting(r: CatchUpContext, decision: Decision): CatchUp {
   const { compatible, maxCatchUpBytes } = r.constants.parameters;
   if (compatible) return r.catchUp;

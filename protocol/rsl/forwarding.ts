@@ -23,7 +23,10 @@ interface ForwardingContext extends ElectionContext {
   readonly forwarded: ReadonlyMap<EndPoint, number>;
 }
 
-/** So few operations have too few clients to evict a reply from the cache. */
+/**
+ * How far the recipient may be ahead. This many batches have fewer than `maxCachedReplies` clients. So if one of them
+ * has the request, the recipient still has its client in the reply cache, and does not execute it again.
+ */
 const operationsWithoutEviction = ({ maxCachedReplies }: Parameters): number =>
   Math.floor((maxCachedReplies - 1) / MAX_BATCH_ON_WIRE);
 

@@ -71,8 +71,9 @@ export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest',
 });
 
 /**
- * The requests that this leader has proposed and a snapshot has executed. Its reply cache may have evicted their clients.
- * If the snapshot reflects a higher ballot, other batches may have been chosen, and this leader is replaced anyway.
+ * The requests that this leader has proposed for operations that a snapshot skips. It must forget that it has queued
+ * them, and cannot find them all in the snapshot's reply cache, which may have evicted their clients. Returns none if
+ * the snapshot reflects a higher ballot: other batches may have been chosen, and this leader is replaced anyway.
  */
 const skippedRequests = (p: Proposer, reflected: Ballot, before: Operation): Batch =>
   isBelow(p.maxBallotSent1a, reflected)

@@ -425,6 +425,7 @@ export class CallHistory {
     options: HistoryOptions,
   ): HistoryViolation {
     const sorted = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
+    // Reports show rows of one partition, so `about` becomes a partition with only the conflicting calls.
     this.#partitions.delete(about);
     for (const call of sorted) this.#addTimedCall({ ...call, partition: about });
     const row = sorted.indexOf(calls.at(-1) as TimedCall);
@@ -457,6 +458,7 @@ export class CallHistory {
       return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
     // 1. Search depth first. The verdict is `order` (found), `none` (there is none) or `unsure` (a limit was reached).
+    // `anonymise` maps interchangeable unanswered calls to one operation, so that the search does not try each.
     const table = anonymise(partition, model);
     const timeline = new Timeline(table);
     const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
@@ -474,7 +476,7 @@ export class CallHistory {
       searchResult,
       minLimits,
     );
-    // A minimal explanation gets the full budget only if the history is certainly not linearizable.
+    // If the prefix certainly has no order, `findContradiction` gets its full default budget; otherwise only a share.
     const visits = verdict === 'none' ? undefined : limits.sweep.looks * share;
     const cause = findContradiction(table, timeline, model, position, {
       ...(visits && { looks: visits }),
@@ -488,6 +490,7 @@ export class CallHistory {
       return violationAt(position, undefined);
     const sweepResult = sweep(timeline, model, sweepLimits);
     if (sweepResult.verdict === 'none') return violationAt(sweepResult.place, undefined);
+    // Step 1 has refuted the partition, but steps 2 and 3 could not locate the failing reply.
     if (searchResult.verdict === 'none') return violationAt(timeline.lastReply, undefined);
     return sweepResult.verdict === 'order' ? 'linearizable' : 'undecided';
   }
@@ -531,7 +534,7 @@ export function buildViolation(
   return violation;
 }
 
-/** Scales the search limits by `share`, and caps them according to the number of calls. */
+/** Scales the stall budget by `share`. Caps all visits at ten times the result, plus an allowance for each call. */
 function searchLimits(
   { patience: stallBudget, looks: visits }: SearchLimits,
   share: number,
@@ -591,7 +594,8 @@ export function earliestViolation(
     (position) => (timeline.events[position] as number) < 0,
   );
   let first = reported;
-  // The history up to the last reply is already known to fail.
+  // Binary search for the shortest failing prefix; the one up to the last reply is known to fail. Only an object is a
+  // violation, so an undecided prefix counts as passing.
   const index = firstIndex(replies.length - 1, (middle) => {
     const orderViolation = directCheck(
       prefixTable(timeline, table, machine, replies[middle] as number),
@@ -608,5 +612,6 @@ export function earliestViolation(
     ?? (reported.rows.length === 0
       ? findConflictingReply(table, timeline, machine, position)
       : undefined);
+  // The evidence is a minimal contradiction, or else the model's own rows, or else an earlier reply that conflicts.
   return { law: first.law, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
 }

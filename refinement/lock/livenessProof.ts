@@ -3,7 +3,9 @@
  *
  * Suppose that some epoch is the last. Its holder is offered the lock until it accepts, and then grants it, which
  * begins another epoch. Each line is a sentence with its formal claim about the host `at`, the constants `c` and the
- * history `h`. `using` cites the safety invariants L1 to L8. See refinement/framework/liveness/proof.ts.
+ * history `h`. `using` cites the safety invariants L1 to L8, and 'L' cites them all. The theorem in `liveness.ts`
+ * has two constants: `epoch`, which supposedly never begins, and `any`, an arbitrary host for lines that are only
+ * about the history. See refinement/framework/liveness/proof.ts.
  */
 import type { Host } from '../../protocol/lock/host.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -32,11 +34,13 @@ const isGiver = ({ history }: History, c: Lock['constants']): boolean =>
 
 /** Refutes that the holder of the last epoch never accepts the lock. The main proof below uses this near its end. */
 const transfer: Proof<Lock> = {
+  // The supposition holds only from some time on. A host's epoch never falls, so it holds at all earlier times too.
   'it has never accepted': {
     at: 'holder',
     never: (host, c) => host.epoch >= c.last,
     otherwise: { 'it would remember that': { at: 'holder', hence: 'impossible' } },
   },
+  // The holder never sends `locked` for the last epoch, so the host that granted it keeps its offer open.
   'so nothing ends the offer': {
     invariant: {
       packet: ({ src, msg }, c) =>

@@ -8,7 +8,8 @@
  * is the last holder, and then history does not change, or knows only about epochs that are over.
  *
  * Nothing else is stated here. What hosts know and what packets say are the statements of `invariants.ts`, and the
- * history is the ghost state of `lockSystem`.
+ * history is the ghost state of `lockSystem`. Below, a *statement* is one part of a numbered invariant, about
+ * a host, a packet, a step or the system: see refinement/framework/quantifiers.ts.
  */
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -60,6 +61,7 @@ const CORRESPONDS = 'B4 (packets match specification)';
 const refines = (h: History, next: History): boolean =>
   equal(specOf(h), specOf(next)) || h.system.next(specOf(h), specOf(next)) === undefined;
 
+/** No previous state is passed (`undefined`), so each statement is evaluated in full. */
 const hostInvariants = byNumber(
   ofHost,
   ({ holds }, h: History, host: Host) =>
@@ -75,7 +77,7 @@ const packetInvariants: Conditions<[h: History, packet: Packet<Message>]> = {
   [CORRESPONDS]: (h, packet) => h.system.correspondence(packet, ghostOf(h)) === undefined,
 };
 
-/** The statements about the system that depend on no part of a host. */
+/** The statements about the system that depend on no part of a host. So `lemmas` can evaluate them without hosts. */
 const ofHistory = ofSystem.filter(({ dependsOn }) => dependsOn.every((part) => part === SENT));
 
 type Theorem = (h: History, hosts: readonly Host[], sent: readonly Packet<Message>[]) => boolean;
@@ -113,6 +115,7 @@ export const lockProof: ServiceProof<History, undefined, LockTypes> = {
   lemmas: byNumber(ofHistory, ({ holds }, h: History) => holds([], ghostOf(h)) === undefined),
 
   invariants: {
+    // Campaigns evaluate the tables of `system`. This fails if it has any invariant that is not proved here.
     'campaigns check the invariants of this proof': ({ system }) =>
       system.packetInvariants === invariants.packetInvariants
       && system.hostInvariants === invariants.hostInvariants
@@ -137,7 +140,8 @@ export const lockProof: ServiceProof<History, undefined, LockTypes> = {
       ({ holds }, _h: History, { action, before, step }: HostStep<Host, Message>, _next: History) =>
         implies(action !== RESTART, () => holds(before, step.state) === undefined),
     ),
-    // Campaigns check the packets of strangers, too, and pass them to `hear`.
+    // A stranger is a sender that is not a host. Campaigns check its packets too, and pass them to the ghost. A step
+    // may receive any such packet, so a condition on received packets covers them all.
     'packets of strangers violate nothing, and leave the history unchanged': (h, { packet }) =>
       ifDefined(
         packet,

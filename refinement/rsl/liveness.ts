@@ -4,8 +4,10 @@
  * States three theorems: `answered`, `viewEnds` and `changeCompletes`. For all `given` constants `c`, each reaches its
  * `goal` under `fairness` and what it `assumes`. An assumption holds from some time on ("finally"), unless it has
  * `always`. `at` selects its replicas, and `isDuty` means that campaigns check it of the servers.
- * See refinement/framework/liveness/theorem.ts. Other clients may keep sending, too. A client marks a
- * request as a read only in its first packet, so the theorem covers reads and writes alike.
+ * See refinement/framework/liveness/theorem.ts.
+ *
+ * The rest of this header is about `answered`. Other clients may keep sending, too. The request must not be marked as a
+ * read. That still covers reads, because a client marks only the first packet, and not its retransmissions.
  *
  * No protocol reaches consensus without some assumption about time. Here it is a failure detector that is finally right
  * (Chandra and Toueg, 1996). A replica suspects the leader when a request times out, so this includes that requests
@@ -13,8 +15,9 @@
  *
  * A replica that is cut off for ever counts as stopped: the live ones cannot tell the difference.
  *
- * If members may change, the theorem is about the time after the last change. Another one says that a change
- * completes.
+ * If members may change, the theorem is about the time after the last change. The *last* members
+ * decide the operations from `start` on, and *earlier* ones those before. In `changeCompletes`, the
+ * *old* ones decide from `start` on, and the *new* ones from `end` on.
  */
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { StateSource } from '../../protocol/rsl/catchUp.ts';
@@ -151,7 +154,8 @@ const fairness: Liveness<RslLiveness>['fairness'] = {
     actions: ['startEpoch', 'suspect'],
     when: hasDeadLeader,
   },
-  // If all replicas had to time out, a leader that does not answer would contradict the assumption that they trust it.
+  // Only the contact must time out under a live leader. If all had to, the assumption that the others finally do not
+  // suspect it would already exclude a leader that never answers.
   'epochs end at the contact while it follows': {
     at: 'contact',
     actions: ['startEpoch', 'suspect'],
@@ -202,7 +206,8 @@ const earlierMembers: Assumptions = {
       || executed(before) >= c.start
       || atMost(before.election.view, c.inherited),
   },
-  // Their quorums may have no live replica. A leader that has seen their votes counts none in a lower ballot, and times out.
+  // A quorum of earlier members may have no live replica, so this cannot be derived. In practice, a leader in a lower
+  // view that has seen their votes counts none for its own ballot, so it times out and the view rises.
   'the contact reaches that view': {
     at: 'contact',
     state: (r, c) => atMost(c.inherited, r.election.view),
@@ -349,6 +354,7 @@ const answered: Theorem<RslLiveness> = {
   },
 };
 
+/** Assumes no accurate failure detector: some live replica leaves a dead leader's view, or decides the request. */
 const viewEnds: Theorem<RslLiveness> = {
   given: {
     contact: 'host',

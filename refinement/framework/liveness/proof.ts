@@ -9,6 +9,8 @@
  * proof, and the constants `c` that the theorem and earlier lines have named. So the number of hosts does not matter.
  *
  * harness/prover/liveness/rules.ts has the temporal formula of each kind of line, and why it is valid.
+ * refinement/lock/livenessProof.ts is a short example. Proofs cite by substring: `{ fair: 'grants' }` means the fair
+ * group 'a holder grants the lock'. Assumptions, lemmas, theorems and invariants are cited in the same way.
  */
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Name, OfPacket, OfStep, Sorts, Types } from './theorem.ts';
@@ -35,7 +37,7 @@ export interface Fact<T extends ProofTypes> {
   readonly constants?: OfConstants<T> | undefined;
 }
 
-/** Why some steps of a host occur again and again. Groups and assumptions are named by some of their words. */
+/** Why some steps of a host occur again and again. `theorem.ts` defines fair groups and assumptions. */
 export type Cause<T extends ProofTypes> =
   /** A fair group of actions is enabled once the clock has reached `due`, which only its own actions postpone. */
   | { readonly fair: string; readonly due?: OfState<T, number> }
@@ -43,7 +45,7 @@ export type Cause<T extends ProofTypes> =
   | 'delivery'
   /** The steps are the event of the latest `repeats` line. */
   | 'event'
-  /** The steps receive the packets of an assumption. Or they choose `peer`, which the latest event offers. */
+  /** The steps receive what an assumption `receives`. If it has `takesTurns`, they are those that choose `peer`. */
   | { readonly assumption: string; readonly peer?: Name<T> };
 
 /** Why a claim comes true. */
@@ -53,7 +55,10 @@ export type Reason<T extends ProofTypes> =
   /** The opposite leads to a contradiction. */
   | { readonly otherwise: Proof<T> };
 
-/** Names a number that exceeds these ones, up to the time from which all earlier facts hold. */
+/**
+ * Introduces a constant `as`, above all numbers that these functions return until the earlier facts all hold. It exists
+ * because there are only finitely many states and packets until then. The induction starts at that time.
+ */
 interface Bound<T extends ProofTypes> {
   readonly as: Name<T>;
   readonly state?: (host: T['host']) => readonly number[];
@@ -97,7 +102,10 @@ export interface Lines<T extends ProofTypes> {
   ceases: At<T> & { readonly ceases: OfState<T>; readonly otherwise: Proof<T> };
   /** Such steps occur again and again. With `'impossible'`, the steps of `by` contradict the earlier lines. */
   repeats: At<T> & { readonly repeats: OfStep<T> | 'impossible' } & Reason<T>;
-  /** Each step of the latest event is such a step for some index below a bound. Names an index for which they repeat. */
+  /**
+   * Each step of the latest event satisfies the claim for some value of the constant `as` in [0, `below`). So one value
+   * does so again and again. From here on `as` names it, and its steps are the latest event.
+   */
   pigeonhole: {
     readonly pigeonhole: OfStep<T>;
     readonly below: OfConstants<T, number>;

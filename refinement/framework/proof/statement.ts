@@ -7,7 +7,7 @@
  * 2. each step of a host satisfies `next`, or leaves the state unchanged;
  * 3. `correspondence` always holds of the state, all requests received, and all replies sent.
  *
- * A proof names these states, and gives the solver reasons. It has no other influence on the theorem: the setting and
+ * A proof supplies this mapping, and hints for the solver. It has no other influence on the theorem: the setting and
  * the packets are recorded here and by the prover, and the relations are those of `spec/`. So a wrong proof can only
  * fail. To know what is proved, read this file, `statement.ts` of the service, and the specification.
  *
@@ -22,6 +22,7 @@ import type { Abstraction, Conditions, HostStep, LayeredProof } from './layeredP
 
 /** The types of one service. */
 export interface Types {
+  /** The constants that all hosts share. */
   readonly setting: unknown;
   readonly host: unknown;
   readonly message: unknown;
@@ -29,7 +30,9 @@ export interface Types {
   readonly state: unknown;
   readonly request: unknown;
   readonly reply: unknown;
+  /** A fact about a step, kept so that `guarantees` can refer to the past. */
   readonly event: unknown;
+  /** Likewise about a state of the specification. In RSL: a read, and an application state since it arrived. */
   readonly sample: unknown;
 }
 

@@ -6,6 +6,10 @@
  * Multi-Paxos runs one instance of Paxos for each operation. What the literature calls an acceptor is here the
  * acceptor of one replica in one instance: `maxBallot` is its `maxBal`, and `vote` its `maxVBal` and `maxVal`. Only
  * promises are made for all instances at once.
+ *
+ * After a step, a quantifier visits only what the step has changed or sent, among the parts or message types in
+ * `dependsOn`: see refinement/framework/quantifiers.ts. `ghost.last` is that step, and `before` is the replica's state
+ * before it. In a full check, both are `undefined`.
  */
 import type { Acceptor } from '../../../protocol/rsl/acceptor.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
@@ -107,7 +111,7 @@ export interface PaxosInstance {
   readonly chosen: readonly Vote[];
 }
 
-/** Every instance of Paxos. */
+/** Every instance of Paxos that has chosen a value. Its record keeps only one, so `holds` gets all with a quorum. */
 export const everyInstance = (holds: (instance: PaxosInstance) => Verdict): RslStatement => ({
   dependsOn: ['2a', '2b', 'accepted'],
   ofPacket: ({ msg }, ghost) => {
@@ -162,7 +166,7 @@ function operationsOf(
   return [...operations].filter((operation) => operation >= logTruncationPoint);
 }
 
-/** Every vote that a replica has sent, in any type of message. */
+/** Every vote that a replica has sent, as `2b`, as `accepted`, or implied by a leader's `2a`: see `voteIn`. */
 export const everyVote = (
   holds: (vote: CastVote, ghost: RslGhost, sender: number) => Verdict,
 ): RslStatement => ({
