@@ -31,6 +31,7 @@ export const initialConfiguration = ({ founders }: MembershipRules): MemberConfi
 });
 
 interface Command {
+  /** The number of the configuration that the command changes. */
   readonly after: number;
   readonly voters: readonly number[];
   readonly learners: readonly number[];
@@ -50,6 +51,8 @@ export function parseCommand(
 ): Command | undefined {
   if (!rules.administrators.includes(client) || !request.startsWith(PREFIX)) return undefined;
   const content = request.slice(PREFIX.length);
+  // The file follows `after` and two lists, each a count and its elements. All numbers have 8 bytes. An unreadable
+  // count makes `end` NaN, which the negated comparison rejects.
   const listSizeAt = (offset: number): number => 8 * (1 + (countAt(content, offset) ?? Number.NaN));
   const end = 8 + listSizeAt(8) + listSizeAt(8 + listSizeAt(8));
   if (!(end <= content.length)) return undefined;

@@ -43,6 +43,7 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost)
   const { state } = ghost.history;
   const { application } = ghost.setting;
   if (msg.type === 'reply') {
+    // A reply must be the result of a membership command, a row of the log, or else the answer to a read.
     if (ghost.history.hasRepliedToAdministrator(dst, msg.seqno, msg.reply)) return undefined;
     const position = ghost.history.positionOf(dst, msg.seqno, msg.reply);
     const reads = position === undefined ? ghost.readsOf(dst, msg.seqno) : [];
@@ -50,12 +51,14 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost)
       return service.readIsCurrent({ src, dst, msg }, state, reads, application);
     const executed = onlyRow(state.executed, position);
     const violation = service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
+    // A wrong reply to a command is a violation either way. This only reports a more precise reason.
     const isCommand = (row: service.ExecutedRequest): boolean =>
       row.client === dst && row.seqno === msg.seqno;
     if (violation === undefined || ghost.history.commands.findLast(isCommand) === undefined)
       return violation;
     return { ...violation, because: [{ failed: COMMAND_RESULT }] };
   }
+  // A vote may get operations chosen. The rows that this step has added to the log must have been requested.
   if (!VOTE_TYPES.has(msg.type)) return undefined;
   const { executed } = state;
   for (let position = ghost.executedBefore; position < executed.length; position++) {
@@ -65,7 +68,7 @@ export function corresponds({ src, dst, msg }: Packet<Message>, ghost: RslGhost)
   return undefined;
 }
 
-/** The message types that can complete a quorum. */
+/** The message types that can complete a quorum. A `2a` may count as its sender's vote: see `RslGhost.voteIn`. */
 const VOTE_TYPES: ReadonlySet<Message['type']> = new Set(['2a', '2b', 'accepted']);
 
 /** The first operation that a replica may still refer to, even after a restart. */

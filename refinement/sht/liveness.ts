@@ -25,6 +25,7 @@ export interface ShtLiveness {
     readonly recipient: EndPoint;
     readonly client: EndPoint;
     readonly seqno: number;
+    /** The sequence number of the request that the client keeps resending. */
     readonly latest: number;
     readonly key: Key;
   };
@@ -40,6 +41,7 @@ const processesFirst: Assumptions = {
   },
 };
 
+/** As in the protocol's `mayDelegate`, a host stops moving keys two delegations before the limit. */
 const mayDelegate: Assumptions = {
   '`maxDelegations` is not reached': {
     at: 'live',
@@ -220,6 +222,7 @@ export const shtLiveness: Liveness<ShtLiveness> = {
             at: 'host',
             always: true,
             step: ({ action, before, step }, c) =>
+              // A step that may forget clients must leave `seqno` usable: their numbers then begin after `forgotten`.
               (hasFreeSlot(before) && action !== 'forgetClients') || step.state.forgotten < c.seqno,
           },
       },

@@ -47,6 +47,7 @@ export const stepConditions: Conditions<[h: unknown, step: HostStep<Host, Messag
   'the owner executes each get, and each set within `maxValueBytes` and `maxStoreBytes`, unless it is at `maxSeqno`':
     (_, { before, packet, step }) => {
       const { constants, received } = before;
+      // Applies only to a step that processes the pending message: it takes no packet, and clears `received`.
       if (packet !== undefined || received === undefined) return true;
       if (step.state.received !== undefined) return true;
       const mustExecute = requestsOf(received.msg.content).some(
@@ -107,6 +108,7 @@ export const stepConditions: Conditions<[h: unknown, step: HostStep<Host, Messag
         return (
           isEmpty(rest.range)
           || identical(orders[index], rest)
+          // An order moves up by one if the step finishes an earlier order.
           || identical(orders[index - 1], rest)
         );
       })

@@ -71,6 +71,7 @@ const contracts: Annotations<History>['contracts'] = {
   },
 };
 
+/** Its voters are known, and a majority has a checkpoint at or after it. A voter without an entry does not count. */
 function isReachedByQuorum(
   { constants, executor, acceptor }: Replica,
   operation: Operation,
@@ -124,6 +125,7 @@ export function withLivenessAnnotations<Proof extends Annotations<History>>(
     ...safety,
     loops: joined,
     contracts: { ...safety.contracts, ...contracts, ...(hasMembers && membershipContracts) },
+    // The proofs of these functions must know that `filter` keeps the order of the elements.
     needOrder: ['afterExecuting', 'supplyDecisions.step'],
   };
 }

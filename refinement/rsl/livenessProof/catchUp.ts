@@ -53,6 +53,7 @@ const ifNeverSaved: Proof<Rsl> = {
   },
 };
 
+/** Refutes that the replica stops at `stuck`. It requests a state with `stuck + 1` or more executed operations. */
 const ifStaysBehind: Proof<Rsl> = {
   'the replica stops executing at some operation': {
     at: 'replica',
@@ -81,6 +82,7 @@ const ifStaysBehind: Proof<Rsl> = {
     at: 'replica',
     repeats: ({ action }) => action === 'requestSnapshot',
     by: RETRY,
+    // The number of retries that come first: a snapshot is requested when `tries` is odd.
     rank: (r) => (r.retry.tries % 2 === 1 ? 0 : 1),
   },
   'again and again, such a request goes to the source': {

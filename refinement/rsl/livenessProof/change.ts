@@ -5,6 +5,7 @@
  * exchanges messages with all live replicas, even with those that no longer accept each other's, and so they share its
  * view. None of them gets ahead, or the contact would catch up. So the old members stay in force, and their last leader
  * completes their operations like any others.
+ * The *contact* is a live member that stays, and `c.end` is the first operation of the new members.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -22,14 +23,15 @@ const isAhead = (r: Replica, c: Constants): boolean => executed(r) >= c.end;
 
 const ownCheckpoint = (r: Replica): number => knownCheckpoint(r, r.constants.me);
 
-/** The first new view has a live leader. If that one is removed, a new voter follows. */
+/** Ballots from `limit` on have live leaders. A new voter may need `limit + 1` to succeed a removed leader. */
 const isBounded = ({ seqno, proposer }: Ballot, c: Constants): boolean =>
   proposer <= maxProposer(c)
   && (seqno < c.limit
     || (c.isLiveAt(proposer) && seqno <= c.limit + (c.newVoters.includes(proposer) ? 1 : 0)));
 
 const boundedViews: Proof<Rsl> = {
-  // No step both executes and reports an operation. So this fact about states excludes the step that gets ahead.
+  // Shows that being ahead finally coincides with having reported a checkpoint from `c.end` on. No step both executes
+  // and reports an operation, so from then on no step can get a replica ahead.
   'finally no further replica completes the change': {
     forEachLive: 'peer',
     proof: {
@@ -116,6 +118,7 @@ export const change: Proof<Rsl> = {
     with: (c) => ({
       replica: c.leader,
       source: c.informed,
+      // Just past the command, which lies one window (`maxLogLength` operations) before the change takes effect.
       target: c.end - c.setting.parameters.maxLogLength + 1,
     }),
   },

@@ -24,10 +24,12 @@ import {
 const leadsLastView = ({ proposer }: Replica, c: Constants): boolean =>
   proposer.phase !== 0 && isView(proposer.maxBallotSent1a, c);
 
+/** Some replica has got beyond this operation, although none has ever had it as its next one to execute. */
 const isSkipped = ({ executions }: History, operation: Operation): boolean =>
   executions.some(({ state }) => state.operation > operation)
   && executions.every(({ state }) => state.operation !== operation);
 
+/** If members may change, the leader has promises from a majority of the voters of its next proposal. */
 const isElectedForNext = (r: Replica, c: Constants): boolean =>
   implies(!isFixed(c), () =>
     havePromised(

@@ -3,6 +3,8 @@
  *
  * No quorum suspects a live leader, so views stop rising (`boundedViews`). Heartbeats spread the last one (`lastView`).
  * If its leader were dead, a quorum would end it (`viewEnds`). `proof.ts` explains how to read the lines.
+ * The *contact* is a live replica that the client reaches. `c.limit` exceeds both numbers of all *old* ballots: those
+ * from the time before the assumptions hold.
  */
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
@@ -43,14 +45,16 @@ export const LIMIT: NonNullable<Lines<Rsl>['invariant']['bound']> = {
   packet: ({ msg }) => ballotsIn(msg).flatMap(numbersOf),
 };
 
+/** Bounds the proposer of any ballot: it is that of an old ballot, or the index of a replica. */
 export const maxProposer = (c: Constants): number => Math.max(c.limit, c.hosts.length);
 
-/** A change of view does not skip the contact, unless it nominates another live replica. */
+/** Views rise no further than the contact's at `limit`, except by a nomination, which names a live replica. */
 const isBounded = (ballot: Ballot, c: Constants): boolean =>
   ballot.proposer <= maxProposer(c)
   && (atMost(ballot, { seqno: c.limit, proposer: c.hosts.indexOf(c.contact) })
     || (c.isLiveAt(ballot.proposer) && ballot.seqno <= c.limit + 1));
 
+/** Replica `index` suspects only an old view or a dead leader, unless it is the contact and does not lead. */
 const maySuspect = (index: number, view: Ballot, c: Constants): boolean =>
   view.seqno < c.limit
   || !c.isLiveAt(view.proposer)
@@ -203,6 +207,7 @@ export const lastView: Proof<Rsl> = {
 
 const TIMEOUT = endOfEpoch('while the leader is dead');
 
+/** Proves a separate theorem: timeouts alone end the view of a dead leader, without the failure detector. */
 export const timeouts: Proof<Rsl> = {
   ...spreading,
   ...viewEnds({ ...followsContact, ...becomesOverdue('peer', TIMEOUT) }, TIMEOUT),

@@ -108,6 +108,7 @@ export const promises: Proof<Rsl> = {
         to: 'peer',
         sends: (msg, c) => msg.type === '1a' && isView(msg.ballot, c),
         by: RETRY,
+        // While `tries` is odd, one retry may come first that requests a snapshot instead.
         rank: (r) => (r.retry.tries % 2 === 1 ? 1 : 0),
       },
       'the peer answers each with a `1b`': {

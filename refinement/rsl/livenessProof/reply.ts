@@ -3,6 +3,8 @@
  *
  * If a live replica had cached the reply, the contact would catch up and answer. So none has (`noCachedReply`). But the
  * leader executes the request, which caches it (`execution`). `proof.ts` explains how to read the lines.
+ * The *contact* is a live replica that the client reaches. By assumption, the reply is not evicted from the operation
+ * `c.since` on. All live replicas reach `c.base`: that operation, or an earlier one at which they all stop executing.
  */
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { implies } from '../../framework/proof/facts.ts';
@@ -62,6 +64,7 @@ const ifCached: Proof<Rsl> = {
   },
 };
 
+/** Names `c.base`. Either way, no live replica evicts the reply after reaching it. */
 const evictionsEnd: Proof<Rsl> = {
   'the leader reaches the operation from which replies are not displaced, or stops before it': {
     at: 'leader',

@@ -35,7 +35,7 @@ interface Named {
   readonly stuck: Operation;
   readonly lastSaved: Operation;
   readonly next: Operation;
-  /** All live replicas reach this operation. If it is before `since`, they stop there. */
+  /** All live replicas reach it. They stop there if it is before `since`, when the reply may be evicted. */
   readonly base: Operation;
   /** An operation that no replica has reached, although one is beyond it. */
   readonly gap: Operation;
@@ -75,12 +75,12 @@ export const endOfEpoch = (fair: string): Cause<Rsl> => ({ fair, due: (r) => r.e
 
 /** For `using`: these constants cite conditions of the safety proof, each by some words of its sentence. */
 export const OWN_STATE = 'the state of the executor';
-/** The sender of a handled packet is a replica, because no configuration has the index of a stranger. */
+/** A *stranger* is a sender that is no replica. It never counts as a member: no configuration has its index, -1. */
 export const NO_STRANGERS = [OWN_STATE];
 export const ALL_CHECKPOINTS = ['a checkpoint for each replica'];
 export const REPORTED_CHECKPOINTS = [...ALL_CHECKPOINTS, ...NO_STRANGERS];
 export const EXECUTION = [OWN_STATE, 'holds a decision'];
-/** With any invariant of the history, the solver learns that majorities intersect. */
+/** Cited for a side effect: with any invariant of the history, the solver learns that majorities intersect. */
 export const INTERSECTION = 'one set of voters';
 export const AGREEMENT = ['a decided batch is chosen', '(R6)', '(R3)', INTERSECTION];
 export const ONLY_PROPOSALS = ['(R12)', 'has a proposal (R7)', 'remembers only its proposals'];

@@ -61,10 +61,14 @@ const isTruthful = (h: History, acceptor: number, promise: Promise1b): boolean =
   )
   && hasHighestVotes(h, acceptor, promise, (ballot) => below(ballot, promise.ballot));
 
+/** A leader may announce that all operations before `before` are decided. 0 announces nothing. */
 const isAnnounced = (h: History, ballot: Ballot, before: Operation): boolean =>
   implies(before > 0, () => isDecidedBefore(h, ballot, before));
 
-/** A proposer may have used a lower ballot, or its current one: in phase 0, or in phase 2 if `isBehind` its counter. */
+/**
+ * Whether a proposer may have made a proposal or begun a round in `ballot`. In its latest ballot, it must have stopped
+ * leading (phase 0), or be in phase 2 and have already counted that operation or round (`isBehind`).
+ */
 const mayHaveUsed = (
   { maxBallotSent1a, phase }: Proposer,
   ballot: Ballot,

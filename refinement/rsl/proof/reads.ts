@@ -69,7 +69,10 @@ export const reads: AbstractProtocol<History> = {
           ),
       ),
 
-    /** The leader answers once a quorum has confirmed, and its state has all that it may have to wait for. */
+    /**
+     * The leader answers once it has executed the operations before `round.operation`, a quorum has confirmed, and a
+     * quorum has promised without an earlier vote for the next operation: `() => false` allows no such vote.
+     */
     'reads are answered from a confirmed state': (h, next) =>
       added(h.answers, next.answers).every(
         ({ round, state }) =>

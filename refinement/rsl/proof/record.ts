@@ -43,7 +43,7 @@ function receivedRequests({ packet }: ReplicaStep, onlyReads: boolean): readonly
   return isWithinLimit(received) && implies(onlyReads, isRead === true) ? [received] : [];
 }
 
-/** The operation for which a step may propose or vote. */
+/** The operation that a step may vote for (it receives a `2a`) or propose (it moves `nextOperation`), if any. */
 function operationOf({ before, packet, step: { state } }: ReplicaStep): Operation | undefined {
   if (packet?.msg.type === '2a') return packet.msg.operation;
   const { nextOperation } = before.proposer;
@@ -142,6 +142,7 @@ function recordReads(h: History, replicaStep: ReplicaStep): History {
   const earlier = roundOf(before.reads);
   const round = roundOf(state.reads);
   const begins = earlier === undefined && round !== undefined;
+  // `answerReads` ends a round with replies. `giveUpReads` ends it, too, but sends nothing.
   const answers = earlier !== undefined && round === undefined && sends.length > 0;
   const confirmations = fromSends(
     replicaStep,
@@ -177,7 +178,10 @@ function recordCheckpoints(h: History, replicaStep: ReplicaStep): History {
   return { ...h, checkpoints: withFacts(h.checkpoints, reported) };
 }
 
-/** A replica chooses a truncation point, for now or for a background write. Votes and packets only pass one on. */
+/**
+ * Records the point that `truncateLog` applies at once, or `beginTruncation` sends to a background write. Steps that
+ * receive a packet or propose are skipped: they may truncate a log, too, but rely on a point recorded earlier.
+ */
 function recordTruncation(h: History, replicaStep: ReplicaStep): History {
   const { before, packet, step } = replicaStep;
   if (packet !== undefined || operationOf(replicaStep) !== undefined) return h;

@@ -34,6 +34,7 @@ export const evictsOldest = (
   && [...before.keys()].every((client) =>
     implies(!after.has(client), () => countKeys(after) >= capacity),
   )
+  // If `older` was evicted, or is now older than `younger`, then it was already older before.
   && [...before.keys()].every((older) =>
     [...after.keys()].every((younger) =>
       implies(
@@ -123,6 +124,7 @@ export function hasCountedOthers(
   const row = executed.at(index);
   return (
     row !== undefined
+    // Always true. A hint for the solver: a cache of only `others` and administrators is no larger than both together.
     && pigeonhole(row.sessions.cache, others, members?.administrators ?? [])
     && earlier < index
     && [...executed].every(({ client }, between) =>

@@ -122,6 +122,7 @@ export const everyStored = (
     const claimed = ghost.hostKeys[index] as HostKeys;
     const check = ([key, value]: readonly [Key, Value]): Verdict =>
       holds(key, value, claimed, ghost);
+    // Without `before`, this is a check of the entire state if there is no last step, and otherwise a sampled one.
     if (before === undefined) return ghost.last === undefined ? forAll(table, check) : undefined;
     return (
       forAll(ghost.changedKeys, (key) =>
@@ -167,6 +168,7 @@ export interface ProcessedMessage {
   readonly reply: Content | undefined;
 }
 
+/** Every message that a step processes: `ofStep` covers the waiting message, and `ofHost` the requests of a batch. */
 export const everyProcessing = (holds: (processed: ProcessedMessage) => Verdict): ShtStatement => ({
   dependsOn: ['received', 'peers'],
   ofStep: (before, after) => {

@@ -39,6 +39,7 @@ function isValueAt(
 export function areOrdered(a: Execution, b: Execution): boolean {
   const isSamePair = a.client === b.client && a.server === b.server;
   if (a.time < b.time) return implies(isSamePair, a.seqno < b.seqno && a.replySeqno < b.replySeqno);
+  // Here `<=` means equal times. Nothing is required if `a` is the later row.
   return implies(a.time <= b.time, () => isSameRow(a, b));
 }
 

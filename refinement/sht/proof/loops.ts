@@ -63,7 +63,7 @@ function hasServed({ state, admitted, src, peer }: Serving, count: number): bool
   );
 }
 
-/** Whether an answer that is a reply has the key of a get, or confirms a set. */
+/** A `reply` must answer a get of the same key, and a `done` must answer a set. Other answers fit any request. */
 function fits(answer: Content, request: Request | undefined): boolean {
   const reply = ofType(answer, 'reply');
   if (reply !== undefined) return request?.type === 'get' && request.key === reply.key;
@@ -79,8 +79,10 @@ function hasExecuted(variables: Serving, history: History): boolean {
   return (
     rows.every((row) => mayExecute(history, me, row))
     && haveRightReplies(rows, before.table)
+    // This time is after all rows: a row's time is the clock plus the index of its answer in `unacked`.
     && leadTo(rows, history.clock + unacked.length, before.table, state.table)
     && unacked.every((answer) =>
+      // Earlier answers are in the log. The nth new one answers request `peer.accepted + n`; `requests[0]` has `seqno`.
       answer.seqno <= lastSent(peer)
         ? isLogged(history, me, src, answer)
         : fits(answer.content, requests[peer.accepted + answer.seqno - lastSent(peer) - seqno]),

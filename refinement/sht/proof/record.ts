@@ -99,6 +99,7 @@ export function executionsOfBatch(
 ): readonly Execution[] {
   const old = peerOf(before, client);
   return peerOf(after, client).unacked.flatMap((answer, index) => {
+    // The nth answer after `lastSent(old)` belongs to the nth request after `old.accepted`. Older answers yield no row.
     const seqno = old.accepted + answer.seqno - lastSent(old);
     const row = { client, server: before.constants.me, seqno, time: h.clock + index };
     return seqno > old.accepted ? executionOf(row, requests[seqno - first], answer) : [];
@@ -112,6 +113,7 @@ function recordBatch(h: History, { before, packet, step }: HostStep<Host, Messag
     ...h,
     table: tableWith(h, step.state),
     executions: withFacts(h.executions, executions),
+    // Past all new rows, whose times are the clock plus the index of their answer in `unacked`. Times may have gaps.
     clock: h.clock + peerOf(step.state, packet.src).unacked.length,
   };
 }
