@@ -133,7 +133,7 @@ async function measureAll(
     run.outcomes[name] = outcome;
     if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
-    if (writesSections) writeSection(benchmark, outcome, run);
+    if (writesSections && isComplete(outcome)) writeSection(benchmark, outcome, run);
     if (baselineFolder === undefined || alternates) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(
@@ -159,8 +159,10 @@ async function main(): Promise<number> {
   if ((render || resume) && !writesPage) {
     throw new UsageError('--render and --resume take neither a name nor --quick');
   }
-  if (writesSections && (quick || !selected.every((each) => ON_PAGE.includes(each)))) {
-    throw new UsageError('--write takes only benchmarks of the page, and not --quick');
+  if (writesSections && (quick || alone || !selected.every((each) => ON_PAGE.includes(each)))) {
+    throw new UsageError(
+      '--write takes only benchmarks of the page, and neither --quick nor --alone',
+    );
   }
   process.once('exit', () => deleteFoldersOf(process.pid));
   if (baseline !== undefined) log(`preparing ${baseline} …`);
