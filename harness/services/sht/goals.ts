@@ -22,7 +22,7 @@ type ShtMetBy = GoalPredicates<Host, Message, Ghost>;
 
 /** No client leaves more messages unacknowledged, and no map has more ranges. */
 const MANY = 100;
-/** No behaviour has longer values. */
+/** Behaviours are expected to exceed only a limit on values of at most this length. */
 const LONG_BYTES = 2_000;
 
 /** The goals of a configuration. `mayDecline` is true if hosts may reject one another. */
