@@ -111,7 +111,7 @@ function serviceLines(system: System, grammar: Grammar): Schema {
   ].map((line) => `${name} ${line}`);
 }
 
-/** Whether an export of `storeMessages.ts` is a table of messages, whose rows have a message's `number`. */
+/** Whether an export of `spec/apps/storeMessages.ts` is a table of messages, whose rows have a message's `number`. */
 const isMessageTable = (value: unknown): boolean =>
   Object.values(Object(value)).some((row) => 'number' in Object(row));
 

@@ -100,7 +100,7 @@ class Expansion {
       return operands.flatMap((each) => expandText(each.replace(/^(npm|pnpm|yarn):/, '$1 ')));
     const exec = args.findIndex((word) => /^(?:--exec|-x|--onSuccess)$/.test(word));
     if (exec >= 0 && WATCHER.test(tool)) {
-      // `nodemon a.ts --exec tsx b` becomes `tsx b a.ts`. Only nodemon passes its files on.
+      // `nodemon FILE --exec tsx ARG` becomes `tsx ARG FILE`. Only nodemon passes its files on.
       const files = args.slice(0, exec).filter((word) => MODULE_WITHOUT_GLOB.test(word));
       const words = [...args.slice(exec + 2), ...(tool === 'nodemon' ? files : [])];
       return this.ofText(args[exec + 1] ?? '', { ...command, words });
