@@ -17,7 +17,8 @@ const MAX_MUTANTS = 100_000;
 /** Indexes into the state. From `REACHED` on, it has a flag for each mutant. */
 const ACTIVE = 0;
 const CALLS = 1;
-const REACHED = 2;
+const MAX_CALLS = 2;
+const REACHED = 3;
 /** The active id while a run only records which mutants it reaches. */
 const NONE = -1;
 
@@ -38,20 +39,24 @@ Reflect.set(process, Symbol.for(STATE_KEY), state);
 /** Makes the threads that this one starts use its state. */
 export const shareActiveMutant = (): void => setEnvironmentData(STATE_KEY, state);
 
-/** Detects infinite loops: far more calls than any terminating behaviour makes. */
-const MAX_CALLS = 20_000_000;
+/** Detects infinite loops: far more calls than the run makes without a mutant. The state holds 32-bit integers. */
+const callLimit = (normalCalls: number): number =>
+  Math.min(20_000_000 + 5 * normalCalls, 2 ** 31 - 1);
+
+/** How often the latest run has passed a mutation point. */
+export const callCount = (): number => state[CALLS] ?? 0;
 
 /** True if mutant `id` is active. `matters` is false if the mutation would not change the result here. */
 export function isActive(id: number, matters = true): boolean {
+  const calls = callCount();
   if (state[ACTIVE] !== NONE) {
-    const calls = state[CALLS] ?? 0;
-    state[CALLS] = calls + 1;
-    if (reachedFile === undefined && calls > MAX_CALLS)
+    if (activeInTest === undefined && calls === state[MAX_CALLS])
       throw new Error('the mutant does not terminate');
   } else if (matters && state[REACHED + id] === 0) {
     state[REACHED + id] = 1;
     if (reachedFile !== undefined) appendFileSync(reachedFile, `${id}\n`);
   }
+  state[CALLS] = calls + 1;
   return id === state[ACTIVE];
 }
 
@@ -66,10 +71,11 @@ export const forceCondition = (
   isResult = false,
 ): unknown => (isActive(id, (isResult ? value : Boolean(value)) !== forced) ? forced : value);
 
-/** Calls `run` with mutant `id` active. */
-export function withMutant<Result>(id: number, run: () => Result): Result {
+/** Calls `run` with mutant `id` active. `normalCalls` is its {@link callCount} without a mutant. */
+export function withMutant<Result>(id: number, run: () => Result, normalCalls = 0): Result {
   state[ACTIVE] = id;
   state[CALLS] = 0;
+  state[MAX_CALLS] = callLimit(normalCalls);
   try {
     return run();
   } finally {
@@ -80,6 +86,7 @@ export function withMutant<Result>(id: number, run: () => Result): Result {
 /** Calls `run` with no mutant active. Returns the mutants that would have made a difference. */
 export function mutantsReachedBy(run: () => void): readonly number[] {
   const flags = state.subarray(REACHED).fill(0);
+  state[CALLS] = 0;
   run();
   const ids: number[] = [];
   for (let id = flags.indexOf(1); id >= 0; id = flags.indexOf(1, id + 1)) ids.push(id);

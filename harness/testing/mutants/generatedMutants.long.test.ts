@@ -2,7 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseAst } from 'vite';
 import { describe, expect, test } from 'vitest';
-import { forceCondition, isActive, mutantsReachedBy, withMutant } from './activeMutant.ts';
+import {
+  callCount,
+  forceCondition,
+  isActive,
+  mutantsReachedBy,
+  withMutant,
+} from './activeMutant.ts';
 import { instrument } from './generatedMutants.ts';
 import { isKnown, withSurvivors } from './survivors.ts';
 
@@ -93,6 +99,17 @@ describe('generated mutants', () => {
       while (!isActive(2));
     };
     expect(() => withMutant(1, endless)).toThrow('does not terminate');
+  });
+
+  test('are not aborted in a run that is just as long without them', () => {
+    const calls = 21_000_000;
+    const long = () => {
+      for (let call = 0; call < calls; call++) isActive(2);
+    };
+    expect(() => withMutant(1, long)).toThrow('does not terminate');
+    mutantsReachedBy(long);
+    expect(callCount()).toBe(calls);
+    expect(() => withMutant(1, long, calls)).not.toThrow();
   });
 });
 

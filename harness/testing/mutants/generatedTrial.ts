@@ -11,7 +11,7 @@ import type { CampaignOptions } from '../../search/campaign/generation/settings.
 import type { TestCase } from '../../search/campaign/services.ts';
 import type { Level } from '../../simulation/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';
-import { mutantsReachedBy, shareActiveMutant, withMutant } from './activeMutant.ts';
+import { callCount, mutantsReachedBy, shareActiveMutant, withMutant } from './activeMutant.ts';
 
 /** The first `count` behaviours that a campaign generates from a seed. */
 export interface BehaviourSample {
@@ -26,13 +26,19 @@ export interface BehaviourSample {
   readonly maxSteps: number;
 }
 
+/** A behaviour of the sample. */
+interface MeasuredBehaviour {
+  readonly index: number;
+  /** How often it passes a mutation point if no mutant is active. */
+  readonly calls: number;
+}
+
 export interface GeneratedMutantJob {
   readonly sample: BehaviourSample;
   /** If absent, all behaviours run unmutated to measure coverage. */
   readonly trial?: {
     readonly mutant: number;
-    /** The indices of the behaviours to run. */
-    readonly behaviours: readonly number[];
+    readonly behaviours: readonly MeasuredBehaviour[];
     /** A short behaviour that runs unmutated afterwards, and must pass. */
     readonly control: number;
     /** Only a violation with one of these prefixes kills the mutant. Default: any. */
@@ -42,7 +48,7 @@ export interface GeneratedMutantJob {
 
 export interface MutantCoverage {
   /** The behaviours that reach each mutant, in the order in which to try them. */
-  readonly byMutant: ReadonlyMap<number, readonly number[]>;
+  readonly byMutant: ReadonlyMap<number, readonly MeasuredBehaviour[]>;
   /** The shortest of all behaviours. */
   readonly shortest: number;
 }
@@ -94,19 +100,19 @@ function measureCoverage(run: Run, count: number, level: Level): MutantCoverage 
       if (violation) throw new Error(`a behaviour fails without a mutant: ${violation.message}`);
       steps = seen.steps;
     });
-    return { index, steps, mutants };
+    return { behaviour: { index, calls: callCount() }, steps, mutants };
   });
   const byLength = runs.toSorted((a, b) => a.steps - b.steps);
-  const byMutant = new Map<number, number[]>();
+  const byMutant = new Map<number, MeasuredBehaviour[]>();
   // Short behaviours are tried first, to save time. Programs keep the generated order: their shortest have no faults.
-  for (const { index, mutants } of level === 'program' ? runs : byLength) {
+  for (const { behaviour, mutants } of level === 'program' ? runs : byLength) {
     for (const mutant of mutants) {
-      const indices = byMutant.get(mutant);
-      if (indices === undefined) byMutant.set(mutant, [index]);
-      else indices.push(index);
+      const behaviours = byMutant.get(mutant);
+      if (behaviours === undefined) byMutant.set(mutant, [behaviour]);
+      else behaviours.push(behaviour);
     }
   }
-  return { byMutant, shortest: byLength[0]?.index ?? 0 };
+  return { byMutant, shortest: byLength[0]?.behaviour.index ?? 0 };
 }
 
 function tryToKill(
@@ -117,9 +123,9 @@ function tryToKill(
   const kills = (text: string): boolean => prefixes.some((prefix) => text.startsWith(prefix));
   try {
     let steps = 0;
-    for (const index of behaviours) {
+    for (const { index, calls } of behaviours) {
       if (steps >= maxSteps) break;
-      const { refusal: violation, seen } = withMutant(mutant, () => run(index));
+      const { refusal: violation, seen } = withMutant(mutant, () => run(index), calls);
       const text = violation && `${violation.boundary}, ${violation.clause}`;
       if (text !== undefined && kills(text)) return text;
       steps += seen.steps;
