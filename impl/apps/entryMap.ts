@@ -102,6 +102,11 @@ export class EntryMap {
     return this.#values.get(this.#encode(key));
   }
 
+  /** Returns the length of the key's value. */
+  lengthOf(key: string): number | undefined {
+    return this.#values.lengthOf(this.#encode(key));
+  }
+
   /** Yields the keys from `first` on, in the order of their bytes. The map must not change during iteration. */
   *keys(first = ''): Iterable<string> {
     for (const key of this.#values.keysFrom(this.#encode(first)))

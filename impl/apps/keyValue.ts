@@ -17,6 +17,7 @@ import {
   bytesOf,
   endOfField,
   LENGTH_BYTES,
+  readInt32,
   type StoredValue,
   toStoredValue,
   writeField,
@@ -154,6 +155,12 @@ export class KeyValueService implements Service {
   reads(request: Uint8Array): boolean {
     const bytes = bufferOf(request);
     return endOfField(bytes, LENGTH_BYTES) === bytes.length && bytes.readInt32BE(0) === REQUEST.get;
+  }
+
+  /** @internal Only a get has a long reply. */
+  estimateReply(request: Uint8Array): number {
+    if (readInt32(request, 0) !== REQUEST.get) return 0;
+    return this.#entries.lengthOf(bufferOf(request).toString('utf8', 2 * LENGTH_BYTES)) ?? 0;
   }
 
   #get(key: string): Uint8Array {

@@ -211,6 +211,8 @@ export class MessageReader {
   /** The number of list elements seen so far. */
   elements = 0;
   readonly #bytes: Uint8Array;
+  /** Cached, because the getter is slow. */
+  #buffer: ArrayBufferLike | undefined;
   #offset = 0;
 
   constructor(bytes: Uint8Array, version = 0x3fff_ffff) {
@@ -244,6 +246,14 @@ export class MessageReader {
     const start = this.#advance(this.i32());
     if (start === undefined) return EMPTY;
     return Buffer.from(this.#bytes.buffer, this.#bytes.byteOffset + start, this.#offset - start);
+  }
+
+  /** Like `field`, but faster. */
+  view(): Uint8Array {
+    const start = this.#advance(this.i32());
+    if (start === undefined) return EMPTY;
+    this.#buffer ??= this.#bytes.buffer;
+    return new Uint8Array(this.#buffer, this.#bytes.byteOffset + start, this.#offset - start);
   }
 
   /** Reads a field as a string with one character per byte. */

@@ -85,6 +85,11 @@ export class StoreChanges {
     return this.#queue.removed;
   }
 
+  /** The mean size of the changes that are kept. */
+  get meanBytes(): number {
+    return Math.ceil(this.#bytes / Math.max(this.revision - this.forgotten, 1));
+  }
+
   /** Records that a key was set, or deleted if `value` is undefined. */
   note(key: ByteString, value: StoredValue | undefined): void {
     const revision = this.revision + 1;

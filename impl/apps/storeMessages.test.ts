@@ -22,6 +22,7 @@ const { request: REQUEST, reply: REPLY } = storeMessages(
 /** Recursively converts byte strings to buffers. */
 const withBytes = (value: unknown): unknown => {
   if (typeof value === 'string') return toBytes(value);
+  if (value instanceof Uint8Array) return Buffer.from(value);
   if (Array.isArray(value)) return value.map(withBytes);
   if (typeof value !== 'object' || value === null) return value;
   const entries = Object.entries(value).map(([name, each]) => [
@@ -39,6 +40,10 @@ const VALUE = '00000002 7631';
 const REQUESTS: [spec.StoreRequest, string][] = [
   [{ type: 'get', ...K }, `00000001 ${KEY}`],
   [{ type: 'set', ...K, value: 'v1' }, `00000002 ${KEY} ${VALUE}`],
+  [
+    { type: 'each', readOnly: true, maxReplyBytes: 9, requests: ['k', 'v1'] },
+    `00000013 00000001 00000009 00000002 ${KEY} ${VALUE}`,
+  ],
   [{ type: 'delete', ...K }, `00000003 ${KEY}`],
   [{ type: 'length', ...K }, `00000004 ${KEY}`],
   [{ type: 'append', ...K, value: 'v1' }, `00000005 ${KEY} ${VALUE}`],
@@ -142,7 +147,7 @@ describe('store messages', () => {
     fc.assert(
       fc.property(REPLY, (reply) => {
         const encoded = toBytes(spec.encodeReply(reply));
-        expect(decodeReply(encoded)).toEqual(withBytes(reply));
+        expect(withBytes(decodeReply(encoded))).toEqual(withBytes(reply));
         expect(spec.decodeReply(spec.encodeReply(reply))).toEqual(reply);
         expect(decodeReply(encoded.subarray(0, -1))).toBe(undefined);
         expect(decodeReply(Buffer.concat([encoded, Buffer.of(0)]))).toBe(undefined);

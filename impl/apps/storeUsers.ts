@@ -103,6 +103,8 @@ export class StoreUsers {
 
 function permits(rights: readonly Right[], request: UserRequest): boolean {
   switch (request.type) {
+    case 'each':
+      return false; // Only its parts are authorised.
     case 'status':
       return true;
     case 'get':

@@ -17,7 +17,6 @@ const REJECTED_RETRY_MS = 5000;
 export class InProcessLink implements ClientLink {
   /** Why the link is down, or `undefined` while it is connected. */
   trouble: string | undefined = 'still connecting';
-  greeting: ClientLink['greeting'];
   hasFailed = false;
   readonly #index: number;
   readonly #timers: Timers;
@@ -62,6 +61,10 @@ export class InProcessLink implements ClientLink {
     return this.trouble !== undefined || this.#client.send(message);
   }
 
+  get greeting(): ClientLink['greeting'] {
+    return this.#transport.terms;
+  }
+
   get movement(): TransferProgress {
     return { at: this.#busyAt, msPerByte: 0, isReported: true };
   }
@@ -90,7 +93,6 @@ export class InProcessLink implements ClientLink {
   #connect(): void {
     this.trouble = undefined;
     this.hasFailed = false;
-    this.greeting = this.#transport.terms;
     this.#listener.greeted?.(this.#index);
     this.#listener.connected(this.#index);
   }

@@ -195,7 +195,8 @@ export class ServerLink implements HandshakeListener {
   send(message: Uint8Array): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return true; // The connection is breaking; the client will be notified.
-    if (this.#outbox.length === 0) queueMicrotask(() => this.#flush());
+    // Unlike `queueMicrotask`, a promise is not replaced by a test's fake timers.
+    if (this.#outbox.length === 0) void Promise.resolve().then(() => this.#flush());
     this.#outbox.push(message);
     this.#outboxBytes += message.length;
     const isFull = HIGH_WATER_MARK.isReachedBy(this.#outboxBytes + connection.writer.backlog);

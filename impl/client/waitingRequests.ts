@@ -4,6 +4,9 @@
  * The queue of the RSL and SHT clients. If requests arrive faster than they are answered, a plain queue grows until
  * each is sent just before its deadline. All are then executed, and all time out. So once that has happened, the queue
  * *sheds* those with too little time left: they are never sent, and time out at their deadlines.
+ *
+ * In an outage, requests time out in the same way. But the service is then silent, and may be quick when it returns. So
+ * the time that a request has spent in an outage never counts.
  */
 import { LinkedList, type ListNode } from './linkedList.ts';
 
@@ -26,6 +29,9 @@ export class WaitingRequests<Request extends Waiting<Request>> {
   readonly #shed = new Set<Request>();
   /** How long a reply takes at least, while the client is overloaded. Otherwise 0. */
   #replyMs = 0;
+  #repliedAt = Number.NEGATIVE_INFINITY;
+  /** Only requests sent from this time on can raise `#replyMs`. It is infinite during an outage. */
+  #measuredFrom = Number.NEGATIVE_INFINITY;
 
   get length(): number {
     return this.#queue.length + this.#shed.size;
@@ -81,14 +87,35 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     return true;
   }
 
-  /** A timeout shows overload only if the request has spent most of its time in this queue. An outage does not. */
+  /**
+   * A timeout shows an outage if there was no reply for most of the request's time. Otherwise it shows overload if the
+   * request has spent most of its time in this queue.
+   */
   onTimeout({ submittedAt = 0 }: Request, sentAt: number, now: number): void {
-    const inFlightMs = now - sentAt;
-    if (inFlightMs < sentAt - submittedAt) this.#replyMs = Math.max(this.#replyMs, inFlightMs);
+    const halfTime = (submittedAt + now) / 2;
+    if (this.#repliedAt < halfTime) {
+      this.#replyMs = 0;
+      this.#measuredFrom = Number.POSITIVE_INFINITY;
+    } else if (sentAt > halfTime && sentAt >= this.#measuredFrom) {
+      this.#replyMs = Math.max(this.#replyMs, now - sentAt);
+    }
   }
 
-  /** A request was answered after this long in flight. */
-  onReply(inFlightMs: number): void {
-    if (this.#replyMs > 0) this.#replyMs = Math.min(inFlightMs, SAFETY_FACTOR * this.#replyMs);
+  /** The estimate rises only once in a round trip, so that the replies after a short outage hardly change it. */
+  onReply(sentAt: number, now: number): void {
+    this.onLateReply(now);
+    const inFlightMs = now - sentAt;
+    if (inFlightMs <= this.#replyMs) {
+      this.#replyMs = inFlightMs;
+    } else if (this.#replyMs > 0 && sentAt >= this.#measuredFrom) {
+      this.#replyMs = Math.min(inFlightMs, SAFETY_FACTOR * this.#replyMs);
+      this.#measuredFrom = now;
+    }
+  }
+
+  /** A reply to a request that has ended still shows that there is no outage. */
+  onLateReply(now: number): void {
+    this.#repliedAt = now;
+    this.#measuredFrom = Math.min(this.#measuredFrom, now);
   }
 }

@@ -188,6 +188,10 @@ export interface Host {
    * large for the links' send windows, the transport throttles clients that send much data.
    */
   readonly backlogBytes?: number;
+  /** About the bytes that the reply to a client's message would need; see `impl/network/replyPacer.ts`. */
+  estimateReply?(message: Uint8Array): number;
+  /** The sum of those estimates for the requests that the host has received and not answered. */
+  readonly owedReplyBytes?: number;
   /**
    * True if requests of this client wait only for data in transit between servers. `isDelayed` is true if the network
    * holds some of them back.

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { abortAfter, systemTimers } from './timers.ts';
+import { abortAfter, EndOfTurn, systemTimers } from './timers.ts';
 
 const DAY = 86_400_000;
 
@@ -41,3 +41,23 @@ test.each([20, 30 * DAY, Number.POSITIVE_INFINITY])(
     expect(callback).not.toHaveBeenCalled();
   },
 );
+
+test('the end of a turn follows its promises, and comes while and after nextTick is faked', async () => {
+  vi.useRealTimers();
+  const events = [];
+  const end = new EndOfTurn(systemTimers, () => events.push('end'));
+  const turn = async () => {
+    end.schedule();
+    end.schedule();
+    await Promise.resolve();
+    events.push('promise');
+    await new Promise(setImmediate);
+    return events.splice(0);
+  };
+  const fake = vi.spyOn(process, 'nextTick').mockImplementation(() => {});
+  end.schedule();
+  await Promise.resolve();
+  fake.mockRestore();
+  expect(events.splice(0)).toEqual(['end']);
+  expect(await turn()).toEqual(['promise', 'end']);
+});

@@ -13,7 +13,7 @@ export interface Timers {
    * that cancels the call.
    */
   after(milliseconds: number, callback: () => void): () => void;
-  /** Replaces `process.nextTick` in {@link atEndOfTurn}. */
+  /** Replaces `process.nextTick` in {@link EndOfTurn}. */
   soon?(callback: () => void): void;
 }
 
@@ -42,16 +42,38 @@ export const systemTimers: Timers = {
   },
 };
 
-/** Calls back after the current event loop callback and the promises that it settled, without any time passing. */
-export function atEndOfTurn(timers: Timers, callback: () => void): void {
-  if (timers.soon === undefined) process.nextTick(callback);
-  else timers.soon(callback);
-}
+/** A test may replace `process.nextTick` with a function that never calls back. */
+const LOADED_NEXT_TICK = process.nextTick;
 
-/** Like {@link atEndOfTurn}, but also after the promises that are settled outside of a microtask. */
-export function afterPromises(timers: Timers, callback: () => void): void {
-  if (timers.soon === undefined) void Promise.resolve().then(() => process.nextTick(callback));
-  else timers.soon(callback);
+/** Calls back once after the current event loop callback and the promises that it settled, without any time passing. */
+export class EndOfTurn {
+  readonly #timers: Timers;
+  readonly #callback: () => void;
+  /** The `nextTick` with which a call is pending. If it has been replaced since, the call may be lost. */
+  #pendingWith: unknown;
+
+  constructor(timers: Timers, callback: () => void) {
+    this.#timers = timers;
+    this.#callback = callback;
+  }
+
+  schedule(): void {
+    if (this.#pendingWith === process.nextTick) return;
+    this.#pendingWith = process.nextTick;
+    // Outside of a microtask, a tick would precede the promises.
+    if (this.#timers.soon === undefined) void Promise.resolve().then(this.#afterMicrotasks);
+    else this.#timers.soon(this.#run);
+  }
+
+  readonly #afterMicrotasks = (): void => {
+    if (process.nextTick === LOADED_NEXT_TICK) process.nextTick(this.#run);
+    else this.#run();
+  };
+
+  readonly #run = (): void => {
+    this.#pendingWith = undefined;
+    this.#callback();
+  };
 }
 
 /**

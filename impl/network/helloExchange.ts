@@ -42,6 +42,9 @@ export interface RequestVersions {
   readonly known: number;
   /** This server and any server that lacks this version reject each other. */
   readonly required: number;
+  /** See {@link Hello.allowsRequests} and {@link Hello.executesRequests}. */
+  readonly allowed?: number;
+  readonly executed?: number;
 }
 
 /** How long the health figures in the hello for clients are cached. */
@@ -173,10 +176,12 @@ export class HelloExchange {
   /** The fields common to all hellos. The capabilities set to `initiates` are off with `compatible=true`. */
   get terms(): Hello {
     const { clientPayloadBytes } = this.#limits;
-    const { known, required = 1 } = this.versions ?? {};
+    const { known, required = 1, allowed, executed } = this.versions ?? {};
     return {
       parameters: { ...this.#parameters, ...(required > 1 && { [REQUESTS_VERSION]: required }) },
       knowsRequests: known,
+      allowsRequests: allowed,
+      executesRequests: executed,
       longestRequest: clientPayloadBytes,
       takesReads: this.initiates,
       takesAsks: this.initiates,

@@ -12,6 +12,8 @@
  * data are then *throttled*: held, and released one at a time. Other clients pass them, so a short request waits behind
  * a bounded amount of bulk, however many clients write it.
  *
+ * A client is also held while its next request waits for its turn in `replyPacer.ts`.
+ *
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
  * the largest first.
  */
@@ -21,6 +23,7 @@ import { isLong } from '../framework/allocate.ts';
 import { Fifo } from '../framework/fifo.ts';
 import type { FlowControl, ReceivedPacket } from '../framework/io.ts';
 import { GAUGES, Limit, Probe } from '../framework/probes.ts';
+import type { ReplyPacer } from './replyPacer.ts';
 import {
   BULK_BYTES,
   FRAME_OVERHEAD,
@@ -70,6 +73,8 @@ const THROTTLED = new Probe('replicaServer', 'a client with much data waits for 
 
 interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
+  /** True once it has been passed to the pacer. */
+  isPaced: boolean;
 }
 
 /** A peer with all its connections. */
@@ -85,8 +90,8 @@ interface Sender {
   /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
   /**
-   * Number of active holds: one each for `#onHold`, `#throttled`, `#deferred` and `isSharing`. While it is positive,
-   * its frames are not delivered, and do not count as waiting.
+   * Number of active holds: one each for `#onHold`, `#throttled`, `#deferred`, `isSharing` and the pacer. While it is
+   * positive, its frames are not delivered, and do not count as waiting.
    */
   holds: number;
   /** True while one of its messages is being sent ahead. */
@@ -108,6 +113,7 @@ export class Inboxes implements FlowControl {
   isCongested: (nextBytes: number) => boolean = () => false;
   /** The clients that are held because of that, in the order of their next turns. */
   readonly #throttled = new Fifo<Sender>();
+  pacer: Pick<ReplyPacer, 'excessOf' | 'enqueue'> | undefined;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
   readonly #readyQueue = new Fifo<Sender>();
@@ -165,6 +171,7 @@ export class Inboxes implements FlowControl {
         this.#hold(sender);
         this.#throttled.push(sender);
       }
+      if (sender.standing === 'client' && sender.holds === 0) this.#pace(sender);
       const frame = sender.holds > 0 ? undefined : sender.frames.shift();
       if (frame === undefined) {
         this.#endTurn(); // The sender is empty, held or evicted.
@@ -188,6 +195,16 @@ export class Inboxes implements FlowControl {
     } else {
       this.#forgetIfGone(sender);
     }
+  }
+
+  #pace(sender: Sender): void {
+    const { first } = sender.frames;
+    if (first === undefined || first.isPaced) return;
+    const replyBytes = this.pacer?.excessOf(first);
+    if (replyBytes === undefined) return;
+    first.isPaced = true;
+    this.#hold(sender);
+    this.pacer?.enqueue(sender.src, replyBytes, () => this.#release(sender));
   }
 
   #mustThrottle(sender: Sender): boolean {
@@ -263,7 +280,7 @@ export class Inboxes implements FlowControl {
     const { sender } = inbox;
     let cost = 0;
     for (const bytes of frames) {
-      sender.frames.push({ src: sender.src, bytes, inbox });
+      sender.frames.push({ src: sender.src, bytes, inbox, isPaced: false });
       cost += bytes.length + FRAME_OVERHEAD;
     }
     this.#charge(sender, cost + incomplete - inbox.incomplete);

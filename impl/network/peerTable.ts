@@ -35,6 +35,7 @@ import {
 } from './pendingConnection.ts';
 import { ProgressReports } from './progressReports.ts';
 import { Relay } from './relay.ts';
+import { ReplyPacer } from './replyPacer.ts';
 import { ServerClients } from './serverClients.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
 
@@ -54,6 +55,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly greeter: HelloExchange | undefined;
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   readonly reports: ProgressReports;
+  readonly pacer = new ReplyPacer(this, () => this.inboxes.onWaiting());
   gate: Gate | undefined;
   /** The receiving host. */
   classifier: Pick<
@@ -104,6 +106,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.pieces = new ChunkReceiver(shared.limits.payloadBytes);
     this.relay = new Relay(shared, this.#peers);
     this.reports = new ProgressReports(this.#peers, shared.inboxes);
+    this.reports.pacer = this.pacer;
+    this.inboxes.pacer = this.pacer;
     this.handshake = shared.handshake;
     this.greeter = shared.greeter;
     this.#rejectedConnections = new RejectedConnections(shared.limits);
@@ -126,15 +130,20 @@ export class PeerTable implements PeerContext, ListenerOwner {
     return this.#peers.get(endPoint);
   }
 
-  takeSpareRoom(bytes: number): boolean {
+  get queuedForClients(): number {
     this.#queuedForClients ??= this.#sumForClients();
-    if (this.#queuedForClients >= this.limits.clientsOutboxBytes) {
+    return this.#queuedForClients;
+  }
+
+  takeSpareRoom(bytes: number): boolean {
+    const queued = this.queuedForClients;
+    if (queued >= this.limits.clientsOutboxBytes) {
       this.onLimit?.(
         `Unread replies exceed the limit of ${this.limits.clientsOutboxBytes} bytes: replies to slow clients are dropped`,
       );
       return false;
     }
-    this.#queuedForClients += bytes;
+    this.#queuedForClients = queued + bytes;
     return true;
   }
 

@@ -4,8 +4,8 @@
  * A peer cannot tell a slow server from a failed one. So while data is in transit, or a connection is not being read, the
  * server reports that a few times a second:
  *
- * - `busy` to a client whose requests wait for that data. The client then resends nothing. A server that is not ready
- *   never claims this, so that its clients try the others.
+ * - `busy` to a client whose requests wait for that data, or for their turn in `replyPacer.ts`. The client then resends
+ *   nothing. A server that is not ready never claims this, so that its clients try the others.
  * - `pong` to any other peer whose pings cannot be read yet, so that it keeps the connection.
  *
  * Otherwise no timer runs.
@@ -15,6 +15,7 @@ import type { Host } from '../framework/io.ts';
 import type { PeerConnection } from './connection.ts';
 import type { Inboxes, PeerRole } from './inboxes.ts';
 import type { InProcessClient } from './inProcessClient.ts';
+import type { ReplyPacer } from './replyPacer.ts';
 import { encodeSignal } from './signals.ts';
 
 export const REPORT_INTERVAL_MS = 200;
@@ -31,6 +32,7 @@ interface ReportedPeer {
 export class ProgressReports {
   host: Pick<Host, 'notReadyReason' | 'isWaitingForData'> = {};
   localClients: ReadonlyMap<EndPoint, InProcessClient> = new Map();
+  pacer: Pick<ReplyPacer, 'clients'> | undefined;
   readonly #peers: ReadonlyMap<EndPoint, ReportedPeer>;
   readonly #inboxes: Pick<Inboxes, 'isDelayed'>;
   #timer: NodeJS.Timeout | undefined;
@@ -55,12 +57,14 @@ export class ProgressReports {
   #report(): void {
     this.#timer = undefined;
     const isReady = this.host.notReadyReason?.() === undefined;
+    const paced = this.pacer?.clients;
+    const isWaiting = (client: EndPoint): boolean => paced?.has(client) || this.#isWaiting(client);
     for (const { endPoint, standing, connections } of this.#peers.values()) {
       for (const { isReading, flow } of connections) {
         const { isReceiving, isSending } = flow;
         if (!isReading || isReceiving || isSending) this.start();
         const isClient = standing === 'client';
-        if (isReady && isClient && (isReceiving || this.#isWaiting(endPoint))) {
+        if (isReady && isClient && (isReceiving || isWaiting(endPoint))) {
           flow.signal(BUSY);
         } else if (!isReading || (isClient && isReceiving)) {
           flow.signal(ALIVE);
@@ -68,7 +72,7 @@ export class ProgressReports {
       }
     }
     for (const client of this.localClients.values()) {
-      if (isReady && this.#isWaiting(client.endPoint)) client.reportBusy();
+      if (isReady && isWaiting(client.endPoint)) client.reportBusy();
     }
   }
 

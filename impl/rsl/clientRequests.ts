@@ -68,7 +68,7 @@ export function handleForwardedRequest(r: RequestContext, request: Request): str
 
 export function enqueueRequest(r: RequestContext, { client, seqno, request }: Request): void {
   const pending = { client, seqno, request: retainBytes(request) };
-  r.election.waiting.add(pending);
+  r.election.waiting.add(pending, r.executor.app.estimateReply?.(request));
   r.proposer.queueRequest(pending);
 }
 

@@ -21,6 +21,8 @@ interface Entry {
   readonly epoch: number;
   /** Requests are numbered from 1 as they arrive. */
   readonly arrival: number;
+  /** The estimate of its reply. */
+  readonly replyBytes: number;
   previous: Entry | undefined;
   next: Entry | undefined;
   /** Neighbours in the client's list, by sequence number. */
@@ -35,6 +37,8 @@ interface ClientQueue extends ClientLoad {
 }
 
 export class PendingRequests {
+  /** The sum of the estimates of their replies. */
+  replyBytes = 0;
   readonly #max: number;
   readonly #backPressure: BackPressure;
   #clients = new Map<EndPoint, ClientQueue>();
@@ -55,6 +59,7 @@ export class PendingRequests {
     this.#backPressure = backPressure;
     BACKLOGS.emit(() => ({
       'clients with pending requests': this.#clients.size,
+      'estimated bytes of replies': this.replyBytes,
       'clients with abandoned requests': this.#abandoned.size,
     }));
   }
@@ -96,7 +101,7 @@ export class PendingRequests {
   }
 
   /** Adds a request to the current epoch, unless it is a duplicate or the limit is reached. */
-  add(request: Request): void {
+  add(request: Request, replyBytes = 0): void {
     const client = this.#clients.get(request.client);
     let lower = client?.highest;
     while (lower !== undefined && lower.request.seqno > request.seqno) lower = lower.lower;
@@ -105,6 +110,7 @@ export class PendingRequests {
       request,
       epoch: this.#epoch,
       arrival: ++this.#arrivals,
+      replyBytes,
       previous: this.#last,
       next: undefined,
       lower,
@@ -115,6 +121,7 @@ export class PendingRequests {
     this.#last = entry;
     this.#firstNew ??= entry;
     this.#newCount++;
+    this.replyBytes += replyBytes;
     const cost = costOf(request);
     const load = client ?? this.#newClient(entry);
     if (client !== undefined) insert(client, entry);
@@ -198,6 +205,7 @@ export class PendingRequests {
     if (entry === this.#firstNew) this.#firstNew = next;
     if (entry.epoch === this.#epoch) this.#newCount--;
     else this.#earlierCount--;
+    this.replyBytes -= entry.replyBytes;
     this.#removeFromClient(request.client, entry);
     // An entry in the old generation would keep all later ones alive until a full collection.
     entry.next = undefined;

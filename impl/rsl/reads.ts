@@ -37,15 +37,26 @@ export class Reads {
   /** How many rounds have begun. */
   rounds = 0;
   round: Round | undefined;
+  /** The estimates of the replies to the waiting reads, and to those of the round. */
+  #waitingReplyBytes = 0;
+  #roundReplyBytes = 0;
   readonly #loads = new Map<EndPoint, ClientLoad>();
   readonly #backPressure: BackPressure;
 
   constructor(backPressure: BackPressure) {
     this.#backPressure = backPressure;
-    BACKLOGS.emit(() => ({ 'clients with reads': this.#loads.size }));
+    BACKLOGS.emit(() => ({
+      'clients with reads': this.#loads.size,
+      'estimated bytes of replies to reads': this.replyBytes,
+    }));
   }
 
-  add(read: Request): void {
+  get replyBytes(): number {
+    return this.#waitingReplyBytes + this.#roundReplyBytes;
+  }
+
+  add(read: Request, replyBytes = 0): void {
+    this.#waitingReplyBytes += replyBytes;
     if (this.waiting === NONE) this.waiting = [];
     (this.waiting as Request[]).push(read);
     const load = this.#loads.get(read.client) ?? { requests: 0, cost: 0 };
@@ -59,6 +70,8 @@ export class Reads {
   start(round: Omit<Round, 'reads' | 'confirmedBy'>): void {
     this.round = { ...round, reads: this.waiting, confirmedBy: new Set() };
     this.waiting = NONE;
+    this.#roundReplyBytes = this.#waitingReplyBytes;
+    this.#waitingReplyBytes = 0;
     this.rounds++;
   }
 
@@ -66,6 +79,7 @@ export class Reads {
   takeRound(): readonly Request[] {
     const reads = this.round?.reads ?? NONE;
     this.round = undefined;
+    this.#roundReplyBytes = 0;
     this.#forget(reads);
     return reads;
   }
@@ -74,6 +88,7 @@ export class Reads {
   takeAll(): readonly Request[] {
     const { waiting } = this;
     this.waiting = NONE;
+    this.#waitingReplyBytes = 0;
     this.#forget(waiting);
     return [...this.takeRound(), ...waiting];
   }
@@ -111,7 +126,10 @@ export function handleRead(
   if (reads.rounds >= constants.parameters.maxInteger) return undefined;
   if (executor.app.reads?.(request) !== true) return undefined;
   r.observer.requestReceived?.(client, seqno);
-  reads.add({ client, seqno, request: retainBytes(request) });
+  reads.add(
+    { client, seqno, request: retainBytes(request) },
+    executor.app.estimateReply?.(request),
+  );
   return 'receiveRead';
 }
 

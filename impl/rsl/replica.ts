@@ -355,6 +355,15 @@ export class Replica implements DurableHost, ReplicaState {
     return this.backPressure.total;
   }
 
+  estimateReply(message: Uint8Array): number {
+    const msg = isRequest(message) ? parsePacket(this, message) : undefined;
+    return (msg?.type === 'request' && this.executor.app.estimateReply?.(msg.request)) || 0;
+  }
+
+  get owedReplyBytes(): number {
+    return this.reads.replyBytes + this.election.waiting.replyBytes;
+  }
+
   isWaitingForData(client: EndPoint, isDelayed: boolean): boolean {
     return this.transfers.isBlocking && (isDelayed || this.election.waiting.has(client));
   }

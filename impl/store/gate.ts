@@ -2,8 +2,9 @@
  * # Access control for a store
  *
  * The store trusts its log, so servers must keep clients from submitting privileged requests. If a client sends a tick,
- * an upgrade or a request on behalf of a user, it is replaced by an invalid request. The transport calls this *gate*
- * for each client's hello (`objectionTo`) and messages (`pass`). Long polls go to the watchers instead of the host.
+ * an upgrade or a request on behalf of a user, it is replaced by an invalid request, also as a part of an `each`. The
+ * transport calls this *gate* for each client's hello (`objectionTo`) and messages (`pass`). Long polls go to the
+ * watchers instead of the host.
  *
  * In a service with users, a client proves possession of a key in its hello. Each request of a user is logged as
  * `as(key, request)`, and the store checks the rights. So a server rejects a key only if it knows the current users.
@@ -11,8 +12,9 @@
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { readInt32 } from '../apps/fields.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
-import { encodeRequest } from '../apps/storeMessages.ts';
+import { decodeRequest, encodeRequest, TAG_BYTES } from '../apps/storeMessages.ts';
 import { GAUGES } from '../framework/probes.ts';
 import { proofSigner, verifyProof } from '../identity/proof.ts';
 import type { Gate } from '../network/gate.ts';
@@ -27,12 +29,11 @@ import type { Watchers } from './watchers.ts';
 type Role = 'server' | 'administrator' | 'anonymous' | { readonly user: EndPoint };
 
 /** The role that each privileged request needs, by request tag. */
-const REQUIRED_ROLES = new Map<number | undefined, Role>([
+const REQUIRED_ROLES = new Map<number, Role>([
   [REQUESTS.as.number, 'server'],
   ...Object.values(MANAGEMENT).map(({ number, by }) => [number, by] as const),
 ]);
 
-const TAG_BYTES = 4;
 const INVALID_REQUEST = new Uint8Array(0);
 
 const NO_KEY = 'this service has users; connect with the private key file of one';
@@ -140,17 +141,20 @@ function authorise(message: Uint8Array, role: Role): Uint8Array {
   if (role === 'server') return message;
   if (typeof role === 'object')
     return withRequest(message, (request) => asUser(role.user, request));
-  const requiredRole = REQUIRED_ROLES.get(requestTagOf(message));
-  return requiredRole === undefined || requiredRole === role
-    ? message
-    : withRequest(message, () => INVALID_REQUEST);
+  const tag = readInt32(message, HEADER_BYTES);
+  if (tag === REQUESTS.each.number)
+    return withRequest(message, (request) => authoriseParts(request, role));
+  return maySend(role, tag) ? message : withRequest(message, () => INVALID_REQUEST);
 }
 
-/** A request begins with its big-endian tag. Returns `undefined` above 255, where none is privileged. */
-function requestTagOf(message: Uint8Array): number | undefined {
-  const last = HEADER_BYTES + TAG_BYTES - 1;
-  for (let index = HEADER_BYTES; index < last; index++) if (message[index] !== 0) return undefined;
-  return message[last];
+const maySend = (role: Role, tag: number): boolean => (REQUIRED_ROLES.get(tag) ?? role) === role;
+
+function authoriseParts(request: Uint8Array, role: Role): Uint8Array {
+  const each = decodeRequest(request);
+  const isAllowed = (part: Uint8Array): boolean => maySend(role, readInt32(part, 0));
+  if (each?.type !== 'each' || each.requests.every(isAllowed)) return request;
+  const requests = each.requests.map((part) => (isAllowed(part) ? part : INVALID_REQUEST));
+  return encodeRequest({ ...each, requests });
 }
 
 function withRequest(
@@ -158,7 +162,9 @@ function withRequest(
   replace: (request: Uint8Array) => Uint8Array,
 ): Uint8Array {
   const msg = parse(message, false);
-  return msg?.type === 'request' ? marshal({ ...msg, request: replace(msg.request) }) : message;
+  if (msg?.type !== 'request') return message;
+  const request = replace(msg.request);
+  return request === msg.request ? message : marshal({ ...msg, request });
 }
 
 /** The request is the last field of `as`, so it can be appended without being parsed. */

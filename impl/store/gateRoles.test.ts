@@ -2,7 +2,8 @@ import { expect, test, vi } from 'vitest';
 import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
-import { encodeRequest } from '../apps/storeMessages.ts';
+import { StoreService } from '../apps/store.ts';
+import { decodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { createProof } from '../identity/proof.ts';
 import { HEADER_BYTES, requestMessage, toReadMessage } from '../rsl/client/messages.ts';
 import { pollFrame } from '../rsl/pollFrames.ts';
@@ -108,3 +109,26 @@ test("a removed server's client is rejected even while the users are unknown", a
   expect(await rejectionOf('stranger')).toContain('not a member');
   expect(await rejectionOf('server')).toBeUndefined();
 });
+
+test.for([
+  ['administrator', {}],
+  ['user', {}],
+  ['stranger', { hasUsers: false }],
+])(
+  'the parts of an each get the replies that the %s gets for them alone',
+  async ([name, options]) => {
+    const { gate } = await connect(name, options);
+    const store = Object.assign(StoreService.initialize(), { version: 5 });
+    const replyTo = (request) => {
+      const [message] = gate.pass('client', [requestMessage(request)], false);
+      return Buffer.from(store.handleRequest(message.subarray(HEADER_BYTES)));
+    };
+    const each = (requests) =>
+      encodeRequest({ type: 'each', readOnly: false, maxReplyBytes: 999, requests });
+    const requests = Object.values(REQUESTS);
+    const { replies } = decodeReply(replyTo(each([...requests, each(requests)])));
+    expect(replies.map((reply) => Buffer.from(reply))).toEqual(
+      [...requests, Buffer.of()].map(replyTo),
+    );
+  },
+);

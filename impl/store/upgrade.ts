@@ -4,12 +4,13 @@
  * A replica of an earlier release rejects a request that a later release would execute. So a store executes new request
  * types only after an `upgrade` entry in its log. That takes two steps:
  *
- * 1. When a server sees that all members support a version, it *requires* that version. It records this in its data, so
+ * 1. When a server sees that all members *allow* a version, it *requires* that version. It records this in its data, so
  *    that earlier releases do not open it, and in its hello, so that servers of earlier releases reject it.
  * 2. The leader sends `upgrade` when all members require the version. From then on, none can be downgraded.
  *
  * A store upgrades only as far as its clients and its {@link StoreSetup} need, to keep downgrades possible. The leader
- * then sends the setup's requests.
+ * then sends the setup's requests. Once a store serves all calls, its servers allow a later version only with the option
+ * `storeversion=`. So the operator decides when to give up the rollback. A new store has none to lose.
  */
 import { CLIENT_VERSION, LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
@@ -23,9 +24,15 @@ import type { StoreSetup } from './setup.ts';
 /** How often a server checks the other servers' hellos, until the upgrade is done. */
 const POLL_INTERVAL_MS = 50;
 
+/** From this version on, a store serves every call. Later ones make calls faster. */
+export const COMPLETE_VERSION = 4;
+
 /** The latest version up to `known` that added requests for clients. */
 const clientVersionUpTo = (known: number): number =>
   Math.max(...Object.values(REQUESTS).map(({ since }) => (since <= known ? since : 1)));
+
+const allowedBy = (hello: Hello | undefined): number =>
+  hello?.allowsRequests ?? hello?.knowsRequests ?? 1;
 
 const requiredBy = (hello: Hello | undefined): number =>
   Number(hello?.parameters?.[REQUESTS_VERSION] ?? 1);
@@ -40,12 +47,16 @@ export class Upgrade {
   readonly #requests: LocalRequests;
   readonly #replica: UpgradeContext;
   readonly #setup: StoreSetup;
-  /** The version that the store is to reach. */
-  readonly #target: number;
+  /** The value of `storeversion=`. */
+  readonly #chosen: number | undefined;
   #data: Data | undefined;
   #required = 1;
   #print = (_: string): void => {};
-  /** `undefined` once the upgrade and the setup are done. */
+  /** The version of the store, as last announced. `undefined` until the server has begun. */
+  #executed: number | undefined;
+  /** False once the setup is done, and no further upgrade is possible. */
+  #isActive = false;
+  /** Runs until the store has the version that this server allows. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -53,12 +64,13 @@ export class Upgrade {
     requests: LocalRequests,
     replica: UpgradeContext,
     setup: StoreSetup,
+    chosen?: number,
   ) {
     this.#transport = transport;
     this.#requests = requests;
     this.#replica = replica;
     this.#setup = setup;
-    this.#target = Math.max(CLIENT_VERSION, setup.version);
+    this.#chosen = chosen;
     this.#require(1);
   }
 
@@ -76,6 +88,7 @@ export class Upgrade {
 
   begin(print: (line: string) => void): void {
     this.#print = print;
+    this.#isActive = true;
     this.#timer = setInterval(() => this.check(), POLL_INTERVAL_MS);
     // Before the replica votes, so that no earlier release can open a log with requests of the setup.
     this.check();
@@ -83,9 +96,13 @@ export class Upgrade {
 
   /** Call whenever the state, the leader or another server's hello may have changed. */
   check(): void {
-    const store = this.#timer && this.#replica.store();
+    const store = this.#isActive ? this.#replica.store() : undefined;
     if (store === undefined) return;
-    const common = Math.min(this.#target, Math.max(store.version, this.#commonVersion()));
+    if (store.version !== this.#executed) {
+      this.#executed = store.version;
+      this.#announce();
+    }
+    const common = Math.min(LATEST_VERSION, Math.max(store.version, this.#commonVersion()));
     if (common > this.#required && (this.#data?.requireRequests(common) ?? true)) {
       this.#require(common);
       this.#print(
@@ -94,7 +111,7 @@ export class Upgrade {
     }
     const version = this.#requiredByAll();
     if (version <= store.version && this.#setup.isDone(store)) {
-      if (Math.min(store.version, this.#required) >= this.#target) this.close();
+      if (Math.min(store.version, this.#required) >= this.#allowed) this.#onReached(store);
     } else if (this.#replica.leads() && !this.#requests.isBusy) {
       const request =
         version > store.version
@@ -104,25 +121,62 @@ export class Upgrade {
     }
   }
 
+  /** Another member may still require a later version, which this server has allowed before a restart. */
+  #onReached({ version }: StoreStateMachine): void {
+    this.#isActive = version < CLIENT_VERSION;
+    if (this.#timer === undefined) return;
+    this.#stopPolling();
+    if (version > (this.#chosen ?? version)) {
+      this.#print(
+        `WARNING - storeversion=${this.#chosen} has no effect: the store already has version ${version}`,
+      );
+    } else if (version < CLIENT_VERSION) {
+      this.#print(
+        `The store stays at version ${version}, so that you can roll back; when you no longer need that, `
+          + `restart each server with storeversion=${CLIENT_VERSION}, which lets all concurrent calls share a request`,
+      );
+    }
+  }
+
   close(): void {
+    this.#isActive = false;
+    this.#stopPolling();
+  }
+
+  #stopPolling(): void {
     clearInterval(this.#timer);
     this.#timer = undefined;
   }
 
   #require(required: number): void {
     this.#required = required;
+    this.#announce();
+  }
+
+  #announce(): void {
     this.#transport.versions = {
       known: LATEST_VERSION,
-      required: Math.max(required, this.#setup.version),
+      required: Math.max(this.#required, this.#setup.version),
+      allowed: this.#allowed,
+      executed: this.#executed ?? 1,
     };
   }
 
-  /** The latest version for clients that all members know, or that one of them requires. */
+  /** A server allows no upgrade before it has read its data. */
+  get #allowed(): number {
+    if (this.#executed === undefined) return this.#required;
+    const current = Math.max(this.#required, this.#executed);
+    const byDefault = current < COMPLETE_VERSION ? CLIENT_VERSION : current;
+    return Math.max(current, this.#chosen ?? byDefault);
+  }
+
+  /** The latest version for clients that all members allow, or that one of them requires. */
   #commonVersion(): number {
     const { others } = this.#transport;
-    const known = others.map(({ hello, isReached }) => (isReached && hello?.knowsRequests) || 1);
+    const allowed = others.map(({ hello, isReached }) => (isReached ? allowedBy(hello) : 1));
     const required = others.map(({ hello }) => requiredBy(hello));
-    return Math.max(this.#setup.version, clientVersionUpTo(Math.min(...known)), ...required);
+    const allowedByAll = clientVersionUpTo(Math.min(this.#allowed, ...allowed));
+    return Math.max(this.#setup.version, allowedByAll, ...required);
   }
 
   #requiredByAll(): number {

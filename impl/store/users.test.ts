@@ -21,7 +21,10 @@ test('rights are listed until they are revoked, and failures have a reason', asy
   await expect(users.add('other', 'key')).rejects.toThrow('has this name or this key');
   await users.remove('é');
   await expect(users.remove('é')).rejects.toThrow('no such user');
-  expect(submit).toHaveBeenLastCalledWith(expect.anything(), { timeout: 7, merging: {} });
+  expect(submit).toHaveBeenLastCalledWith(expect.anything(), {
+    timeout: 7,
+    merging: { merger: expect.anything() },
+  });
 });
 
 test('a login needs the name and the current password, whose hash keeps its stored format', async () => {

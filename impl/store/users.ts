@@ -15,6 +15,7 @@ import type { Text } from '../apps/messages.ts';
 import { RequestRefusedError } from '../client/errors.ts';
 import { Knob } from '../framework/probes.ts';
 import type { RslClient, SubmitOptions } from '../rsl/client/client.ts';
+import { StoreMerger } from './client/mergedRequests.ts';
 
 export type Access = Right['type'];
 
@@ -57,6 +58,7 @@ const latin1 = (text: Text): string => Buffer.from(text).toString('latin1');
  * store.close();
  */
 export class StoreUsers {
+  readonly #merging = { merger: new StoreMerger() };
   readonly #client: RslClient;
   readonly #options: SubmitOptions | undefined;
 
@@ -142,9 +144,8 @@ export class StoreUsers {
 
   async #submit(request: ManagementRequest): Promise<ManagementReply> {
     const bytes = Buffer.from(encodeManagement(request), 'latin1');
-    // `merging` without a merger keeps the request alone in flight, so that no other displaces its cached reply.
     const reply = decodeManagementReply(
-      latin1(await this.#client.submit(bytes, { ...this.#options, merging: {} })),
+      latin1(await this.#client.submit(bytes, { ...this.#options, merging: this.#merging })),
     );
     const rejection = REJECTIONS[reply?.type ?? 'invalid'];
     if (reply !== undefined && rejection === undefined) return reply;

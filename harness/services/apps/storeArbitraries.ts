@@ -5,6 +5,7 @@ import {
   BATCHED_REPLIES,
   CHANGES,
   CONDITIONS,
+  encodeRequest,
   type FieldTypes,
   MANAGEMENT,
   type MessageTable,
@@ -40,6 +41,7 @@ export function storeMessages(
   arbitraries.watched = fc.array(messageFrom(WATCHED), { maxLength: 2 });
   arbitraries.batch = list(messageFrom(BATCHED));
   arbitraries.batchReplies = list(messageFrom(BATCHED_REPLIES));
+  arbitraries.parts = list(fc.oneof(fields.value, messageFrom(BATCHED).map(encodeRequest)));
   arbitraries.request = messageFrom(USER_REQUESTS);
   arbitraries.changes = list(messageFrom(CHANGES));
   arbitraries.rights = list(messageFrom(RIGHTS));

@@ -69,7 +69,7 @@ export const STORE_BRANCHES: readonly string[] = [
   replyBranch('as', '', 'denied'),
   EXPIRED,
   WAITER_EXPIRED,
-  ...['tick', 'delete', 'batch'].map(handoverBranch),
+  ...['tick', 'delete', 'batch', 'each'].map(handoverBranch),
 ];
 
 /** The reply types of successful management requests. */

@@ -70,6 +70,7 @@ const RELEVANT_VALUES: Readonly<
   'key from': () => [''],
   'key to': () => [''],
   'integer amount': ({ entries }, key) => [...overflowAmounts(entries.get(key)), undefined],
+  'count maxReplyBytes': () => [4, 8, 1_000, 1_000, 1_000],
   'count version': ({ version }) => [version + 1],
   'natural ttl': ({ time }, key) => [timeLeft(time, key)],
   'natural since': ({ changes }) => [changes.revision, lastForgottenRevision(changes)],
@@ -96,9 +97,11 @@ const FROM_STATE = 0.8;
 const NEAR_MISS = 0.2;
 /** The same for a value. */
 const VALUE_NEAR_MISS = 0.5;
+/** The probability that a part of an `each` is truncated. */
+const MALFORMED_PART = 0.05;
 
 /** A key expires only after an `expire` and two ticks, and a batch has the most branches. */
-const WEIGHTS: Readonly<Record<string, number>> = { expire: 6, tick: 16, batch: 14 };
+const WEIGHTS: Readonly<Record<string, number>> = { expire: 6, tick: 16, batch: 14, each: 12 };
 
 /** The default weight of a row grows with its number of fields and nested messages. */
 const weightOf = ({ fields }: Row): number =>
@@ -114,6 +117,7 @@ export function storeRequests(
   const weights = { ...WEIGHTS, ...vocabulary.weights };
   const pools = { ...NUMBERS, key: keys, value: values, yesOrNo: [false, true] };
   const weighted = new Map<tables.MessageTable, readonly (readonly [string, Row])[]>();
+  let isInPart = false;
 
   function randomMessage(table: tables.MessageTable, state: StoreState): { readonly type: string } {
     const rows =
@@ -131,6 +135,8 @@ export function storeRequests(
   }
 
   function randomField(name: string, kind: Kind, key: Bytes, state: StoreState): unknown {
+    if (kind === 'parts')
+      return Array.from({ length: random.pick(lengths) }, () => randomPart(state));
     const list = LISTS[kind];
     const nested = NESTED[kind];
     if (nested) return randomMessage(nested, state);
@@ -147,10 +153,19 @@ export function storeRequests(
     return typeof candidate === 'bigint' ? candidate + BigInt(step) : Math.max(0, candidate + step);
   }
 
-  return (state) => {
-    const request = randomMessage(ALL_REQUESTS, state);
-    return request.type in tables.MANAGEMENT
-      ? tables.encodeManagement(request as tables.ManagementRequest)
-      : tables.encodeRequest(request as tables.StoreRequest);
-  };
+  /** A part of a part is never executed, so it is short. */
+  function randomPart(state: StoreState): Bytes {
+    if (isInPart) return tables.encodeRequest({ type: 'status' });
+    isInPart = true;
+    const part = encode(randomMessage(random.pick([ALL_REQUESTS, tables.USER_REQUESTS]), state));
+    isInPart = false;
+    return random.happens(MALFORMED_PART) ? part.slice(0, random.below(part.length)) : part;
+  }
+
+  return (state) => encode(randomMessage(ALL_REQUESTS, state));
 }
+
+const encode = (request: { readonly type: string }): Bytes =>
+  request.type in tables.MANAGEMENT
+    ? tables.encodeManagement(request as tables.ManagementRequest)
+    : tables.encodeRequest(request as tables.StoreRequest);

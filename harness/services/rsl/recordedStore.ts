@@ -11,7 +11,12 @@
  * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
  */
 import type { Text } from '../../../impl/apps/messages.ts';
-import { decodeRequest, encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
+import {
+  decodeRequest,
+  encodeReply,
+  encodeRequest,
+  REQUESTS,
+} from '../../../impl/apps/storeMessages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
@@ -21,7 +26,7 @@ import type { HistoryWriter } from '../../evidence/history/writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];
 
-/** Such a call is not merged: a lock passes on at the end of a request, which a history of single calls cannot show. */
+/** Only an `each` may merge such a call. In a batch, a lock passes on at the end, which a history of single calls cannot show. */
 function mayDelete(request: ReturnType<typeof decodeRequest>): boolean {
   if (request?.type === 'batch') return request.requests.some(mayDelete);
   if (request?.type === 'transaction')
@@ -50,7 +55,9 @@ export class RecordedStore extends StoreClient {
       record(request, () =>
         store.client.submit(
           request,
-          mayDelete(decodeRequest(request)) ? { ...options, merging: {} } : options,
+          store.client.storeVersion < REQUESTS.each.since && mayDelete(decodeRequest(request))
+            ? { ...options, merging: {} }
+            : options,
         ),
       );
     super(

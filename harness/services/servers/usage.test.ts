@@ -54,6 +54,7 @@ const SENT_FOR = {
   lock: ['batch', 'enqueue', 'dequeue', 'turn'],
   expire: ['upgrade', 'tick'],
   grant: ['enrol'],
+  set: ['each'],
   restore: ['bumpRevision'],
 };
 

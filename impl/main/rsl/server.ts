@@ -101,7 +101,7 @@ export async function runRslServer(
   const members = membersOf(service, parameters);
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
-  const extension = storeExtension(serviceClass, service, parameters);
+  const extension = storeExtension(serviceClass, service, parameters, parsed.storeversion);
   // `restored` below is the id of that backup. The suffix marks a store that bumps its revision after the restore.
   const suffix = extension && BUMP_SUFFIX;
   const initial = resolveInitialService(limitedClass, type, parsed, isFounder, suffix);

@@ -3,6 +3,7 @@
  *
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
+import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
 import { flag, parseKeyValues, text, wholeNumber } from '../../commandLine/keyValue.ts';
 import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
@@ -15,6 +16,7 @@ import {
   sharedOptions,
   withOptions,
 } from '../../server/sharedOptions.ts';
+import { COMPLETE_VERSION } from '../../store/upgrade.ts';
 
 export const ORIGINAL = {
   ...ORIGINAL_OPTIONS,
@@ -41,6 +43,13 @@ export const OTHERS = {
     'FILE',
     'start a new service from this backup, on all of its replicas;\n'
       + 'see `ironfleet backup --help`',
+  ),
+  storeversion: option(
+    wholeNumber(COMPLETE_VERSION, CLIENT_VERSION),
+    'N',
+    'let a store raise the version of its requests to N, once all\n'
+      + 'servers allow it; earlier releases then cannot open its data;\n'
+      + 'a new store gets the latest version by default',
   ),
   checksums: option(
     flag,

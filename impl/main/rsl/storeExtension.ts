@@ -26,24 +26,36 @@ const NO_USERS_NOTICE =
 
 /**
  * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service has
- * users but cannot authenticate them.
+ * users but cannot authenticate them, or cannot have the `version` of the option `storeversion=`.
  */
 export function storeExtension(
   { initialize }: ServiceClass,
   { clients, useSsl, friendlyName }: ServiceIdentity,
   { compatible }: { readonly compatible: boolean },
+  version?: number,
 ): ((transport: Transport, restored?: string) => ServerExtension) | undefined {
   // Servers in compatible mode exchange no hellos.
   const isExtended = initialize === StoreService.initialize && !compatible;
+  if (version !== undefined && !isExtended) {
+    throw new UsageError(
+      'storeversion= is only for a service of type IronRSLStore, and not with compatible=true',
+    );
+  }
   if (clients === undefined || (isExtended && useSsl))
-    return isExtended ? createExtension : undefined;
+    return isExtended
+      ? (transport, restored) => createExtension(transport, restored, version)
+      : undefined;
   throw new UsageError(
     `Service ${friendlyName} has Clients, which only a store over TLS can check, and not with compatible=true`,
   );
 }
 
 /** `restored` is the value of the option `restored=`. */
-function createExtension(transport: Transport, restored?: string): ServerExtension {
+function createExtension(
+  transport: Transport,
+  restored?: string,
+  version?: number,
+): ServerExtension {
   let replica: Replica | undefined;
   let starts: readonly string[] | undefined;
   // Looked up each time, because adopting a snapshot replaces the store object.
@@ -52,7 +64,7 @@ function createExtension(transport: Transport, restored?: string): ServerExtensi
   const isLeaderGone = (): boolean => transport.isGone(replica?.leader ?? '');
   const requests = new LocalRequests(transport);
   const setup = new StoreSetup(transport.service, restored);
-  const upgrade = new Upgrade(transport, requests, { store, leads }, setup);
+  const upgrade = new Upgrade(transport, requests, { store, leads }, setup, version);
   const readiness = new Readiness(transport, requests, setup, () => replica);
   const servedStore = () => (readiness.isServing ? store() : undefined);
   const currentStore = () => (readiness.isCurrent ? store() : undefined);

@@ -10,6 +10,7 @@ import { storeServiceWithLimits } from '../../apps/store.ts';
 import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
 import { StoreMerger } from '../../store/client/mergedRequests.ts';
 import { StoreClient } from '../../store/client/storeClient.ts';
+import { StoreUsers } from '../../store/users.ts';
 import { RslClient } from './client.ts';
 
 const bytesOf = (text: string) => Buffer.from(text, 'latin1');
@@ -35,7 +36,9 @@ function setUp(store = newStore(), clientOptions = {}) {
   const timers = new VirtualTimers();
   const answer = (request) => Buffer.from(store.handleRequest(bytesOf(request))).toString('latin1');
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
-  const client = RslClient.over(replicas.network, timers, clientOptions);
+  const greeting = () => ({ executesRequests: store.version });
+  const network = (listener) => Object.assign(replicas.network(listener), { greeting });
+  const client = RslClient.over(network, timers, clientOptions);
   for (const server of [0, 1]) replicas.connect(server);
   const merger = new StoreMerger(() => store.version > 1);
   const outcomes = [];
@@ -89,7 +92,7 @@ test.each([
     [...times(7, ADD), { ...ADD, key: 'b' }].map(asAnn),
     'batch8 batch4 batch4 batch2 batch2 add add',
   ],
-])('the requests for %s', (_, requests, expected) => {
+])('the requests to a store of version 4 for %s', (_, requests, expected) => {
   const { call, timers, log } = setUp();
   for (const request of requests) call(request);
   timers.pass(200);
@@ -178,6 +181,108 @@ test('a call that times out in an outage sheds no other', () => {
   expect(outcomes).toEqual(['unknown', sum(1)]);
 });
 
+test.each([
+  ['merged', { merger: new StoreMerger() }],
+  ['plain', undefined],
+])('an outage sheds no %s call, although many have timed out in the queue', (_, merging) => {
+  const { call, timers, replicas, outcomes } = setUp(newStore(5), { inFlight: 32 });
+  call(ADD, { merging });
+  timers.pass(100);
+  replicas.setLeader(undefined);
+  for (let count = 0; count < 180; count++) {
+    call(ADD, { timeout: 10_000, merging });
+    timers.pass(100);
+  }
+  replicas.setLeader(0);
+  timers.pass(10_000);
+  expect(outcomes.slice(-98).filter(({ type }) => !type)).toEqual([]);
+});
+
+test.each([
+  ['merged', {}],
+  ['plain', undefined],
+])('an overload of %s calls that begins with an outage still has successes', (_, merging) => {
+  const { call, timers, replicas, outcomes } = setUp(newStore(), { inFlight: 1 });
+  for (let time = 0; time < 3000; time++) {
+    if (time % 1000 === 0) replicas.setLeader(time === 0 ? undefined : 0);
+    call(ADD, { timeout: 200, merging });
+    timers.pass(1);
+  }
+  expect(outcomes.filter(({ type }) => type).length).toBeGreaterThan(250);
+});
+
+async function passTurns(timers, milliseconds) {
+  for (let count = 0; count < 20; count++) {
+    await turn();
+    timers.pass(milliseconds / 20);
+  }
+}
+
+test.each([
+  ['lock', 4, (store) => store.lock('lock')],
+  ['lock', 5, (store) => store.lock('lock')],
+  ['watch', 5, (store) => store.watch({ since: 0 }).next()],
+  ['get', 5, (store) => store.get('a', { timeout: Infinity })],
+])('a write that has timed out is not resent for a %s, in version %i', async (_, version, wait) => {
+  const { client, timers, replicas, call, outcomes } = setUp(newStore(version));
+  // The fake replicas take no polls.
+  client.poll = async () => undefined;
+  client.stream = client.poll;
+  call({ ...ADD, key: 'b' });
+  timers.pass(100);
+  replicas.setLeader(undefined);
+  call(ADD, { timeout: 2000 });
+  const waited = wait(new StoreClient(client));
+  await passTurns(timers, 3000);
+  for (const server of [0, 1]) replicas.restart(server);
+  replicas.setLeader(0);
+  replicas.connect(0);
+  call(GET);
+  await passTurns(timers, 1000);
+  await waited;
+  client.close();
+  expect(outcomes.slice(1)).toEqual(['unknown', { type: 'notFound' }]);
+});
+
+test('a read is not repeated after a later write that has timed out', () => {
+  const { timers, replicas, call, outcomes } = setUp(newStore(5));
+  replicas.setLeader(undefined);
+  call(GET);
+  call(ADD, { timeout: 2000 });
+  timers.pass(3000);
+  replicas.setLeader(0);
+  timers.pass(100);
+  expect(outcomes).toEqual([{ type: 'notFound' }, 'unknown']);
+});
+
+test.each([ADD, GET])('closing sends the writes that wait behind a $type', (first) => {
+  const { client, timers, replicas, call, outcomes } = setUp(newStore(5));
+  call(first);
+  timers.pass(0);
+  call(GET);
+  call(RELEASE);
+  client.close();
+  const sent = replicas.sent.map(({ request }) => decodeRequest(bytesOf(request)).type);
+  expect([sent, outcomes]).toEqual([
+    [first.type, 'transaction'],
+    ['unknown', 'never sent', 'unknown'],
+  ]);
+});
+
+test('calls that manage users, and plain requests, share a request with others', async () => {
+  const { client, timers, log } = setUp(newStore(5));
+  const store = new StoreClient(client, 'ann');
+  const results = Promise.allSettled([
+    store.set('b', '1'),
+    new StoreUsers(client).grant('ann', 'b', 'write'),
+    client.submit(encodeRequest(ADD), { reads: true }),
+    store.set('b', '2'),
+  ]);
+  await passTurns(timers, 100);
+  const failures = (await results).map(({ reason }) => reason?.failure ?? reason);
+  expect([failures, log()]).toEqual([['denied', undefined, undefined, undefined], ['each4']]);
+});
+
 test('store clients on one connection share requests', async () => {
   const { client, timers, log } = setUp();
   const results = Promise.all([
@@ -209,6 +314,12 @@ const item = fc.oneof(
 const request = fc.oneof(
   { arbitrary: item, weight: 6 },
   fc.array(item, { maxLength: 3 }).map(batch),
+  fc
+    .tuple(item, key, fc.nat(5))
+    .map(([only, key, since]) => ({
+      ...batch([only]),
+      watched: [{ type: 'unchanged', key, since }],
+    })),
   fc.constant({ type: 'range', from: '', to: '', limit: 9, keysOnly: true }),
 );
 const burst = fc.record({
@@ -218,7 +329,7 @@ const burst = fc.record({
   failingServer: fc.option(fc.nat(1), { freq: 2 }),
 });
 
-test.prop([fc.constantFrom(1, 4, 4), fc.array(burst)], { numRuns: 300 })(
+test.prop([fc.constantFrom(1, 4, 5, 5), fc.array(burst)], { numRuns: 400 })(
   'whatever connections and leaders fail, calls have the replies and effects of a serial run',
   (version, bursts) => {
     const store = newStore(version);
@@ -241,3 +352,16 @@ test.prop([fc.constantFrom(1, 4, 4), fc.array(burst)], { numRuns: 300 })(
     expect(Buffer.compare(store.serialize(), serial.serialize())).toBe(0);
   },
 );
+
+test.prop([
+  fc.array(fc.tuple(request, fc.constantFrom('ann', 'bob', undefined)), {
+    minLength: 1,
+    size: 'medium',
+  }),
+])('any short calls of any users take one request', (calls) => {
+  const { call, timers, log } = setUp(newStore(5));
+  const short = calls.filter(([each]) => encodeRequest(each).length < 1000);
+  for (const [each, user] of short) call(user ? { ...asAnn(each), user } : each);
+  timers.pass(1000);
+  expect(log()).toHaveLength(Math.sign(short.length));
+});

@@ -7,31 +7,40 @@
  *
  * The calls of one request are a *group*: `submit` queues them, `#startGroup` merges and sends them, and `#onReply`
  * splits the reply. Each call keeps its deadline and its signal. A request that was sent cannot be changed, so it is
- * abandoned only with its last call.
+ * abandoned only when no call needs it any more. `groupSizes.ts` decides how long a group may be.
  */
 
 import type { ListNode } from '../../client/linkedList.ts';
 import { Alarm } from '../../client/retry.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Probe } from '../../framework/probes.ts';
-import { afterPromises, type Timers } from '../../framework/timers.ts';
-import type { ReplyHandler, SessionRequest } from './requestWindow.ts';
+import { EndOfTurn, type Timers } from '../../framework/timers.ts';
+import { GroupSizes, MIN_GROUP_BYTES } from './groupSizes.ts';
+import type { ReplyHandler, SessionRequest, WindowLimits } from './requestWindow.ts';
 import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';
 
 /** A request of the service that executes several others in order. */
 export interface MergedRequest {
   /** Returns false if the request cannot be added. */
   add(request: Uint8Array): boolean;
-  encode(): Uint8Array;
+  /** The service may leave out the requests after those whose replies have `maxReplyBytes`. */
+  encode(readOnly: boolean, maxReplyBytes: number): Uint8Array;
   /** Returns copies of the replies to the first requests. The others have had no effect. */
   split(reply: Uint8Array): readonly Uint8Array[];
 }
 
+export interface Merger {
+  /** `version` is the latest version of its requests that the service is known to execute. */
+  begin(version: number): MergedRequest;
+}
+
 export interface Merging {
   /** Begins a request that this call leads. If absent, the call is sent alone. */
-  readonly merger?: { begin(): MergedRequest } | undefined;
+  readonly merger?: Merger | undefined;
   /** Calls keep their order only within a stream. By default, all calls of a client are one stream. */
   readonly stream?: object;
+  /** True if the call need not keep its order, and its caller repeats it after a `FateUnknownError`. */
+  readonly isIdempotent?: boolean;
 }
 
 export interface QueuedCall
@@ -57,6 +66,10 @@ interface Group {
   readonly calls: readonly QueuedCall[];
   readonly merged: MergedRequest | undefined;
   readonly mayOverlap: boolean;
+  /** True if no other group was in flight when it began. */
+  readonly isFirst: boolean;
+  /** True once the session has waited in vain for its reply. */
+  isOverdue: boolean;
   openCalls: number;
 }
 
@@ -66,14 +79,31 @@ const MAX_LOST_REPLIES = 4;
 /** A group may pass over this many calls of other streams. */
 const MAX_SKIPPED_CALLS = 256;
 
-/** More reads wait, so that they are merged. */
+/** More reads wait, if that lets them be merged. */
 const MAX_OVERLAPPING_GROUPS = 64;
+
+/** Until a reply shows how long their values are, a burst has only this many reads in flight. */
+const FIRST_READS = 1000;
+
+/** After this time without calls, the link and the values may be different. */
+const IDLE_MS = 1000;
 
 const MERGES = new Probe('storeServer', 'concurrent calls share a request');
 
 /** A read that has lost a reply is repeated with no other request in flight, so that none can displace its reply. */
 const mayOverlap = ({ isRepeatable, lostReplies }: QueuedCall): boolean =>
   isRepeatable && lostReplies === 0;
+
+/**
+ * True if a write has been given up, and is resent only for calls that could be sent without it. Some of those, such
+ * as a wait for a lock, never time out. A read cannot leave if it would then see a write that was made after it.
+ */
+function shouldDissolve({ calls }: Group): boolean {
+  const lastWrite = calls.findLastIndex((call) => !call.isRepeatable && !call.merging.isIdempotent);
+  const canLeave = ({ group, merging }: QueuedCall, index: number): boolean =>
+    group === undefined || merging.isIdempotent === true || index > lastWrite;
+  return lastWrite >= 0 && calls.every(canLeave);
+}
 
 export class MergingQueue {
   readonly #session: RslSession;
@@ -82,11 +112,26 @@ export class MergingQueue {
   readonly #waiting = new WaitingRequests<QueuedCall>();
   /** In flight, oldest first. */
   readonly #groups: Group[] = [];
-  #isScheduled = false;
+  readonly #limits: WindowLimits;
+  readonly #version: () => number;
+  readonly #sizes = new GroupSizes();
+  /** Sockets are written at the end of the turn anyway. Until then, callers that have just got replies make new calls. */
+  readonly #sending: EndOfTurn;
+  /** That of the latest call that had one. */
+  #merger: Merger | undefined;
+  /** How many more reads may be sent before the first reply of a burst. */
+  #firstReadsLeft = FIRST_READS;
+  #repliedAt = Number.NEGATIVE_INFINITY;
+  #isClosing = false;
 
-  constructor(session: RslSession, timers: Timers) {
+  /** `version` returns the argument for {@link Merger.begin}. */
+  constructor(session: RslSession, timers: Timers, limits: WindowLimits, version: () => number) {
     this.#session = session;
     this.#timers = timers;
+    this.#limits = limits;
+    this.#version = version;
+    this.#sending = new EndOfTurn(timers, () => this.#send());
+    session.onLateReply = () => this.#waiting.onLateReply(timers.now());
     this.#alarm = new Alarm(timers, () => this.#expire());
     BACKLOGS.emit(() => ({
       'calls that wait to be merged': this.#waiting.length,
@@ -102,7 +147,7 @@ export class MergingQueue {
     return this.#waiting.length === 0 && this.#groups.length === 0;
   }
 
-  /** Queues a call. One without `merging` is sent alone, and is queued only so that it does not overtake others. */
+  /** Queues a call. One without `merging` is queued only so that it does not overtake others, and is merged like them. */
   submit(
     bytes: Uint8Array,
     timeout: number,
@@ -112,6 +157,9 @@ export class MergingQueue {
   ): QueuedCall {
     const submittedAt = this.#timers.now();
     const deadline = submittedAt + timeout;
+    if (this.isEmpty && submittedAt - this.#repliedAt >= IDLE_MS) this.#sizes.restart();
+    this.#merger = merging?.merger ?? this.#merger;
+    const options = merging ?? { merger: this.#merger };
     const call: QueuedCall = {
       bytes: merging === undefined ? Buffer.from(bytes) : bytes,
       waiter,
@@ -120,16 +168,17 @@ export class MergingQueue {
       deadline,
       asked: [],
       number: undefined,
-      merging: merging ?? {},
+      merging: options,
       isRepeatable: reads && merging !== undefined,
-      maxGroupSize: merging?.merger === undefined ? 1 : Number.POSITIVE_INFINITY,
+      maxGroupSize: options.merger === undefined ? 1 : Number.POSITIVE_INFINITY,
       lostReplies: 0,
       group: undefined,
       entry: undefined,
     };
+    if (this.isEmpty) this.#firstReadsLeft = FIRST_READS;
     this.#waiting.add(call);
     this.#alarm.set(deadline);
-    this.#schedule();
+    this.#sending.schedule();
     return call;
   }
 
@@ -137,7 +186,7 @@ export class MergingQueue {
   abandon(call: QueuedCall): void {
     const { group } = call;
     this.#waiting.delete(call);
-    this.#schedule();
+    this.#sending.schedule();
     if (group === undefined) return;
     call.group = undefined;
     group.openCalls--;
@@ -149,26 +198,23 @@ export class MergingQueue {
     }
   }
 
-  /** Sends the calls that only wait for the end of this turn, and drops the others. */
+  /** Sends the waiting writes, as far as the connection takes them at once. No reply is needed, so they may overlap. */
   close(): void {
+    this.#isClosing = true;
+    for (const call of this.#waiting.items) if (call.isRepeatable) this.#waiting.delete(call);
+    // The session would let the writes wait for the reads in flight.
+    if (this.#waiting.first && this.#groups[0]?.mayOverlap)
+      for (const { request } of this.#groups.splice(0).reverse()) this.#session.abandon(request);
     this.#send();
     this.#waiting.clear();
     this.#groups.length = 0;
     this.#alarm.cancel();
   }
 
-  /** Sockets are written at the end of the turn anyway. Until then, callers that have just got replies make new calls. */
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    afterPromises(this.#timers, () => {
-      this.#isScheduled = false;
-      this.#send();
-    });
-  }
-
   #send(): void {
     const now = this.#timers.now();
+    const [oldest] = this.#groups;
+    if (oldest?.isOverdue && !this.#isClosing && shouldDissolve(oldest)) this.#dissolve(oldest);
     for (
       let next = this.#waiting.first;
       next && this.#mayStart(next.item);
@@ -181,29 +227,51 @@ export class MergingQueue {
   #mayStart(call: QueuedCall): boolean {
     const [oldest] = this.#groups;
     if (oldest === undefined) return true;
-    return oldest.mayOverlap && mayOverlap(call) && this.#groups.length < MAX_OVERLAPPING_GROUPS;
+    if (this.#isClosing) return this.#groups.at(-1)?.request.asked.length !== 0;
+    if (!oldest.mayOverlap || !mayOverlap(call) || this.#firstReadsLeft <= 0) return false;
+    if (this.#groups.length < MAX_OVERLAPPING_GROUPS) return true;
+    // Waiting would not make fewer groups of calls that fill one.
+    const maxCalls = Math.min(call.maxGroupSize, this.#sizes.readsPerGroup);
+    return maxCalls === 1 && this.#groups.length < this.#limits.inFlight;
+  }
+
+  /** True if the next calls only read, so that their groups can overlap. */
+  #areReadsNext(): boolean {
+    if (this.#groups[0]?.mayOverlap) return true;
+    let count = 0;
+    for (let next = this.#waiting.first; next && count++ < FIRST_READS; next = next.after)
+      if (!mayOverlap(next.item)) return false;
+    return true;
   }
 
   /** Submits a group without a deadline: `#expire` applies that of each call. */
   #startGroup(first: QueuedCall, now: number): void {
+    const overlaps = this.#areReadsNext();
     this.#waiting.delete(first);
-    const candidate =
-      this.#waiting.first && first.maxGroupSize > 1 ? first.merging.merger?.begin() : undefined;
-    const calls = candidate?.add(first.bytes) ? this.#fill(candidate, first, now) : [first];
+    const mayMerge = this.#waiting.first !== undefined && first.maxGroupSize > 1;
+    const candidate = mayMerge ? first.merging.merger?.begin(this.#version()) : undefined;
+    const calls = candidate?.add(first.bytes)
+      ? this.#fill(candidate, first, overlaps, now)
+      : [first];
     const merged = MERGES.hitIf(calls.length > 1) ? candidate : undefined;
     const handler: ReplyHandler = {
       replied: (reply) => this.#onReply(group, reply),
       failed: () => this.#onOvertaken(group),
+      onOverdue: () => this.#onOverdue(group),
     };
-    const reads = calls.every((call) => call.reads);
-    const request = this.#session.submit(merged?.encode() ?? first.bytes, Infinity, handler, reads);
+    const readOnly = calls.every((call) => call.isRepeatable);
+    const bytes = merged?.encode(readOnly, this.#sizes.maxReplyBytes(overlaps)) ?? first.bytes;
+    const request = this.#session.submit(bytes, Infinity, handler, merged ? readOnly : first.reads);
     const group: Group = {
       request,
       calls,
       merged,
       mayOverlap: calls.every(mayOverlap),
+      isFirst: this.#groups.length === 0,
+      isOverdue: false,
       openCalls: calls.length,
     };
+    this.#firstReadsLeft -= calls.length;
     this.#groups.push(group);
     for (const call of calls) {
       call.group = group;
@@ -213,19 +281,31 @@ export class MergingQueue {
   }
 
   /** Moves waiting calls into a request that has the first one. Returns all its calls. */
-  #fill(merged: MergedRequest, first: QueuedCall, now: number): readonly QueuedCall[] {
+  #fill(
+    merged: MergedRequest,
+    first: QueuedCall,
+    overlaps: boolean,
+    now: number,
+  ): readonly QueuedCall[] {
+    const maxBytes = Math.min(this.#sizes.maxRequestBytes(overlaps), this.#limits.inFlightBytes);
+    const maxCalls = Math.min(first.maxGroupSize, overlaps ? this.#sizes.readsPerGroup : Infinity);
     const calls = [first];
     const blockedStreams = new Set<object | undefined>();
+    let bytes = first.bytes.length;
     let skipped = 0;
     let next = this.#waiting.first;
-    while (next !== undefined && calls.length < first.maxGroupSize && skipped < MAX_SKIPPED_CALLS) {
+    while (next !== undefined && calls.length < maxCalls && skipped < MAX_SKIPPED_CALLS) {
       const call = next.item;
       next = next.after;
       if (this.#waiting.shedIfLate(call, now)) continue;
       const { stream } = call.merging;
       const mayJoin =
-        !blockedStreams.has(stream) && calls.length < call.maxGroupSize && this.#mayStart(call);
+        !blockedStreams.has(stream)
+        && calls.length < call.maxGroupSize
+        && this.#mayStart(call)
+        && !MIN_GROUP_BYTES.hitIf(bytes + call.bytes.length > maxBytes);
       if (mayJoin && merged.add(call.bytes)) {
+        bytes += call.bytes.length;
         this.#waiting.delete(call);
         calls.push(call);
       } else {
@@ -238,7 +318,7 @@ export class MergingQueue {
 
   /** A numeric `reply` is the length of an unavailable one. Calls that the service left out are queued again. */
   #onReply(group: Group, reply: Uint8Array | number): void {
-    const { calls, merged, request } = group;
+    const { calls, merged } = group;
     const mayRepeat = calls.every(
       (call) => call.isRepeatable && call.lostReplies < MAX_LOST_REPLIES,
     );
@@ -247,9 +327,9 @@ export class MergingQueue {
       this.#repeatReads();
       return;
     }
-    this.#waiting.onReply(this.#timers.now() - request.sentAt);
     const replies =
       merged && typeof reply !== 'number' ? merged.split(reply) : calls.map(() => reply);
+    this.#measure(group, typeof reply === 'number' ? [] : (replies as readonly Uint8Array[]));
     if (replies.length === 0) {
       // The service has rejected the group as a whole. Halving it finds the call at fault in a few round trips.
       // Reads overlap, so they can all be sent singly at once.
@@ -266,7 +346,35 @@ export class MergingQueue {
       call.group = undefined;
       call.waiter.replied(each, merged !== undefined);
     }
-    this.#schedule();
+    this.#sending.schedule();
+  }
+
+  #measure({ calls, request, isFirst, isOverdue }: Group, replies: readonly Uint8Array[]): void {
+    const now = this.#timers.now();
+    this.#repliedAt = now;
+    this.#firstReadsLeft = Number.POSITIVE_INFINITY;
+    this.#waiting.onReply(request.sentAt, now);
+    if (replies.length === 0) return;
+    if (request.asked.length > 1) this.#sizes.forgetRoundTrip();
+    let requestBytes = 0;
+    for (let index = 0; index < replies.length; index++)
+      requestBytes += calls[index]?.bytes.length ?? 0;
+    const tookMs = isFirst && !isOverdue ? now - request.sentAt : undefined;
+    this.#sizes.observe({ requestBytes, replies, isCut: replies.length < calls.length, tookMs });
+  }
+
+  #onOverdue(group: Group): void {
+    group.isOverdue = true;
+    this.#sizes.restartRates();
+    this.#sending.schedule();
+  }
+
+  /** Abandons a request that was sent. Its reads are queued again, and its other callers repeat their calls. */
+  #dissolve({ calls }: Group): void {
+    const repeated = calls.filter(({ group, isRepeatable }) => group && !isRepeatable);
+    for (const call of repeated) call.group = undefined;
+    this.#withdrawFrom(0);
+    for (const { waiter } of repeated) waiter.failed('overtaken');
   }
 
   #onOvertaken(group: Group): void {
@@ -277,10 +385,10 @@ export class MergingQueue {
   #repeatReads(): void {
     for (const call of this.#groups[0]?.calls ?? []) call.lostReplies++;
     this.#withdrawFrom(0);
-    this.#schedule();
+    this.#sending.schedule();
   }
 
-  /** Dissolves the groups from this index on. They must be unsent, or only read. */
+  /** Dissolves the groups from this index on. They must be unsent, or their open calls must only read. */
   #withdrawFrom(index: number): void {
     for (const { request, calls } of this.#groups.splice(index).reverse()) {
       this.#session.abandon(request);
@@ -306,7 +414,10 @@ export class MergingQueue {
         nextDeadline = Math.min(nextDeadline, call.deadline);
         continue;
       }
-      if (call.group) this.#waiting.onTimeout(call, call.group.request.sentAt, now);
+      if (call.group) {
+        this.#waiting.onTimeout(call, call.group.request.sentAt, now);
+        this.#sizes.restartRates();
+      }
       this.#session.counters.timeouts++;
       this.abandon(call);
       call.waiter.failed('timeout');

@@ -43,12 +43,14 @@ export interface WindowLimits {
 
 export type RequestFailure = 'timeout' | 'overtaken';
 
-/** Receives a request's outcome. Exactly one method is called, once, unless the request is abandoned. */
+/** Receives a request's outcome. Either `replied` or `failed` is called, once, unless the request is abandoned. */
 export interface ReplyHandler {
   /** `reply` is a view of the receive buffer, unless `isCopy`. */
   replied(reply: Uint8Array | number, isCopy?: boolean): void;
   /** The request timed out, or a later request has been answered. */
   failed(reason: RequestFailure): void;
+  /** Called whenever the request is the oldest, and is resent for lack of a reply. It must not call the session. */
+  onOverdue?(): void;
   /** Once this is aborted, the request is not admitted; its caller will abandon it. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -212,8 +214,12 @@ export class RequestWindow {
   }
 
   onReply(request: SessionRequest, now: number): void {
-    this.#waiting.onReply(now - request.sentAt);
+    this.#waiting.onReply(request.sentAt, now);
     this.remove(request);
+  }
+
+  onLateReply(now: number): void {
+    this.#waiting.onLateReply(now);
   }
 
   clear(): void {

@@ -122,6 +122,8 @@ export class RslSession implements NetworkListener {
   readonly guess: LeaderGuess;
   /** True if all servers that have sent a hello support reads. */
   takesReads = false;
+  /** Called for a reply to a request that has ended. */
+  onLateReply = (): void => {};
   readonly #network: ServerConnections;
   readonly #requests: RequestWindow;
   readonly #silenceMs: number;
@@ -276,6 +278,8 @@ export class RslSession implements NetworkListener {
     if (request === undefined) {
       LATE_REPLY.hit();
       this.counters.repeatedReplies++;
+      requests.onLateReply(now);
+      this.onLateReply();
     } else {
       this.counters.replies++;
       const tookMs = now - request.sentAt;
@@ -367,6 +371,7 @@ export class RslSession implements NetworkListener {
   #resendAll(now: number): void {
     RESENDS.hit();
     this.counters.retries++;
+    this.#requests.get(this.#requests.oldest)?.waiter.onOverdue?.();
     this.guess.onTimeout();
     this.#progressAt = now;
     this.#renewIfSilent(now);

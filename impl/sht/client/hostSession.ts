@@ -24,7 +24,7 @@
 import type { ClientNetwork } from '../../client/network.ts';
 import { Alarm, Backoff, inTransitUntil } from '../../client/retry.ts';
 import { Probe } from '../../framework/probes.ts';
-import { atEndOfTurn, type Timers } from '../../framework/timers.ts';
+import { EndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
@@ -106,7 +106,7 @@ export class HostSession {
   /** True while the connection's send buffer is full. */
   #isFull = false;
   /** True if requests will be sent at the end of this turn of the event loop. */
-  #isPumpScheduled = false;
+  readonly #pumping: EndOfTurn;
   /** True while the client itself replaces the connection, so the disconnect does not count against the host. */
   #isRenewing = false;
   /** True if the host closed the last connection because it has no capacity for the client. */
@@ -125,6 +125,7 @@ export class HostSession {
     this.#host = host;
     this.#settings = settings;
     this.#timers = timers;
+    this.#pumping = new EndOfTurn(timers, () => this.#pump());
     this.#queue = new ShtRequestQueue(settings);
     this.#backoff = new Backoff(settings.retry);
     this.#alarm = new Alarm(timers, () => this.#onAlarm());
@@ -379,12 +380,7 @@ export class HostSession {
 
   /** Batches all requests made in this turn of the event loop. */
   #pumpSoon(): void {
-    if (this.#isPumpScheduled || !this.#connected) return;
-    this.#isPumpScheduled = true;
-    atEndOfTurn(this.#timers, () => {
-      this.#isPumpScheduled = false;
-      this.#pump();
-    });
+    if (this.#connected) this.#pumping.schedule();
   }
 
   /** Sends the requests not yet sent over this connection, until the window or the send buffer is full. */

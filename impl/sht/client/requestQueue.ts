@@ -294,8 +294,12 @@ export class ShtRequestQueue {
     }
     if (request === undefined) return undefined;
     const { sentAt = now, deadline = Number.POSITIVE_INFINITY } = request;
-    if (now < deadline) this.#waiting.onReply(now - sentAt);
-    else this.#waiting.onTimeout(request, sentAt, now);
+    if (now < deadline) {
+      this.#waiting.onReply(sentAt, now);
+    } else {
+      this.#waiting.onTimeout(request, sentAt, now);
+      this.#waiting.onLateReply(now);
+    }
     const bytes = lengthOf(answer, request);
     this.#recentAnswerBytes = Math.max(
       bytes,

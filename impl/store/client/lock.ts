@@ -16,15 +16,17 @@
 import { randomUUID } from 'node:crypto';
 import type { Text } from '../../apps/messages.ts';
 import type { BatchedRequest, StoreOperation, Transaction } from '../../apps/storeMessages.ts';
-import {
-  FateUnknownError,
-  ReplyUnavailableError,
-  RequestTimeoutError,
-} from '../../client/errors.ts';
+import { RequestTimeoutError } from '../../client/errors.ts';
 import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
 import { LockTurn } from './lockTurn.ts';
-import { errorOf, type StoreRequests } from './storeRequests.ts';
+import {
+  type CallOptions,
+  errorOf,
+  isLostReply,
+  type StoreRequests,
+  UNTIL_ANSWERED,
+} from './storeRequests.ts';
 import type { Watches } from './storeWatch.ts';
 
 const QUEUED = new Probe('storeServer', 'a client waits in the queue of a lock');
@@ -129,7 +131,7 @@ export class StoreLock {
   ): Promise<StoreLock | undefined> {
     const lock = new StoreLock(requests, key, ttl, value);
     // A caller that waits for the lock also waits for the servers, without a timeout.
-    const options = { signal, ...(watches && { timeout: Number.POSITIVE_INFINITY }) };
+    const options = { signal, ...(watches && UNTIL_ANSWERED) };
     const turn = new LockTurn(requests, key, signal);
     const mode = watches ? 'enqueue' : 'acquire';
     try {
@@ -232,7 +234,7 @@ export class StoreLock {
   /** Sends a batch that is safe to repeat. The `ticket` identifies the client's entry in the queue, if any. */
   async #claim(
     mode: ClaimMode,
-    options: SubmitOptions,
+    options: CallOptions,
   ): Promise<{ holds: boolean; revision: number; ticket: number | undefined }> {
     const mayAcquire = mode !== 'renew';
     const key = this.#key;
@@ -270,9 +272,8 @@ export class StoreLock {
       if (isQueued || (renewal.holds && (mayAcquire || this.isHeld))) this.#renewedAt = sentAt;
       return { holds: renewal.holds, revision: status.revision, ticket };
     } catch (error) {
-      if (error instanceof FateUnknownError || error instanceof ReplyUnavailableError)
-        return this.#claim(mode, options);
-      throw error;
+      if (!isLostReply(error)) throw error;
+      return this.#claim(mode, mayAcquire ? options : { ...options, timeout: this.#remainingMs });
     }
   }
 
@@ -283,7 +284,8 @@ export class StoreLock {
       if (!this.isHeld) return;
       RENEWED.hit();
       try {
-        const { holds } = await this.#claim('renew', { timeout: this.#remainingMs, signal });
+        const options = { timeout: this.#remainingMs, signal, isIdempotent: true };
+        const { holds } = await this.#claim('renew', options);
         if (!holds) this.#markLost('its key is gone, or has another value');
       } catch (error) {
         if (!(error instanceof RequestTimeoutError)) this.#markLost((error as Error).message);

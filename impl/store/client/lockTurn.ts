@@ -6,9 +6,8 @@
  */
 import type { Text } from '../../apps/messages.ts';
 import type { StoreReply } from '../../apps/storeMessages.ts';
-import { ReplyUnavailableError } from '../../client/errors.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
-import { errorOf, type StoreRequests } from './storeRequests.ts';
+import { errorOf, isLostReply, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 
 /** The interval between ordinary reads while polls are rejected. */
 const READ_INTERVAL_MS = 100;
@@ -44,11 +43,11 @@ export class LockTurn {
       // The polled server may be partitioned. An ordinary read finds the leader, as a renewal does.
       if (polled?.type === 'ticket' && timers.now() - leaderSeenAt < 2 * POLL_MS.value) continue;
       try {
-        const reply = await requests.ask(request, { timeout: Number.POSITIVE_INFINITY, signal });
+        const reply = await requests.ask(request, { ...UNTIL_ANSWERED, signal });
         if (reply.type === 'holder') return reply;
         if (reply.type !== 'ticket') throw errorOf(request, reply);
       } catch (error) {
-        if (!(error instanceof ReplyUnavailableError)) throw error;
+        if (!isLostReply(error)) throw error;
       }
       leaderSeenAt = timers.now();
       if (polled !== undefined && polled.type !== 'ticket')

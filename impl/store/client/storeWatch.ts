@@ -16,12 +16,11 @@ import {
   type StoreReply,
   type UserRequest,
 } from '../../apps/storeMessages.ts';
-import { ReplyUnavailableError } from '../../client/errors.ts';
 import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
 import type { PollStream } from '../../rsl/client/polls.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
-import { errorOf, type StoreRequests } from './storeRequests.ts';
+import { errorOf, isLostReply, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 
 const POLL_FAILED = new Probe('storeServer', 'a watcher falls back to an ordinary read');
 const READ_FORGOTTEN = new Probe(
@@ -97,8 +96,6 @@ const MAX_TRACKED_REVISIONS = 1_000;
 
 const ROLLED_BACK = 'its servers were put back to earlier data';
 
-const NO_TIMEOUT = { timeout: Number.POSITIVE_INFINITY };
-
 export class Watches {
   readonly #requests: StoreRequests;
   /** When a watcher last made sure that the server it polls is not cut off from the others. */
@@ -173,8 +170,8 @@ export class Watches {
 
   /** An ordinary request. Returns undefined if its reply is lost. */
   #read(request: UserRequest, signal: AbortSignal | undefined): Promise<StoreReply | undefined> {
-    return this.#requests.ask(request, { ...NO_TIMEOUT, signal }).catch((error) => {
-      if (error instanceof ReplyUnavailableError) return undefined;
+    return this.#requests.ask(request, { ...UNTIL_ANSWERED, signal }).catch((error) => {
+      if (isLostReply(error)) return undefined;
       throw error;
     });
   }

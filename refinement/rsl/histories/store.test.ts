@@ -30,6 +30,24 @@ describe('a store history', () => {
     });
   const wasSet = reply({ type: 'committed', holds: true, replies: [{ type: 'stored' }] });
 
+  test.each([
+    [[stored], ['x'], 'linearizable'],
+    [undefined, ['x', 'y'], 'linearizable'],
+    [[stored], ['x', 'y'], 'refused'],
+    [[stored, stored], ['x'], 'refused'],
+  ])(
+    'checks the parts of an each with the replies %j against the keys %j',
+    (replies, keys, verdict) => {
+      const requests = [setKey('x', '1'), setKey('y', '1')];
+      const each = request({ type: 'each', readOnly: false, maxReplyBytes: 0, requests });
+      const lines = [
+        ['a', 0, replies && 1, each, replies && reply({ type: 'replies', replies })],
+        ['b', 2, 3, list(''), listed(...keys)],
+      ];
+      expect(check(new StoreCalls(), lines).verdict).toBe(verdict);
+    },
+  );
+
   test.each<[string, ...HistoryRow[]]>([
     [
       'if a list has a key that is being set',

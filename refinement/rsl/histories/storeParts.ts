@@ -4,6 +4,7 @@
  * A batch has several parts, and any other request has one. The pure application can execute each part without knowing
  * the store's users and revisions.
  */
+import { isValidPart, partsAlone } from '../../../spec/apps/storeEach.ts';
 import {
   decodeRequest,
   encodeRequest,
@@ -33,6 +34,7 @@ export function partsOf(
   // A store of version 1 rejects all request types of later versions.
   if (reply?.type === 'invalid' && !decodeRequest(encodeRequest(request), 1)) return [];
   if (request.type === 'as') return partsOf(request.request, reply);
+  if (request.type === 'each') return undefined; // See `callsOfEach`.
   if (request.type !== 'batch') return [{ request, reply }];
   const { watched, requests } = request;
   if (reply?.type !== 'batched') return requests.map((each) => ({ request: each, reply }));
@@ -41,6 +43,26 @@ export function partsOf(
   const repliesMatch = parts.every((part) => part.reply && isValidReply(part.reply, part.request));
   if (!repliesMatch || reply.replies.length > parts.length) return undefined;
   return [{ request, reply }, ...parts];
+}
+
+/**
+ * Returns the calls that an `each` has made or may have made. Returns `undefined` for any other request, and if the
+ * reply does not match.
+ */
+export function callsOfEach(
+  request: StoreRequest | undefined,
+  reply: StoreReply | undefined,
+): readonly { readonly request: Bytes; readonly reply: Bytes | undefined }[] | undefined {
+  const each = request?.type === 'as' ? request.request : request;
+  if (each?.type !== 'each' || (reply !== undefined && reply.type !== 'replies')) return undefined;
+  if (reply !== undefined && reply.replies.length > each.requests.length) return undefined;
+  return partsAlone(each, request?.type === 'as' ? request.user : undefined)
+    .slice(0, reply?.replies.length)
+    .map((part, index) => ({
+      // An invalid part must be answered like malformed bytes.
+      request: isValidPart(each, part) ? part : '',
+      reply: reply?.replies[index],
+    }));
 }
 
 /** Requests to queues are no operations; see `storeHandovers.ts`. */

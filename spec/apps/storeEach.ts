@@ -1,0 +1,76 @@
+/**
+ * # Several requests in one
+ *
+ * `each` carries encoded requests, its *parts*. The store handles them in order, each as if it had come alone: it is
+ * decoded and authorised alone, and the locks that it frees are handed over before the next. So a client can merge any
+ * of its concurrent calls, and needs only one request in flight.
+ *
+ * A replica executes a request without a pause. So `each` stops between two parts once their replies or their *work*
+ * reach a limit. The remaining parts have no effect and no reply, and the client sends them again. The first part is
+ * always handled.
+ */
+import { type Bytes, i32 } from '../framework/bytes.ts';
+import { type ChangeLog, lastForgottenRevision } from './storeChanges.ts';
+import {
+  decodeManagement,
+  decodeReply,
+  decodeRequest,
+  field,
+  isReadOnly,
+  MANAGEMENT,
+  REQUESTS,
+  type StoreEach,
+  type StoreRequest,
+} from './storeMessages.ts';
+
+/** The parts as they would have come alone. Those of a user have that user's rights. */
+export const partsAlone = ({ requests }: StoreEach, user: Bytes | undefined): readonly Bytes[] =>
+  requests.map((part) =>
+    user === undefined ? part : i32(REQUESTS.as.number) + field(user) + part,
+  );
+
+/** Any other part is answered with `invalid`: another `each`, a request of the servers, or a write among reads. */
+export function isValidPart({ readOnly }: StoreEach, part: Bytes): boolean {
+  const management = decodeManagement(part);
+  if (management !== undefined) return !readOnly && MANAGEMENT[management.type].by !== 'server';
+  const request = decodeRequest(part);
+  if (request === undefined || (readOnly && !isReadOnly(request))) return false;
+  return (request.type === 'as' ? request.request : request).type !== 'each';
+}
+
+/** The work of a request, an operation or a condition. That of reading an entry or a change is 1. */
+export const STEP_WORK = 4;
+
+/**
+ * The work of a part, given the changes before it. A part that is invalid, or manages users, counts by its length,
+ * which bounds the time to decode it.
+ */
+export function workOfPart(each: StoreEach, part: Bytes, reply: Bytes, changes: ChangeLog): number {
+  const request = isValidPart(each, part) ? decodeRequest(part) : undefined;
+  if (request === undefined) return part.length + reply.length;
+  const decoded = decodeReply(reply);
+  return workOf(request, changes) + (decoded?.type === 'entries' ? decoded.entries.length : 0);
+}
+
+function workOf(request: StoreRequest, changes: ChangeLog): number {
+  const changesAfter = (since: number): number =>
+    since < lastForgottenRevision(changes) ? 0 : Math.max(changes.revision - since, 0);
+  switch (request.type) {
+    case 'as':
+      return workOf(request.request, changes);
+    case 'changes':
+      return STEP_WORK + changesAfter(request.since);
+    case 'transaction': {
+      const { conditions, operations, otherwise } = request;
+      return STEP_WORK * (1 + conditions.length + operations.length + otherwise.length);
+    }
+    case 'batch': {
+      const { watched, requests } = request;
+      const earliest = Math.min(...watched.map(({ since }) => since));
+      const checking = STEP_WORK * (1 + watched.length) + changesAfter(earliest);
+      return requests.reduce((sum, each) => sum + workOf(each, changes), checking);
+    }
+    default:
+      return STEP_WORK;
+  }
+}
