@@ -25,7 +25,7 @@ import type { StoreSetup } from './setup.ts';
 const POLL_INTERVAL_MS = 50;
 
 /** From this version on, a store serves every call. Later ones make calls faster. */
-export const COMPLETE_VERSION = 4;
+export const COMPLETE_VERSION = REQUESTS.enqueue.since;
 
 /** The latest version up to `known` that added requests for clients. */
 const clientVersionUpTo = (known: number): number =>

@@ -314,12 +314,10 @@ const item = fc.oneof(
 const request = fc.oneof(
   { arbitrary: item, weight: 6 },
   fc.array(item, { maxLength: 3 }).map(batch),
-  fc
-    .tuple(item, key, fc.nat(5))
-    .map(([only, key, since]) => ({
-      ...batch([only]),
-      watched: [{ type: 'unchanged', key, since }],
-    })),
+  fc.tuple(item, key, fc.nat(5)).map(([only, key, since]) => ({
+    ...batch([only]),
+    watched: [{ type: 'unchanged', key, since }],
+  })),
   fc.constant({ type: 'range', from: '', to: '', limit: 9, keysOnly: true }),
 );
 const burst = fc.record({
