@@ -289,7 +289,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#durable?.recoverCopies();
     this.#io.finishWriting(this.seen.steps);
     this.#recorder?.check();
-    for (const waiver of this.#recorder?.waived ?? []) this.waived.add(waiver);
+    if (this.#recorder) this.waived.takeFrom(this.#recorder.waived);
   }
 
   override sometimes(): Readonly<Record<string, boolean>> {

@@ -56,6 +56,8 @@ export interface LivenessCheck<Payload> {
   observe(host: number, action: string, now: number): void;
   /** Briefly describes each condition that is still unmet. Empty when the check has passed. */
   waitsFor(): readonly string[];
+  /** The waivers that can affect this check. It counts as applied for those that `waived` does not return. */
+  readonly waivable?: readonly Waiver[];
   /** Returns what the check has not required in this behaviour. Called when it has passed. */
   waived?(): readonly Waiver[];
   /** Returns the check to run after this one has passed and its client has left. */

@@ -48,7 +48,16 @@ export const inStages = <Payload>(...stages: readonly Stage<Payload>[]): Stage<P
     return healed;
   });
 
-/** Runs a chain until a waiver applies, and skips the rest. Once `applies` is true, it must stay so. */
+/** The fields of a check that is waived if `isWaived` returns true at its end. */
+export const waivedIf = (waiver: Waiver, isWaived: () => boolean) => ({
+  waivable: [waiver],
+  waived: (): readonly Waiver[] => (isWaived() ? [waiver] : []),
+});
+
+/**
+ * Runs a chain until a waiver applies, and skips the rest. Once `applies` is true, it must stay so. The whole chain
+ * counts as one occasion.
+ */
 export function untilWaived<Payload>(
   waiver: Waiver,
   applies: () => boolean,
@@ -57,11 +66,14 @@ export function untilWaived<Payload>(
   return (healed) => {
     if (applies()) return { ...PASSED, waived: () => [waiver] };
     const check = stage(healed);
+    const waitsFor = () => (applies() ? [] : check.waitsFor());
+    if (check.after)
+      return { ...check, waitsFor, after: untilWaived(waiver, applies, check.after) };
     return {
       ...check,
-      waitsFor: () => (applies() ? [] : check.waitsFor()),
+      waitsFor,
+      waivable: [...(check.waivable ?? []), waiver],
       waived: () => [...(check.waived?.() ?? []), ...(applies() ? [waiver] : [])],
-      ...(check.after && { after: untilWaived(waiver, applies, check.after) }),
     };
   };
 }

@@ -51,6 +51,17 @@ export const SERVER_BUGS = {
     });`,
     replace: '}); setImmediate(done, undefined);',
   },
+  "a client's second and third read time out at once": {
+    file: 'impl/rsl/client/client.ts',
+    find: "requireBytes('A request', request);",
+    replace:
+      'this.reads = (this.reads ?? 0) + Number(options.reads === true); if (options.reads && [2, 3].includes(this.reads)) options = { ...options, timeout: 1 };',
+  },
+  'a client waits before it sends a call': {
+    file: 'impl/rsl/client/callMerging.ts',
+    find: 'new EndOfTurn(timers, () => this.#send());',
+    replace: 'new EndOfTurn(timers, () => void timers.after(200, () => this.#send()));',
+  },
   'rsl-admin does not wait for servers that start': {
     file: 'harness/commands/cli/operate/rslAdminCommand.ts',
     find: 'await waitUntilServing(administrator, signal);\n    const leaving',
@@ -67,8 +78,8 @@ export const STORE_BUGS = {
   },
   'time is taken from a client': {
     file: 'impl/store/gate.ts',
-    find: 'requiredRole === undefined || requiredRole === role',
-    replace: "requiredRole !== 'administrator' || requiredRole === role",
+    find: '(REQUIRED_ROLES.get(tag) ?? role) === role',
+    replace: "REQUIRED_ROLES.get(tag) !== 'administrator' || role === 'administrator'",
   },
   'a new leader begins at 0': {
     file: TIMEKEEPER,
@@ -160,7 +171,7 @@ export const SILENT_BUGS = {
     replace: 'respond([caller], (name.last = { ...last, endedAt: performance.now() }));',
   },
   'the calls after an invalid one in a merged request are sent again': {
-    file: 'impl/store/client/mergedRequests.ts',
+    file: 'impl/store/client/mergedBatches.ts',
     find: "all.findLastIndex(({ type }) => type !== 'invalid') + 1;",
     replace: "all.findIndex(({ type }) => type === 'invalid') + 1 || all.length;",
   },

@@ -15,8 +15,11 @@ const BY_CAMPAIGN: Readonly<Record<string, Readonly<Record<string, Waiver>>>> = 
 };
 
 const INTRODUCTION = `Some guarantees do not hold in every behaviour, so a campaign of a built-in service skips these checks. With
-\`--verbose\` its report counts the behaviours that had each waiver, and \`--json\` has the counts in \`tally.waived\`.
-A check that ran out of time is counted as undecided instead.`;
+\`--verbose\` its report counts how often each check applied, and how often each waiver held. \`--json\` has these counts in
+\`tally.waivable\`, and in \`tally.waived\` the behaviours that had each waiver.
+
+A check that never applied is a missed coverage goal, unless an option such as \`--compatible\` rules it out. So is the
+success of a call, unless it applied to over a third of the calls. A check that ran out of time is counted as undecided instead.`;
 
 export async function waiverPages(): Promise<ReadonlyMap<string, string>> {
   const rows = Object.entries(BY_CAMPAIGN).flatMap(([campaign, waivers]) =>

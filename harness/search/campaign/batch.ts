@@ -22,6 +22,7 @@ import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexam
 import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
+import { addWaivable, waivableOf } from './coverage/waivableChecks.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import { type AnyCampaignService, defaultConfigFor, type TestCase } from './services.ts';
 
@@ -113,6 +114,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     tally.behaviours++;
     if (repeated) tally.repeated++;
     addOutcome(tally, result.outcome, never);
+    addWaivable(tally, waivableOf(result.outcome.occasions, request.options));
     if (lone !== undefined) addLoneHost(tally, lone.outcome);
     request.onBehaviour?.(tally);
     if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
@@ -320,6 +322,7 @@ export function addTally(into: CampaignTally, from: CampaignTally): void {
   addCounts(into.checked, from.checked);
   addOptional(into, 'work', from.work);
   addOptional(into, 'waived', from.waived);
+  addWaivable(into, from.waivable);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
   addCoverage(into, from);

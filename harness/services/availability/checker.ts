@@ -13,10 +13,11 @@ import { LivenessViolation } from '../../../refinement/framework/violation.ts';
 import { formatStepTime, formatTime } from '../../programs/causes.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';
 import type { Exit, ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
+import { WaiverLog } from '../../simulation/waivers.ts';
 import { FEW_BALLOTS, MAX_BALLOTS } from '../rsl/changeBounds.ts';
 import { OPERATOR, STATE_TRANSFER } from '../servers/deployments.ts';
-import { SERVER_ROLES } from '../servers/serverChecker.ts';
-import { SERVER_WAIVERS, WAIVED, type WaiverName } from '../servers/waivers.ts';
+import { SERVER_ROLES } from '../servers/serverRoles.ts';
+import { countOccasion } from '../servers/waivers.ts';
 import { GOALS, type GoalName } from './goals.ts';
 import { type Candidates, REPORT, type Report, type TimedCall } from './reports.ts';
 import { CLAUSES, type Load, Requirements, SMALL_BYTES } from './requirements.ts';
@@ -46,7 +47,7 @@ export class AvailabilityChecker extends ProgramChecker {
   readonly #requirements: Requirements;
   readonly #pending = new Map<string, PendingCall>();
   readonly #met = new Set<string>();
-  readonly #waived = new Set<WaiverName>();
+  readonly #waived = new WaiverLog();
   readonly #started = new Set<string>();
   readonly #restarted = new Set<string>();
   /** The end of the latest disruption's recovery, and of the latest calm period. */
@@ -93,8 +94,7 @@ export class AvailabilityChecker extends ProgramChecker {
     if (output.type === 'exit') this.#checkExit(program, output);
     if (output.type === 'observed' && output.name === REPORT)
       this.#onReport(output.value as Report, time);
-    if (output.type === 'observed' && output.name === WAIVED)
-      this.#waived.add(output.value as WaiverName);
+    countOccasion(this.#waived, output);
     if (output.type === 'note') this.#met.add(output.text);
     if (output.type === 'note' && output.text === STATE_TRANSFER && this.#restarted.has(program))
       this.#meet('snapshot');
@@ -227,7 +227,7 @@ export class AvailabilityChecker extends ProgramChecker {
     const goals = Object.values(GOALS).map(({ text }) => [text, this.#met.has(text)]);
     return {
       checked: {},
-      waived: Array.from(this.#waived, (name) => SERVER_WAIVERS[name]),
+      ...this.#waived.summary(),
       sometimes: Object.fromEntries(goals),
       promise: 'kept',
       testimony: undefined,

@@ -94,4 +94,8 @@ test('a campaign counts the behaviours that waive a check', () => {
     'linearizability, if replicas may forget a client': 2,
     'progress, if ballots and operations are bounded': 2,
   });
+  expect(tally.waivable.progress).toEqual({
+    applied: 0,
+    waived: { 'ballots and operations are bounded': 2 },
+  });
 });

@@ -197,6 +197,8 @@ class Audit {
         const isWaived = ORPHAN_ACTIONS.includes(action) && members.some(hasOrphan);
         if (!isWaived) check.observe(host, action, now);
       },
+      // This is the audit's last check.
+      waivable: [RSL_WAIVERS.orphanedVote, RSL_WAIVERS.compatibleReplicas],
       waived: () => (members.some(hasOrphan) ? [RSL_WAIVERS.orphanedVote] : []),
     };
   }

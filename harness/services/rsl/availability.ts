@@ -39,7 +39,7 @@ import type {
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
-import { checksFrom, inSequence } from '../../simulation/livenessChain.ts';
+import { checksFrom, inSequence, waivedIf } from '../../simulation/livenessChain.ts';
 import { Random } from '../../simulation/random.ts';
 import { FEW_BALLOTS, MAX_BALLOTS } from './changeBounds.ts';
 import { decidingConfigurations, formatReplicas } from './liveness.ts';
@@ -302,10 +302,11 @@ class AvailabilityRun {
     yield this.#require(topology, PROPORTIONAL, traffic.bytes <= allowed, cost);
     const after = this.#state(topology.contact).election.view;
     const change = `view ${showBallot(view)} gave way to ${showBallot(after)}`;
-    const isWaived = !mustKeepLeader && isQuorumConnected(topology, view.proposer);
-    const waived = () => (isWaived ? [RSL_WAIVERS.unstableLeader] : []);
+    const waiver =
+      isQuorumConnected(topology, view.proposer)
+      && waivedIf(RSL_WAIVERS.unstableLeader, () => !mustKeepLeader);
     const holds = !mustKeepLeader || isSame(view, after);
-    yield { ...this.#require(topology, STABLE, holds, change), waived };
+    yield { ...this.#require(topology, STABLE, holds, change), ...waiver };
   }
 
   /** A write that must be answered in time. The check lasts at least `minMs`. */

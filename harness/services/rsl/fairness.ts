@@ -34,7 +34,7 @@ import {
   rslLiveness,
 } from '../../../refinement/rsl/liveness.ts';
 import type { Setting } from '../../../refinement/rsl/statement.ts';
-import { Duties } from '../../simulation/fairness/duties.ts';
+import { Duties, type DutyException } from '../../simulation/fairness/duties.ts';
 import { FairGroups } from '../../simulation/fairness/fairGroups.ts';
 import {
   type HealedPhase,
@@ -42,7 +42,6 @@ import {
   worldOf,
 } from '../../simulation/fairness/healedPhase.ts';
 import type { HealedConditions } from '../../simulation/liveness.ts';
-import type { Waiver } from '../../simulation/waivers.ts';
 import { catchUpBound, IMPL_TIMING } from './liveness.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 
@@ -135,17 +134,19 @@ function constantsIn(world: World<Setting>, states: readonly Replica[]) {
 const DETECTOR_ACTIONS = ['suspectEarly', 'withdrawSuspicion', 'nominate', 'requestSnapshot'];
 
 /** The known cases in which real replicas violate an assumption. `waivers.ts` explains each. */
-function waiverFor(
-  { action, before, step }: Step,
+function exceptionsIn(
   world: World<Setting>,
   isTimely: boolean,
-): Waiver | undefined {
-  if (action === 'suspect') return RSL_WAIVERS.overdueRequest;
-  if (action === 'nominate' && world.isLiveAt(step.state.election.view.proposer)) {
+): readonly DutyException<RslLiveness>[] {
+  const mayYield = ({ before, step }: Step): boolean => {
     const lacksState = executed(before) < before.acceptor.logTruncationPoint;
-    if (lacksState || isViewOver(before)) return RSL_WAIVERS.yieldingLeader;
-  }
-  return !isTimely && DETECTOR_ACTIONS.includes(action) ? RSL_WAIVERS.lateHeartbeats : undefined;
+    return (lacksState || isViewOver(before)) && world.isLiveAt(step.state.election.view.proposer);
+  };
+  return [
+    { waiver: RSL_WAIVERS.overdueRequest, holds: ({ action }) => action === 'suspect' },
+    { waiver: RSL_WAIVERS.yieldingLeader, holds: mayYield, actions: ['nominate'] },
+    { waiver: RSL_WAIVERS.lateHeartbeats, holds: () => !isTimely, actions: DETECTOR_ACTIONS },
+  ];
 }
 
 /** The live members, if they have a majority and have completed the last change. Other replicas count as cut off. */
@@ -171,7 +172,7 @@ function untilMembersChange(phase: HealedPhase<Replica>, observers: readonly Obs
     step(step, time) {
       if (!phase.live.includes(step.host)) return;
       if (lastConfiguration(step.before)?.from !== lastConfiguration(step.step.state)?.from) {
-        phase.waive(RSL_WAIVERS.noTheorem);
+        phase.waived.count(RSL_WAIVERS.noTheorem, true);
         active = [];
       }
       for (const observer of active) observer.step(step, time);
@@ -186,10 +187,9 @@ export function rslFairness(
   replicas: readonly RunningReplica[],
 ): readonly Observer[] {
   const live = settledMembers(healed);
-  if (setting.parameters.compatible || live === undefined) {
-    healed.waive(RSL_WAIVERS.noTheorem);
-    return [];
-  }
+  const isWaived = setting.parameters.compatible || live === undefined;
+  healed.waived.count(RSL_WAIVERS.noTheorem, isWaived);
+  if (isWaived) return [];
   const phase = { ...healed, live };
   const bounds = () => boundsOf(setting, phase, replicas);
   const { isTimely, graceMs } = bounds();
@@ -201,7 +201,7 @@ export function rslFairness(
       ...rules,
       graceMs,
       constantsFor: constantsIn(world, phase.states),
-      waiverFor: (step) => waiverFor(step, world, isTimely),
+      exceptions: exceptionsIn(world, isTimely),
     }),
   ];
   return [untilMembersChange(phase, observers)];

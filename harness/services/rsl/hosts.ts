@@ -147,16 +147,18 @@ function checksOf(
   clientName: (index: number) => EndPoint,
 ): Pick<
   RslSystem,
-  'boundaries' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock' | 'steadyDelays'
+  'boundaries' | 'waivable' | 'waived' | 'expect' | 'quietPhases' | 'watchLivelock' | 'steadyDelays'
 > {
   const { application, availability, audit, quietPhases, steadyDelays, parameters } = config;
   // B6: the application refines its specification. B7: linearizability.
   const boundaries: readonly Boundary[] = executesOnce(config) ? ['B6', 'B7'] : ['B6'];
   const waived = isImpl && !executesOnce(config) ? [RSL_WAIVERS.repeatedRequests] : [];
+  const waivable = isImpl ? [RSL_WAIVERS.repeatedRequests] : [];
   if (parameters.maxInteger < Number.MAX_SAFE_INTEGER)
-    return { boundaries, waived: [...waived, RSL_WAIVERS.boundedCounters] };
+    return { boundaries, waivable, waived: [...waived, RSL_WAIVERS.boundedCounters] };
   return {
     boundaries: [...boundaries, 'liveness'],
+    waivable,
     waived: isImpl && parameters.compatible ? [...waived, RSL_WAIVERS.compatibleReplicas] : waived,
     quietPhases,
     steadyDelays,

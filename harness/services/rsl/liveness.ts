@@ -81,8 +81,8 @@ import type {
   HealedConditions,
   LivenessCheck,
 } from '../../simulation/liveness.ts';
+import { waivedIf } from '../../simulation/livenessChain.ts';
 import { Random } from '../../simulation/random.ts';
-import type { Waiver } from '../../simulation/waivers.ts';
 import type { ApplicationName } from './configuration.ts';
 import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';
@@ -197,7 +197,8 @@ export function expectQuiescence(
     law: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
     bound: quiescenceBound(states, healed, timing),
     story: () => formatReplicas(states, healed),
-    waived: () => waiversOf(healed.live, states),
+    ...(!hasFixedMembers(states)
+      && waivedIf(RSL_WAIVERS.noMajority, () => membersAmong(healed.live, states).length === 0)),
     observe: () => {},
     waitsFor: () => {
       const busy = live().filter(hasPendingRequests);
@@ -419,12 +420,6 @@ export function requiredReplicas(
     }
     return members;
   };
-}
-
-/** Names why live members are not required to make progress, if any are not. */
-function waiversOf(live: readonly number[], states: readonly Replica[]): readonly Waiver[] {
-  if (hasFixedMembers(states)) return [];
-  return membersAmong(live, states).length === 0 ? [RSL_WAIVERS.noMajority] : [];
 }
 
 /** The live members, or none if the live replicas lack a majority. */

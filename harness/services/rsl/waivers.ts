@@ -7,20 +7,23 @@ export const RSL_WAIVERS = {
     when: 'replicas may forget a client',
     reason:
       'With `compatible=true` or too few `cachedreplies`, a request may take effect twice. B4 still checks each reply.',
+    options: ['compatible', 'cachedReplies'],
   },
   boundedCounters: {
     check: 'progress',
     when: 'ballots and operations are bounded',
     reason: 'Replicas stop at the bound, which only tests lower.',
+    options: ['maxInteger'],
   },
   compatibleReplicas: {
     check: 'the audit',
     when: 'replicas are compatible',
     reason:
       'The original resends nothing, so a replica may stay behind. One must still answer a request.',
+    options: ['compatible'],
   },
   noMajority: {
-    check: 'progress',
+    check: 'progress after a change of members',
     when: 'new members lack a live majority',
     reason: 'A change may take effect after the silent replicas were chosen.',
   },
@@ -40,6 +43,7 @@ export const RSL_WAIVERS = {
     when: 'they are compatible, a change of members is incomplete, or the last voters have no live majority',
     reason:
       'No theorem covers compatible replicas or a minority, and the bounds on waits hold only for settled members. Progress is still checked.',
+    options: ['compatible'],
   },
   overdueRequest: {
     check: 'that no replica suspects a live leader',

@@ -81,6 +81,20 @@ const REPRODUCTIONS = {
     ]),
     expected: /B5.*restart|The store is damaged/,
   },
+  "a client's second and third read time out at once": {
+    trace: false,
+    healsAt: 1_000,
+    calls: [400, 500, 600].map((at) => call('library1', at, 'get', '1')),
+    // A follower's fault excuses nothing.
+    faults: [fault('pause', 'server3', 450, 500)],
+    expected: /a call succeeds while nothing is wrong[\s\S]*error +get 1: /,
+  },
+  'a client waits before it sends a call': {
+    trace: false,
+    healsAt: 1_500,
+    calls: [1_000, 1_400].map((at) => call('library1', at, 'set', '1')),
+    expected: /a call takes a few round trips and flushes while nothing is wrong/,
+  },
   'rsl-admin does not wait for servers that start': {
     tls: true,
     trace: false,
@@ -116,6 +130,18 @@ test.for(Object.keys(SERVER_BUGS))('the servers do not have the bug: %s', (name)
 test.for(Object.keys(SERVER_BUGS))('reports the bug: %s', { tags: 'deep' }, async (name) => {
   const behaviour = REPRODUCTIONS[name];
   expect(await violationWithPatch(SERVER_BUGS[name], behaviour)).toMatch(behaviour.expected);
+});
+
+test('a random behaviour without faults refuses reads that time out', {
+  tags: 'deep',
+}, async () => {
+  const patch = SERVER_BUGS["a client's second and third read time out at once"];
+  const violation = await withPatchedServers([patch], (modules) => {
+    const programs = serverPrograms('kv', CHECKERS, modules);
+    const generated = programs.generateScenario(new Random(1), [], { settings: { tasks: 'none' } });
+    return run(programs, generated, 1, undefined).violation?.message;
+  });
+  expect(violation).toMatch(/a call succeeds while nothing is wrong/);
 });
 
 test('a write that is sent again to the new owner of its key is detected', async () => {

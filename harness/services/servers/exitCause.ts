@@ -14,18 +14,24 @@ interface ServerExit extends Exit {
   readonly lastLine: () => string;
 }
 
+type FaultsAt = Pick<ServerExit, 'time' | 'faults'>;
+
+const isDuring = ({ time, faults }: FaultsAt, ...kinds: readonly FaultKind[]): boolean =>
+  faults.some((fault) => kinds.includes(fault.kind) && time <= fault.at + fault.for + GRACE_MS);
+
+export const mayBeStalled = (exit: FaultsAt): boolean =>
+  isDuring(exit, 'pause', 'slow', 'slowDisk');
+
 export function exitCauseOf(exit: ServerExit, { data, earlier }: ServerSetup) {
-  const { code, signal, wasStopRequested, time, faults } = exit;
-  const isDuring = (...kinds: readonly FaultKind[]): boolean =>
-    faults.some((fault) => kinds.includes(fault.kind) && time <= fault.at + fault.for + GRACE_MS);
+  const { code, signal, wasStopRequested, faults } = exit;
   if (code === undefined && signal === undefined) return 'uncaughtError';
   // A server without data has deleted its key, so it cannot start again.
   if (code === 0 && !data && faults.some(({ kind }) => FAULTS[kind].mayKill)) return 'deletedKey';
   if (wasStopRequested && (code === 0 || signal === 'SIGTERM')) return 'gracefulStop';
-  if (signal && isDuring('pause', 'slow', 'slowDisk')) return 'stalledStop';
-  if (!signal && (code === 1 || code === 2) && isDuring('fullDisk')) return 'fullDisk';
+  if (signal && mayBeStalled(exit)) return 'stalledStop';
+  if (!signal && (code === 1 || code === 2) && isDuring(exit, 'fullDisk')) return 'fullDisk';
   const isEarlierRelease = earlier !== undefined && exit.file === realpathSync(earlier);
-  if (isEarlierRelease && code === 2 && isDuring('dns') && NO_SUCH_HOST.test(exit.lastLine()))
+  if (isEarlierRelease && code === 2 && isDuring(exit, 'dns') && NO_SUCH_HOST.test(exit.lastLine()))
     return 'knownOldBug';
   return wasStopRequested ? 'failedStop' : 'unexplained';
 }

@@ -60,10 +60,6 @@ const isIn = (scope: ProbeScope, limit: string): boolean =>
 export const mayDelayExpiry = (small: SmallLimits = {}): boolean =>
   Object.keys(small).some((name) => !isIn('disk', name));
 
-/** True if a reply may be lost without a fault. */
-export const mayLoseReplies = (small: SmallLimits = {}): boolean =>
-  ['cachedBytes', 'outboxBytes', 'clientOutboxBytes'].some((name) => name in small);
-
 /** They have the names of `StoreLimits`. */
 export const storeLimitsIn = (small: SmallLimits = {}): SmallLimits =>
   Object.fromEntries(Object.entries(small).filter(([name]) => isIn('storeReplies', name)));

@@ -38,16 +38,21 @@ export class StoreChecker extends ServerChecker {
   /** By client and call number. */
   readonly #pendingLockCalls = new Map<string, ObservedCall>();
   readonly #finishedTasks = new Set<string>();
+  readonly #countsDeadlines: boolean;
 
-  /** `hasDeadlines` is true if the servers are fast enough for the deadlines of the lock clients. */
+  /**
+   * `hasDeadlines` is true if the servers are fast enough for the deadlines of the lock clients. It is `undefined` in a
+   * campaign that does not have that check.
+   */
   constructor(
     scenario: ServerScenario,
     checkers: FileCheckers,
     change?: AnyProtocolChange,
-    hasDeadlines = false,
+    hasDeadlines?: boolean,
   ) {
     super(DEPLOYMENTS.store, scenario, checkers, change);
-    this.timeline = new Timeline(scenario, hasDeadlines);
+    this.timeline = new Timeline(scenario, hasDeadlines === true);
+    this.#countsDeadlines = hasDeadlines !== undefined;
   }
 
   override checkStep(step: ProgramStep): void {
@@ -128,8 +133,9 @@ export class StoreChecker extends ServerChecker {
 
   #checkLockProperties(): void {
     const { timeline } = this;
-    if (timeline.calls.some(({ client, start }) => !timeline.isCalm(client, start)))
-      this.waived.add('lockDeadlines');
+    if (this.#countsDeadlines)
+      for (const { client, start } of timeline.calls)
+        this.waivesIf('lockDeadlines', !timeline.isCalm(client, start));
     for (const [clause, counterexamples] of Object.entries(SAFETY))
       for (const first of counterexamples(this.timeline))
         throw this.#lockViolation(RuntimeViolation, clause, first);
@@ -178,11 +184,9 @@ export class StoreChecker extends ServerChecker {
     const { limits = {}, sessions } = this.timeline.scenario.setup;
     const login = sessions?.login ?? 'none';
     const history = { login, limits, ...sessionHistoryOf(this.steps, [...this.calls.values()]) };
-    if (projected(history).isPartial) this.waived.add('foreignKeys');
-    if (
-      history.events.some(({ type, step }) => type === 'disconnected' && step >= history.calmUntil)
-    )
-      this.waived.add('disconnection');
+    this.waivesIf('foreignKeys', projected(history).isPartial === true);
+    for (const { request, startStep } of history.calls)
+      if (request.op === 'redis') this.waivesIf('disconnection', startStep >= history.calmUntil);
     try {
       const isDecided = checkSessions(history, (goal) => this.goals.evaluate(`judge ${goal}`));
       this.addStats({ calls: history.calls.length, undecided: Number(!isDecided) });

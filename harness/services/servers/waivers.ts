@@ -1,5 +1,6 @@
 /** # The checks that campaigns of whole servers skip in some behaviours */
-import type { Waiver } from '../../simulation/waivers.ts';
+import type { StepOutput } from '../../programs/worldMessages.ts';
+import type { Waiver, WaiverLog } from '../../simulation/waivers.ts';
 
 export const SERVER_WAIVERS = {
   untraced: {
@@ -7,26 +8,46 @@ export const SERVER_WAIVERS = {
     when: 'servers record no trace',
     reason:
       'Some behaviours run without `trace=`, as do restored services and `coordination`, and an upgrade may end a trace. Histories and states are still checked.',
+    options: ['earlier', 'tasks'],
   },
   recovery: {
     check: 'the success of a call',
-    when: 'it begins within 30 s of a fault or the start of a server',
-    reason: 'The call must still end, and its client must be served again after the last fault.',
+    when: 'a fault has struck its leader, its majority, or its own server or link',
+    reason:
+      'A start or stop counts too, until the servers are ready. The call must still end, and its client must be served again after the last fault.',
+    minShare: 1 / 3,
   },
   lostReply: {
     check: 'the success of a call',
-    when: 'a small reply cache or outbox loses its reply',
+    when: 'a small reply cache or outbox may lose its reply',
     reason: 'The call must still end, and take effect at most once.',
+  },
+  smallTimeout: {
+    check: 'the success of a call',
+    when: 'a timeout of the servers is lowered',
+    reason: 'The call must still end, and its error must say whether it was executed.',
   },
   cancelledCall: {
     check: 'the success of a call',
-    when: 'a lock aborts it, or a server disconnects its session',
+    when: 'its caller may give it up, or its client or session is closed',
     reason: 'The properties of locks and the model of sessions decide whether that is allowed.',
   },
   newRequest: {
     check: 'the success of a call',
     when: 'the earlier release lacks its request',
     reason: 'Servers reject it until all are upgraded. Afterwards the operator must be served.',
+  },
+  newRoute: {
+    check: 'that a call takes a few round trips and flushes',
+    when: 'its client may still be redialling, or looking for the leader',
+    reason:
+      'That may last for 1.5 s after a disruption, and for 11 s with a leader. The call may take 5 s longer.',
+    options: ['earlier'],
+  },
+  slowData: {
+    check: 'that a call takes a few round trips and flushes',
+    when: 'its value is long, or a small limit may stall a server',
+    reason: 'The call may take 5 s longer.',
   },
   forgottenChanges: {
     check: 'the success of a watch or an export',
@@ -69,6 +90,7 @@ export const SERVER_WAIVERS = {
     when: 'it runs an earlier release',
     reason:
       'That release has no listener for its probes, and may exit if its name does not resolve. Its replies and data are checked.',
+    options: ['earlier'],
   },
   restartedServer: {
     check: "a command's report",
@@ -107,5 +129,16 @@ export const SERVER_WAIVERS = {
 
 export type WaiverName = keyof typeof SERVER_WAIVERS;
 
-/** The name of the observation with which a script reports a `WaiverName`. */
-export const WAIVED = 'waived';
+/** The name of the observation with which a script reports an occasion of a check that has a waiver. */
+export const OCCASION = 'occasion';
+
+export interface Occasion {
+  readonly name: WaiverName;
+  readonly isWaived: boolean;
+}
+
+export function countOccasion(log: WaiverLog, output: StepOutput): void {
+  if (output.type !== 'observed' || output.name !== OCCASION) return;
+  const { name, isWaived } = output.value as Occasion;
+  log.count(SERVER_WAIVERS[name], isWaived);
+}

@@ -20,7 +20,13 @@ import { canAdmit } from '../../../protocol/sht/senders.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { expectIdle } from '../../simulation/idle.ts';
 import type { BoundedLiveness, HealedConditions } from '../../simulation/liveness.ts';
-import { inStages, PASSED, type Stage, untilWaived } from '../../simulation/livenessChain.ts';
+import {
+  inStages,
+  PASSED,
+  type Stage,
+  untilWaived,
+  waivedIf,
+} from '../../simulation/livenessChain.ts';
 import { Auditor, batchSizeOf } from './auditor.ts';
 import {
   hasUnboundedCounters,
@@ -96,7 +102,7 @@ const expectReplies =
       client: auditor,
       observe: () => {},
       waitsFor: () => auditor.waitsFor,
-      waived: () => (allAdmit(states, auditor.name) ? [] : [SHT_WAIVERS.turnedAway]),
+      ...waivedIf(SHT_WAIVERS.turnedAway, () => !allAdmit(states, auditor.name)),
     };
   };
 
@@ -108,7 +114,7 @@ function readAll(config: ShtConfig, auditor: Auditor, states: readonly Host[]): 
     .map((key): Request => ({ type: 'get', key }));
   return inStages(
     expectReplies(auditor, states, () => gets),
-    () => ({ ...PASSED, waived: () => (stride > 1 ? [SHT_WAIVERS.sampledKeys] : []) }),
+    () => ({ ...PASSED, ...waivedIf(SHT_WAIVERS.sampledKeys, () => stride > 1) }),
   );
 }
 
@@ -188,7 +194,7 @@ export function untilExhausted<Payload>(
   clients: readonly EndPoint[],
   stage: Stage<Payload>,
 ): Stage<Payload> {
-  if (hasUnboundedCounters(config)) return stage;
+  if (hasUnboundedCounters(config)) return untilWaived(SHT_WAIVERS.exhausted, () => false, stage);
   const peers = [...states.map(({ constants }) => constants.me), ...clients];
   const isExhausted = (h: Host): boolean => {
     const pending = h.received?.msg.content.type;

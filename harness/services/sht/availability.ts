@@ -21,6 +21,7 @@ import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Key } from '../../../spec/sht/service.ts';
 import { callsOf, type SimulatedCaller } from '../../simulation/clients/caller.ts';
 import type { HealedConditions, LivenessCheck } from '../../simulation/liveness.ts';
+import { waivedIf } from '../../simulation/livenessChain.ts';
 import { Random } from '../../simulation/random.ts';
 import type { ActionChoice } from '../../simulation/worldEvent.ts';
 import { forgetsClients, isNeverFull, type ShtConfig } from './configuration.ts';
@@ -93,7 +94,7 @@ export class Availability {
       observe: () => {},
       waitsFor: () =>
         outages.flatMap(({ caller }) => (caller.hasFinishedScript ? [] : caller.name)),
-      waived: () => (this.#forgetsClients ? [SHT_WAIVERS.competingClients] : []),
+      ...waivedIf(SHT_WAIVERS.competingClients, () => this.#forgetsClients),
       after: () => this.#expectServed(outages, OPERATIONS.length, random),
     };
   }

@@ -26,7 +26,9 @@ export function shtFairness(
     new FairGroups(phase, { ...rules, delaysMs }),
     new Duties<ShtLiveness>(phase, {
       ...rules,
-      waiverFor: ({ before }) => (mayDelegate(before) ? undefined : SHT_WAIVERS.stuckMessage),
+      exceptions: [
+        { waiver: SHT_WAIVERS.stuckMessage, holds: ({ before }) => !mayDelegate(before) },
+      ],
     }),
   ];
 }

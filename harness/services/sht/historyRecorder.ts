@@ -228,13 +228,14 @@ export class ShtHistoryRecorder extends HistoryRecorder {
         }
         call.answer = { completed: this.reported.tick(), reply: toBytes(reply) };
         session.next = seqno + 1;
+        this.waived.count(SHT_WAIVERS.ambiguousReply, false);
         return;
       }
       if (!this.#mayGoUnanswered(call.content)) {
         this.#throwViolation(src, dst, 'requests are answered in the order of their numbers');
       }
     }
-    this.waived.add(SHT_WAIVERS.ambiguousReply);
+    this.waived.count(SHT_WAIVERS.ambiguousReply, true);
   }
 
   /** True if the host may have dropped the request with this number, and `answer` fits a later one too. */

@@ -10,7 +10,7 @@ import {
   limitsOfVisits,
 } from '../../../refinement/framework/linearizability.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import type { Waiver } from '../waivers.ts';
+import { WaiverLog } from '../waivers.ts';
 import { ReportedCalls } from './reportedCalls.ts';
 
 export interface HistoryCheckStats {
@@ -24,8 +24,8 @@ const LIMITS = limitsOfVisits(300_000);
 
 export abstract class HistoryRecorder {
   stats: HistoryCheckStats = { calls: 0, undecided: 0 };
-  /** The reasons for which replies were left out of the history. */
-  readonly waived = new Set<Waiver>();
+  /** Counts the replies that a waiver has left out of the history, and the others. */
+  readonly waived = new WaiverLog();
   protected readonly reported: ReportedCalls;
 
   /** Programs report their calls through `reported`, so their packets are ignored. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { unchanged } from '../../../protocol/framework/action.ts';
 import type { Assumption, Types } from '../../../refinement/framework/liveness/theorem.ts';
-import { SIMULATOR_WAIVERS } from '../waivers.ts';
+import { SIMULATOR_WAIVERS, WaiverLog } from '../waivers.ts';
 import { Duties, type DutyRules } from './duties.ts';
 import { worldOf } from './healedPhase.ts';
 
@@ -10,6 +10,7 @@ const HOSTS = ['a', 'b', 'c'];
 /** The violations and waivers if host `a` sends a request to each of `peers`, one per millisecond. */
 function reportsOf(duty: Assumption<Types>, peers: string, rules: Partial<DutyRules<Types>> = {}) {
   const reports: string[] = [];
+  const waived = new WaiverLog();
   const live = [...HOSTS.keys()];
   const duties = new Duties<Types>(
     {
@@ -19,7 +20,7 @@ function reportsOf(duty: Assumption<Types>, peers: string, rules: Partial<DutyRu
       reaction: 0,
       states: [],
       settlingMs: 1,
-      waive: () => reports.push('waived'),
+      waived,
       refuse: (_host, _sentence, details) => reports.push(details),
     },
     {
@@ -32,6 +33,8 @@ function reportsOf(duty: Assumption<Types>, peers: string, rules: Partial<DutyRu
     const step = unchanged(0);
     duties.step({ host: 0, action: 'request', before: 0, packet: undefined, step, choice }, now);
   }
+  for (const each of waived.occasions.values())
+    reports.push(`applied ${each.applied}, waived ${each.waived.get(each.waiver) ?? 0}`);
   return reports;
 }
 
@@ -58,9 +61,14 @@ test.each(['step', 'state'])(
     expect(reportsOf(duty, 'bbbb', { graceMs: { request: 1 } })).toEqual([
       'it takes request, 3 ms after healing',
     ]);
-    expect(reportsOf(duty, 'b', { waiverFor: () => SIMULATOR_WAIVERS.cutShort })).toEqual([
-      'waived',
+    const exception = { waiver: SIMULATOR_WAIVERS.cutShort, holds: ({ choice }) => choice === 'b' };
+    const violation = 'it takes request, 1 ms after healing';
+    expect(reportsOf(duty, 'bcb', { exceptions: [exception] })).toEqual([
+      violation,
+      'applied 1, waived 2',
     ]);
+    const exceptions = [{ ...exception, actions: ['another'] }];
+    expect(reportsOf(duty, 'cb', { exceptions })).toContain(violation);
     expect(reportsOf({ ...duty, isDuty: false }, 'b')).toEqual([]);
   },
 );

@@ -28,8 +28,15 @@ export interface DutyRules<T extends Types> {
   constantsFor?(step: Step<T>): readonly T['constants'][];
   /** For how long after healing an action may still violate a duty, by its name. */
   readonly graceMs?: Readonly<Record<string, number>>;
-  /** Returns why this step may violate a duty at any time, if it may. */
-  waiverFor?(step: Step<T>): Waiver | undefined;
+  readonly exceptions?: readonly DutyException<T>[];
+}
+
+/** A case in which a step may violate a duty at any time. Each step is an occasion of its check. */
+export interface DutyException<T extends Types> {
+  readonly waiver: Waiver;
+  holds(step: Step<T>): boolean;
+  /** The actions that it excuses. Default: all. */
+  readonly actions?: readonly string[];
 }
 
 export class Duties<T extends Types> implements PhaseObserver<T['host'], T['message']> {
@@ -49,6 +56,8 @@ export class Duties<T extends Types> implements PhaseObserver<T['host'], T['mess
   }
 
   step(step: Step<T>, time: number): void {
+    for (const { waiver, holds } of this.#rules.exceptions ?? [])
+      this.#phase.waived.count(waiver, holds(step));
     const constants = this.#rules.constantsFor?.(step) ?? [this.#rules.world];
     for (const [sentence, duty] of this.#duties) {
       for (const c of constants) {
@@ -61,12 +70,13 @@ export class Duties<T extends Types> implements PhaseObserver<T['host'], T['mess
   }
 
   #onViolation(sentence: string, step: Step<T>, time: number, deed: string): void {
-    const { graceMs, waiverFor } = this.#rules;
+    const { graceMs, exceptions = [] } = this.#rules;
     const grace = graceMs?.[step.action];
     if (grace !== undefined && time <= grace + this.#phase.settlingMs) return;
-    const waiver = waiverFor?.(step);
-    if (waiver !== undefined) this.#phase.waive(waiver);
-    else this.#phase.refuse(step.host, sentence, `it ${deed}, ${time} ms after healing`);
+    const isExcused = exceptions.some(
+      ({ holds, actions = [step.action] }) => actions.includes(step.action) && holds(step),
+    );
+    if (!isExcused) this.#phase.refuse(step.host, sentence, `it ${deed}, ${time} ms after healing`);
   }
 
   #countTurn(sentence: string, turns: Turns<T>, step: Step<T>, time: number): void {

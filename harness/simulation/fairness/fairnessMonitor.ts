@@ -11,7 +11,7 @@ import { RESTART, type SystemStep } from '../../../refinement/framework/systemRe
 import { LivenessViolation } from '../../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { HealedConditions, LastingFaults } from '../liveness.ts';
-import { SIMULATOR_WAIVERS, type Waiver } from '../waivers.ts';
+import { SIMULATOR_WAIVERS, type WaiverLog } from '../waivers.ts';
 import type { HealedPhase, PhaseObserver } from './healedPhase.ts';
 
 interface ObservedWorld<State> {
@@ -19,7 +19,7 @@ interface ObservedWorld<State> {
   readonly time: number;
   readonly monitor: { readonly states: readonly State[] };
   readonly seen: { readonly steps: number };
-  readonly waived: Set<Waiver>;
+  readonly waived: WaiverLog;
 }
 
 type CreateObservers<State, Message> = (
@@ -51,9 +51,9 @@ export class FairnessMonitor<State, Message> {
     const { monitor, waived, time } = this.#world;
     // The others are client programs.
     const live = healed.live.filter((host) => host < monitor.states.length);
-    if (faults !== undefined && hasFaults(faults, live)) {
-      waived.add(SIMULATOR_WAIVERS.lastingFaults);
-      this.#slowFlushMs = Math.max(this.#slowFlushMs, faults.slowDisk?.flushMs ?? 0);
+    const isFaulty = faults !== undefined && hasFaults(faults, live);
+    if (waived.count(SIMULATOR_WAIVERS.lastingFaults, isFaulty)) {
+      this.#slowFlushMs = Math.max(this.#slowFlushMs, faults?.slowDisk?.flushMs ?? 0);
       this.endPhase();
       return;
     }
@@ -67,7 +67,7 @@ export class FairnessMonitor<State, Message> {
       live,
       states: monitor.states,
       settlingMs: Math.max(0, this.#slowFlushMs, ...setBackMs),
-      waive: (waiver) => waived.add(waiver),
+      waived,
       refuse: (host, sentence, details) => this.#refuse(host, sentence, details),
     });
   }

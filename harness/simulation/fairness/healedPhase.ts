@@ -3,14 +3,14 @@ import type { World } from '../../../refinement/framework/liveness/theorem.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { HealedConditions } from '../liveness.ts';
-import type { Waiver } from '../waivers.ts';
+import type { WaiverLog } from '../waivers.ts';
 
 export interface HealedPhase<State> extends HealedConditions {
   /** Always the current states. */
   readonly states: readonly State[];
   /** The time until every clock that was set back has caught up, and a slow flush has ended. */
   readonly settlingMs: number;
-  waive(waiver: Waiver): void;
+  readonly waived: WaiverLog;
   /** Reports that a host violates the condition with this sentence. */
   refuse(host: number, sentence: string, details: string): void;
 }

@@ -18,7 +18,7 @@ import { RecoveryViolation } from '../../../refinement/framework/violation.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { Random } from '../random.ts';
-import { SIMULATOR_WAIVERS, type Waiver } from '../waivers.ts';
+import { SIMULATOR_WAIVERS, type WaiverLog } from '../waivers.ts';
 import type { Machines } from '../world.ts';
 import type { FramedPacket, WorldEvent } from '../worldEvent.ts';
 import type { DiskSettings } from './diskSettings.ts';
@@ -54,7 +54,7 @@ export interface DurableHostMonitor<Impl> {
   observeRestart(host: number, impl: Impl, recovery: RecoveryReport): void;
   readonly seen: { readonly steps: number };
   readonly lastAction?: string;
-  readonly waived?: Set<Waiver>;
+  readonly waived?: WaiverLog;
   readonly listener: { event(event: WorldEvent<never>): void } | undefined;
 }
 
@@ -246,7 +246,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   }
 
   #isSmall({ isSmall }: SimulatedMachine<Impl>): boolean {
-    if (!isSmall) this.#monitor.waived?.add(SIMULATOR_WAIVERS.largeDisk);
+    this.#monitor.waived?.count(SIMULATOR_WAIVERS.largeDisk, !isSmall);
     return isSmall;
   }
 

@@ -8,7 +8,7 @@
 import { setImmediate } from 'node:timers';
 import { linkDelay } from '../../../simulation/faults/steadyDelays.ts';
 import type { Fault } from '../../scenario.ts';
-import type { PacketSummary } from '../../worldMessages.ts';
+import { FIRST_RETRY_MS, MAX_RETRY_LAG_MS, type PacketSummary } from '../../worldMessages.ts';
 import { hashOf } from '../core/hash.ts';
 import { builtIn, errno, internalBinding, replace } from '../core/seams.ts';
 import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';
@@ -91,14 +91,8 @@ interface RetryPolicy {
 }
 
 /** The defaults of Linux: `tcp_retries2` and `tcp_syn_retries`. */
-export const DATA_RETRY: RetryPolicy = { firstMs: 200, timeoutMs: 924_600 };
+export const DATA_RETRY: RetryPolicy = { firstMs: FIRST_RETRY_MS, timeoutMs: 924_600 };
 export const CONNECT_RETRY: RetryPolicy = { firstMs: 1_000, timeoutMs: 127_000 };
-
-/**
- * Linux backs off for up to two minutes. Here a retransmission comes at most this long after an outage, so that a
- * liveness check measures the programs and not the back-off.
- */
-const MAX_RETRY_LAG_MS = 2_000;
 
 /** Calls back synchronously if the link is up; otherwise at the first successful retransmission, or on timeout. */
 export function whenReachable(

@@ -28,7 +28,7 @@ import {
   nonTerminationViolation,
   TimedAttempts,
 } from '../../../simulation/supervision/stepTimeout.ts';
-import type { Waiver } from '../../../simulation/waivers.ts';
+import type { Occasions, Waiver } from '../../../simulation/waivers.ts';
 import type { SimWorld, StepReport } from '../../../simulation/world.ts';
 import type { SimPacket, WorldEvent } from '../../../simulation/worldEvent.ts';
 import type { AimCounts } from '../coverage/coverage.ts';
@@ -53,6 +53,8 @@ export interface BehaviourOutcome {
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The checks that were skipped. */
   readonly waived?: readonly Waiver[] | undefined;
+  /** How often the checks that have waivers were applied and waived. */
+  readonly occasions?: readonly Occasions[] | undefined;
   /** The useful work that was done, if the system counts it. */
   readonly work?: Readonly<Record<string, number>> | undefined;
   /** The number of checks at each required boundary, or NaN if it has no checker. Absent if unknown. */
@@ -259,7 +261,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       anyStateSteps: this.#anyStateSteps,
       faults,
       sometimes: world.sometimes(),
-      waived: [...world.waived],
+      ...world.waived.summary(),
       work: world.usefulWork,
       checked: Object.fromEntries(
         world.boundaries.map((each) => [each, checked[each] ?? Number.NaN]),

@@ -10,6 +10,7 @@ import { entryOf } from '../../../../protocol/framework/described/names.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
 import type { FaultCounts } from '../../../simulation/faults/faults.ts';
 import type { ExerciseCounts } from './gaps.ts';
+import { seldomApplied, type WaivableChecks } from './waivableChecks.ts';
 
 export interface Coverage {
   readonly actions: Record<string, number>;
@@ -35,6 +36,8 @@ export interface CampaignTally extends Coverage {
   work?: Record<string, number>;
   /** In how many behaviours each check was waived. Absent if none was. */
   waived?: Record<string, number>;
+  /** How often each check that has a waiver was applied and waived. Absent if there was no such check. */
+  waivable?: WaivableChecks;
   /** Single steps from arbitrary states. */
   anyStateSteps: number;
   /** Lone hosts, with their steps and restarts. No other field includes them. */
@@ -109,13 +112,8 @@ export function addCoverage(into: Coverage, from: Coverage, never: readonly stri
 }
 
 /** Returns the coverage items whose count is 0. The campaign proves little about them. */
-export function neverHappened({
-  actions,
-  refused,
-  clauses,
-  faults,
-  sometimes,
-}: Coverage): string[] {
+export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable'>): string[] {
+  const { actions, refused, clauses, faults, sometimes } = coverage;
   const missed = (
     counts: Readonly<Record<string, number>>,
     format: (name: string) => string,
@@ -127,6 +125,7 @@ export function neverHappened({
     ...missed(clauses, (name) => name),
     ...missed(faults, (name) => name),
     ...missed(sometimes, (name) => name),
+    ...seldomApplied(coverage),
   ];
 }
 

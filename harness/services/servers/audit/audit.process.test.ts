@@ -92,7 +92,7 @@ const REPRODUCTIONS = {
   ],
   'the calls after an invalid one in a merged request are sent again': [
     {
-      setup: { servers: 1, bulk: { keys: 150, lengths: [8] } },
+      setup: { servers: 1, bulk: { keys: 150, lengths: [8] }, limits: { storeVersion: 4 } },
       calls: [...BULK.calls, call('bulk', 500, 'drain')],
     },
     /a key with one writer[\s\S]*it should have no value/,

@@ -24,7 +24,7 @@ import {
   laggingReplicas,
   unfinishedMoves,
 } from './states.ts';
-import { refuseIfAny, waive } from './verdicts.ts';
+import { refuseIfAny, waivesIf } from './verdicts.ts';
 
 /** The operator's note before each condition. It restarts the checker's deadline. */
 export const AUDIT_NOTE = 'audits that ';
@@ -112,16 +112,18 @@ export class Audit {
   /** Call when all clients have disconnected. */
   async checkRelease(): Promise<void> {
     const resetAt = performance.now() + CLOSING_MS;
+    const withHalfOpen = new Set<SimProgram>();
     await this.#eventually(
       'a server without clients empties its queues and closes its handles',
       () => {
         if (performance.now() >= resetAt)
-          for (const server of this.#programs)
-            if (resetHalfOpen(server)) waive(this.#shell, 'halfOpen');
+          for (const server of this.#programs) if (resetHalfOpen(server)) withHalfOpen.add(server);
         const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
         return [...backlogs(this.#views), ...heldResources(this.#views), ...leaks];
       },
     );
+    for (const server of this.#programs)
+      waivesIf(this.#shell, 'halfOpen', withHalfOpen.has(server));
   }
 
   /** Falsifies one member's checksum, which all must report. Its state stays, because the data is checked later. */
@@ -152,18 +154,18 @@ export class Audit {
     const writesSlowly = TINY_WRITES.some((limit) => limit in limits);
     await this.#eventually('servers without clients become idle', async () => {
       const before = { events: world.events, packets: world.packets };
-      const isTicking = this.#views.some(hasTimers);
-      if (isTicking) waive(this.#shell, 'ticking');
+      const isTicking = waivesIf(this.#shell, 'ticking', this.#views.some(hasTimers));
       this.#clearActions();
       await sleep(durationMs);
       const events = world.events - before.events;
       const packets = world.packets - before.packets;
       if (packets > MAX_PACKETS_PER_MS * pairMs)
         return [`They have sent ${packets} packets in ${durationMs} ms.`];
-      if (events > MAX_EVENTS_PER_MS * pairMs) {
-        if (!writesSlowly) return [`They have run ${events} callbacks in ${durationMs} ms.`];
-        waive(this.#shell, 'slowSnapshot');
-      }
+      if (
+        !waivesIf(this.#shell, 'slowSnapshot', writesSlowly)
+        && events > MAX_EVENTS_PER_MS * pairMs
+      )
+        return [`They have run ${events} callbacks in ${durationMs} ms.`];
       return this.#views.flatMap(({ name, actions }) =>
         [...actions.keys()]
           .filter((action) =>

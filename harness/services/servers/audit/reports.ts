@@ -11,7 +11,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 import { type ServerView, unobserved, viewOf, viewsOf } from './serverView.ts';
 import { boundsOf, formatOwners, operationOf, ownersOf, unfinishedMoves } from './states.ts';
-import { refuseIfAny, waive } from './verdicts.ts';
+import { refuseIfAny, waivesIf } from './verdicts.ts';
 
 export const TRUE_REPORT = 'what a command reports is true when it reports it';
 
@@ -38,11 +38,11 @@ export async function checkReport<Result>(
     if (!report.test(line)) return;
     const views = viewsOf(shell, servers).filter(({ replica, table }) => replica ?? table);
     const problems = [...refute(views, line)];
-    if (problems.length === 0) shell.addOutput({ type: 'note', text: `confirms "${line}"` });
     // A server that has restarted may no longer have the state that the command saw.
-    else if (views.length < servers.length || views.some(hasRestarted))
-      waive(shell, 'restartedServer');
-    else refuseIfAny(shell, TRUE_REPORT, [`It prints "${line}".`, ...problems]);
+    const hasLostState = views.length < servers.length || views.some(hasRestarted);
+    waivesIf(shell, 'restartedServer', hasLostState);
+    if (problems.length === 0) shell.addOutput({ type: 'note', text: `confirms "${line}"` });
+    else if (!hasLostState) refuseIfAny(shell, TRUE_REPORT, [`It prints "${line}".`, ...problems]);
   };
   const before = viewsOf(shell, servers);
   const hasRestarted = (view: ServerView): boolean =>
@@ -115,9 +115,8 @@ export const replaced = (shell: Shell, members: readonly string[], old: string):
       if (!replica?.membership.hasJoined) yield `${name} has no state yet.`;
     const from = inForce?.from ?? 0;
     const saved = remaining.filter(({ replica }) => (replica?.status().checkpoint ?? 0) >= from);
-    if (2 * saved.length > members.length) return;
-    if (mayBeUnreachable(shell, old)) waive(shell, 'unreachableMember');
-    else
+    if (waivesIf(shell, 'unreachableMember', mayBeUnreachable(shell, old))) return;
+    if (2 * saved.length <= members.length)
       yield `${old} is still needed: only ${saved.length} members have saved the operations before ${from}.`;
   },
 });

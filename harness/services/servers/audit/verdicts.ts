@@ -1,9 +1,13 @@
 /** # How a script reports a violation or a waiver to the checker */
 import type { Shell } from '../../../programs/world/shell.ts';
-import { WAIVED, type WaiverName } from '../waivers.ts';
+import { OCCASION, type Occasion, type WaiverName } from '../waivers.ts';
 
-export const waive = (shell: Shell, value: WaiverName): void =>
-  shell.addOutput({ type: 'observed', name: WAIVED, value });
+/** Counts an occasion of the waiver's check. Returns `isWaived`. */
+export function waivesIf(shell: Shell, name: WaiverName, isWaived: boolean): boolean {
+  const value: Occasion = { name, isWaived };
+  shell.addOutput({ type: 'observed', name: OCCASION, value });
+  return isWaived;
+}
 
 /** Reports a violation of `clause` if there are problems. */
 export function refuseIfAny(shell: Shell, clause: string, problems: readonly string[]): void {

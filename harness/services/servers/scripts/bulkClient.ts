@@ -149,36 +149,35 @@ class BulkClient {
     return { op, key, value: ''.padEnd(length, `b${++this.#writes}`) };
   }
 
-  /** Returns false if a call has failed, although its caller was patient. */
+  /** Returns false if a call has failed, although its caller has not cancelled it. */
   async #burst(verb: string, requests: readonly KeyRequest[], callers: Callers): Promise<boolean> {
     if (this.#connection?.isLost) this.close();
     this.#connection ??= await retryUntilSuccess(() => this.#connect());
     const connection = this.#connection;
     const execute = async (): Promise<void> => {
-      const outcomes = await this.#callAll(connection, requests, callers);
-      for (const [index, request] of requests.entries()) this.#apply(request, outcomes[index]);
-      const error = outcomes.find((outcome) => outcome instanceof Error);
+      const results = await this.#callAll(connection, requests, callers);
+      for (const { request, outcome } of results) this.#apply(request, outcome);
+      const failed = results.find(({ outcome, cancels }) => outcome instanceof Error && !cancels);
       // Errors are expected if the operator has suspended this client meanwhile, which closes the connection.
-      if (error && callers === 'patient' && connection === this.#connection) throw error;
+      if (failed && connection === this.#connection) throw failed.outcome;
     };
-    return recordCall(this.#shell, [verb, `in ${requests.length} calls`], { op: 'bulk' }, execute);
+    const timeout = callers === 'impatient' ? this.#maxTimeout : undefined;
+    const burst = { op: 'bulk', timeout };
+    return recordCall(this.#shell, [verb, `in ${requests.length} calls`], burst, execute);
   }
 
-  /** Returns the reply or the error of each request. */
-  #callAll(
-    connection: ScriptConnection,
-    requests: readonly KeyRequest[],
-    callers: Callers,
-  ): Promise<unknown[]> {
+  /** The `outcome` of a request is its reply or its error. */
+  #callAll(connection: ScriptConnection, requests: readonly KeyRequest[], callers: Callers) {
     return Promise.all(
-      requests.map((request) => {
+      requests.map(async (request) => {
         // The store rejects this call. That must not affect the others.
         if (callers === 'careless' && randomBelow(8) === 0)
           connection.store?.execute({ type: 'expire', key: request.key, ttl: 0 }).catch(() => {});
         const cancels = callers === 'impatient' || (callers === 'careless' && randomBelow(8) === 0);
-        return connection
+        const outcome = await connection
           .execute(request, cancels ? this.#randomDeadline() : {})
           .catch((error: Error) => error);
+        return { request, cancels, outcome };
       }),
     );
   }
@@ -195,8 +194,12 @@ class BulkClient {
     );
   }
 
+  get #maxTimeout(): number {
+    return TIMEOUT_PACKETS * this.#script.latency;
+  }
+
   #randomDeadline(): SubmitOptions {
-    const timeout = 1 + randomBelow(TIMEOUT_PACKETS * this.#script.latency);
+    const timeout = 1 + randomBelow(this.#maxTimeout);
     return randomBelow(4) > 0 ? { timeout } : { signal: AbortSignal.timeout(timeout) };
   }
 

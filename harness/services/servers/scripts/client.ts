@@ -42,6 +42,9 @@ const TICK_PACKETS = 6;
 /** If a key's time to live is at most this, the client reads the key before and after it expires. */
 const MAX_AWAITED_TTL_MS = 1_000;
 
+/** After the audit, a client writes and reads this many keys. */
+const CALM_KEYS = 4;
+
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   await awaitDeployment(script);
   const client = new ScriptedClient(script, shell, CLIENTS[shell.name] ?? 'library');
@@ -170,6 +173,11 @@ export class ScriptedClient {
     await recordCall(shell, ['be served again'], { op: 'probe' }, async () => {
       // A cache would repeat its reply to the client's last read.
       await this.readAll([this.#lastRead]);
+      // Most earlier calls meet a fault. These must succeed.
+      for (const key of KEYS.slice(0, CALM_KEYS)) {
+        await this.write(key);
+        await this.request('get', key);
+      }
       for (const key of keysByOwner.values())
         await retryUntilSuccess(async () => {
           if (!(await this.write(key, bytes))) throw new Error('no reply');

@@ -6,6 +6,7 @@ import {
   DIRECTORY_FILE,
   dataFolder,
   keyFile,
+  READY,
   type ServiceDirectory,
   serverNames,
   serviceFile,
@@ -18,8 +19,6 @@ export interface Server {
   readonly cli: string;
   readonly args: readonly string[];
 }
-
-export const READY = /\[\[READY]]/;
 
 export class Cluster {
   readonly #script: ScriptConfig;

@@ -10,7 +10,16 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import { APP_USER, type DeployedServiceName, serviceFile } from '../deployments.ts';
 import { LOCK_USERS } from '../locks/calls.ts';
 import type { LibraryAction, Operation, SessionAction, UserChange } from '../sessions/actions.ts';
-import { ADMIN, DENIED, format, REJECTED, type Reply, USERS, userOf } from '../sessions/history.ts';
+import {
+  ADMIN,
+  DENIED,
+  format,
+  REJECTED,
+  RELAYED_USER,
+  type Reply,
+  USERS,
+  userOf,
+} from '../sessions/history.ts';
 import {
   connectOptions,
   directory,
@@ -86,7 +95,7 @@ export class LibraryUser {
     const owner = name === ADMIN ? 'admin1' : userOf(name);
     return StoreClient.connect(serviceFile(this.#script.served, service), {
       ...connectOptions(this.#script, service, owner),
-      relay: owner === USERS.at(-1),
+      relay: owner === RELAYED_USER,
     }).catch((error: Error) => {
       const isRejected = /accepts this client|has been removed/.test(error.message);
       throw isRejected ? new ClientRefusedError([]) : new NotExecutedError(error.message);

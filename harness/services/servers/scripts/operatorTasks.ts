@@ -4,7 +4,7 @@ import { HOME } from '../../../programs/worldMessages.ts';
 import { type Claim, leads, moved, rebalanced, replaced } from '../audit/reports.ts';
 import { viewsOf } from '../audit/serverView.ts';
 import { ownersOf } from '../audit/states.ts';
-import { waive } from '../audit/verdicts.ts';
+import { waivesIf } from '../audit/verdicts.ts';
 import {
   bulkKeys,
   CLIENTS,
@@ -169,9 +169,8 @@ function claimOfMove(
   [low, high, to]: readonly string[],
 ): Claim | undefined {
   if (low && high && to) return moved(cluster.members, BigInt(low), BigInt(high), to);
-  if (cluster.abandonedMoves === 0) return rebalanced(cluster.members);
-  waive(shell, 'abandonedMove');
-  return undefined;
+  const isWaived = waivesIf(shell, 'abandonedMove', cluster.abandonedMoves > 0);
+  return isWaived ? undefined : rebalanced(cluster.members);
 }
 
 /** Transfers the leadership, which needs TLS and this release. */

@@ -7,7 +7,7 @@
  * originals.
  */
 
-import { UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
+import { type StoreStateMachine, UNNUMBERED_WRITE } from '../../../../impl/apps/store.ts';
 import { CHANGE_KEPT, REVISIONS_SKIPPED } from '../../../../impl/apps/storeChanges.ts';
 import { LINK_CREATED } from '../../../../impl/client/serverLink.ts';
 import { STEP_TAKEN } from '../../../../impl/framework/hostRunner.ts';
@@ -20,7 +20,7 @@ import {
   type Tap,
 } from '../../../../impl/framework/probes.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
-import { REPLICA_CREATED } from '../../../../impl/rsl/replica.ts';
+import { REPLICA_CREATED, type Replica } from '../../../../impl/rsl/replica.ts';
 import { DIVERGENCE_FOUND } from '../../../../impl/server/divergence.ts';
 import { SHT_HOST_CREATED } from '../../../../impl/sht/pacedHost.ts';
 import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
@@ -28,7 +28,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { STATE_TRANSFER } from '../deployments.ts';
+import { READINESS, STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
 import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
@@ -49,6 +49,12 @@ export interface ProbeConfig {
 export const createListener = (config: ProbeConfig, shell: Shell): ProbeListener =>
   new Listener(config, shell);
 
+/** A new store rejects most requests until all servers have agreed on their version. */
+function isReady(replica: Replica): boolean {
+  const { version } = replica.executor.app as Partial<StoreStateMachine>;
+  return version !== 1 && replica.notReadyReason?.() === undefined;
+}
+
 class Listener implements ProbeListener {
   readonly view: ServerView;
   readonly #shell: Shell;
@@ -59,6 +65,7 @@ class Listener implements ProbeListener {
   readonly #handlers = new Map<string, (...args: never) => void>();
   readonly #onTransfer: ((probe: Probe) => void) | undefined;
   #isObserved = true;
+  #isReady: boolean | undefined;
 
   constructor({ limits, twins, reportsChanges }: ProbeConfig, shell: Shell) {
     this.view = new ServerView(shell.name, (run) => this.#unobserved(run));
@@ -68,6 +75,7 @@ class Listener implements ProbeListener {
     this.#onTransfer = transferListener(shell);
     this.#on(STEP_TAKEN, (action) => {
       this.view.onStep(action);
+      this.#reportReadiness();
       if (action === 'adoptState') shell.addOutput({ type: 'note', text: STATE_TRANSFER });
       shell.mark(`takes ${action}`);
     });
@@ -123,6 +131,14 @@ class Listener implements ProbeListener {
     } finally {
       this.#isObserved = wasObserved;
     }
+  }
+
+  #reportReadiness(): void {
+    const { replica } = this.view;
+    const value = replica && this.#unobserved(() => isReady(replica));
+    if (value === this.#isReady) return;
+    this.#isReady = value;
+    this.#shell.addOutput({ type: 'observed', name: READINESS, value });
   }
 
   #observeHosts(twins: ProbeConfig['twins']): void {

@@ -2,9 +2,9 @@
 import type { Shell } from '../../../programs/world/shell.ts';
 import { Audit } from '../audit/audit.ts';
 import { type Claim, checkBackup, checkReport } from '../audit/reports.ts';
-import { FAILED_ATTEMPT } from '../deployments.ts';
+import { FAILED_ATTEMPT, READY } from '../deployments.ts';
 import { ScriptedClient } from './client.ts';
-import { Cluster, READY, type Server } from './cluster.ts';
+import { Cluster, type Server } from './cluster.ts';
 import { checkDurable, POWER_CUT_MS } from './durability.ts';
 import {
   checkExitCode,

@@ -5,6 +5,8 @@ import type { LibraryAction, SessionSetup } from './actions.ts';
 
 export const USERS = ['alice', 'bob', 'carol'];
 export const ADMIN = 'admin';
+/** This user's library client connects with `relay`. */
+export const RELAYED_USER = 'carol';
 
 /** Clients are named after their users. Those numbered 1 use the library, and those numbered 2 send Redis commands. */
 export const SESSION_CLIENTS = [ADMIN, ...USERS.flatMap((user) => [`${user}1`, `${user}2`])];
@@ -91,7 +93,7 @@ export interface SessionHistory {
   readonly isPartial?: boolean;
 }
 
-const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
+export const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
   output.flatMap(
     (each) => (each.type === 'note' && /^reaches the limit (\w+)/.exec(each.text)?.[1]) || [],
   );

@@ -1,0 +1,140 @@
+/**
+ * # What the faults have struck, and until when
+ *
+ * A machine is *struck* from a fault, a start or a stop until it is ready again. The *service* is struck while its leader
+ * is, or while the other servers are no majority. In a service without a leader, every server counts as one.
+ * Times are in milliseconds.
+ */
+import { match } from 'ts-pattern';
+import type { Fault } from '../../programs/scenario.ts';
+import {
+  FIRST_RETRY_MS,
+  MAX_RETRY_LAG_MS,
+  type ProgramStep,
+  type StepOutput,
+} from '../../programs/worldMessages.ts';
+import { READINESS, READY } from './deployments.ts';
+import { SERVER_ROLES } from './serverRoles.ts';
+
+const NEVER = Number.NEGATIVE_INFINITY;
+
+/** The packet delays in which both ends notice that a connection has broken, and replace it. */
+const RECONNECT_PACKETS = 12;
+
+const { isServer, leaderLine } = SERVER_ROLES;
+
+/** How long the simulated kernel keeps a program waiting after the end of a fault. */
+const aftermathOf = ({ kind, for: duration, by }: Fault): number =>
+  match(kind)
+    .with('cut', 'partition', 'powerCut', () =>
+      Math.min(duration + FIRST_RETRY_MS, MAX_RETRY_LAG_MS),
+    )
+    .with('delay', 'slow', 'slowDisk', 'dns', () => by)
+    .otherwise(() => 0);
+
+export class Disruptions {
+  leader: string | undefined;
+  /** When a leader was last replaced. */
+  electedAt = NEVER;
+  /** True until the first fault or stop. */
+  isFirstStart = true;
+  /** When a machine was last struck, as far as that is known. */
+  readonly #struckUntil = new Map<string, number>();
+  /** The servers that are struck until they report that they are ready. */
+  readonly #unready = new Set<string>();
+  readonly #servers = new Set<string>();
+  readonly #members: number;
+  readonly #hasLeader: boolean;
+  readonly #reconnectMs: number;
+  #serviceStruckUntil = 0;
+  #now = 0;
+
+  constructor(members: number, hasLeader: boolean, latency: number) {
+    this.#members = members;
+    this.#hasLeader = hasLeader;
+    this.#reconnectMs = RECONNECT_PACKETS * latency;
+  }
+
+  get serviceStruckUntil(): number {
+    return this.#serviceStruckUntil;
+  }
+
+  struckUntil(machine = ''): number {
+    return this.#unready.has(machine) ? this.#now : (this.#struckUntil.get(machine) ?? NEVER);
+  }
+
+  /** When any server was last struck. One that has been removed stays so. */
+  get serversStruckUntil(): number {
+    return Math.max(...[...this.#servers].map((server) => this.struckUntil(server)));
+  }
+
+  onStep({ program, action, time, fault, output }: ProgramStep): void {
+    if (this.#isServiceStruck()) this.#serviceStruckUntil = time;
+    this.#now = time;
+    if (fault) this.#onFault(fault);
+    // The operator's signal may make a client close its connections.
+    if (action === 'signal') this.#strike(program, time);
+    if (!isServer(program)) return;
+    this.#servers.add(program);
+    if (action === 'signal') this.isFirstStart = false;
+    if (action.endsWith('start') || action === 'signal') this.#unready.add(program);
+    for (const each of output) this.#onServerOutput(program, each);
+  }
+
+  #onFault(fault: Fault): void {
+    const { kind, program, peer, at } = fault;
+    // Neither a wall clock nor the rate of a clock may matter.
+    if (kind === 'jump' || kind === 'drift') return;
+    this.isFirstStart = false;
+    const until = at + fault.for + aftermathOf(fault) + this.#reconnectMs;
+    for (const machine of this.#victimsOf(program, peer)) this.#strike(machine, until);
+    if (isServer(program) && ['crash', 'stop', 'powerCut'].includes(kind))
+      this.#unready.add(program);
+  }
+
+  #victimsOf(program: string, peer: string | undefined): readonly string[] {
+    if (peer === undefined) return [program];
+    const ends = [program, peer];
+    const clients = ends.filter((name) => !isServer(name));
+    // A leader can do without its link to one follower.
+    return clients.length > 0 ? clients : ends.filter((name) => name !== this.leader);
+  }
+
+  #onServerOutput(server: string, output: StepOutput): void {
+    if (output.type === 'exit') this.#unready.add(server);
+    if (output.type === 'line' && output.text === leaderLine) this.#onElection(server);
+    if (output.type === 'line' && READY.test(output.text)) this.#onReady(server);
+    if (output.type !== 'observed' || output.name !== READINESS) return;
+    if (output.value === true) this.#onReady(server);
+    // A server that stops being ready for no reason excuses nothing.
+    else if (this.#isAnyStruck()) this.#unready.add(server);
+  }
+
+  #onElection(server: string): void {
+    if (this.leader !== undefined) this.electedAt = this.#now;
+    this.leader = server;
+  }
+
+  #onReady(server: string): void {
+    if (this.#unready.delete(server)) this.#strike(server, this.#now + this.#reconnectMs);
+  }
+
+  #strike(machine: string, until: number): void {
+    this.#struckUntil.set(machine, Math.max(until, this.#struckUntil.get(machine) ?? NEVER));
+  }
+
+  #isStruck(machine: string): boolean {
+    return this.struckUntil(machine) >= this.#now;
+  }
+
+  #isAnyStruck(): boolean {
+    return this.#unready.size > 0 || Math.max(...this.#struckUntil.values()) >= this.#now;
+  }
+
+  #isServiceStruck(): boolean {
+    let healthy = 0;
+    for (const server of this.#servers) if (!this.#isStruck(server)) healthy++;
+    if (!this.#hasLeader) return healthy < this.#members;
+    return this.leader === undefined || this.#isStruck(this.leader) || 2 * healthy <= this.#members;
+  }
+}
