@@ -19,6 +19,7 @@ import { eventsOf, type MachineEvent, machineEvent, Trigger } from './triggers.t
 const LOSES_ALL = 1;
 
 export class ScenarioFaults implements WorldFaults {
+  readonly history: Fault[] = [];
   readonly encountered = new Set<FaultKind>();
   /** How often each probe has been hit. */
   readonly hits = new Map<string, number>();
@@ -171,6 +172,7 @@ export class ScenarioFaults implements WorldFaults {
     if (needsProgram && machine.program?.isTerminated !== false) return;
     if (fault.kind === 'failover' && !this.#replicaFor(fault, machine)) return;
     this.#injected = [...this.#injected.filter((each) => time < each.at + each.for), fault];
+    this.history.push(fault);
     world.runExternalStep(machine, fault.kind, () => this.#apply(fault, machine), fault);
   }
 

@@ -213,7 +213,7 @@ export class SuccessCheck {
     if (mayGiveUp || isClosed) return 'cancelledCall';
     if (this.#mayLackRequests && (usesTtl(request) || op === 'watch')) return 'newRequest';
     if (op === 'export' && 'changesBytes' in this.#limits) return 'forgottenChanges';
-    if ('requestMs' in this.#limits || 'catchUpMs' in this.#limits) return 'smallTimeout';
+    if ('requestMs' in this.#limits) return 'smallTimeout';
     return this.#mayLoseReply(pending) ? 'lostReply' : undefined;
   }
 

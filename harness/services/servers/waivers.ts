@@ -24,7 +24,7 @@ export const SERVER_WAIVERS = {
   },
   smallTimeout: {
     check: 'the success of a call',
-    when: 'a timeout of the servers is lowered',
+    when: 'the timeout of requests is lowered',
     reason: 'The call must still end, and its error must say whether it was executed.',
   },
   cancelledCall: {
@@ -104,7 +104,7 @@ export const SERVER_WAIVERS = {
   },
   unreachableMember: {
     check: 'that a replaced server is no longer needed',
-    when: 'it is stopped, or a fault may hide it',
+    when: 'it is stopped, or a fault has struck it or its link to the operator',
     reason:
       '`rsl-admin` does not wait for a server that it cannot reach. The change must still be in force.',
   },

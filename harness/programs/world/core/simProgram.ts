@@ -334,6 +334,8 @@ export interface BufferedSocket {
 
 /** The faults of the scenario, as the network and the disks see them. */
 export interface WorldFaults {
+  /** All faults that have begun. */
+  readonly history: readonly Fault[];
   /** The kinds of fault that `findActive` has returned. */
   readonly encountered: Set<FaultKind>;
   /** Returns an active fault of one of these kinds on the machine, or on its link to `peer`. */

@@ -123,7 +123,11 @@ export const replaced = (shell: Shell, members: readonly string[], old: string):
 
 function mayBeUnreachable(shell: Shell, server: string): boolean {
   const { program } = shell.inspect(server);
-  return program?.isTerminated !== false || program.world.config.faults.length > 0;
+  if (program?.isTerminated !== false) return true;
+  const ends = [server, shell.name];
+  return program.world.faults.history.some(
+    (fault) => ends.includes(fault.program) && ends.includes(fault.peer ?? server),
+  );
 }
 
 const BACKUP_REPORT = /^(\S+) has the state of .* after ([\d,]+) operation/;
