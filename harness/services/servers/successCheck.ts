@@ -1,20 +1,18 @@
 /**
  * # A call succeeds, within a few round trips and flushes
  *
- * That holds unless a fault has struck the service, or the call's own client, server or link; see `disruptions.ts`. Each
- * call is judged when it ends. Whether a waiver holds does not depend on its outcome, so the counts show how many calls
- * could have been refused. The exception is a call whose client or session is closed.
- * Times are in milliseconds.
+ * That holds unless a fault has struck the service, or the call's own client, server or link; see `routes.ts`. Each call
+ * is judged when it ends. Whether a waiver holds does not depend on its outcome, so the counts show how many calls could
+ * have been refused. The exception is a call whose client or session is closed. Times are in milliseconds.
  */
-import { match } from 'ts-pattern';
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ClientCall } from '../../programs/history.ts';
 import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import type { WaiverLog } from '../../simulation/waivers.ts';
-import { CLIENTS, OPERATOR, RECOVERY_MS, type ServiceDeployment } from './deployments.ts';
-import { Disruptions } from './disruptions.ts';
+import { CLIENTS, type ServiceDeployment } from './deployments.ts';
+import { type Route, Routes } from './routes.ts';
 import { hasStoreFeatures, type ServerScenario } from './scenario.ts';
-import { isError, limitsReachedIn, RELAYED_USER, TRANSIENT, userOf } from './sessions/history.ts';
+import { isError, limitsReachedIn, TRANSIENT } from './sessions/history.ts';
 import { SERVER_WAIVERS, type WaiverName } from './waivers.ts';
 
 const SUCCEEDS = 'a call succeeds while nothing is wrong';
@@ -33,19 +31,14 @@ const UNTIMED_COMMANDS = ['AUTH', 'PING'];
 const PROMPT_DELAYS = 30;
 /** The wait for a batch or a tick. */
 const PROMPT_MS = 100;
-
 /** With small limits, data travels in many parts. */
 const SMALL_LIMITS_FACTOR = 4;
 /** A longer value takes several windows. */
 const SHORT_BYTES = 4_096;
-
-/** After a disruption, clients and servers redial within this time. */
-const REDIAL_MS = 1_500;
-/** A client may take a follower for the leader until it searches again. */
-const SEARCH_MS = 11_000;
 /** How much longer a call may take that need not be prompt. */
 const SLACK_MS = 5_000;
 
+/** The fields that matter here, of the requests of all kinds of client. */
 interface Request {
   readonly op: string;
   readonly value?: string;
@@ -56,17 +49,10 @@ interface Request {
 }
 
 interface PendingCall {
-  readonly call: ClientCall;
+  readonly route: Route;
   readonly request: Request;
-  /** The server of a Redis command. */
-  readonly server: string | undefined;
-  readonly calledAt: number;
-  /** The end of the client's latest earlier call, if that is later than `calledAt`. */
+  /** The end of the client's latest earlier call, if that is later than the start of this one. */
   queuedUntil: number;
-  /** True if its client may have to connect first. */
-  readonly isFirst: boolean;
-  /** True if its client has sent something to the leader at once. */
-  isDirect: boolean;
 }
 
 export interface FailedCall {
@@ -86,69 +72,47 @@ function errorOf(output: CallOutput): string | undefined {
 const isTimed = ({ op, words = [] }: Request): boolean =>
   !UNTIMED.includes(op) && !words.some((word) => UNTIMED_COMMANDS.includes(word));
 
-const isChange = ({ client, text = '' }: ClientCall): boolean =>
-  client === OPERATOR && /^(?:replace|let|move|rebalance)\b/.test(text);
+const isLong = (value: unknown): boolean => typeof value === 'string' && value.length > SHORT_BYTES;
 
-export const usesTtl = (request: unknown): boolean => {
+export function usesTtl(request: unknown): boolean {
   const { op, ttl } = Object(request);
   return ttl !== undefined || op === 'persist' || op === 'ttl';
-};
+}
 
 export class SuccessCheck {
-  readonly #disruptions: Disruptions;
-  readonly #scenario: ServerScenario;
+  readonly routes: Routes;
   readonly #limits: Readonly<Record<string, number>>;
   readonly #waived: WaiverLog;
-  readonly #hasLeader: boolean;
   readonly #isStore: boolean;
-  readonly #mayLackRequests: boolean;
+  /** The main module of an earlier release, with which the servers begin. */
+  readonly #earlier: string | undefined;
   readonly #promptMs: number;
-  /** The small limits that a program has reached. */
-  readonly #reached = new Set<string>();
-  /** When a call of a client, or one at a server's Redis port, has last ended late. */
-  readonly #slowAt = new Map<string, number>();
-  /** The clients that have been answered since the operator last signalled them. */
-  readonly #connected = new Set<string>();
-  /** The end of the operator's latest change of members, leader or owners. */
-  #changedUntil = 0;
-  /** By client, and then by number, in the order of their start. */
+  /** True once a server may have dropped a message to another. */
+  #hasFullOutbox = false;
+  /** By client, and then by number. */
   readonly #pending = new Map<string, Map<number, PendingCall>>();
 
   constructor({ type }: ServiceDeployment, scenario: ServerScenario, waived: WaiverLog) {
-    const { servers, limits = {}, earlier } = scenario.setup;
-    this.#scenario = scenario;
+    const { limits = {}, earlier } = scenario.setup;
+    this.routes = new Routes(scenario, type.startsWith('IronRSL'));
     this.#limits = limits;
     this.#waived = waived;
-    this.#hasLeader = type.startsWith('IronRSL');
     this.#isStore = type === 'IronRSLStore';
+    this.#earlier = earlier;
     const factor = Object.keys(limits).length > 0 ? SMALL_LIMITS_FACTOR : 1;
     this.#promptMs = factor * (PROMPT_MS + PROMPT_DELAYS * scenario.latency);
-    this.#mayLackRequests = earlier !== undefined && !hasStoreFeatures(earlier);
-    this.#disruptions = new Disruptions(servers, this.#hasLeader, scenario.latency);
   }
 
   /** Call before the step's outputs. */
   onStep(step: ProgramStep): void {
-    this.#disruptions.onStep(step);
-    if (step.action === 'signal') this.#connected.delete(step.program);
-    for (const limit of limitsReachedIn(step)) this.#reached.add(limit);
-  }
-
-  /** Call after the step's outputs. */
-  onSent({ program, time, sent }: ProgramStep): void {
-    const calls = this.#pending.get(program);
-    if (!calls || !sent.some(({ to }) => to === this.#disruptions.leader)) return;
-    for (const each of calls.values())
-      each.isDirect ||= each.calledAt === time && !each.server && !this.#mayUseAnyServer(each);
+    this.routes.onStep(step);
+    this.#hasFullOutbox ||= limitsReachedIn(step).includes('outboxBytes');
   }
 
   onStart({ time }: ProgramStep, number: number, call: ClientCall): void {
-    const calls = this.#pending.get(call.client) ?? new Map();
-    const server = / at (server\d+)$/.exec(call.text ?? '')?.[1];
-    const isFirst = !this.#connected.has(call.client);
-    const times = { calledAt: time, queuedUntil: time };
-    calls.set(number, { call, request: call.request, server, ...times, isFirst, isDirect: false });
-    if (isChange(call)) this.#changedUntil = Number.POSITIVE_INFINITY;
+    const calls = this.#pending.get(call.client) ?? new Map<number, PendingCall>();
+    const route = this.routes.begin(call, time);
+    calls.set(number, { route, request: call.request as Request, queuedUntil: time });
     this.#pending.set(call.client, calls);
   }
 
@@ -163,55 +127,45 @@ export class SuccessCheck {
     if (calls === undefined || pending === undefined) return undefined;
     calls.delete(output.call);
     for (const [number, later] of calls) if (number > output.call) later.queuedUntil = time;
-    if (isChange(pending.call)) this.#changedUntil = time;
+    const { route, request } = pending;
     const error = errorOf(output);
-    if (error === undefined) this.#connected.add(program);
-    const failure = this.#judge(pending, time, error, hasRecovered(pending.calledAt));
-    const isSlow = isTimed(pending.request) && time - pending.calledAt > this.#promptMs;
-    if (isSlow) this.#slowAt.set(pending.server ?? program, time);
-    return failure;
+    const isStruck = this.routes.isStruck(route) && !hasRecovered(route.calledAt);
+    const failed = this.#isRequired(pending, isStruck, error) && this.#judge(pending, time, error);
+    const isLate = isTimed(request) && time - route.calledAt > this.#promptMs;
+    this.routes.end(route, time, { isAnswered: error === undefined, isLate });
+    return failed || undefined;
   }
 
-  #judge(
-    pending: PendingCall,
-    time: number,
-    error: string | undefined,
-    hasRecovered: boolean,
-  ): FailedCall | undefined {
-    const { call, request, calledAt } = pending;
-    if (UNCOUNTED.includes(request.op) || this.#mustBeRejected(request)) return undefined;
-    const isStruck = this.#struckUntil(pending) >= calledAt && !hasRecovered;
+  /** Counts the call, and returns whether it must succeed. */
+  #isRequired(pending: PendingCall, isStruck: boolean, error = ''): boolean {
+    const { op, value = '' } = pending.request;
+    // The checker refuses a store that rejects any other value for its length.
+    const mustBeRejected = value.length >= (this.#limits['storeBytes'] ?? Number.POSITIVE_INFINITY);
+    if (UNCOUNTED.includes(op) || mustBeRejected) return false;
     const waiver = isStruck ? 'recovery' : this.#waiverFor(pending, error);
-    if (this.#waived.count(SERVER_WAIVERS[waiver ?? 'recovery'], waiver !== undefined))
-      return undefined;
+    return !this.#waived.count(SERVER_WAIVERS[waiver ?? 'recovery'], waiver !== undefined);
+  }
+
+  #judge(pending: PendingCall, time: number, error: string | undefined): FailedCall | undefined {
+    const { call } = pending.route;
     if (error !== undefined) return { clause: SUCCEEDS, call, error };
-    const boundMs = this.#boundOf(pending);
+    if (!isTimed(pending.request)) return undefined;
+    const boundMs = this.#promptMs + (this.#mustBePrompt(pending) ? 0 : SLACK_MS);
     if (time - pending.queuedUntil <= boundMs) return undefined;
     return { clause: IS_PROMPT, call, error: `it may take ${showCount(boundMs)} ms` };
   }
 
-  /** The checker refuses a store that rejects any other value for its length. */
-  #mustBeRejected({ value = '' }: Request): boolean {
-    return value.length >= (this.#limits['storeBytes'] ?? Number.POSITIVE_INFINITY);
-  }
-
-  /** When the service, or the call's own machines, were last struck. */
-  #struckUntil({ call: { client }, server, request }: PendingCall): number {
-    const disruptions = this.#disruptions;
-    // A burst may use any Redis port.
-    const serverUntil =
-      request.op === 'bulk' ? disruptions.serversStruckUntil : disruptions.struckUntil(server);
-    return Math.max(disruptions.serviceStruckUntil, disruptions.struckUntil(client), serverUntil);
-  }
-
-  #waiverFor(pending: PendingCall, error = ''): WaiverName | undefined {
-    const { request, call } = pending;
+  #waiverFor(pending: PendingCall, error: string): WaiverName | undefined {
+    const { request, route } = pending;
     const { op, timeout } = request;
-    const mayGiveUp = timeout !== undefined || (op === 'lock' && CLIENTS[call.client] !== 'locks');
+    // A key client waits for a lock only for a while.
+    const mayGiveUp =
+      timeout !== undefined || (op === 'lock' && CLIENTS[route.call.client] !== 'locks');
     const isClosed =
       /The client is closed/.test(error) || (op === 'redis' && /is lost$/.test(error));
     if (mayGiveUp || isClosed) return 'cancelledCall';
-    if (this.#mayLackRequests && (usesTtl(request) || op === 'watch')) return 'newRequest';
+    const isNew = usesTtl(request) || op === 'watch';
+    if (isNew && this.#earlier && !hasStoreFeatures(this.#earlier)) return 'newRequest';
     if (op === 'export' && 'changesBytes' in this.#limits) return 'forgottenChanges';
     if ('requestMs' in this.#limits) return 'smallTimeout';
     return this.#mayLoseReply(pending) ? 'lostReply' : undefined;
@@ -221,55 +175,21 @@ export class SuccessCheck {
    * A reply is needed again only if its server had no connection to the client, or has dropped a message. A store's
    * client then needs only its latest reply, and repeats its reads.
    */
-  #mayLoseReply(pending: PendingCall): boolean {
+  #mayLoseReply({ request, route }: PendingCall): boolean {
     const hasSmallCache = 'cachedBytes' in this.#limits;
-    const mayDrop = this.#reached.has('outboxBytes');
-    if (!this.#isStore) return mayDrop || (hasSmallCache && this.#mayRedial(pending));
-    return hasSmallCache && pending.request.op !== 'get' && (mayDrop || this.#mayRedial(pending));
+    const mayRedial = this.routes.mayRedial(route);
+    if (!this.#isStore) return this.#hasFullOutbox || (hasSmallCache && mayRedial);
+    return hasSmallCache && request.op !== 'get' && (this.#hasFullOutbox || mayRedial);
   }
 
-  #mayRedial(pending: PendingCall): boolean {
-    const disruptions = this.#disruptions;
-    const anyServer = this.#mayUseAnyServer(pending) ? disruptions.serversStruckUntil : 0;
-    const from = Math.max(
-      this.#struckUntil(pending),
-      disruptions.electedAt,
-      anyServer,
-      this.#changedUntil,
-    );
-    // The delay before a redial is at most about as long as the outage so far.
-    const isShort = disruptions.isFirstStart && from < REDIAL_MS;
-    return pending.calledAt < from + (isShort ? from : REDIAL_MS);
-  }
-
-  /** A client may take a follower for the leader after an election, and after it has had to repeat a request. */
-  #maySearch({ call, server = call.client, calledAt, isDirect }: PendingCall): boolean {
-    const slowAt = this.#slowAt.get(server) ?? Number.NEGATIVE_INFINITY;
-    const from = Math.max(this.#disruptions.electedAt, slowAt);
-    return this.#hasLeader && !isDirect && calledAt < from + SEARCH_MS;
-  }
-
-  /** A client that connects waits briefly for all servers, and one with `relay` may have chosen any. */
-  #mayUseAnyServer({ call: { client }, server, isFirst }: PendingCall): boolean {
-    if (server !== undefined) return false;
-    if (isFirst) return true;
-    return match(CLIENTS[client])
-      .with('library', () => false)
-      .with('session', () => userOf(client) === RELAYED_USER)
-      .with('locks', () => this.#scenario.setup.relayed?.includes(client) === true)
-      .otherwise(() => true);
-  }
-
-  #boundOf(pending: PendingCall): number {
-    if (!isTimed(pending.request)) return RECOVERY_MS;
-    const { value = '' } = pending.request;
-    const isSlowed =
-      value.length > SHORT_BYTES
-      || 'flushBytes' in this.#limits
-      || this.#reached.has('outboxBytes');
-    const isEarlier = this.#scenario.setup.earlier !== undefined;
-    const isWaived = isSlowed || isEarlier || this.#mayRedial(pending) || this.#maySearch(pending);
-    this.#waived.count(SERVER_WAIVERS[isSlowed ? 'slowData' : 'newRoute'], isWaived);
-    return this.#promptMs + (isWaived ? SLACK_MS : 0);
+  /** Counts the call. */
+  #mustBePrompt({ request, route }: PendingCall): boolean {
+    const hasLongValue = isLong(request.value) || isLong(route.call.reply);
+    if (hasLongValue || 'flushBytes' in this.#limits || this.#hasFullOutbox)
+      return !this.#waived.count(SERVER_WAIVERS.slowData, true);
+    // An earlier release does not report when it is ready.
+    const isUnsettled =
+      this.#earlier !== undefined || this.routes.mayRedial(route) || this.routes.maySearch(route);
+    return !this.#waived.count(SERVER_WAIVERS.newRoute, isUnsettled);
   }
 }
