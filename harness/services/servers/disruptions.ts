@@ -6,7 +6,7 @@
  * Times are in milliseconds.
  */
 import { match } from 'ts-pattern';
-import type { Fault } from '../../programs/scenario.ts';
+import type { Fault, FaultKind } from '../../programs/scenario.ts';
 import {
   FIRST_RETRY_MS,
   MAX_RETRY_LAG_MS,
@@ -20,6 +20,8 @@ const NEVER = Number.NEGATIVE_INFINITY;
 
 /** The packet delays in which both ends notice that a connection has broken, and replace it. */
 const RECONNECT_PACKETS = 12;
+
+const SILENT_KINDS: readonly FaultKind[] = ['halfOpen', 'powerCut', 'cut', 'partition'];
 
 const { isServer, leaderLine } = SERVER_ROLES;
 
@@ -42,6 +44,8 @@ export class Disruptions {
   readonly #struckUntil = new Map<string, number>();
   /** The servers that are struck until they report that they are ready. */
   readonly #unready = new Set<string>();
+  /** The faults so far that can hide the end of a connection. */
+  readonly #silences: Fault[] = [];
   readonly #servers = new Set<string>();
   readonly #members: number;
   readonly #hasLeader: boolean;
@@ -68,6 +72,14 @@ export class Disruptions {
     return Math.max(...[...this.#servers].map((server) => this.struckUntil(server)));
   }
 
+  /** True if a connection of the client may have ended since that time, which it would notice only at its next use. */
+  mayBeHalfOpen(client: string, since: number): boolean {
+    return this.#silences.some(({ program, peer = client, at, for: duration }) => {
+      const isOnLink = program === client || (isServer(program) && peer === client);
+      return isOnLink && at + duration >= since;
+    });
+  }
+
   onStep({ program, action, time, fault, output }: ProgramStep): void {
     if (this.#isServiceStruck()) this.#serviceStruckUntil = time;
     this.#now = time;
@@ -88,6 +100,7 @@ export class Disruptions {
     this.isFirstStart = false;
     const until = at + fault.for + aftermathOf(fault) + this.#reconnectMs;
     for (const machine of this.#victimsOf(program, peer)) this.#strike(machine, until);
+    if (SILENT_KINDS.includes(kind)) this.#silences.push(fault);
     if (isServer(program) && ['crash', 'stop', 'powerCut'].includes(kind))
       this.#unready.add(program);
   }

@@ -7,7 +7,7 @@
 import { match } from 'ts-pattern';
 import type { ClientCall } from '../../programs/history.ts';
 import type { ProgramStep } from '../../programs/worldMessages.ts';
-import { CLIENTS, OPERATOR } from './deployments.ts';
+import { CLIENTS, FULL_OUTBOX, OPERATOR } from './deployments.ts';
 import { Disruptions } from './disruptions.ts';
 import type { ServerScenario } from './scenario.ts';
 import { RELAYED_USER, userOf } from './sessions/history.ts';
@@ -17,6 +17,11 @@ const REDIAL_MS = 1_500;
 /** A client may take a follower for the leader until it searches again. */
 const SEARCH_MS = 11_000;
 
+/** Other calls may be answered without the leader. */
+const REACHES_LEADER = ['get', 'set', 'delete', 'increment'];
+
+const NEVER = Number.NEGATIVE_INFINITY;
+
 export interface Route {
   readonly call: ClientCall;
   readonly calledAt: number;
@@ -24,12 +29,17 @@ export interface Route {
   readonly server: string | undefined;
   /** True if the client may wait for a server other than the leader, or relay through it. */
   readonly mayUseFollower: boolean;
+  /** True if the client may not know that its connection has ended. */
+  readonly mayBeHalfOpen: boolean;
   /** True if the client has sent something to the leader at once. */
   isDirect: boolean;
 }
 
 const isChange = ({ client, text = '' }: ClientCall): boolean =>
   client === OPERATOR && /^(?:replace|let|move|rebalance)\b/.test(text);
+
+/** All connections to a Redis port share its route. */
+const keyOf = ({ server, call }: Route): string => server ?? call.client;
 
 export class Routes {
   readonly #disruptions: Disruptions;
@@ -39,10 +49,15 @@ export class Routes {
   #newest: Route[] = [];
   /** The clients that have been answered since the operator last signalled them. */
   readonly #connected = new Set<string>();
-  /** When a call of a client, or one at a server's Redis port, has last ended late. */
+  /** When each client's latest answered call began. */
+  readonly #usedAt = new Map<string, number>();
+  /** By `keyOf`: when a call has last ended late, and when the latest call began that was answered in time. */
   readonly #lateAt = new Map<string, number>();
+  readonly #workedAt = new Map<string, number>();
   /** The end of the operator's latest change of members, leader or owners. */
   #changedUntil = 0;
+  /** When a server has last dropped a message to another. */
+  #droppedAt = NEVER;
 
   constructor({ setup, latency }: ServerScenario, hasLeader: boolean) {
     this.#disruptions = new Disruptions(setup.servers, hasLeader, latency);
@@ -54,6 +69,8 @@ export class Routes {
   onStep(step: ProgramStep): void {
     this.#disruptions.onStep(step);
     if (step.action === 'signal') this.#connected.delete(step.program);
+    if (step.output.some((each) => each.type === 'observed' && each.name === FULL_OUTBOX))
+      this.#droppedAt = step.time;
     if (this.#newest[0]?.calledAt !== step.time) this.#newest = [];
   }
 
@@ -69,36 +86,58 @@ export class Routes {
     if (isChange(call)) this.#changedUntil = Number.POSITIVE_INFINITY;
     const server = / at (server\d+)$/.exec(call.text ?? '')?.[1];
     const mayUseFollower = server === undefined && this.#mayUseFollower(call.client);
-    const route = { call, calledAt, server, mayUseFollower, isDirect: false };
+    // The operator opens new connections for each task.
+    const usedAt = call.client === OPERATOR ? calledAt : (this.#usedAt.get(call.client) ?? 0);
+    const mayBeHalfOpen = this.#disruptions.mayBeHalfOpen(call.client, usedAt);
+    const route = { call, calledAt, server, mayUseFollower, mayBeHalfOpen, isDirect: false };
     this.#newest.push(route);
     return route;
   }
 
-  end({ call, server }: Route, time: number, { isAnswered = false, isLate = false }): void {
+  end(route: Route, time: number, { isAnswered = false, isLate = false }): void {
+    const { call, calledAt } = route;
     if (isChange(call)) this.#changedUntil = time;
-    if (isAnswered) this.#connected.add(call.client);
-    if (isLate) this.#lateAt.set(server ?? call.client, time);
+    if (isAnswered) {
+      this.#connected.add(call.client);
+      this.#usedAt.set(call.client, calledAt);
+    }
+    if (isLate) this.#lateAt.set(keyOf(route), time);
+    else if (isAnswered && REACHES_LEADER.includes(Object(call.request).op))
+      this.#workedAt.set(keyOf(route), calledAt);
   }
 
-  /** True if a fault has struck the service, or the call's own client, server or link, since the call began. */
-  isStruck(route: Route): boolean {
-    return this.#struckUntil(route) >= route.calledAt;
+  /**
+   * True if a fault has struck the service, or the call's own client, server or link, since the call began. With
+   * `hasRecovered`, the servers must be ready whatever they report.
+   */
+  isStruck(route: Route, hasRecovered: boolean): boolean {
+    // A library replaces a half-open connection. A Redis client loses its command.
+    const mayUseRedis = route.server !== undefined || CLIENTS[route.call.client] === 'bulk';
+    if (mayUseRedis && route.mayBeHalfOpen) return true;
+    return !hasRecovered && this.#struckUntil(route) >= route.calledAt;
   }
 
+  /** True if a connection of the route may still be missing. */
   mayRedial(route: Route): boolean {
+    if (route.mayBeHalfOpen) return true;
     const { electedAt, serversStruckUntil, isFirstStart } = this.#disruptions;
     const followers = route.mayUseFollower ? serversStruckUntil : 0;
     const from = Math.max(this.#struckUntil(route), electedAt, followers, this.#changedUntil);
+    if (this.#hasLeader && from < (this.#workedAt.get(keyOf(route)) ?? NEVER)) return false;
     // The delay before a redial is at most about as long as the outage so far.
     const isShort = isFirstStart && from < REDIAL_MS;
     return route.calledAt < from + (isShort ? from : REDIAL_MS);
   }
 
   /** A client may take a follower for the leader after an election, and after it has had to repeat a request. */
-  maySearch({ call, server, calledAt, isDirect }: Route): boolean {
-    const lateAt = this.#lateAt.get(server ?? call.client) ?? Number.NEGATIVE_INFINITY;
-    const from = Math.max(this.#disruptions.electedAt, lateAt);
-    return this.#hasLeader && !isDirect && calledAt < from + SEARCH_MS;
+  maySearch(route: Route): boolean {
+    const from = Math.max(this.#disruptions.electedAt, this.#lateAt.get(keyOf(route)) ?? NEVER);
+    return this.#hasLeader && !route.isDirect && route.calledAt < from + SEARCH_MS;
+  }
+
+  /** True if the call may wait for a message between servers that must be repeated. */
+  mayDrop({ calledAt }: Route): boolean {
+    return calledAt < this.#droppedAt + REDIAL_MS;
   }
 
   #struckUntil({ call: { client }, server }: Route): number {

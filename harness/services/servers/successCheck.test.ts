@@ -36,7 +36,7 @@ function verdictOn(events, call = {}) {
   const [first, last] = [step(client, at), step(client, at + tookMs)];
   const steps = [...START, ...HEARTBEATS, ...events, first, last];
   for (const each of steps.sort((a, b) => a.time - b.time)) {
-    check.onStep(each);
+    check.routes.onStep(each);
     if (each === first) check.onStart(each, 1, { client, text, request });
     if (each === last) break;
   }
@@ -63,6 +63,7 @@ describe('a call that fails', () => {
       'a former leader is down',
       [fault('crash', 'server1', 100, 0), line('server2', 900, LEADER_LINE)],
     ],
+    ["its library's connection is half open", [fault('halfOpen', 'server1', 100, 0)]],
     ['another Redis port is paused', [pause('server2')], AT_SERVER3],
     [
       'the leader should long be ready',
@@ -87,6 +88,7 @@ describe('a call that fails', () => {
     ['its client is paused', [pause('library1')]],
     ['its link is reset', [fault('reset', 'server2', 5_001, 0, 'library1')]],
     ['TCP has yet to retransmit', [fault('cut', 'library1', 3_500, 1_000)]],
+    ['its Redis connection is half open', [fault('halfOpen', 'server3', 100, 0)], AT_SERVER3],
     ['its Redis port is paused', [pause('server3')], AT_SERVER3],
     ['the leader is not ready again', [fault('crash', 'server1', 100, 0)]],
     [

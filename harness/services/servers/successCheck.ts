@@ -9,10 +9,10 @@ import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ClientCall } from '../../programs/history.ts';
 import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import type { WaiverLog } from '../../simulation/waivers.ts';
-import { CLIENTS, type ServiceDeployment } from './deployments.ts';
+import { CLIENT_CLOSED, CLIENTS, type ServiceDeployment } from './deployments.ts';
 import { type Route, Routes } from './routes.ts';
 import { hasStoreFeatures, type ServerScenario } from './scenario.ts';
-import { isError, limitsReachedIn, TRANSIENT } from './sessions/history.ts';
+import { isError, TRANSIENT } from './sessions/history.ts';
 import { SERVER_WAIVERS, type WaiverName } from './waivers.ts';
 
 const SUCCEEDS = 'a call succeeds while nothing is wrong';
@@ -87,8 +87,6 @@ export class SuccessCheck {
   /** The main module of an earlier release, with which the servers begin. */
   readonly #earlier: string | undefined;
   readonly #promptMs: number;
-  /** True once a server may have dropped a message to another. */
-  #hasFullOutbox = false;
   /** By client, and then by number. */
   readonly #pending = new Map<string, Map<number, PendingCall>>();
 
@@ -101,12 +99,6 @@ export class SuccessCheck {
     this.#earlier = earlier;
     const factor = Object.keys(limits).length > 0 ? SMALL_LIMITS_FACTOR : 1;
     this.#promptMs = factor * (PROMPT_MS + PROMPT_DELAYS * scenario.latency);
-  }
-
-  /** Call before the step's outputs. */
-  onStep(step: ProgramStep): void {
-    this.routes.onStep(step);
-    this.#hasFullOutbox ||= limitsReachedIn(step).includes('outboxBytes');
   }
 
   onStart({ time }: ProgramStep, number: number, call: ClientCall): void {
@@ -129,7 +121,7 @@ export class SuccessCheck {
     for (const [number, later] of calls) if (number > output.call) later.queuedUntil = time;
     const { route, request } = pending;
     const error = errorOf(output);
-    const isStruck = this.routes.isStruck(route) && !hasRecovered(route.calledAt);
+    const isStruck = this.routes.isStruck(route, hasRecovered(route.calledAt));
     const failed = this.#isRequired(pending, isStruck, error) && this.#judge(pending, time, error);
     const isLate = isTimed(request) && time - route.calledAt > this.#promptMs;
     this.routes.end(route, time, { isAnswered: error === undefined, isLate });
@@ -161,8 +153,7 @@ export class SuccessCheck {
     // A key client waits for a lock only for a while.
     const mayGiveUp =
       timeout !== undefined || (op === 'lock' && CLIENTS[route.call.client] !== 'locks');
-    const isClosed =
-      /The client is closed/.test(error) || (op === 'redis' && /is lost$/.test(error));
+    const isClosed = error.includes(CLIENT_CLOSED) || (op === 'redis' && /is lost$/.test(error));
     if (mayGiveUp || isClosed) return 'cancelledCall';
     const isNew = usesTtl(request) || op === 'watch';
     if (isNew && this.#earlier && !hasStoreFeatures(this.#earlier)) return 'newRequest';
@@ -178,14 +169,15 @@ export class SuccessCheck {
   #mayLoseReply({ request, route }: PendingCall): boolean {
     const hasSmallCache = 'cachedBytes' in this.#limits;
     const mayRedial = this.routes.mayRedial(route);
-    if (!this.#isStore) return this.#hasFullOutbox || (hasSmallCache && mayRedial);
-    return hasSmallCache && request.op !== 'get' && (this.#hasFullOutbox || mayRedial);
+    const mayDrop = this.routes.mayDrop(route);
+    if (!this.#isStore) return mayDrop || (hasSmallCache && mayRedial);
+    return hasSmallCache && request.op !== 'get' && (mayDrop || mayRedial);
   }
 
   /** Counts the call. */
   #mustBePrompt({ request, route }: PendingCall): boolean {
     const hasLongValue = isLong(request.value) || isLong(route.call.reply);
-    if (hasLongValue || 'flushBytes' in this.#limits || this.#hasFullOutbox)
+    if (hasLongValue || 'flushBytes' in this.#limits || this.routes.mayDrop(route))
       return !this.#waived.count(SERVER_WAIVERS.slowData, true);
     // An earlier release does not report when it is ready.
     const isUnsettled =

@@ -19,6 +19,7 @@ import {
   type ProbeListener,
   type Tap,
 } from '../../../../impl/framework/probes.ts';
+import { OUTBOX_BYTES } from '../../../../impl/network/transportLimits.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED, type Replica } from '../../../../impl/rsl/replica.ts';
 import { DIVERGENCE_FOUND } from '../../../../impl/server/divergence.ts';
@@ -28,7 +29,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { READINESS, STATE_TRANSFER } from '../deployments.ts';
+import { FULL_OUTBOX, READINESS, STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
 import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
@@ -107,6 +108,8 @@ class Listener implements ProbeListener {
       const text = `reaches the limit ${limit} of ${this.#limits.get(limit)}`;
       this.#shell.addOutput({ type: 'note', text });
     }
+    if (limit === OUTBOX_BYTES.name)
+      this.#shell.addOutput({ type: 'observed', name: FULL_OUTBOX, value: true });
     if (scope === 'transfer') this.#onTransfer?.(probe);
     this.#shell.mark(goal);
   }

@@ -7,6 +7,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { CLIENT_CLOSED } from '../deployments.ts';
 import { NotExecutedError, UnexpectedError } from './script.ts';
 
 export type RespReply = string | number | undefined | Error | RespReply[];
@@ -34,6 +35,7 @@ export class RespClient {
   };
   onLost = (): void => {};
   readonly #socket: Socket;
+  #endReason = 'the connection is lost';
   readonly #pending: PendingCommand[] = [];
   readonly #channels = new Set<RespReply>();
   readonly #patterns = new Set<RespReply>();
@@ -61,8 +63,7 @@ export class RespClient {
     for (const event of ['end', 'close']) {
       socket.on(event, () => {
         this.onLost();
-        for (const { reject } of this.#pending.splice(0))
-          reject(new Error('the connection is lost'));
+        for (const { reject } of this.#pending.splice(0)) reject(new Error(this.#endReason));
       });
     }
   }
@@ -83,6 +84,7 @@ export class RespClient {
 
   close(): void {
     this.onLost = () => {};
+    this.#endReason = CLIENT_CLOSED;
     this.#socket.destroy();
   }
 

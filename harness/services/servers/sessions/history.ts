@@ -93,7 +93,7 @@ export interface SessionHistory {
   readonly isPartial?: boolean;
 }
 
-export const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
+const limitsReachedIn = ({ output }: ProgramStep): readonly string[] =>
   output.flatMap(
     (each) => (each.type === 'note' && /^reaches the limit (\w+)/.exec(each.text)?.[1]) || [],
   );
