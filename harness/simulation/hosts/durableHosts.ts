@@ -240,13 +240,14 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
   }
 
   #recoverCopy(host: number, cause: string): void {
+    this.#monitor.waived?.count(SIMULATOR_WAIVERS.largeDisk, false);
     const check = this.#monitor.observeSave(host, RESTART);
     const recover = () => check((fresh) => this.#at(host).readInto(fresh));
     this.#tryRecovery(host, recover, `a copy of its disk, as if the power went after ${cause}`);
   }
 
   #isSmall({ isSmall }: SimulatedMachine<Impl>): boolean {
-    this.#monitor.waived?.count(SIMULATOR_WAIVERS.largeDisk, !isSmall);
+    if (!isSmall) this.#monitor.waived?.count(SIMULATOR_WAIVERS.largeDisk, true);
     return isSmall;
   }
 
