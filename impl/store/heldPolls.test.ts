@@ -113,14 +113,24 @@ test('a stream continues only after the latest change', () => {
 test.for([true, false])(
   'a finished poll frees its share of the limit; the client reads: %s',
   (isReading) => {
-    const { network, poll, write } = fixture();
+    const { network, poll, write, after } = fixture();
     poll(changes('a'));
-    poll(changes('b'), { count: 9_999 });
     network.hasCapacityFor = () => isReading;
     expect(write(set('a'))).toBe(isReading ? 'changed1' : '');
-    expect(poll(changes('b'), { count: 2 })).toBe('full');
+    expect([after(2 * POLL_MS.value + 10), vi.getTimerCount()]).toEqual(['', 0]);
+    network.hasCapacityFor = () => true;
+    expect(poll(changes('b'), { count: 10_001 })).toBe('full');
   },
 );
+
+test('a poll is answered as soon as its client has read the long replies before it', () => {
+  const { network, poll, write, after } = fixture();
+  poll(changes('a'));
+  network.hasCapacityFor = () => false;
+  expect([write(set('a')), write(set('b')), after(POLL_MS.value)]).toEqual(['', '', '']);
+  network.hasCapacityFor = () => true;
+  expect([after(2), vi.getTimerCount()]).toEqual(['changed2', 0]);
+});
 
 test('equal polls share a read, and slow answers yield to the replica', () => {
   const { store, network, poll, write, after } = fixture();

@@ -8,7 +8,8 @@
  *
  * `add` makes a poll *due*. `#answer` replies to each due poll or *parks* it, until `#wake` or its deadline makes it
  * due again. A waiter for a lock polls for its turn, with the *ticket* that identifies it in the lock's queue. A change
- * of the lock's key wakes it only if it has left the queue.
+ * of the lock's key wakes it only if it has left the queue. A due poll is *blocked* while its client has too many
+ * unread replies, as after a burst of reads.
  *
  * A poll can skip changes of other keys that the store has *forgotten* (dropped from its bounded change log). An
  * ordinary read cannot, because replicas would answer it differently.
@@ -76,6 +77,9 @@ const TURN_MS = new Limit(2, {
   goal: 'polls are answered in several turns',
 });
 
+/** No event reports that a client has read its replies. */
+const BLOCKED_INTERVAL_MS = 2;
+
 /** Makes the client fall back to ordinary reads. */
 const POLL_REJECTED = encodeReply({ type: 'full' });
 /** Overhead charged per queued poll, in bytes. */
@@ -113,12 +117,14 @@ export class Watchers {
   #seenRevision = 0;
   /** Polls that may have an answer. */
   readonly #due = new Fifo<Poll>();
-  /** The number of due and parked polls, for each client and in total. */
+  readonly #blocked = new Map<EndPoint, Poll[]>();
+  /** The number of due, blocked and parked polls, for each client and in total. */
   readonly #counts = new Map<EndPoint, number>();
   #count = 0;
   #excessBytes = 0;
   #answerTimer: NodeJS.Immediate | undefined;
   #deadlineTimer: NodeJS.Timeout | undefined;
+  #blockedTimer: NodeJS.Timeout | undefined;
 
   constructor(network: Network, store: () => StoreStateMachine | undefined) {
     this.#network = network;
@@ -169,11 +175,15 @@ export class Watchers {
   close(): void {
     clearImmediate(this.#answerTimer);
     clearTimeout(this.#deadlineTimer);
+    clearTimeout(this.#blockedTimer);
   }
 
   /** A poll is held until its deadline, even if its client has disconnected. */
   #gauges(): Gauges {
-    const held = this.#deadlineTimer === undefined ? 0 : this.#parked().length;
+    const parked = this.#deadlineTimer === undefined ? 0 : this.#parked().length;
+    const blocked =
+      this.#blockedTimer === undefined ? 0 : [...this.#blocked.values()].flat().length;
+    const held = parked + blocked;
     const charged = [...this.#counts.values()].reduce((sum, count) => sum + count, 0);
     return {
       'polls that no timer will answer': this.#count - held,
@@ -246,6 +256,36 @@ export class Watchers {
     }, POLL_MS.value / 4);
   }
 
+  #block(poll: Poll): void {
+    if (poll.excessBytes > 0) {
+      this.#release(poll);
+      return;
+    }
+    const polls = this.#blocked.get(poll.client) ?? [];
+    this.#blocked.set(poll.client, polls);
+    polls.push(poll);
+    this.#unblockSoon();
+  }
+
+  /** Makes the polls of clients that have read their replies due. Drops those that their clients have given up. */
+  #unblockSoon(): void {
+    this.#blockedTimer ??= setTimeout(() => {
+      this.#blockedTimer = undefined;
+      const givenUpBefore = performance.now() - POLL_MS.value;
+      for (const [client, polls] of this.#blocked) {
+        if (this.#network.hasCapacityFor(client)) {
+          for (const poll of polls.splice(0)) this.#due.push(poll);
+        }
+        // The latest poll tends to have the latest deadline.
+        while ((polls.at(-1)?.deadline ?? givenUpBefore) < givenUpBefore)
+          this.#release(polls.pop() as Poll);
+        if (polls.length === 0) this.#blocked.delete(client);
+      }
+      if (this.#blocked.size > 0) this.#unblockSoon();
+      if (this.#due.length > 0) this.#answer();
+    }, BLOCKED_INTERVAL_MS);
+  }
+
   #answerSoon(): void {
     this.#answerTimer ??= setImmediate(() => {
       this.#answerTimer = undefined;
@@ -260,14 +300,16 @@ export class Watchers {
     const replies = new Map<string, Uint8Array>();
     for (let poll = this.#due.shift(); poll !== undefined; poll = this.#due.shift()) {
       const { client, deadline, prefix, since } = poll;
+      if (!this.#network.hasCapacityFor(client)) {
+        this.#block(poll);
+        continue;
+      }
       poll.since = this.#store()?.changes.skipForgotten(prefix, since) ?? since;
-      // A client that does not read its answers gets no more.
-      const reply = this.#network.hasCapacityFor(client) ? this.#replyTo(poll, replies) : undefined;
+      const reply = this.#replyTo(poll, replies);
       const hasSkipped = poll.since !== since;
       // Report a skip immediately, because the next server that the client polls may not know the forgotten keys.
       const mayWait = startedAt < deadline && !hasSkipped;
-      if (reply === undefined) this.#release(poll);
-      else if (mayWait && isUnchanged(poll, reply)) this.#park(poll);
+      if (mayWait && isUnchanged(poll, reply)) this.#park(poll);
       else this.#send(poll, reply, startedAt);
       if (TURN_MS.isReachedBy(performance.now() - startedAt)) break;
     }
