@@ -15,6 +15,8 @@ const SHARED_BY_ALL = /^(?:shared:|node:(?!module$|console$))/;
 
 /** Programs get the world's own instance of this module, whose listener follows the running program. */
 const PROBES = fileURLToPath(new URL('../../../../impl/framework/probes.js', import.meta.url));
+/** So do other releases, if their modules are shared. */
+const ANY_PROBES = /[\\/]impl[\\/]framework[\\/]probes\.[jt]s$/;
 const PROBE_EXPORTS: Exports = { __esModule: true, ...probes };
 
 interface ThreadCache {
@@ -43,7 +45,8 @@ export class StatelessModules {
 
   /** Returns `undefined` if the module may have state. Calls `evaluate` only for the first program that needs it. */
   load(file: string, evaluate: () => Exports): Exports | undefined {
-    if (file === PROBES) return PROBE_EXPORTS;
+    if (file === PROBES || (ANY_PROBES.test(file) && isListed(file, this.#prefixes)))
+      return PROBE_EXPORTS;
     const { graphs, exports } = this.#cache;
     if (!graphs.has(file)) graphs.set(file, statelessGraphOf(file, this.#prefixes));
     const graph = graphs.get(file);
@@ -67,12 +70,15 @@ function evaluateShared(evaluate: () => Exports): Exports {
   }
 }
 
+const isListed = (file: string, prefixes: readonly string[]): boolean =>
+  prefixes.some((prefix) => file.startsWith(prefix));
+
 /** Returns a module and all that it imports, if all their paths have one of the prefixes. */
 function statelessGraphOf(file: string, prefixes: readonly string[]): string[] | undefined {
   const graph = new Set([file]);
   for (const each of graph) {
-    const isListed = prefixes.some((prefix) => each.startsWith(prefix));
-    if (!isListed || (isCode(each) && compileCached(each).asyncExports)) return undefined;
+    if (!isListed(each, prefixes) || (isCode(each) && compileCached(each).asyncExports))
+      return undefined;
     for (const imported of importsOf(each)) if (!SHARED_BY_ALL.test(imported)) graph.add(imported);
   }
   return [...graph];

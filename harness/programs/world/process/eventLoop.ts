@@ -73,7 +73,7 @@ export class EventLoop implements ProgramLoop {
   constructor(program: SimProgram, seed: number) {
     this.#program = program;
     this.random = new Random(seed);
-    this.#load = this.random.pick([0.1, 0.4, 0.7]);
+    this.#load = program.world.config.hasIdleMachines ? 0 : this.random.pick([0.1, 0.4, 0.7]);
   }
 
   sampleDelay(maxMs: number): number {
