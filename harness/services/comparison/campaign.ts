@@ -1,0 +1,202 @@
+/**
+ * # A campaign that compares two releases
+ *
+ * One generated client program runs twice without faults: with the servers and the library of the later release, and
+ * then with those of the earlier one. `rule.ts` says when the later one is worse.
+ */
+import { existsSync, realpathSync } from 'node:fs';
+import { extname, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { runIsolated } from '../../programs/behaviour.ts';
+import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import type { ProgramSystem, ScenarioShrinker } from '../../programs/programSystem.ts';
+import { campaignOf } from '../../programs/programs.ts';
+import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
+import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
+import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import type { System } from '../../system/system.ts';
+import { commandFor } from '../availability/scripts/command.ts';
+import {
+  findMainModule,
+  missingRelease,
+  STATELESS_FOLDERS,
+  STATELESS_PACKAGES,
+} from '../servers/campaign.ts';
+import { DEPLOYMENTS, serverNames } from '../servers/deployments.ts';
+import type { KeysScript } from '../servers/scripts/keys.ts';
+import { ComparisonChecker, PROGRAM } from './checker.ts';
+import { formatSetup } from './format.ts';
+import { MIXED_GOALS } from './goals.ts';
+import { randomScenario } from './randomScenario.ts';
+import { type ComparisonScenario, delaysOf, type Load, scenario as schema } from './scenario.ts';
+import type { ProgramConfig } from './scripts/deploy.ts';
+
+/** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
+const builtPath = (path: string): string =>
+  fileURLToPath(
+    new URL(path, import.meta.url.replace(/harness\/services\/comparison\/\w+\.ts$/, 'dist/$&')),
+  );
+
+const CLI = builtPath('../../cli.js');
+
+const MIN_SERVERS = 3;
+const MAX_SERVERS = 7;
+const SEND_BUFFER_MS = 200;
+
+function validateOptions(options: CampaignOptions): readonly string[] {
+  const { steps, compatible, hosts = MIN_SERVERS, settings = {} } = options;
+  return [
+    steps !== undefined && '--steps does not apply to programs',
+    compatible && '--compatible does not apply to comparison',
+    settings['faults'] !== undefined && '--faults does not apply to comparison, which has none',
+    (hosts < MIN_SERVERS || hosts > MAX_SERVERS)
+      && `--hosts must be from ${MIN_SERVERS} to ${MAX_SERVERS}`,
+    settings['earlier'] === undefined
+      && 'comparison needs an earlier release; install one with npm install earlier@file:ironfleet-VERSION.tgz, '
+        + 'and pass --earlier node_modules/earlier',
+    ...['earlier', 'later'].map((option) => missingRelease(option, settings[option])),
+  ].filter((problem) => typeof problem === 'string');
+}
+
+/** Returns the real paths of a release's main module and of its entry point `ironfleet/client`. */
+function modulesOf(cli: string): Omit<ProgramConfig, 'scenario'> {
+  const library = resolve(cli, `../../impl/client${extname(cli)}`);
+  if (!existsSync(cli) || !existsSync(library))
+    throw new UsageError(`${library} does not exist; a comparison needs releases from 0.5.0 on`);
+  return { cli: realpathSync(cli), library: realpathSync(library) };
+}
+
+function* buildWorld(
+  scenario: ComparisonScenario,
+  seed: number,
+  signal: CancelSignal,
+): Coroutine<WorldConfig> {
+  const { latency, healsAt, faults, setup } = scenario;
+  const { earlier, later = CLI, upgraded, servers, tls, hasUsers } = setup;
+  const { cli } = modulesOf(upgraded === 'clients' ? earlier : later);
+  const { library } = modulesOf(upgraded === 'servers' ? earlier : later);
+  const scripted = (name: string, file: string, script: KeysScript | ProgramConfig) =>
+    ({
+      name,
+      group: 'client',
+      exit: 'done',
+      script,
+      command: commandFor(builtPath(file)),
+    }) as const;
+  const keys = scripted('keys', '../servers/scripts/keys.js', {
+    served: DEPLOYMENTS.store,
+    setup: { servers, tls },
+    hasUsers,
+  });
+  const saved = yield* prepareFiles(cachedProjectOf([CLI]), keys, 'the script for keys', signal);
+  const machines: readonly MachineConfig[] = [
+    ...serverNames(servers).map((name) => ({ name, group: 'server', exit: 'restart' }) as const),
+    scripted(PROGRAM, 'scripts/program.js', { scenario, cli, library }),
+  ];
+  const roots = new Set([CLI, cli, library].map((module) => resolve(module, '../..')));
+  return {
+    ...cachedProjectOf([CLI, cli, library]),
+    seed,
+    latency,
+    healsAt,
+    faults,
+    steadyDelays: delaysOf(setup),
+    // A random stall would hit only one of the runs.
+    hasIdleMachines: true,
+    // Even on unlimited links, so that the slow start of a connection does not hide a client that leaves them idle.
+    sendBufferMs: SEND_BUFFER_MS,
+    machines: machines.map((machine) => ({ ...machine, saved })),
+    shared: STATELESS_PACKAGES,
+    instrumentation: {
+      module: builtPath('scripts/listener.js'),
+      argument: undefined,
+      // Each release has tested that these have no state.
+      stateless: [...roots].flatMap((root) =>
+        STATELESS_FOLDERS.map((folder) => join(root, folder)),
+      ),
+    },
+  };
+}
+
+/** Keeps one round, and then tries a simpler deployment and simpler loads. */
+function tryShortcuts(shrinker: ScenarioShrinker<ComparisonScenario>): void {
+  const { calls } = shrinker.scenario;
+  const round = Number(shrinker.violation.place.about?.replace('round ', ''));
+  if (!shrinker.try({ calls: calls.filter((load) => load.round === round) }))
+    shrinker.try({ calls: calls.filter((load) => load.round <= round) });
+  const simpler = [
+    { hasUsers: false, tls: false },
+    { megabits: undefined },
+    { servers: MIN_SERVERS },
+  ];
+  for (const changes of simpler)
+    shrinker.try({ setup: { ...shrinker.scenario.setup, ...changes } });
+}
+
+function simplify(shrinker: ScenarioShrinker<ComparisonScenario>): void {
+  for (const index of shrinker.scenario.calls.keys()) {
+    const tryChanging = (change: (load: Load) => Partial<Load>): boolean => {
+      const { calls } = shrinker.scenario;
+      return shrinker.try({
+        calls: calls.map((load, at) => (at === index ? { ...load, ...change(load) } : load)),
+      });
+    };
+    const half = (count: number): number => Math.ceil(count / 2);
+    tryChanging(() => ({ longShare: 0 }));
+    while (
+      tryChanging(({ operations }) => ({
+        operations: operations.slice(0, half(operations.length)),
+      }))
+      || tryChanging(({ operations }) => ({
+        operations: operations.slice(-half(operations.length)),
+      }))
+    );
+    while (tryChanging(({ count }) => ({ count: half(count) })));
+  }
+}
+
+export const comparisonPrograms: ProgramSystem<ComparisonScenario> = {
+  name: 'comparison',
+  schema,
+  settings: {
+    earlier: { takes: 'name', about: 'the folder of the release to compare with' },
+    later: { takes: 'name', about: 'the folder of the release to test (default: this one)' },
+    mixed: {
+      takes: 'nothing',
+      about: 'in some behaviours, upgrade only the clients or only the servers',
+    },
+  },
+  runs: { perCampaign: 50, perBatch: 2 },
+  shrinkBudget: { runs: 20, events: 100_000 },
+  validateOptions,
+  generateScenario: (random, _, { hosts, settings = {} }) =>
+    randomScenario(random, {
+      earlier: findMainModule(settings['earlier']) ?? '',
+      later: findMainModule(settings['later']),
+      servers: hosts,
+      isMixed: settings['mixed'] === true,
+    }),
+  unreachableGoals: (_, { settings }) => (settings?.['mixed'] ? [] : Object.values(MIXED_GOALS)),
+  worldConfig: buildWorld,
+  createChecker: (scenario) => new ComparisonChecker(scenario),
+  *review({ checker, worldConfig }, scenario, signal) {
+    const { setup } = scenario;
+    const baseline = { ...scenario, setup: { ...setup, later: setup.earlier } };
+    const earlier = yield* runIsolated(comparisonPrograms, baseline, worldConfig.seed, signal);
+    if (earlier.violation)
+      throw new UsageError(
+        `the earlier release cannot run the program: ${earlier.violation.message}`,
+      );
+    return (checker as ComparisonChecker).compareWith(earlier.checker as ComparisonChecker);
+  },
+  tryShortcuts,
+  simplify,
+  describe: ({ setup }) => formatSetup(setup),
+};
+
+export const system: System = {
+  name: 'comparison',
+  about: 'the same client programs on an earlier release and on this one',
+  campaigns: [campaignOf(comparisonPrograms)],
+};

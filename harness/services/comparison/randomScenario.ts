@@ -1,0 +1,129 @@
+/**
+ * # Generates the scenarios of a comparison
+ *
+ * Each load has only a few kinds of call or all of them (swarm testing), since a slow kind would hide the others.
+ */
+import type { Random } from '../../simulation/random.ts';
+import { bytesOf, callsOf } from './calls.ts';
+import {
+  CLIENTS,
+  type ComparisonScenario,
+  type Load,
+  OPERATIONS,
+  roundTripMs,
+  routeOf,
+  type Setup,
+} from './scenario.ts';
+
+export interface ScenarioOptions extends Pick<Setup, 'earlier' | 'later'> {
+  readonly servers?: number | undefined;
+  readonly isMixed: boolean;
+}
+
+const ROUNDS = 4;
+const LAN_MS = 0.25;
+const FAR_MS = [10, 25, 40, 75];
+
+/** A lock's time to live leaves its renewals at least this many round trips. */
+const MIN_TTL_ROUND_TRIPS = 12;
+const LONG_TTL_MS = 10_000;
+
+/** The data of a load occupies the leader's link for at most this long, which is far from any timeout. */
+const MAX_TRANSFER_MS = 2_000;
+
+export function randomScenario(random: Random, options: ScenarioOptions): ComparisonScenario {
+  const setup = randomSetup(random, options);
+  const rounds = Array.from({ length: ROUNDS }, (_, index) =>
+    randomRound(random, setup, index + 1),
+  );
+  const locks = random.happens(0.4) ? [randomHolder(random, setup)] : [];
+  return { latency: 1, healsAt: 0, faults: [], setup, calls: [...locks, ...rounds.flat()] };
+}
+
+/** Takes locks before all other rounds, so that their renewals compete with every load. */
+const randomHolder = (random: Random, setup: Setup): Load => ({
+  ...randomLoad(random, setup, random.pick(['library1', 'library2']), 0),
+  pattern: { type: 'burst' },
+  count: random.pick([1, 10, 50, 200]),
+  operations: ['hold'],
+  longShare: 0,
+});
+
+function randomSetup(random: Random, options: ScenarioOptions): Setup {
+  const { earlier, later, isMixed, servers = random.pick([3, 3, 3, 5]) } = options;
+  const farMs = random.pick(FAR_MS);
+  const distances = random.pick([
+    { clientMs: LAN_MS, serverMs: LAN_MS },
+    { clientMs: farMs, serverMs: LAN_MS },
+    { clientMs: LAN_MS, serverMs: farMs },
+    { clientMs: farMs, serverMs: farMs },
+  ]);
+  const delays = { ...distances, flushMs: random.pick([1, 3, 10]) };
+  const hasUsers = random.happens(0.4);
+  const shortTtlMs = Math.max(1_000, Math.ceil(MIN_TTL_ROUND_TRIPS * roundTripMs(delays)));
+  return {
+    earlier,
+    later,
+    upgraded: isMixed ? random.pick(['all', 'all', 'all', 'clients', 'servers']) : 'all',
+    servers,
+    tls: hasUsers || random.happens(0.2),
+    hasUsers,
+    ...delays,
+    megabits: random.happens(0.25) ? random.pick([20, 100, 1_000]) : undefined,
+    redisAt: random.pick(['leader', 'follower']),
+    lockTtlMs: random.happens(0.5) ? shortTtlMs : LONG_TTL_MS,
+  };
+}
+
+/** Most loads of a round share a client, where they can delay each other. */
+function randomRound(random: Random, setup: Setup, round: number): readonly Load[] {
+  const usual = random.pick(CLIENTS);
+  return Array.from({ length: random.pick([1, 2, 2, 3]) }, () => {
+    const client = random.happens(0.75) ? usual : random.pick(CLIENTS);
+    return withLimitedData(random, setup, randomLoad(random, setup, client, round));
+  });
+}
+
+function randomLoad(random: Random, setup: Setup, client: Load['client'], round: number): Load {
+  const roundTrip = roundTripMs(setup);
+  const possible = OPERATIONS[routeOf({ client })];
+  const few = Array.from({ length: random.pick([1, 1, 2, 4]) }, () => random.pick(possible));
+  return {
+    client,
+    seed: random.below(1_000_000),
+    round,
+    delayMs: random.pick([0, 0, 0.25, 1.5]) * roundTrip,
+    ...randomPattern(random, roundTrip),
+    operations: random.pick([few, few, [...few, 'get', 'set'], [...possible]]),
+    longShare: random.pick([0, 0, 0.03, 0.3, 1]),
+    longBytes: random.pick([5_000, 40_000, 300_000, 1_200_000]),
+    restrictedShare: setup.hasUsers ? random.pick([0, 0.02, 0.3]) : 0,
+    width: random.pick([2, 5, 30, 300]),
+    connections: random.pick([1, 4, 12, 100]),
+  };
+}
+
+function randomPattern(random: Random, roundTrip: number): Pick<Load, 'pattern' | 'count'> {
+  const type = random.pick(['burst', 'burst', 'workers', 'arrivals'] as const);
+  if (type === 'burst') return { pattern: { type }, count: random.pick([1, 20, 100, 300, 800]) };
+  if (type === 'arrivals') {
+    const perRoundTrip = random.pick([0.5, 4, 20]);
+    const count = perRoundTrip * random.pick([6, 16]);
+    return { pattern: { type, gapMs: roundTrip / perRoundTrip }, count };
+  }
+  const workers = random.pick([1, 8, 50]);
+  return { pattern: { type, workers }, count: workers * random.pick([4, 8]) };
+}
+
+/** Halves the calls until their data fits a budget, which is large only rarely because bytes cost real time. */
+function withLimitedData(random: Random, { megabits, servers }: Setup, load: Load): Load {
+  const bytesPerMs = ((megabits ?? Number.POSITIVE_INFINITY) * 1_000) / 8;
+  const budget = Math.min(
+    random.pick([1, 1, 4, 4, 4, 4, 12, 48]) * 1_000_000,
+    (bytesPerMs * MAX_TRANSFER_MS) / (servers - 1),
+  );
+  let limited = load;
+  while (limited.count > 1 && bytesOf(callsOf(limited)) > budget)
+    limited = { ...limited, count: Math.ceil(limited.count / 2) };
+  return limited;
+}
