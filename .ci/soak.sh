@@ -20,6 +20,7 @@ add_random_jobs() {
   add_campaign availability --service sht --runs 10
   for service in store kv sht lock; do add_campaign $service --level program --runs 4; done
   for service in store lock; do add_campaign $service --level program --runs 3 $upgrade; done
+  if [ -n "$upgrade" ]; then add_campaign comparison --runs 20 --mixed $upgrade; fi
   for service in lock rsl sht; do queue+=("node dist/harness/testing/cvc5/main.js $service --seed $seed"); done
   queue+=(
     "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"

@@ -14,7 +14,7 @@ type FormatVersions = Readonly<Record<string, number>>;
 
 export interface Release {
   readonly version: string;
-  /** Identifies a release whose package has an ambiguous version, and lets `.ci/run` upgrade from the last one. */
+  /** Identifies a release whose package has an ambiguous version, and lets `.ci/run` upgrade from it and compare with it. */
   readonly commit?: string;
   readonly formats: FormatVersions;
 }
