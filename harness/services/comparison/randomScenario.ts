@@ -4,7 +4,7 @@
  * Each load has only a few kinds of call or all of them (swarm testing), since a slow kind would hide the others.
  */
 import type { Random } from '../../simulation/random.ts';
-import { bytesOf, callsOf } from './calls.ts';
+import { bytesOf, callsOf, STORED_KEYS } from './calls.ts';
 import {
   CLIENTS,
   type ComparisonScenario,
@@ -28,8 +28,8 @@ const FAR_MS = [10, 25, 40, 75];
 const MIN_TTL_ROUND_TRIPS = 12;
 const LONG_TTL_MS = 10_000;
 
-/** The data of a load occupies the leader's link for at most this long, which is far from any timeout. */
-const MAX_TRANSFER_MS = 2_000;
+/** A load occupies the leader's link for at most this share of a lock's time to live. Beyond it, luck keeps a lock. */
+const MAX_TRANSFER_SHARE = 1 / 8;
 
 export function randomScenario(random: Random, options: ScenarioOptions): ComparisonScenario {
   const setup = randomSetup(random, options);
@@ -77,9 +77,9 @@ function randomSetup(random: Random, options: ScenarioOptions): Setup {
 
 /** Most loads of a round share a client, where they can delay each other. */
 function randomRound(random: Random, setup: Setup, round: number): readonly Load[] {
-  const usual = random.pick(CLIENTS);
+  const shared = random.pick(CLIENTS);
   return Array.from({ length: random.pick([1, 2, 2, 3]) }, () => {
-    const client = random.happens(0.75) ? usual : random.pick(CLIENTS);
+    const client = random.happens(0.75) ? shared : random.pick(CLIENTS);
     return withLimitedData(random, setup, randomLoad(random, setup, client, round));
   });
 }
@@ -115,15 +115,19 @@ function randomPattern(random: Random, roundTrip: number): Pick<Load, 'pattern' 
   return { pattern: { type, workers }, count: workers * random.pick([4, 8]) };
 }
 
-/** Halves the calls until their data fits a budget, which is large only rarely because bytes cost real time. */
-function withLimitedData(random: Random, { megabits, servers }: Setup, load: Load): Load {
+/** Halves the calls, and then the values, until their data fits a budget, which is large only rarely because bytes cost real time. */
+function withLimitedData(random: Random, setup: Setup, load: Load): Load {
+  const { megabits, servers, lockTtlMs } = setup;
   const bytesPerMs = ((megabits ?? Number.POSITIVE_INFINITY) * 1_000) / 8;
   const budget = Math.min(
     random.pick([1, 1, 4, 4, 4, 4, 12, 48]) * 1_000_000,
-    (bytesPerMs * MAX_TRANSFER_MS) / (servers - 1),
+    (bytesPerMs * lockTtlMs * MAX_TRANSFER_SHARE) / (servers - 1),
   );
   let limited = load;
-  while (limited.count > 1 && bytesOf(callsOf(limited)) > budget)
+  const isTooLarge = (): boolean => bytesOf(callsOf(limited)) > budget;
+  while (limited.count > 1 && isTooLarge())
     limited = { ...limited, count: Math.ceil(limited.count / 2) };
+  while (limited.longBytes > budget / STORED_KEYS && isTooLarge())
+    limited = { ...limited, longBytes: Math.ceil(limited.longBytes / 2) };
   return limited;
 }
