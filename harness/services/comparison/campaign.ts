@@ -8,9 +8,10 @@ import { existsSync, realpathSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { runIsolated } from '../../programs/behaviour.ts';
 import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
-import type { ProgramSystem, ScenarioShrinker } from '../../programs/programSystem.ts';
+import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
 import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
@@ -29,7 +30,14 @@ import { ComparisonChecker, PROGRAM } from './checker.ts';
 import { formatSetup } from './format.ts';
 import { MIXED_GOALS } from './goals.ts';
 import { randomScenario } from './randomScenario.ts';
-import { type ComparisonScenario, delaysOf, type Load, scenario as schema } from './scenario.ts';
+import { CLAUSES } from './rule.ts';
+import {
+  type ComparisonScenario,
+  delaysOf,
+  type Load,
+  roundTripMs,
+  scenario as schema,
+} from './scenario.ts';
 import type { ProgramConfig } from './scripts/deploy.ts';
 
 /** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
@@ -119,6 +127,43 @@ function* buildWorld(
   };
 }
 
+function* runEarlier(
+  scenario: ComparisonScenario,
+  seed: number,
+  signal: CancelSignal,
+): Coroutine<ComparisonChecker> {
+  const baseline = { ...scenario, setup: { ...scenario.setup, later: scenario.setup.earlier } };
+  const { violation, checker } = yield* runIsolated(comparisonPrograms, baseline, seed, signal);
+  if (violation)
+    throw new UsageError(`the earlier release cannot run the program: ${violation.message}`);
+  return checker as ComparisonChecker;
+}
+
+/**
+ * The earlier release may have been quick only because the load just got ahead of another. So a late load must also be
+ * late beside a run of that release in which it starts one round trip later.
+ */
+function* review(
+  { checker, worldConfig: { seed } }: ProgramsRun,
+  scenario: ComparisonScenario,
+  signal: CancelSignal,
+): Coroutine<BoundaryViolation | undefined> {
+  const later = checker as ComparisonChecker;
+  const regressions = later.compareWith(yield* runEarlier(scenario, seed, signal));
+  const excused = new Set<Load>();
+  for (const regression of regressions) {
+    const { load } = regression.call;
+    if (regression.clause !== CLAUSES.inTime) return later.violationOf(regression);
+    if (excused.has(load)) continue;
+    const delayed = { ...load, delayMs: load.delayMs + roundTripMs(scenario.setup) };
+    const calls = scenario.calls.map((each) => (each === load ? delayed : each));
+    const second = yield* runEarlier({ ...scenario, calls }, seed, signal);
+    if (!later.excuse(load, second)) return later.violationOf(regression);
+    excused.add(load);
+  }
+  return undefined;
+}
+
 /** Keeps one round, and then tries a simpler deployment and simpler loads. */
 function tryShortcuts(shrinker: ScenarioShrinker<ComparisonScenario>): void {
   const { calls } = shrinker.scenario;
@@ -168,7 +213,7 @@ export const comparisonPrograms: ProgramSystem<ComparisonScenario> = {
     },
   },
   runs: { perCampaign: 50, perBatch: 2 },
-  shrinkBudget: { runs: 20, events: 100_000 },
+  shrinkBudget: { runs: 12, events: 60_000 },
   validateOptions,
   generateScenario: (random, _, { hosts, settings = {} }) =>
     randomScenario(random, {
@@ -180,16 +225,7 @@ export const comparisonPrograms: ProgramSystem<ComparisonScenario> = {
   unreachableGoals: (_, { settings }) => (settings?.['mixed'] ? [] : Object.values(MIXED_GOALS)),
   worldConfig: buildWorld,
   createChecker: (scenario) => new ComparisonChecker(scenario),
-  *review({ checker, worldConfig }, scenario, signal) {
-    const { setup } = scenario;
-    const baseline = { ...scenario, setup: { ...setup, later: setup.earlier } };
-    const earlier = yield* runIsolated(comparisonPrograms, baseline, worldConfig.seed, signal);
-    if (earlier.violation)
-      throw new UsageError(
-        `the earlier release cannot run the program: ${earlier.violation.message}`,
-      );
-    return (checker as ComparisonChecker).compareWith(earlier.checker as ComparisonChecker);
-  },
+  review,
   tryShortcuts,
   simplify,
   describe: ({ setup }) => formatSetup(setup),

@@ -5,8 +5,8 @@ import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
 import { formatCall } from './calls.ts';
 import { formatRegression } from './format.ts';
 import { goalsOf } from './goals.ts';
-import { type Comparison, compare, type Outcome } from './rule.ts';
-import type { ComparisonScenario } from './scenario.ts';
+import { type Comparison, compare, type Outcome, type Regression } from './rule.ts';
+import type { ComparisonScenario, Load } from './scenario.ts';
 
 /** The machine of the client program. */
 export const PROGRAM = 'program';
@@ -20,6 +20,7 @@ export class ComparisonChecker extends ProgramChecker {
   /** By the script's number of each call. */
   readonly #ids = new Map<number, string>();
   #comparison: Comparison = { compared: [], kept: [], skipped: [], regressions: [] };
+  #excusedLoads = 0;
   #lastCallAt = 0;
   #isOver = false;
 
@@ -59,11 +60,22 @@ export class ComparisonChecker extends ProgramChecker {
     throw new LivenessViolation(location, { failed: 'the servers start, and the clients connect' });
   }
 
-  /** Returns the first regression of this run. */
-  compareWith(earlier: ComparisonChecker): LivenessViolation | undefined {
+  /** Returns the regressions of this run. */
+  compareWith(earlier: ComparisonChecker): readonly Regression[] {
     this.#comparison = compare(this.#scenario, earlier.#outcomes, this.#outcomes);
-    const [regression] = this.#comparison.regressions;
-    if (regression === undefined) return undefined;
+    return this.#comparison.regressions;
+  }
+
+  /** Returns true, and counts it, if the load is in time beside this other run of the earlier release. */
+  excuse(load: Load, earlier: ComparisonChecker): boolean {
+    const own = compare({ ...this.#scenario, calls: [load] }, earlier.#outcomes, this.#outcomes);
+    const before = this.#comparison.compared.filter((call) => call.load === load);
+    if (own.regressions.length > 0 || own.compared.length < before.length) return false;
+    this.#excusedLoads++;
+    return true;
+  }
+
+  violationOf(regression: Regression): LivenessViolation {
     const { call, clause } = regression;
     const about = `round ${call.load.round}`;
     const location = { host: PROGRAM, step: this.steps.length, action: formatCall(call), about };
@@ -81,6 +93,7 @@ export class ComparisonChecker extends ProgramChecker {
         'compared calls': compared.length,
         'kept locks': kept.length,
         'calls that failed in the earlier release': skipped.length,
+        'loads that were late only by a race': this.#excusedLoads,
       },
       promise: compared.length > 0 ? 'kept' : 'undecided',
       testimony: undefined,
