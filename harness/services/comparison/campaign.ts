@@ -140,8 +140,8 @@ function* runEarlier(
 }
 
 /**
- * The earlier release may have been quick only because the load just got ahead of another. So a late load must also be
- * late beside a run of that release in which it starts one round trip later.
+ * One run may be unlucky: a load just misses its turn before another, or meets a periodic timer. So a late load must be
+ * late again in a second pair of runs, with other jitter, in which the earlier release starts it a round trip later.
  */
 function* review(
   { checker, worldConfig: { seed } }: ProgramsRun,
@@ -157,8 +157,10 @@ function* review(
     if (excused.has(load)) continue;
     const delayed = { ...load, delayMs: load.delayMs + roundTripMs(scenario.setup) };
     const calls = scenario.calls.map((each) => (each === load ? delayed : each));
-    const second = yield* runEarlier({ ...scenario, calls }, seed, signal);
-    if (!later.excuse(load, second)) return later.violationOf(regression);
+    const again = yield* runIsolated(comparisonPrograms, scenario, seed + 1, signal);
+    const earlier = yield* runEarlier({ ...scenario, calls }, seed + 1, signal);
+    if (again.violation || !later.excuse(load, earlier, again.checker as ComparisonChecker))
+      return later.violationOf(regression);
     excused.add(load);
   }
   return undefined;

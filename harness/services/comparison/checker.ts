@@ -66,9 +66,9 @@ export class ComparisonChecker extends ProgramChecker {
     return this.#comparison.regressions;
   }
 
-  /** Returns true, and counts it, if the load is in time beside this other run of the earlier release. */
-  excuse(load: Load, earlier: ComparisonChecker): boolean {
-    const own = compare({ ...this.#scenario, calls: [load] }, earlier.#outcomes, this.#outcomes);
+  /** Returns true, and counts it, if the load has no regression in this second pair of runs. */
+  excuse(load: Load, earlier: ComparisonChecker, later: ComparisonChecker): boolean {
+    const own = compare({ ...this.#scenario, calls: [load] }, earlier.#outcomes, later.#outcomes);
     const before = this.#comparison.compared.filter((call) => call.load === load);
     if (own.regressions.length > 0 || own.compared.length < before.length) return false;
     this.#excusedLoads++;
@@ -93,7 +93,7 @@ export class ComparisonChecker extends ProgramChecker {
         'compared calls': compared.length,
         'kept locks': kept.length,
         'calls that failed in the earlier release': skipped.length,
-        'loads that were late only by a race': this.#excusedLoads,
+        'loads that were late in only one of two runs': this.#excusedLoads,
       },
       promise: compared.length > 0 ? 'kept' : 'undecided',
       testimony: undefined,
