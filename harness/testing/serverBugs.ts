@@ -104,7 +104,7 @@ export const STORE_BUGS = {
   'a watcher skips what came while it reconnected': {
     file: WATCH,
     find: 'const reply = (await this.#read(request,',
-    replace: `request.since = (await requests.expect('status', { type: 'status' }, NO_TIMEOUT)).revision;
+    replace: `request.since = (await requests.expect('status', { type: 'status' }, UNTIL_ANSWERED)).revision;
     const reply = (await this.#read(request,`,
   },
   'a watcher gets a change twice': {
