@@ -102,6 +102,11 @@ export class EntryMap {
     return this.#values.get(this.#encode(key));
   }
 
+  /** No value is longer. */
+  get maxValueBytes(): number {
+    return this.#values.maxValueBytes;
+  }
+
   /** Returns the length of the key's value. */
   lengthOf(key: string): number | undefined {
     return this.#values.lengthOf(this.#encode(key));

@@ -32,6 +32,7 @@ export class PagedMap {
   readonly #bounds: ByteString[] = [''];
   readonly #snapshots = new Set<PagedSnapshot>();
   #size = 0;
+  #maxValueBytes = 0;
   /** The last `#seek`: its key, its page, and the key's index there, or `~index` of where an absent key belongs. */
   #soughtKey: ByteString | undefined;
   #pageIndex = 0;
@@ -48,6 +49,11 @@ export class PagedMap {
     return this.#size;
   }
 
+  /** No value is longer. It never decreases. */
+  get maxValueBytes(): number {
+    return this.#maxValueBytes;
+  }
+
   get(key: ByteString): StoredValue | undefined {
     const page = this.#seek(key);
     return this.#found < 0 ? undefined : page.valueAt(this.#found);
@@ -60,6 +66,7 @@ export class PagedMap {
   }
 
   set(key: ByteString, value: StoredValue): void {
+    if (value.length > this.#maxValueBytes) this.#maxValueBytes = value.length;
     const isExternal = value.length > this.#maxInternalBytes;
     const bytes = headBytesOf(key) + (isExternal ? 0 : value.length);
     while (!this.#fits(this.#seek(key), bytes)) this.#split(key, bytes);
@@ -91,6 +98,7 @@ export class PagedMap {
     const limits = { keyBytes, valueBytes: Math.min(valueBytes, this.#maxInternalBytes) };
     const length = last.append(source.subarray(0, freeBytes), limits);
     this.#size += last.count - count;
+    this.#maxValueBytes = Math.max(this.#maxValueBytes, limits.valueBytes);
     this.#soughtKey = undefined;
     return length;
   }

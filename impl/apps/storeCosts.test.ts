@@ -8,7 +8,7 @@ function storeWith(keys, valueBytes) {
   for (let key = 0; key < keys; key++)
     store.handleRequest(encodeRequest({ type: 'set', key: `${key}`, value }));
   const rights = [{ type: 'read', prefix: '' }];
-  store.users.manage({ type: 'addUser', user: { name: 'u', key: 'u', password: '', rights } });
+  store.users.manage({ type: 'addUser', user: { type: 'user', name: 'u', key: 'u', password: '', rights } });
   return store;
 }
 
@@ -60,3 +60,16 @@ test.each([
   const bytes = encodeRequest(request);
   expect(store.estimateReply(bytes) / store.handleRequest(bytes).length).toBeCloseTo(1, 1);
 });
+
+test.each([40, 1_000, 20_000])(
+  'no get of %i bytes is underestimated, also after a restore',
+  (length) => {
+    const store = storeWith(100, 1);
+    const request = encodeRequest({ type: 'get', key: '55' });
+    store.handleRequest(encodeRequest({ type: 'set', key: '55', value: Buffer.alloc(length) }));
+    for (const each of [store, StoreService.deserialize(store.serialize())]) {
+      expect(each.estimateReply(request)).toBeGreaterThan(length);
+      expect(each.estimateReply(request)).toBeLessThan(length + 2_200);
+    }
+  },
+);

@@ -43,6 +43,9 @@ const countAfter = ({ forgotten, revision }: StoreChanges, since: number): numbe
 /** The memory for an entry of a reply that is being built, besides its bytes. It also bounds the number of short reads. */
 const ITEM_BYTES = 128;
 
+/** While no value is longer, a get is not worth a look-up. */
+const SHORT_BYTES = 2_048;
+
 /** A range with more entries counts as a full page. */
 const COUNTED_ENTRIES = 256;
 
@@ -64,6 +67,9 @@ export class ReplyEstimator {
   estimate(bytes: Uint8Array): number {
     const tag = tagOf(bytes);
     if (tag === REQUESTS.set.number) return 0;
+    const { maxValueBytes } = this.#entries;
+    if (tag === REQUESTS.get.number && maxValueBytes <= SHORT_BYTES)
+      return ITEM_BYTES + maxValueBytes;
     if (bytes.length > DECODED_BYTES && tag !== REQUESTS.each.number) return bytes.length;
     const request = decodeRequest(bytes);
     return request === undefined ? 0 : this.#estimateOf(request);
