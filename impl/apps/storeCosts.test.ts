@@ -8,7 +8,10 @@ function storeWith(keys, valueBytes) {
   for (let key = 0; key < keys; key++)
     store.handleRequest(encodeRequest({ type: 'set', key: `${key}`, value }));
   const rights = [{ type: 'read', prefix: '' }];
-  store.users.manage({ type: 'addUser', user: { type: 'user', name: 'u', key: 'u', password: '', rights } });
+  store.users.manage({
+    type: 'addUser',
+    user: { type: 'user', name: 'u', key: 'u', password: '', rights },
+  });
   return store;
 }
 
