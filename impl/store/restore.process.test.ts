@@ -8,6 +8,7 @@ import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
 import { TestService } from '../../harness/testing/servers/testService.ts';
 import { until } from '../../harness/testing/servers/transports.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
+import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { decodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { readCredentials } from '../identity/identity.ts';
 import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
@@ -187,7 +188,8 @@ describe('a backup without users', () => {
     expect((await store.watch({ since }).next()).value.revision).toBe(since + 1);
     expect(await store.revision()).toBe(since + 2);
     const manifestOf = (number) => readFileSync(join(dataOf(service, number), 'manifest'), 'utf8');
-    for (const number of [1, 2, 3]) expect(manifestOf(number)).toContain('"requestsVersion":4');
+    for (const number of [1, 2, 3])
+      expect(manifestOf(number)).toContain(`"requestsVersion":${LATEST_VERSION}`);
   });
 
   test('keeps its revisions if an earlier release restored it, and rejects a server that would bump them', async () => {
@@ -201,7 +203,7 @@ describe('a backup without users', () => {
     await until(() => first.stderr.includes(`runs with restored=${id}.bump`));
     expect(await (await connect(service)).revision()).toBe(1);
     expect(readFileSync(join(dataOf(service), 'manifest'), 'utf8')).toContain(
-      '"requestsVersion":4',
+      `"requestsVersion":${LATEST_VERSION}`,
     );
   });
 });

@@ -8,7 +8,7 @@ import { ironfleet } from '../../harness/testing/servers/commandLine.ts';
 import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
 import { TestService } from '../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
-import { encodeManagement, encodeRequest } from '../../spec/apps/storeMessages.ts';
+import { encodeManagement, encodeRequest, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { decodeReply } from '../apps/storeMessages.ts';
 import { readCredentials } from '../identity/identity.ts';
 import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
@@ -47,7 +47,7 @@ describe('a store without users', () => {
 
   test('records in its manifest that earlier releases must not open it', () => {
     const [manifest] = readFileSync(join(directory, 'data', 'manifest'), 'utf8').split('\n');
-    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: 4 });
+    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: LATEST_VERSION });
   });
 
   test('rejects ticks, impersonation and user management from a client', async () => {
@@ -182,7 +182,7 @@ test('newer request types are rejected until all servers have been seen', async 
     fate: 'not executed',
     message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
   });
-  await service.start(3).printed('All servers know the requests of version 4');
+  await service.start(3).printed(`All servers know the requests of version ${LATEST_VERSION}`);
   await store.set('new', '', { ttl: 60_000 });
 });
 
