@@ -121,6 +121,22 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     await until(areCheckpointed);
     store.close();
   },
+  async merged(serviceFile) {
+    const store = await StoreClient.connect(serviceFile);
+    await until(() =>
+      runningHosts<Replica>().every(({ executor }) => executor.app.minCachedReplies),
+    );
+    for (let round = 0; round < 10; round++) {
+      await Promise.all([
+        store.set(`key${round}`, `value ${round}`),
+        store.compareAndSet('count', round === 0 ? undefined : `${round}`, `${round + 1}`),
+        store.get('count'),
+        store.delete(`key${round - 1}`),
+      ]);
+    }
+    await until(areCheckpointed);
+    store.close();
+  },
   async members(serviceFile) {
     const client = await CounterClient.connect(serviceFile);
     await client.increment();

@@ -71,6 +71,14 @@ test('a store recovers the waiters for a lock, in order', () =>
     store.close();
   }));
 
+test('a store recovers the writes that shared a request', () =>
+  withServers('merged', async ({ serviceFile }) => {
+    const store = await StoreClient.connect(serviceFile);
+    const values = await Promise.all(['count', 'key8', 'key9'].map((key) => store.get(key)));
+    expect(values.map((value) => value?.toString())).toEqual(['10', undefined, 'value 9']);
+    store.close();
+  }));
+
 test('a hash table recovers its values, including those being moved', () =>
   withServers('sht', async ({ serviceFile }) => {
     const client = await ShtClient.connect(serviceFile);
