@@ -75,6 +75,8 @@ export interface Benchmark {
   /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */
   readonly method: string;
   readonly peers?: readonly Peer[];
+  /** If true, it needs none of its peers with {@link BenchOptions.skipsPeer}. */
+  readonly canRunAlone?: boolean;
   /** If true, it measures a baseline itself, and is not run again. */
   readonly alternatesWithBaseline?: boolean;
   /** Replaces the default limit in a run of all benchmarks. */

@@ -105,6 +105,9 @@ interface BenchRequest {
   readonly missing: readonly Peer[];
 }
 
+const requiredPeers = ({ peers = [], canRunAlone }: Benchmark, alone: boolean): readonly Peer[] =>
+  alone && canRunAlone ? [] : peers;
+
 /** Adds each result to `run` or `comparisons` at once, so that an interrupted command can print it. */
 async function measureAll(
   pending: readonly Benchmark[],
@@ -113,9 +116,9 @@ async function measureAll(
   comparisons: BenchRun['outcomes'],
 ): Promise<void> {
   for (const [index, benchmark] of pending.entries()) {
-    const { name, peers = [], timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
+    const { name, timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
-    const absent = peers.filter((peer) => missing.includes(peer));
+    const absent = requiredPeers(benchmark, alone).filter((peer) => missing.includes(peer));
     // A benchmark that measures the baseline itself adds columns, which do not belong on the page.
     const alternates = benchmark.alternatesWithBaseline && !writesPage && !writesSections;
     const options = {
@@ -170,7 +173,7 @@ async function main(): Promise<number> {
   const comparisons: BenchRun['outcomes'] = {};
   const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
   const { versions, missing } = await findPeers(
-    render ? [] : selected.flatMap(({ peers = [] }) => peers),
+    render ? [] : selected.flatMap((benchmark) => requiredPeers(benchmark, alone)),
   );
   if (missing.length > 0) log(`WARNING - ${formatMissing(missing)}`);
   const date = new Date().toISOString().slice(0, 10);

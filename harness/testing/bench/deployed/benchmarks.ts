@@ -62,7 +62,7 @@ const measureBeside =
     return tables;
   };
 
-const SHARED = { parameters: 'KEYS,BYTES,SECONDS', timeoutMinutes: 40 };
+const SHARED = { parameters: 'KEYS,BYTES,SECONDS', timeoutMinutes: 40, canRunAlone: true };
 
 export const DEPLOYED: Benchmark = {
   ...SHARED,

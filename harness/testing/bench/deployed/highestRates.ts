@@ -75,6 +75,7 @@ export const HIGHEST_RATES: Benchmark = {
     ${VALUE_BYTES} bytes. Their runs alternate, and by default last ${SECONDS} s each. Both write snapshots at their default
     intervals: the store in every run with many calls in flight, and etcd only every ${showCount(ETCD_SNAPSHOT_SETS)} sets. A row has no ratio if a generator has used nearly a whole core. ${WARM_UP_METHOD}`,
   alternatesWithBaseline: true,
+  canRunAlone: true,
   peers: ['etcd', 'OpenSSL'],
   async measure({ quick, numbers, runs, windowMs, skipsPeer, baselineFolder }) {
     const [keys = quick ? 1_000 : KEYS, seconds = quick ? 0.2 : SECONDS] = numbers;
