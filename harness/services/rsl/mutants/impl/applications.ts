@@ -269,7 +269,7 @@ export const store: readonly ServiceMutant[] = [
       'typeof a !== typeof b',
     ],
   }),
-  ...bugsIn(TIME, killedBy([REPLY, STATE, RESTORED], {}, ALONE), {
+  ...bugsIn(TIME, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
     'store: counts a stale tick': ['from !== this.now || ', ''],
     'store: starts a timer at the time before the tick': [
       'this.start(to, seen)',
