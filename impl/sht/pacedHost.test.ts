@@ -129,17 +129,14 @@ test('in compatible mode, rejects a new client when the peer table is full', () 
   expect(events).toEqual(['d0: it remembers 1 clients and hosts, and has room for no more']);
 });
 
-test('rejects only clients that keep ignoring beginAfter', () => {
+test('serves a forgotten client whose retransmissions have piled up during a pause', () => {
   start({}, { maxPeers: 1 }, ['a0']);
   const get = (seqno: number) => single(seqno, { type: 'get', key: 1n });
   for (const client of ['c0', 'd0']) expect(deliver(client, get(1))).toEqual(['accept', 'get']);
-  // Five pipelined requests, two of which are retransmitted.
-  for (const seqno of [1, 2, 3, 4, 5, 1, 2])
-    expect(deliver('e0', get(seqno))).toEqual(['sendBeginAfter']);
+  for (let times = 0; times < 10; times++)
+    expect(deliver('c0', get(2))).toEqual(['sendBeginAfter']);
   expect(events).toEqual([]);
-  expect(deliver('e0', get(memory.hosts[0].forgotten + 1))).toEqual(['accept', 'get']);
-  for (let times = 0; times < 4; times++) expect(deliver('c0', get(2))).toEqual(['sendBeginAfter']);
-  expect(events).toEqual([expect.stringMatching(/^c0: .* ironfleet 0\.2 or later$/)]);
+  expect(deliver('c0', get(memory.hosts[0].forgotten + 1))).toEqual(['accept', 'get']);
 });
 
 test('still throttles clients after replaying its log', () => {

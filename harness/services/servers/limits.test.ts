@@ -49,7 +49,7 @@ const NOT_LOWERED = {
     network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
     resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS
     resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS
-    sht/pacedHost:MAX_IGNORED_RESETS sht/pacedHost:MAX_TRACKED_CLIENTS sht/client/requestQueue:MAX_HANG_UPS
+    sht/client/requestQueue:MAX_HANG_UPS
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'a guarantee ends there': `
     storage/durableStore:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
