@@ -252,6 +252,16 @@ const PROGRAMS = {
     await once(server.close(), 'close');
     await logResult(() => all(net.connect(port, '127.0.0.1')));`,
 
+  'a reset of a TLS connection to a name with two addresses': `
+    import net from 'node:net';
+    import tls from 'node:tls';
+    const server = net.createServer((socket) => socket.on('data', () => socket.resetAndDestroy()));
+    const addresses = ['127.0.0.2', '127.0.0.1'].map((address) => ({ address, family: 4 }));
+    const lookup = (_name, _options, done) => setImmediate(done, null, addresses);
+    const socket = tls.connect({ host: 'twice', port: await listening(server), lookup });
+    const [error] = await once(socket, 'error');
+    console.log(error.code, error.syscall);
+    server.close();`,
   'HTTP, TLS, HTTP/2 and WebSockets': `
     import http from 'node:http';
     import http2 from 'node:http2';

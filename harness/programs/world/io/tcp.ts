@@ -14,7 +14,7 @@ import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers';
 import type { FaultKind } from '../../scenario.ts';
 import { Errno, type Inode, SOCKET } from '../core/inode.ts';
-import { builtIn, errno, internalBinding, running } from '../core/seams.ts';
+import { builtIn, errno, internalBinding, replace, running } from '../core/seams.ts';
 import type { Handle, SimProgram, WorldMachine } from '../core/simProgram.ts';
 import { isTls } from '../core/tlsRecord.ts';
 import type { ConnectionEnd, ConnectionTap } from '../effects/connectionTap.ts';
@@ -672,10 +672,25 @@ class Pipe extends Tcp {
 }
 Object.assign(Pipe.prototype, { getsockname: undefined, getpeername: undefined });
 
+/** A TLS socket that tries several addresses does not own the handles of its attempts, so it would miss their errors. */
+function setOwnersOfTlsHandles(): void {
+  const { TLSSocket } = builtIn<typeof import('node:tls')>('node:tls');
+  replace<[wrapped: unknown, handle: unknown], object>(
+    TLSSocket.prototype,
+    '_wrapHandle',
+    ({ self, real }, ...args) => {
+      const [, handle] = args;
+      if (handle instanceof Tcp && !Reflect.get(handle, OWNER)) Reflect.set(handle, OWNER, self);
+      return real(...args);
+    },
+  );
+}
+
 export function simulateNetwork(): void {
   simulateDescriptors();
   Object.assign(internalBinding<object>('tcp_wrap'), { TCP: Tcp });
   Object.assign(internalBinding<object>('pipe_wrap'), { Pipe });
   simulateDns();
   simulateUdp();
+  setOwnersOfTlsHandles();
 }
