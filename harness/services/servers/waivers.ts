@@ -104,7 +104,7 @@ export const SERVER_WAIVERS = {
   },
   unreachableMember: {
     check: 'that a replaced server is no longer needed',
-    when: 'it is stopped, or a fault has struck it or its link to the operator',
+    when: 'it is down, or a fault strikes it or its link to the operator during the command',
     reason:
       '`rsl-admin` does not wait for a server that it cannot reach. The change must still be in force.',
   },

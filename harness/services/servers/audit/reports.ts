@@ -7,6 +7,7 @@
 import { restoreFrom } from '../../../../impl/apps/snapshots.ts';
 import { isBelow } from '../../../../impl/rsl/ballot.ts';
 import { Backup } from '../../../../impl/storage/backup.ts';
+import type { Fault } from '../../../programs/scenario.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 import { type ServerView, unobserved, viewOf, viewsOf } from './serverView.ts';
@@ -101,33 +102,41 @@ export function leads(shell: Shell, servers: readonly string[], leader: string):
 const serverAt = (index: number): string => `server${index + 1}`;
 
 /** `rsl-admin replace`: the new members are in force, and do not need the old one. */
-export const replaced = (shell: Shell, members: readonly string[], old: string): Claim => ({
-  report: DONE,
-  servers: shell.inspect(old).command ? [...members, old] : members,
-  *refute(views, line) {
-    const [ahead] = views.toSorted((a, b) => operationOf(b) - operationOf(a));
-    const inForce = ahead?.replica?.membership.configurationAt(operationOf(ahead));
-    const voters = inForce?.voters.map(serverAt).join(', ');
-    if (voters !== members.join(', ') || voters !== line.match(/server\d+/g)?.join(', '))
-      yield `The voters in force are ${voters}, even at ${ahead?.name}, which has executed most.`;
-    const remaining = views.filter(({ name }) => name !== old);
-    for (const { name, replica } of remaining)
-      if (!replica?.membership.hasJoined) yield `${name} has no state yet.`;
-    const from = inForce?.from ?? 0;
-    const saved = remaining.filter(({ replica }) => (replica?.status().checkpoint ?? 0) >= from);
-    if (waivesIf(shell, 'unreachableMember', mayBeUnreachable(shell, old))) return;
-    if (2 * saved.length <= members.length)
-      yield `${old} is still needed: only ${saved.length} members have saved the operations before ${from}.`;
-  },
-});
+export function replaced(shell: Shell, members: readonly string[], old: string): Claim {
+  const mayBeUnreachable = watchReachability(shell, old);
+  return {
+    report: DONE,
+    servers: shell.inspect(old).command ? [...members, old] : members,
+    *refute(views, line) {
+      const [ahead] = views.toSorted((a, b) => operationOf(b) - operationOf(a));
+      const inForce = ahead?.replica?.membership.configurationAt(operationOf(ahead));
+      const voters = inForce?.voters.map(serverAt).join(', ');
+      if (voters !== members.join(', ') || voters !== line.match(/server\d+/g)?.join(', '))
+        yield `The voters in force are ${voters}, even at ${ahead?.name}, which has executed most.`;
+      const remaining = views.filter(({ name }) => name !== old);
+      for (const { name, replica } of remaining)
+        if (!replica?.membership.hasJoined) yield `${name} has no state yet.`;
+      const from = inForce?.from ?? 0;
+      const saved = remaining.filter(({ replica }) => (replica?.status().checkpoint ?? 0) >= from);
+      if (waivesIf(shell, 'unreachableMember', mayBeUnreachable())) return;
+      if (2 * saved.length <= members.length)
+        yield `${old} is still needed: only ${saved.length} members have saved the operations before ${from}.`;
+    },
+  };
+}
 
-function mayBeUnreachable(shell: Shell, server: string): boolean {
+/** The result returns true if the operator may have failed to reach the server since this call. */
+function watchReachability(shell: Shell, server: string): () => boolean {
   const { program } = shell.inspect(server);
-  if (program?.isTerminated !== false) return true;
+  if (program === undefined || !viewOf(shell, server)?.steps) return () => true;
+  const { world } = program;
+  const since = world.time;
   const ends = [server, shell.name];
-  return program.world.faults.history.some(
-    (fault) => ends.includes(fault.program) && ends.includes(fault.peer ?? server),
-  );
+  const strikes = (fault: Fault): boolean =>
+    fault.at + fault.for >= since
+    && ends.includes(fault.program)
+    && ends.includes(fault.peer ?? server);
+  return () => program.isTerminated || world.faults.history.some(strikes);
 }
 
 const BACKUP_REPORT = /^(\S+) has the state of .* after ([\d,]+) operation/;
