@@ -35,6 +35,8 @@ function verdictOn(events, call = {}) {
   const check = new SuccessCheck(DEPLOYMENTS[service], scenario, log);
   const [first, last] = [step(client, at), step(client, at + tookMs)];
   const steps = [...START, ...HEARTBEATS, ...events, first, last];
+  if (call.earlier)
+    check.onStart(START[0], 0, { client: 'admin', text: '', request: call.earlier });
   for (const each of steps.sort((a, b) => a.time - b.time)) {
     check.routes.onStep(each);
     if (each === first) check.onStart(each, 1, { client, text, request });
@@ -108,6 +110,15 @@ describe('a call that succeeds', () => {
   test('must take only a few round trips', () => {
     expect(verdictOn([], { end, tookMs: 130 })).toBeUndefined();
     expect(verdictOn([], { end, tookMs: 131 })).toMatch(/^a call takes a few round trips/);
+  });
+
+  test.for([
+    ['alice', /has been removed/],
+    ['bob', /^a call takes/],
+  ])("of alice's client library takes 3 s after the removal of %s", ([name, verdict]) => {
+    const earlier = { op: 'library', action: { type: 'removeUser', name } };
+    const call = { client: 'alice1', request: { op: 'library' }, earlier, end, tookMs: 3_200 };
+    expect(verdictOn([], call)).toMatch(verdict);
   });
 
   test('may take longer for a while after an election, but not without a bound', () => {

@@ -12,7 +12,7 @@ import type { WaiverLog } from '../../simulation/waivers.ts';
 import { CLIENT_CLOSED, CLIENTS, type ServiceDeployment } from './deployments.ts';
 import { type Route, Routes } from './routes.ts';
 import { hasStoreFeatures, type ServerScenario } from './scenario.ts';
-import { isError, TRANSIENT } from './sessions/history.ts';
+import { isError, TRANSIENT, userOf } from './sessions/history.ts';
 import { SERVER_WAIVERS, type WaiverName } from './waivers.ts';
 
 const SUCCEEDS = 'a call succeeds while nothing is wrong';
@@ -46,6 +46,7 @@ interface Request {
   /** Set if the caller may give the call up. */
   readonly timeout?: number;
   readonly words?: readonly string[];
+  readonly action?: { readonly type: string; readonly name?: string };
 }
 
 interface PendingCall {
@@ -89,6 +90,8 @@ export class SuccessCheck {
   readonly #promptMs: number;
   /** By client, and then by number. */
   readonly #pending = new Map<string, Map<number, PendingCall>>();
+  /** The users whose removal has been requested. */
+  readonly #removedUsers = new Set<string | undefined>();
 
   constructor({ type }: ServiceDeployment, scenario: ServerScenario, waived: WaiverLog) {
     const { limits = {}, earlier } = scenario.setup;
@@ -104,7 +107,9 @@ export class SuccessCheck {
   onStart({ time }: ProgramStep, number: number, call: ClientCall): void {
     const calls = this.#pending.get(call.client) ?? new Map<number, PendingCall>();
     const route = this.routes.begin(call, time);
-    calls.set(number, { route, request: call.request as Request, queuedUntil: time });
+    const request = call.request as Request;
+    if (request.action?.type === 'removeUser') this.#removedUsers.add(request.action.name);
+    calls.set(number, { route, request, queuedUntil: time });
     this.#pending.set(call.client, calls);
   }
 
@@ -179,6 +184,8 @@ export class SuccessCheck {
     const hasLongValue = isLong(request.value) || isLong(route.call.reply);
     if (hasLongValue || 'flushBytes' in this.#limits || this.routes.mayDrop(route))
       return !this.#waived.count(SERVER_WAIVERS.slowData, true);
+    if (request.op === 'library' && this.#removedUsers.has(userOf(route.call.client)))
+      return !this.#waived.count(SERVER_WAIVERS.removedUser, true);
     // An earlier release does not report when it is ready.
     const isUnsettled =
       this.#earlier !== undefined || this.routes.mayRedial(route) || this.routes.maySearch(route);

@@ -49,6 +49,12 @@ export const SERVER_WAIVERS = {
     when: 'its value is long, or a small limit may stall a server',
     reason: 'The call may take 5 s longer.',
   },
+  removedUser: {
+    check: 'that a call takes a few round trips and flushes',
+    when: 'the user of its client library has been removed',
+    reason:
+      'A new client waits 3 s for the enrolment of its user before it fails. The call may take 5 s longer.',
+  },
   forgottenChanges: {
     check: 'the success of a watch or an export',
     when: 'a small store has forgotten changes',
