@@ -82,6 +82,27 @@ describe('a durable store', () => {
     }
   });
 
+  test('reports no batch as flushed after the flush of its close has failed', () => {
+    const flushes = [];
+    let isBroken = false;
+    const before = () => {
+      if (isBroken) throw new Error('EIO');
+    };
+    const disk = new SimulatedDisk({ before, flushing: (complete) => flushes.push(complete) });
+    const store = DurableStore.open(disk, IDENTITY, 'id');
+    store.recover(new Ledger());
+    let isDone = false;
+    store.append([[Buffer.from('first')]], () => {
+      isDone = true;
+    });
+    isBroken = true;
+    expect(() => store.close()).toThrow('EIO');
+    isBroken = false;
+    expect(flushes).toHaveLength(1);
+    flushes[0]();
+    expect(isDone).toBe(false);
+  });
+
   test('is rejected if a later release wrote it', () => {
     const disk = new SimulatedDisk();
     DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());

@@ -463,6 +463,10 @@ export class DurableStore implements Storage {
       this.#onFlushed(this.#lastBatch);
       this.markFlushed();
       log.file.flushNow();
+    } catch (error) {
+      // A flush that is still in flight must not report success after this one has failed.
+      this.#failure ??= error instanceof Error ? error : new Error(String(error));
+      throw error;
     } finally {
       log?.close();
       this.#nextLog?.close();
