@@ -465,7 +465,7 @@ export class DurableStore implements Storage {
       log.file.flushNow();
     } catch (error) {
       // A flush that is still in flight must not report success after this one has failed.
-      this.#failure ??= error instanceof Error ? error : new Error(String(error));
+      this.#failure ??= toError(error);
       throw error;
     } finally {
       log?.close();
@@ -477,7 +477,7 @@ export class DurableStore implements Storage {
 
   #fail(error: unknown): void {
     if (this.#failure !== undefined) return;
-    this.#failure = error instanceof Error ? error : new Error(String(error));
+    this.#failure = toError(error);
     this.onFailure(this.#failure);
   }
 }
@@ -588,3 +588,6 @@ export class SnapshotWriter {
     this.#disk.remove(this.#name);
   }
 }
+
+const toError = (error: unknown): Error =>
+  error instanceof Error ? error : new Error(String(error));
