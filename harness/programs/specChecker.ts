@@ -15,6 +15,7 @@ import type { Violation } from '../../spec/framework/verdict.ts';
 import type { AddCount } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
 import { GoalTracker } from '../simulation/goals/goalTracker.ts';
+import { PremiseTracker } from '../simulation/goals/premiseTracker.ts';
 import { callUserFunction } from '../system/checkedFunctions.ts';
 import { machineCalls } from '../system/machineCalls.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
@@ -26,13 +27,15 @@ import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
 import { StateChecks } from './stateChecks.ts';
-import type { ProgramStep, StepOutput } from './worldMessages.ts';
+import { unfiredTimersIn } from './unfiredTimers.ts';
+import type { ProgramStep, StepOutput, WorldConfig } from './worldMessages.ts';
 
 /** The observation name used for new results of the view. */
 const VIEW = 'the view';
 
 export class SpecChecker extends ProgramChecker {
   readonly #sometimes: GoalTracker<[unknown]>;
+  readonly #premises: PremiseTracker<unknown>;
   /** The `eventually` conditions. Set when the last fault ends. */
   #livenessGoals: GoalTracker<[unknown, unknown]> | undefined;
   readonly #deployment: ResolvedDescription;
@@ -63,7 +66,8 @@ export class SpecChecker extends ProgramChecker {
     this.#copies = deployment.copies(scenario.counts);
     this.states.push(deepFreeze(spec?.initial));
     this.#sometimes = new GoalTracker(checkedTable(purity, 'sometimes', sometimes));
-    if (!this.#hasView) this.#sometimes.evaluate(spec?.initial);
+    this.#premises = new PremiseTracker(this.#eventually);
+    if (!this.#hasView) this.#evaluateGoals(spec?.initial);
   }
 
   get #hasView(): boolean {
@@ -105,8 +109,15 @@ export class SpecChecker extends ProgramChecker {
     };
   }
 
+  override limitations(config: Pick<WorldConfig, 'machines'>): readonly string[] {
+    const { requests } = this.#deployment.description;
+    const timers = requests ? unfiredTimersIn(this.steps, requests.ignore) : [];
+    return [...super.limitations(config), ...timers];
+  }
+
   override countExercised(count: AddCount): void {
     this.#committed.countExercised(count);
+    for (const [gap, isMet] of Object.entries(this.#premises.met)) count('expected', gap, isMet);
     if (!this.#hasView || this.observations.length === 0) return;
     // Without `next` a view may well be constant, as a sum of balances is.
     if (this.#checks.names.length > 0)
@@ -214,6 +225,7 @@ export class SpecChecker extends ProgramChecker {
 
   #evaluateGoals(state: unknown): void {
     this.#sometimes.evaluate(state);
+    this.#premises.evaluate(state);
     if (this.#livenessGoals === undefined) return;
     // If the view was unknown when the last fault ended, use its first known value.
     if (this.#hasView && this.#stateAtHealing === undefined) this.#stateAtHealing = state;

@@ -111,6 +111,7 @@ export class SerialRuns {
     const scenario = {
       ...scenarioOf(this.#requests, programs, calls),
       ...timing,
+      isSerial: true,
       // The gate keeps a request from racing with the work that it starts.
       ...(pauseMs > 0 && { order: { switches: [] } }),
     };

@@ -7,6 +7,7 @@
 import type { GateChoice } from '../worldMessages.ts';
 import type {
   Channel,
+  Origin,
   ProgramEvent,
   ProgramWorld,
   Ticket,
@@ -14,7 +15,7 @@ import type {
 } from './core/simProgram.ts';
 
 /** An event that is due later than this is not waited for. */
-const MAX_WORK_MS = 150;
+export const MAX_WORK_MS = 150;
 /** Limits on *sleeps*, the timers that fire when a request runs alone. Node closes a connection held for a minute. */
 const MAX_SLEEPS = 32;
 const MAX_SLEEP_SPAN_MS = 20_000;
@@ -28,6 +29,7 @@ export class GateItem implements Ticket {
   /** Items of one channel are released in order. */
   channel: Channel | undefined;
   sender: WorldMachine | undefined;
+  origin: Origin | undefined;
   /** For a wait: the timer, unless the request waits for something else. */
   timer: ProgramEvent | undefined;
   /** For a statement without a result: whether its flush may still become a choice. */

@@ -246,6 +246,7 @@ export interface ProgramWorld {
   readonly steps: number;
   packets: number;
   readonly gate: PacketGate | undefined;
+  readonly turns: TurnScheduler | undefined;
   /** What led to the current event. Events inherit it when they are scheduled. */
   origin: Origin;
   /** True once a program has generated keys or signatures that the seed does not determine. */
@@ -308,8 +309,47 @@ export interface PacketGate {
   onSend(channel: Channel, reverse: Channel, bytes: Buffer): Ticket | undefined;
 }
 
+/** Keeps the background work of a serial run from overlapping: see `harness/programs/world/turns.ts`. */
+export interface TurnScheduler {
+  /** The total time during which some work has waited for its turn. */
+  readonly heldMs: number;
+  whenIdle(resume: () => void): void;
+  /** Called in the step in which a client sends a request. */
+  beginRequest(client: SimProgram): Turn;
+  /** Called before a packet of `channel` is received. */
+  onDeliver(channel: Channel, reverse: Channel): void;
+}
+
+/** All work that follows from one request, timer or notification. */
+export interface Turn {
+  readonly program: SimProgram;
+  readonly site?: TimerSite | undefined;
+  /** No other work waits for it after this time. */
+  readonly endsAt: number;
+  request?: 'open' | 'answered';
+}
+
+/** Lines and columns count from 0. */
+export interface SourcePosition {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+}
+
+/** Where a program has set a timer. */
+export interface TimerSite {
+  /** The frames of the program and its packages, innermost first. */
+  readonly stack: string;
+  /** Set if the user's own code has called Node. */
+  readonly position: SourcePosition | undefined;
+  readonly callback: unknown;
+  readonly repeats: boolean;
+}
+
 /** One direction of a connection. */
 export interface Channel {
+  /** False once the sender has closed it. */
+  readonly isOpen: boolean;
   readonly peerMachine: WorldMachine | undefined;
   /** Delivers the packets that have arrived and are not held. */
   resume(): void;
@@ -368,6 +408,9 @@ export interface Origin {
   number: number | undefined;
   /** The latest packet in the chain of causes that the gate has released. */
   readonly ticket?: Ticket | undefined;
+  /** Only in serial runs: the turn of the cause, and whether that is a notification from a database. */
+  readonly turn?: Turn | undefined;
+  readonly isNotification?: boolean;
 }
 
 export interface ProgramEvent {
@@ -383,6 +426,8 @@ export interface ProgramEvent {
   phase: Phase;
   /** Set only for a timer. */
   duration: number | undefined;
+  /** Only with `requests`, and not for Node's own timers. */
+  site?: TimerSite | undefined;
   /** Absent for network and fault events. */
   readonly program?: SimProgram | undefined;
   readonly action: string;

@@ -14,6 +14,7 @@ import {
 } from '../../worldMessages.ts';
 import type { ProgramWorld, WorldMachine } from '../core/simProgram.ts';
 import { embeddedIn } from '../native/embedded.ts';
+import { type TimerRecorder, timerRecorderOf } from '../process/timerRecorder.ts';
 import { ConnectionTap } from './connectionTap.ts';
 
 /** If a program changes more patterns of paths, they are named as `*`. */
@@ -33,14 +34,16 @@ const addressOf = ({ config }: WorldMachine, port: number | undefined): string =
   `${config.group}.${port === undefined ? 'Unix socket' : `port ${port}`}`;
 
 class EffectRecorder {
+  readonly timers: TimerRecorder;
   readonly #world: ProgramWorld;
   readonly #connections: TappedConnection[] = [];
   readonly #httpAddresses = new Set<string>();
   readonly #filesAtStart = new Map<WorldMachine, ReadonlyMap<string, string>>();
   readonly #requestSteps: number[] = [];
 
-  constructor(world: ProgramWorld) {
+  constructor(world: ProgramWorld, timers: TimerRecorder) {
     this.#world = world;
+    this.timers = timers;
   }
 
   /** Called in the step in which a client sends a request of `concurrent`. */
@@ -77,7 +80,7 @@ class EffectRecorder {
         ...this.#changedFiles(machine, files).map(named('files')),
       ];
     });
-    return { requestSteps: this.#requestSteps, messages, omitted };
+    return { requestSteps: this.#requestSteps, messages, omitted, timers: this.timers.unfired };
   }
 
   #messagesOf({ server, port, tap }: TappedConnection): readonly SentMessage[] {
@@ -112,8 +115,8 @@ const recorders = new WeakMap<ProgramWorld, EffectRecorder | undefined>();
 /** Returns `undefined` for a world without `requests`. */
 export function effectRecorderOf(world: ProgramWorld): EffectRecorder | undefined {
   if (!recorders.has(world)) {
-    const hasRequests = world.config.machines.some(({ client }) => client?.requests !== undefined);
-    recorders.set(world, hasRequests ? new EffectRecorder(world) : undefined);
+    const timers = timerRecorderOf(world);
+    recorders.set(world, timers && new EffectRecorder(world, timers));
   }
   return recorders.get(world);
 }

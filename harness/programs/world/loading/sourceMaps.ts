@@ -5,13 +5,7 @@ import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:modul
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { computeOnce } from '../core/caller.ts';
-
-/** Lines and columns count from 0. */
-export interface SourcePosition {
-  readonly file: string;
-  readonly line: number;
-  readonly column: number;
-}
+import type { SourcePosition } from '../core/simProgram.ts';
 
 const COMMENT = /\/\/# sourceMappingURL=(\S+)\s*$/;
 const INLINE = /^data:[^,]*;base64,/;

@@ -9,13 +9,14 @@ import { setTimeout } from 'node:timers';
 import { asSimulator } from '../core/caller.ts';
 import { builtIn, internalBinding, perProgram, replace, running } from '../core/seams.ts';
 import type { Handle, ProgramEvent, SimProgram } from '../core/simProgram.ts';
+import { type NodeTimer, timerRecorderOf } from './timerRecorder.ts';
 
 interface ListNode {
   _idleNext?: ListNode;
   _idlePrev?: ListNode;
 }
 
-interface Timer extends ListNode, Handle {
+interface Timer extends ListNode, Handle, NodeTimer {
   readonly _idleTimeout: number;
 }
 
@@ -95,6 +96,7 @@ function simulateTimers(): void {
     event.run = undefined;
     events.delete(timer);
     event.program?.handles.delete(timer as Timer);
+    if (event.site && event.program) timerRecorderOf(event.program.world)?.onRemove(timer as Timer);
   };
   lists.remove = (timer) => {
     cancel(timer);
@@ -116,7 +118,9 @@ function simulateTimers(): void {
       append(dueList, timer);
       processTimers(Number.MAX_SAFE_INTEGER);
     };
-    events.set(timer, program.loop.setTimer(Math.trunc(timer._idleTimeout), run));
+    const event = program.loop.setTimer(Math.trunc(timer._idleTimeout), run);
+    events.set(timer, event);
+    timerRecorderOf(program.world)?.onSet(timer, event);
   };
   Object.assign(internalBinding<object>('timers'), {
     getLibuvNow: () => Math.floor(running.program?.uptime() ?? 0),

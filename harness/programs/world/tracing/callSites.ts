@@ -17,9 +17,9 @@ import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import type { MaybeSite, StepTrace } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
 import { running } from '../core/seams.ts';
-import type { BufferedSocket, ProgramWorld } from '../core/simProgram.ts';
-import { originalPositionOf, type SourcePosition } from '../loading/sourceMaps.ts';
-import { captureFrames, fileOf, isInUserFile } from './stackFrames.ts';
+import type { BufferedSocket, ProgramWorld, SourcePosition } from '../core/simProgram.ts';
+import { originalPositionOf } from '../loading/sourceMaps.ts';
+import { captureFrames, fileOf, isInUserFile, positionOf } from './stackFrames.ts';
 
 /** How many frames are searched. */
 const MAX_FRAMES = 80;
@@ -38,11 +38,12 @@ interface Site {
 const isHook = (frame: NodeJS.CallSite): boolean =>
   /^(?:file:|node:internal\/promise_hooks)/.test(fileOf(frame));
 
-const positionOf = (frame: NodeJS.CallSite): SourcePosition => ({
-  file: fileOf(frame),
-  line: (frame.getLineNumber() ?? 1) - 1,
-  column: (frame.getColumnNumber() ?? 1) - 1,
-});
+/** Returns `file:line` for each position in the user's sources. A bundle also contains the code of packages. */
+export const userLinesOf = (positions: readonly SourcePosition[], folder: string): string[] =>
+  positions
+    .map(originalPositionOf)
+    .filter(({ file }) => !withSlashes(file).includes('/node_modules/'))
+    .map(({ file, line }) => `${withSlashes(relative(folder, file))}:${line + 1}`);
 
 const isRunningUserCode = (frames: readonly NodeJS.CallSite[]): boolean =>
   frames.some((frame) => isInUserFile(frame) && !frame.isAsync());
@@ -153,14 +154,7 @@ export class CallSites {
 
   readonly #resolve = (site: Site | undefined): MaybeSite =>
     site && {
-      lines: site.positions
-        .map(originalPositionOf)
-        // A bundle also contains the code of packages.
-        .filter(({ file }) => !withSlashes(file).includes('/node_modules/'))
-        .map(
-          ({ file, line }) =>
-            `${withSlashes(relative(this.#world.config.folder, file))}:${line + 1}`,
-        ),
+      lines: userLinesOf(site.positions, this.#world.config.folder),
       trigger: site.trigger,
     };
 

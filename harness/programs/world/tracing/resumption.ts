@@ -7,7 +7,7 @@
 import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { promiseHooks } from 'node:v8';
 import { running } from '../core/seams.ts';
-import type { SourcePosition } from '../loading/sourceMaps.ts';
+import type { SourcePosition } from '../core/simProgram.ts';
 import { captureFrames, fileOf, isInUserFile } from './stackFrames.ts';
 
 export interface Resumption {

@@ -1,6 +1,7 @@
 /** # Captures the current stack without the program noticing */
 import { isAbsolute, sep } from 'node:path';
 import { builtIn } from '../core/seams.ts';
+import type { SourcePosition } from '../core/simProgram.ts';
 
 /** Unlike `Error.prepareStackTrace`, programs cannot see it. */
 const { overrideStackTrace } = builtIn<{
@@ -22,6 +23,12 @@ export function captureFrames(limit: number): readonly NodeJS.CallSite[] {
 }
 
 export const fileOf = (frame: NodeJS.CallSite): string => frame.getFileName() ?? '';
+
+export const positionOf = (frame: NodeJS.CallSite): SourcePosition => ({
+  file: fileOf(frame),
+  line: (frame.getLineNumber() ?? 1) - 1,
+  column: (frame.getColumnNumber() ?? 1) - 1,
+});
 
 export function isInUserFile(frame: NodeJS.CallSite): boolean {
   const file = fileOf(frame);

@@ -242,6 +242,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   ): BehaviourOutcome {
     const world = this.#world;
     const requests = world.requests();
+    const { premises } = world;
     // A run that failed or was cut short may lack a liveness check. In any other, that means a missing checker (NaN).
     const isLivenessAccountedFor =
       promise !== undefined || refusal !== undefined || endedAfter !== undefined;
@@ -261,6 +262,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       anyStateSteps: this.#anyStateSteps,
       faults,
       sometimes: world.sometimes(),
+      ...(premises && { exercised: { expected: premises } }),
       ...world.waived.summary(),
       work: world.usefulWork,
       checked: Object.fromEntries(

@@ -63,7 +63,7 @@ export interface CampaignTally extends Coverage {
   /** Liveness checks that passed (`kept`) or were abandoned (`undecided`). */
   kept: number;
   undecided: number;
-  /** Only for described programs. */
+  /** Only for described programs, and for described systems with liveness properties. */
   exercised?: ExerciseCounts;
   /** Only for programs with probes. */
   aimed?: AimCounts;
@@ -129,6 +129,9 @@ export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable
   ];
 }
 
+export const isOfPrograms = ({ checked }: Pick<CampaignTally, 'checked'>): boolean =>
+  checked['runtime'] !== undefined;
+
 const RESTARTED: keyof FaultCounts = 'a host was started again';
 
 /**
@@ -146,12 +149,11 @@ export function vacuityOf(
   specifiesOnlyPackets = false,
 ): string | undefined {
   if (behaviours === 0 && specSteps === 0) return 'no behaviour finished';
-  const isOfPrograms = checked['runtime'] !== undefined;
   // Programs need not have a specification.
-  if (specSteps === 0 && !isOfPrograms && !specifiesOnlyPackets)
+  if (specSteps === 0 && !isOfPrograms({ checked }) && !specifiesOnlyPackets)
     return 'the specification never took a step';
   const restarts = faults[RESTARTED];
-  const needsB5 = restarts === undefined ? isOfPrograms : restarts > 0;
+  const needsB5 = restarts === undefined ? isOfPrograms({ checked }) : restarts > 0;
   const unchecked = Object.keys(checked).filter(
     (boundary) => !(Number(checked[boundary]) > 0) && (boundary !== 'B5' || needsB5),
   );

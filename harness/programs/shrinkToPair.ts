@@ -5,11 +5,11 @@
  * each pair of overlapping calls is tried alone, with both starting together, which is when races are likeliest.
  */
 
-import { show } from '../../../spec/framework/difference.ts';
-import type { ScenarioShrinker } from '../programSystem.ts';
-import type { DeploymentScenario, ScenarioCall } from '../scenario.ts';
-import type { ProgramStep } from '../worldMessages.ts';
-import { overlap, type StepInterval } from './orders.ts';
+import { show } from '../../spec/framework/difference.ts';
+import type { ScenarioShrinker } from './programSystem.ts';
+import type { DeploymentScenario, ScenarioCall } from './scenario.ts';
+import { overlap, type StepInterval } from './serial/orders.ts';
+import type { ProgramStep } from './worldMessages.ts';
 
 interface ExecutedCall extends StepInterval {
   readonly call: ScenarioCall;

@@ -1,0 +1,183 @@
+/**
+ * # Lets background work take turns in a serial run
+ *
+ * Two copies of a poller race even if no requests overlap, and a serial run with that race would excuse it. All copies
+ * still run, since they may need each other. But a *wake-up* waits until the work of the previous one, its *turn*, has
+ * ended. A wake-up is a timer or a notification from a database. Events inherit the turn of their cause.
+ *
+ * - While a turn has a packet, a statement or a job pending, the wake-ups of all other processes wait.
+ * - While it sleeps, only those of its program's copies wait.
+ * - The next tick of its own timer always waits.
+ *
+ * A sleeping turn may be polling for the work of another program, so that is not held. A request has a turn too, and
+ * for the same reason holds nothing while it sleeps.
+ */
+import type {
+  Channel,
+  Origin,
+  ProgramEvent,
+  ProgramWorld,
+  SimProgram,
+  TimerSite,
+  Turn,
+  TurnScheduler,
+} from './core/simProgram.ts';
+import { MAX_WORK_MS } from './gatedRequest.ts';
+
+/** Data that a database sends this long after a statement is a notification, unless it is a result of SQL. */
+const MAX_REPLY_MS = 50;
+
+/** A package's timer of this duration is taken for a timeout, for which no work waits. */
+const MIN_TIMEOUT_MS = 1_000;
+
+interface Statement {
+  readonly turn: Turn | undefined;
+  readonly time: number;
+  /** Always false for Redis, whose commands may block until another program acts. */
+  isPending: boolean;
+}
+
+interface PendingWork {
+  readonly turn?: Turn | undefined;
+  readonly isSleep?: boolean;
+}
+
+interface EventQueue {
+  events(): readonly ProgramEvent[];
+  /** The origins of the packets that the gate holds. */
+  gated(): readonly Origin[];
+  push(event: ProgramEvent): void;
+}
+
+/** The first iteration of a loop still has its caller on the stack. */
+const isSameTimer = (a: TimerSite | undefined, b: TimerSite | undefined): boolean =>
+  a !== undefined
+  && b !== undefined
+  && (a.callback === b.callback || a.stack.startsWith(b.stack) || b.stack.startsWith(a.stack));
+
+/** True for a timer that continues its turn. The timer that began the turn begins the next one instead. */
+function isSleep({ site, time, duration = 0, origin: { turn } }: ProgramEvent): boolean {
+  if (site === undefined || turn === undefined || turn.request) return false;
+  const isAwaited = site.position !== undefined || duration < MIN_TIMEOUT_MS;
+  return isAwaited && !site.repeats && time < turn.endsAt && !isSameTimer(site, turn.site);
+}
+
+function isWakeUp(event: ProgramEvent): boolean {
+  const { turn, isNotification = false } = event.origin;
+  if (event.phase !== 'timers') return isNotification;
+  const isOfRequest = turn?.request === 'open' && !event.site?.repeats;
+  return event.site !== undefined && !isOfRequest && !isSleep(event);
+}
+
+function mustWait({ program, site, origin }: ProgramEvent, { turn, isSleep }: PendingWork) {
+  if (turn === undefined) return false;
+  if (isSameTimer(site, turn.site) && !origin.turn?.request) return true;
+  if (turn === origin.turn || turn.program === program) return false;
+  return !isSleep || turn.program.command.file === program?.command.file;
+}
+
+export class Turns implements TurnScheduler {
+  readonly #world: ProgramWorld;
+  readonly #queue: EventQueue;
+  readonly #maxTurnMs: number;
+  /** The latest statement of each connection to a database. */
+  readonly #statements = new Map<Channel, Statement>();
+  readonly #held = new Set<ProgramEvent>();
+  /** When `#held` last became non-empty, and for how long it was non-empty before. */
+  #heldSince = 0;
+  #earlierHeldMs = 0;
+  /** The client that waits for all turns to end. Those of several programs may overlap for ever, so it has a deadline. */
+  #waiter: { readonly resume: () => void; readonly until: number } | undefined;
+
+  constructor(world: ProgramWorld, queue: EventQueue, maxTurnMs: number) {
+    this.#world = world;
+    this.#queue = queue;
+    this.#maxTurnMs = maxTurnMs;
+  }
+
+  get heldMs(): number {
+    return this.#earlierHeldMs + (this.#held.size > 0 ? this.#world.time - this.#heldSince : 0);
+  }
+
+  whenIdle(resume: () => void): void {
+    this.#waiter = { resume, until: this.#world.time + this.#maxTurnMs };
+  }
+
+  beginRequest(client: SimProgram): Turn {
+    const world = this.#world;
+    const turn: Turn = { program: client, endsAt: world.time + this.#maxTurnMs, request: 'open' };
+    world.origin = { ...world.origin, turn, isNotification: false };
+    return turn;
+  }
+
+  /** A result belongs to the turn of its statement, whatever has woken the server. */
+  onDeliver(channel: Channel, reverse: Channel): void {
+    const world = this.#world;
+    const { origin, time } = world;
+    const kind = channel.peerMachine?.config.database?.kind;
+    const statement = this.#statements.get(reverse);
+    if (kind !== undefined) {
+      // After a logout, the server closes the connection first and sends nothing more.
+      const isPending = kind !== 'redis' && reverse.isOpen && !reverse.peerMachine?.database;
+      this.#statements.set(channel, { turn: origin.turn, time, isPending });
+    } else if (statement !== undefined) {
+      const isNotification = !statement.isPending && time > statement.time + MAX_REPLY_MS;
+      statement.isPending = false;
+      world.origin = {
+        ...origin,
+        isNotification,
+        turn: (isNotification ? origin : statement).turn,
+      };
+    }
+  }
+
+  /** Called for a due event of a program. Returns true if it must wait; it is queued again later. */
+  hold(event: ProgramEvent, program: SimProgram): boolean {
+    const { client, database } = program.machine.config;
+    if (client || database || !isWakeUp(event)) return false;
+    const { time } = this.#world;
+    if (this.#pendingWork().some((work) => mustWait(event, work))) {
+      if (this.#held.size === 0) this.#heldSince = time;
+      this.#held.add(event);
+      event.time = Number.POSITIVE_INFINITY;
+      return true;
+    }
+    const turn = { program, site: event.site, endsAt: time + this.#maxTurnMs };
+    event.origin = { ...event.origin, turn, isNotification: false };
+    return false;
+  }
+
+  beforeTimePasses(): void {
+    const waiter = this.#waiter;
+    if (this.#held.size === 0 && waiter === undefined) return;
+    const pending = this.#pendingWork();
+    if (waiter && (pending.length === 0 || this.#world.time >= waiter.until)) {
+      this.#waiter = undefined;
+      waiter.resume();
+      return;
+    }
+    for (const event of this.#held) {
+      if (pending.some((work) => mustWait(event, work))) continue;
+      if (this.#held.size === 1) this.#earlierHeldMs = this.heldMs;
+      this.#held.delete(event);
+      event.time = this.#world.time;
+      this.#queue.push(event);
+    }
+  }
+
+  #pendingWork(): readonly PendingWork[] {
+    const { time } = this.#world;
+    const events = this.#queue
+      .events()
+      .filter(({ run, program }) => run !== undefined && !program?.isTerminated);
+    const isInFlight = (event: ProgramEvent): boolean =>
+      event.phase !== 'timers' && event.time < time + MAX_WORK_MS && !isWakeUp(event);
+    const all: readonly PendingWork[] = [
+      ...events.filter(isInFlight).map(({ origin }) => origin),
+      ...events.filter(isSleep).map(({ origin }) => ({ turn: origin.turn, isSleep: true })),
+      ...this.#queue.gated(),
+      ...[...this.#statements.values()].filter(({ isPending }) => isPending),
+    ];
+    return all.filter(({ turn }) => turn !== undefined && time < turn.endsAt);
+  }
+}
