@@ -44,7 +44,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
     'harness/docs/site/site.process.test.ts': { deep: 270 },
     'harness/platform.windows.test.ts': { deep: 200 },
-    'harness/programs/serial/corpus.process.test.ts': { deep: 200 },
+    'harness/testing/corpus/corpus.process.test.ts': { deep: 500 },
     'harness/prover/examples.long.test.ts': { deep: 130 },
     'harness/prover/layered/proveLayered.process.test.ts': { deep: 110 },
     'harness/prover/proof/induction.process.test.ts': { deep: 150 },

@@ -88,6 +88,8 @@ function requestLines(port: number, { routes, isIncomplete }: Api): readonly str
     ...block('concurrent: [', suggestions(writes), '],'),
     '// Sent last. Their bodies are compared too, which shows a lost update.',
     ...block('after: [', suggestions(reads), '],'),
+    '// A difference from every serial order fails, unless `ignore` names it. The report offers that line.',
+    'strict: true,',
   ];
 }
 

@@ -12,5 +12,10 @@ export default definePrograms({
     db: postgres({ prepare: './schema.sql' }),
     api: { run: './api.mjs', env: { DATABASE_URL: 'postgres://postgres@db/postgres' } },
   },
-  requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'] },
+  requests: {
+    to: 'http://api:3000',
+    concurrent: ['POST /deposit'],
+    after: ['GET /balance'],
+    strict: true,
+  },
 });

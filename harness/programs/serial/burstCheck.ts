@@ -9,7 +9,8 @@
  *     burst        201 201 201 409   an excess: 1.5 times as many 201
  */
 import type { Coroutine } from '../worldThread.ts';
-import { differingTables } from './effectsExplanation.ts';
+import { differingTables, type ShownDifference, showEffects } from './effectsExplanation.ts';
+import { showData } from './orderExplanation.ts';
 import type { OutcomeMasks } from './outcomeMasks.ts';
 import { hasRows, type Outcome, routeOf } from './outcomes.ts';
 import { acceptWithoutPauses, agreesInData } from './pauses.ts';
@@ -34,7 +35,14 @@ export function* checkBurst(comparer: SerialComparer): Coroutine<Verdict> {
   const slow = yield* comparer.slowRun(burst);
   const { order, matched } = align(masks, burst, serial);
   if (matched.length === burst.length) return yield* checkData(comparer, order);
-  warnOfNewResponse(comparer, serial);
+  // A response that the serial run lacks counts as shed load. But a 500 may as well be a race, and a 200 a wrong body.
+  const known = serial.replies.slice(0, burst.length);
+  const unknown = burst
+    .filter(({ reply }) => !OVERLOADED.includes(reply?.status))
+    .find((each) => !known.some((reply) => isSame(masks, each, reply)));
+  if (unknown && comparer.isStrict) return yield* comparer.compareAll([order]);
+  const status = unknown?.reply?.status ?? 'none';
+  if (unknown) warn(comparer, `got a response that no serial run gets (status ${status})`);
   const ratio = excessRatio(masks, burst, serial);
   if (ratio <= 1) return yield* checkShedLoad(comparer, matched);
 
@@ -58,30 +66,18 @@ function* checkData(comparer: SerialComparer, order: Order): Coroutine<Verdict> 
   // Which rows are on the first page of a list depends on their times and ids.
   if (verdict.some(differsOnlyInReplies))
     return warn(comparer, 'stores the same rows as a serial run, but `after` differs');
-  if (yield* comparer.findInstability(verdict)) return warn(comparer, 'depends on timing');
+  if (yield* comparer.findInstability(verdict))
+    return warn(comparer, 'depends on timing', verdict.flatMap(showEffects));
   return withoutTolerated(comparer, verdict);
-}
-
-/** A response that the serial run lacks counts as shed load. But a 500 may as well be a race, and a 200 a wrong body. */
-function warnOfNewResponse(comparer: SerialComparer, { replies }: Outcome): void {
-  const { masks, executed: burst } = comparer;
-  const serial = replies.slice(0, burst.length);
-  const unknown = burst
-    .filter(({ reply }) => !OVERLOADED.includes(reply?.status))
-    .find((each) => !serial.some((reply) => isSame(masks, each, reply)));
-  if (unknown === undefined) return;
-  warn(
-    comparer,
-    `got a response that no serial run gets (status ${unknown.reply?.status ?? 'none'})`,
-  );
 }
 
 /** At most a warning: a request that was shed may have been counted or logged, or have done a part of its work. */
 function* checkShedLoad(comparer: SerialComparer, served: Order): Coroutine<'explained'> {
   const verdict = yield* compareTolerantly(comparer, [served]);
-  if (verdict === 'explained') return verdict;
+  if (verdict === 'explained' || (yield* acceptWithWarnings(comparer, verdict))) return 'explained';
   const subject = verdict.flatMap(differingTables)[0]?.table ?? 'a response';
-  return warn(comparer, `was shed in part, and ${subject} differs from a run of the rest`);
+  const predicate = `was shed in part, and ${subject} differs from a run of the rest`;
+  return warn(comparer, predicate, verdict.flatMap(showData));
 }
 
 /** An excess is a violation, unless the server responds first and drops duplicates later. */
@@ -94,9 +90,9 @@ function* checkExcess(comparer: SerialComparer, order: Order): Coroutine<Verdict
   return isCloser ? warn(comparer, 'depends on timing') : verdict;
 }
 
-function warn({ checker, concurrent }: SerialComparer, predicate: string): 'explained' {
-  const route = routeOf(concurrent[0]?.name ?? '');
-  checker.warnings.add(`a burst of ${route} ${predicate}, so it was not fully compared`);
+function warn(comparer: SerialComparer, predicate: string, shown?: ShownDifference[]): 'explained' {
+  const route = routeOf(comparer.concurrent[0]?.name ?? '');
+  comparer.warn(`a burst of ${route} ${predicate}, so it was not fully compared`, shown);
   return 'explained';
 }
 

@@ -1,6 +1,6 @@
-/** # Explains how the stored data and outgoing calls of concurrent requests differ from those of a serial order */
+/** # Explains how an outcome differs from that of a serial order. `ignore` is offered only for what is shown */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { show, showBoth } from '../../../spec/framework/difference.ts';
+import { type Difference, show, showBoth } from '../../../spec/framework/difference.ts';
 import type { DifferingTable } from '../../evidence/record/record.ts';
 import type { ValueDifference } from './renaming.ts';
 import type { TableDifference } from './tableMasks.ts';
@@ -14,6 +14,13 @@ const MAX_ROW_LENGTH = 120;
 interface EffectDifferences {
   readonly tables: readonly TableDifference[];
   readonly values: readonly ValueDifference[];
+}
+
+export interface ShownDifference {
+  readonly text: string;
+  /** The entries of `ignore` that hide it. */
+  readonly names: readonly string[];
+  readonly isShortLived?: boolean;
 }
 
 type Row = Readonly<Record<string, unknown>>;
@@ -45,44 +52,47 @@ const formatRows = (rows: readonly unknown[]): string =>
 
 const NOUNS = { rows: 'row', 'expiring keys': 'expiring key', calls: 'call' };
 
-function formatChangedRow(
-  { name, mask }: TableDifference,
+const nameOf = ({ path }: Difference): string => path.replace(/\.length$/, '');
+
+function formatChange({ path, expected, actual }: Difference): string {
+  const [serial, concurrent] = showBoth(expected, actual);
+  return `${path} is ${concurrent} instead of ${serial}`;
+}
+
+export const showField = (field: Difference): ShownDifference => ({
+  text: `${formatChange(field)}.`,
+  names: [nameOf(field)],
+});
+
+function showChangedRow(
+  { name, mask, isShortLived }: TableDifference,
   { row, expected, columns }: ReturnType<typeof changedRows>[number],
-): string {
-  const changes = columns.slice(0, MAX_COLUMNS).flatMap((column) => {
-    const found = mask.child(column).difference(row[column], expected[column]);
-    if (found === undefined) return [];
-    const [serial, actual] = showBoth(found.expected, found.actual);
-    return `${found.path.slice(name.length + 1)} is ${actual} instead of ${serial}`;
-  });
+): ShownDifference {
+  const fields = columns
+    .slice(0, MAX_COLUMNS)
+    .flatMap((column) => mask.child(column).difference(row[column], expected[column]) ?? []);
+  const changes = fields.map((field) => formatChange(field).slice(name.length + 1)).join(', and ');
   const others = Object.keys(row).filter((column) => !columns.includes(column));
   const isUnmasked = (column: string): boolean => [...mask.child(column).entries()].length === 0;
   const key = others.includes('id') ? 'id' : others.find(isUnmasked);
   const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
-  return `In ${name}${where}, ${changes.join(', and ')}.`;
+  return { text: `In ${name}${where}, ${changes}.`, names: fields.map(nameOf), isShortLived };
 }
 
-function formatTable(table: TableDifference): readonly string[] {
-  const { name, kind, extra, missing } = table;
-  if (extra.length === table.missing.length) {
-    const lines = changedRows(table).map((changed) => formatChangedRow(table, changed));
-    return extra.length > MAX_ROWS
-      ? [...lines, `${name} differs in ${plural(extra.length - MAX_ROWS, 'more row')}.`]
-      : lines;
+export function showTable(table: TableDifference): readonly ShownDifference[] {
+  const { name, kind, extra, missing, isShortLived } = table;
+  if (extra.length === missing.length) {
+    const rows = changedRows(table).map((changed) => showChangedRow(table, changed));
+    const text = `${name} differs in ${plural(extra.length - MAX_ROWS, 'more row')}.`;
+    return extra.length > MAX_ROWS ? [...rows, { text, names: [], isShortLived }] : rows;
   }
-  const details = (rows: readonly unknown[]): string =>
-    show(rows[0]) === '{}' ? '' : `: ${formatRows(rows)}`;
-  const surplus = `${name} has ${plural(extra.length, `extra ${NOUNS[kind]}`)}${details(extra)}.`;
-  const lack = `${name} lacks ${plural(missing.length, NOUNS[kind])}${details(missing)}.`;
-  return [...(extra.length > 0 ? [surplus] : []), ...(missing.length > 0 ? [lack] : [])];
-}
-
-function formatTables(tables: readonly TableDifference[]): readonly string[] {
-  const others = tables.slice(MAX_TABLES).map(({ name }) => name);
-  return [
-    ...tables.slice(0, MAX_TABLES).flatMap(formatTable),
-    ...(others.length > 0 ? [`${plural(others.length, 'more table')} too: ${show(others)}.`] : []),
-  ];
+  const showRows = (verb: string, noun: string, rows: readonly unknown[]) => {
+    const details = show(rows[0]) === '{}' ? '' : `: ${formatRows(rows)}`;
+    const text = `${name} ${verb} ${plural(rows.length, noun)}${details}.`;
+    return rows.length > 0 ? [{ text, names: [name], isShortLived }] : [];
+  };
+  const noun = NOUNS[kind];
+  return [...showRows('has', `extra ${noun}`, extra), ...showRows('lacks', noun, missing)];
 }
 
 /** One difference per field, of the first (narrowest) kind. None if tables differ, which may be their cause. */
@@ -111,10 +121,18 @@ function formatValue({ kind, mask: { path }, actual, expected }: ValueDifference
   }
 }
 
-export const formatEffects = (differences: EffectDifferences): readonly string[] => [
-  ...formatTables(differences.tables),
-  ...mainValues(differences).map(formatValue),
-];
+export function showEffects(differences: EffectDifferences): readonly ShownDifference[] {
+  const others = differences.tables.slice(MAX_TABLES).map(({ name }) => name);
+  const text = `${plural(others.length, 'more table')} too: ${show(others)}.`;
+  return [
+    ...differences.tables.slice(0, MAX_TABLES).flatMap(showTable),
+    ...(others.length > 0 ? [{ text, names: [] }] : []),
+    ...mainValues(differences).map((each) => ({
+      text: formatValue(each),
+      names: [each.mask.path],
+    })),
+  ];
+}
 
 export const differingTables = (differences: EffectDifferences): readonly DifferingTable[] => [
   ...differences.tables.map((table) => ({ table: table.name, columns: differingColumns(table) })),
@@ -125,14 +143,12 @@ export const differingTables = (differences: EffectDifferences): readonly Differ
   })),
 ];
 
-export const hasExtraCall = ({ tables }: EffectDifferences): boolean =>
-  tables.some(({ kind, extra, missing }) => kind === 'calls' && extra.length > missing.length);
-
 /** Names the likeliest cause. */
 export function formatAdvice(differences: EffectDifferences): readonly string[] {
-  if (hasExtraCall(differences))
+  const { tables } = differences;
+  if (tables.some(({ kind, extra, missing }) => kind === 'calls' && extra.length > missing.length))
     return ['Claim the work in one atomic step before the call, or send an idempotency key.'];
-  const stored = differences.tables.filter(({ kind }) => kind !== 'calls');
+  const stored = tables.filter(({ kind }) => kind !== 'calls');
   const kinds = mainValues(differences).map(({ kind }) => kind);
   const hasLostRow = stored.some(({ missing }) => missing.length > 0);
   // Extra rows and repeated ids (`equality`) suggest duplicates. Anything else suggests a wrong update.
@@ -145,14 +161,10 @@ export function formatAdvice(differences: EffectDifferences): readonly string[] 
     : [];
 }
 
-export function formatIgnoreHint(differences: EffectDifferences): string {
-  const tables = differences.tables.slice(0, MAX_TABLES).map((table) => {
-    const columns = differingColumns(table);
-    return columns.length === 1 && table.kind === 'rows'
-      ? `${table.name}.${columns[0]}`
-      : table.name;
-  });
-  const fields = mainValues(differences).map(({ mask }) => mask.path);
-  const names = [...tables, ...fields].map((name) => `'${name}'`);
-  return `If the difference is harmless, as in a log, add to \`requests\`: ignore: [${names.join(', ')}]`;
+export function formatIgnoreHint(shown: readonly Pick<ShownDifference, 'names'>[]): string[] {
+  const names = [...new Set(shown.flatMap((each) => each.names))];
+  const entries = names.map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`).join(', ');
+  return entries
+    ? [`If the difference is harmless, add to \`requests\`: ignore: [${entries}]`]
+    : [];
 }

@@ -3,7 +3,7 @@ import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { showBoth } from '../../../spec/framework/difference.ts';
 import { groupBy } from '../statements.ts';
-import { formatEffects } from './effectsExplanation.ts';
+import { type ShownDifference, showEffects, showField } from './effectsExplanation.ts';
 import type { Outcome } from './outcomes.ts';
 import { formatIndex, type NamedReply } from './requests.ts';
 import type { Instability, SerialComparison } from './serialComparer.ts';
@@ -14,8 +14,19 @@ const MAX_TALLIED = 4;
 /** `start` names the run, such as `One after the other`. */
 export function formatSerial(start: string, comparison: SerialComparison): readonly string[] {
   const sentence = `${start}, ${formatReplies(comparison)}.`;
-  const effects = formatEffects(comparison).map((line) => `  ${line}`);
+  const effects = showEffects(comparison).map(({ text }) => `  ${text}`);
   return effects.length === 0 ? [sentence] : [`${sentence} Compared with that:`, ...effects];
+}
+
+/** The differences in the data and in the replies to `after`. `ignore` can hide only the fields of a body. */
+export function showData(comparison: SerialComparison): readonly ShownDifference[] {
+  const { order, observed, serial, masks } = comparison;
+  const fields = observed.flatMap((each, index) => {
+    const found = index >= order.length && masks.replies.difference(each, serial.replies[index]);
+    if (!found) return [];
+    return found.path.includes('.body') ? showField(found) : { ...showField(found), names: [] };
+  });
+  return [...showEffects(comparison), ...fields];
 }
 
 function formatReplies(comparison: SerialComparison): string {
@@ -35,14 +46,14 @@ function formatReply(comparison: SerialComparison, index: number): string {
   const name = observed[index]?.name ?? '';
   const isRepeated = order.filter((each) => each.name === name).length > 1;
   const subject = isRepeated && index < order.length ? ORDINALS[index] : name;
-  const detail = formatDetail(comparison, index, observed, serial.replies);
+  const detail = formatDetail(comparison, observed[index], serial.replies[index]);
   return `${subject} gets ${serialText(serial, index)}${detail}`;
 }
 
 export function formatInstability(instability: Instability): string {
   const { observed, serial, rerun, index } = instability;
   const { name = '', planned } = observed[index] ?? {};
-  const detail = formatDetail(instability, index, serial.replies, rerun.replies);
+  const detail = formatDetail(instability, serial.replies[index], rerun.replies[index]);
   return [
     `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
     `One serial run got ${serialText(serial, index)}, and another of the same order got ${serialText(rerun, index)}${detail}.`,
@@ -53,18 +64,11 @@ export function formatInstability(instability: Instability): string {
     .join('\n  ');
 }
 
-/** Such as ` (.body.total is 2, not 1)`. Empty unless the truncated texts of the replies at `index` may hide that. */
-function formatDetail(
-  { masks, observed }: SerialComparison,
-  index: number,
-  replies: readonly NamedReply[],
-  others: readonly NamedReply[],
-): string {
-  const a = replies[index]?.reply;
-  const b = others[index]?.reply;
-  if (a === undefined || b === undefined || !(a.text === b.text || a.text.endsWith('…'))) return '';
-  const found = observed[index] && masks.replies.difference(observed[index], b, a);
-  if (found === undefined) return '';
+/** Such as ` (GET /cart.body.total is 2, not 1)`. Empty unless the truncated texts of the replies may hide that. */
+function formatDetail({ masks }: SerialComparison, a?: NamedReply, b?: NamedReply): string {
+  const mayHide = a?.reply?.text === b?.reply?.text || a?.reply?.text.endsWith('…');
+  const found = mayHide && b && masks.replies.difference(b, a);
+  if (!found) return '';
   const [first, second] = showBoth(found.expected, found.actual);
   return ` (${found.path || 'it'} is ${second}, not ${first})`;
 }

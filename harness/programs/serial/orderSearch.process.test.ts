@@ -259,7 +259,7 @@ test('a call that is repeated after a crash is a warning', async () => {
         ? run(deployment, config, 1, undefined)
         : undefined;
     expect(result?.violation).toBeUndefined();
-    for (const warning of result?.checker.warnings ?? []) warnings.add(warning);
+    for (const warning of result?.checker.warnings.keys() ?? []) warnings.add(warning);
     search.record(result && deployment.feedbackOf(result));
   }
   expect([...warnings]).toEqual([

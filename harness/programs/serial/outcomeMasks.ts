@@ -64,10 +64,10 @@ export class OutcomeMasks {
     }
   }
 
-  /** Also notes the tables whose number of rows varies. Unless the lesson is `all`, that needs equal statuses. */
+  /** Also notes the tables whose number of rows varies, unless other statuses explain that. */
   learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     this.#renaming = undefined;
-    if (lesson === 'all' || haveSameStatuses(one, twin)) this.tables.learnCounts(one, twin);
+    if (haveSameStatuses(one, twin)) this.tables.learnCounts(one, twin);
     this.tables.learn(one, twin, lesson);
   }
 
@@ -136,7 +136,7 @@ export class OutcomeMasks {
   }
 }
 
-const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
+export const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
   a.replies.every(({ reply }, index) => reply?.status === b.replies[index]?.reply?.status);
 
 const haveEqualRows = ([{ mask, rows }, other]: PartPair): boolean =>

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { effectsOf } from './effects.ts';
-import { formatEffects, formatIgnoreHint } from './effectsExplanation.ts';
+import { formatIgnoreHint, showEffects } from './effectsExplanation.ts';
 import { OutcomeMasks } from './outcomeMasks.ts';
 import type { Outcome } from './outcomes.ts';
 
@@ -219,17 +219,11 @@ test('a difference is found within JSON, past generated fields', () => {
     replied({
       items: orders.map((order, index) => ({ id: ids[index], data: JSON.stringify({ order }) })),
     });
-  const [serial, observed] = [body('ab', 0, 1), body('ef', 0, 0)].map(
-    ({ replies }) => replies[0].reply,
-  );
-  expect(
-    masksOf(body('ab', 0, 1), body('cd', 0, 1)).replies.difference(
-      replied({}).replies[0],
-      observed,
-      serial,
-    ),
-  ).toEqual({
-    path: '.body.items.data.order',
+  const [serial] = body('ab', 0, 1).replies;
+  const [observed] = body('ef', 0, 0).replies;
+  const masks = masksOf(body('ab', 0, 1), body('cd', 0, 1));
+  expect(masks.replies.difference(observed, serial)).toEqual({
+    path: 'GET /a.body.items.data.order',
     actual: 0,
     expected: 1,
   });
@@ -242,10 +236,9 @@ test('the explanation names the columns that differ', () => {
       { id: 2, n, name: 'b' },
     ]);
   const tables = new OutcomeMasks().tables.differences(rows(110), rows(120));
-  expect(formatEffects({ tables, values: [] })).toEqual([
-    'In db.t where id is 2, n is 110 instead of 120.',
-  ]);
-  expect(formatIgnoreHint({ tables, values: [] })).toContain("ignore: ['db.t.n']");
+  const shown = showEffects({ tables, values: [] });
+  expect(shown).toMatchObject([{ text: 'In db.t where id is 2, n is 110 instead of 120.' }]);
+  expect(formatIgnoreHint(shown).join()).toContain("ignore: ['db.t.n']");
 });
 
 test('the first call with an idempotency key counts, with all values of a repeated field', () => {

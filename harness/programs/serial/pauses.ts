@@ -32,7 +32,7 @@ export function* acceptWithoutPauses(
     }
     if (!(yield* acceptWithWarnings(comparer, unpaused))) return false;
   }
-  if (hasLateWork || !isRateLimited) comparer.checker.warnings.add(PAUSES_WARNING);
+  if (hasLateWork || !isRateLimited) comparer.warn(PAUSES_WARNING);
   return true;
 }
 

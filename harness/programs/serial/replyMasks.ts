@@ -48,21 +48,21 @@ export class ReplyMasks {
     return a.flatMap((each, index) => (isSame(each, b[index]?.reply) ? [] : index));
   }
 
-  /** Returns the first difference between two replies. Its path is relative to what is compared of them. */
-  difference(request: NamedReply, actual: HttpReply, expected: HttpReply): Difference | undefined {
-    if (actual.isExact) return exactDifference(expected.compared, actual.compared);
-    const mask = this.maskOf(request);
-    const found = mask.difference(actual.compared, expected.compared);
-    return found && { ...found, path: found.path.slice(mask.path.length) };
+  /** Returns the first difference between two replies. */
+  difference(request: NamedReply, expected: NamedReply | undefined): Difference | undefined {
+    const { reply } = request;
+    if (reply === undefined || expected?.reply === undefined) return undefined;
+    if (reply.isExact) return exactDifference(expected.reply.compared, reply.compared);
+    return this.maskOf(request).difference(reply.compared, expected.reply.compared);
   }
 
   /** Returns the fields in which the bodies of concurrent responses differ. Those of equal requests may be swapped. */
-  bodyDifferences(a: Outcome, b: Outcome): readonly string[] {
+  bodyDifferences(a: Outcome, b: Outcome): readonly Difference[] {
     return this.#pairs(a, b, 'bodies').flatMap(([{ mask, rows }, other]) => {
       const keyOf = (row: unknown): string => mask.keyOf(row);
       const [extra] = without(rows, other.rows, keyOf);
       const [missing] = without(other.rows, rows, keyOf);
-      return mask.difference(extra, missing)?.path.replace(/\.length$/, '') ?? [];
+      return mask.difference(extra, missing) ?? [];
     });
   }
 

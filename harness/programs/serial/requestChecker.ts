@@ -42,8 +42,8 @@ export class RequestChecker extends SpecChecker {
   /** Known once the contents of the databases have been read, which is in the step `contentsStep`. */
   effects: Effects | undefined;
   contentsStep = 0;
-  /** Sentences for the verdict. */
-  readonly warnings = new Set<string>();
+  /** Sentences for the verdict, each with the difference that it is about. */
+  readonly warnings = new Map<string, string>();
   readonly #uncompared = new Set<string>();
   readonly #deployment: ResolvedDescription;
   readonly #scenario: DeploymentScenario;
@@ -176,7 +176,10 @@ export class RequestChecker extends SpecChecker {
     super.countExercised(count);
     countRequests(this.#deployment.description, this, count);
     // The verdict lists each expected item whose count stays 0.
-    for (const warning of this.warnings) count('expected', warning, 0);
+    for (const [warning, difference] of this.warnings) {
+      count('expected', warning, 0);
+      if (difference) count('errors', errorKey(warning, difference), 1);
+    }
     for (const { name, reply } of this.exchanges('concurrent'))
       if (reply?.isTooLarge) this.addUncompared(`${routeOf(name)}.body`, TOO_LARGE_REASON);
     for (const key of this.#uncompared) count('uncompared', key, 1);

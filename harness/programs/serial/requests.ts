@@ -82,13 +82,13 @@ export interface RequestsDescription {
   readonly compare?: Compare;
   /**
    * Statuses, or errors in a body, that mean "nothing was done, try again", as with optimistic locking. Such a request
-   * is left out of the serial orders, so it may call no other program, and no response may show an effect of it.
+   * is left out of the serial orders, so it may call no other program, and change or delete no stored data.
    * @example retryable: [409, 'VERSION_CONFLICT']
    */
   readonly retryable?: readonly (number | string)[];
   /**
-   * Tables, columns, Redis keys, fields of responses, and programs that receive calls, which are not compared. Each is
-   * the end of a name in the verdict, and `*` stands for any text.
+   * Tables, columns, Redis keys, fields of responses, programs that receive calls, and timers, which are not checked.
+   * Each is the end of a name in the verdict, and `*` stands for any text.
    * @example ignore: ['access_log', 'jobs.attempts', 'session:*']
    */
   readonly ignore?: readonly string[];
@@ -98,6 +98,12 @@ export interface RequestsDescription {
    * @example settle: 3000
    */
   readonly settle?: number;
+  /**
+   * A difference in lasting data, calls or responses is a violation unless `ignore` names it. By default, those that
+   * correct programs often have are only warnings.
+   * @example strict: true
+   */
+  readonly strict?: boolean;
 }
 
 export type RequestsPart = 'setup' | 'concurrent' | 'after';

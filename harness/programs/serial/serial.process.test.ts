@@ -78,6 +78,11 @@ test.for([
   ],
   ['a conflict', `concurrent: ['POST /optimistic'], ${BALANCE}`, / 409.*If 409 means/],
   [
+    'a conflict with an effect',
+    `concurrent: ['POST /halfDone'], ${BALANCE}`,
+    /^(?!.*retryable).*Without the requests that got 409, GET \/balance gets/,
+  ],
+  [
     'a retryable conflict',
     `concurrent: ['POST /optimistic'], ${BALANCE}, retryable: [409]`,
     /^green: $/,

@@ -21,8 +21,8 @@ const SHORT_LIFETIME_MS = 60_000;
 
 export class TableMasks {
   readonly masks = new Map<string, Mask>();
-  /** The tables whose number of calls or rows differs between twins. Background work can race in serial runs, too. */
-  readonly varyingCounts = new Map<string, 'calls' | 'rows'>();
+  /** The tables whose number of calls or rows differs between twins, with both numbers. */
+  readonly varyingCounts = new Map<string, { kind: string; counts: readonly number[] }>();
   readonly #isIgnored: (name: string) => boolean;
   readonly #leftOut: Map<string, string>;
 
@@ -45,7 +45,8 @@ export class TableMasks {
   learnCounts(one: Outcome, twin: Outcome): void {
     for (const { name, kind, first, second } of differingTablePairs(one, twin)) {
       if (kind === 'expiring keys' || this.#isIgnored(name)) continue;
-      if (rowsOf(first).length !== rowsOf(second).length) this.varyingCounts.set(name, kind);
+      const counts = [rowsOf(first).length, rowsOf(second).length];
+      if (counts[0] !== counts[1]) this.varyingCounts.set(name, { kind, counts });
     }
   }
 

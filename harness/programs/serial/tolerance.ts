@@ -2,11 +2,9 @@
 import { without } from '../databases/rows.ts';
 import type { Coroutine } from '../worldThread.ts';
 import { searchForeignValue } from './bodies.ts';
-import type { ValueDifference } from './renaming.ts';
+import { showEffects, showField, showTable } from './effectsExplanation.ts';
 import type { Order, SerialComparer, SerialComparison, Verdict } from './serialComparer.ts';
 import type { TableDifference } from './tableMasks.ts';
-
-export const IGNORE_ADVICE = '(if that is harmless, add it to `requests.ignore`)';
 
 /** The statuses of a lockout and of a rate limit. */
 const THROTTLED: readonly (number | undefined)[] = [423, 429];
@@ -17,7 +15,10 @@ export function* compareTolerantly(
   comparer: SerialComparer,
   orders: readonly Order[],
 ): Coroutine<Verdict> {
-  let verdict = yield* comparer.compare(orders, (each) => acceptWithWarnings(comparer, [each]));
+  // With `strict` a warning is a failure, so callers accept one only when nothing else explains the outcome.
+  const accept = (all: readonly SerialComparison[]) =>
+    acceptWithWarnings(comparer, comparer.isStrict ? [] : all);
+  let verdict = yield* comparer.compare(orders, (each) => accept([each]));
   if (verdict === 'explained') return verdict;
   const [closest] = verdict;
   // If only generated values or bodies are left to explain, more reruns (twins) may show that they vary by chance.
@@ -27,8 +28,7 @@ export function* compareTolerantly(
     && closest.tables.every((table) => warningForTable(comparer, table))
     && closest.values.length + closest.bodyFields.length + closest.renamedBodyFields.length > 0;
   if (mayBeChance) verdict = yield* comparer.compareWithFurtherTwins(closest.order, orders);
-  if (verdict === 'explained' || (yield* acceptWithWarnings(comparer, verdict))) return 'explained';
-  return verdict;
+  return verdict === 'explained' || (yield* accept(verdict)) ? 'explained' : verdict;
 }
 
 /** If an order has only tolerated differences, this adds their warnings and returns true. */
@@ -37,20 +37,17 @@ export function* acceptWithWarnings(
   comparisons: readonly SerialComparison[],
 ): Coroutine<boolean> {
   for (const comparison of comparisons.filter(repliesMatch)) {
-    const warnings = [
-      ...comparison.tables.map((table) => warningForTable(comparer, table)),
-      ...comparison.values.map((value) => warningForValue(comparer, value)),
-    ];
-    if (!warnings.every((warning) => warning !== undefined)) continue;
-    const field = comparison.bodyFields[0] ?? comparison.renamedBodyFields[0];
+    const { tables, values, bodyFields, renamedBodyFields } = comparison;
+    if (values.length > 0 || !tables.every((table) => warningForTable(comparer, table))) continue;
+    const renamed = showEffects({ tables: [], values: renamedBodyFields });
+    const [field] = [...bodyFields.map(showField), ...renamed];
     if (field !== undefined) {
       // A body may mix two states. A value that no mixture explains is a violation, whatever the order.
       if (yield* searchForeignValue(comparer, comparison)) return false;
-      warnings.push(
-        `a concurrent body matches no single serial order in ${field} ${IGNORE_ADVICE}`,
-      );
+      comparer.warn(`a concurrent body matches no single serial order in ${field.names}`, [field]);
     }
-    for (const warning of warnings) comparer.checker.warnings.add(warning);
+    for (const table of tables)
+      comparer.warn(warningForTable(comparer, table) ?? '', showTable(addedIn(table) ?? table));
     return true;
   }
   return false;
@@ -61,37 +58,41 @@ export const withoutTolerated = (comparer: SerialComparer, all: readonly SerialC
   all.map((each) => ({
     ...each,
     tables: each.tables.filter((table) => !warningForTable(comparer, table)),
-    values: each.values.filter((value) => !warningForValue(comparer, value)),
   }));
 
 /** Returns `undefined` if the difference is not tolerated. */
 function warningForTable(comparer: SerialComparer, table: TableDifference): string | undefined {
   const { name, kind, onlyRepeats, isShortLived, isAbsentFromSecond } = table;
   if (comparer.pauseDependent.has(name) && mayDependOnPauses(table))
-    return `${name} depends on the time between requests, so it was not fully compared ${IGNORE_ADVICE}`;
+    return `${name} depends on the time between requests, so it was not fully compared`;
   if (kind === 'calls')
     return comparer.kind === 'crash' && onlyRepeats
       ? `${name} was called again after a crash, without an idempotency key`
       : undefined;
   if (isShortLived && (isAbsentFromSecond || comparer.kind === 'crash'))
-    return `${name} has a short-lived key that no serial order leaves, such as a stale entry or a lock ${IGNORE_ADVICE}`;
+    return `${name} has a short-lived key that no serial order leaves, such as a stale entry or a lock`;
   if (namesOtherCopy(table, comparer.checker.groups))
-    return `${name} names another copy of a program than in a serial order, so it was not fully compared (if any copy may do the work, add that column to \`requests.ignore\`)`;
-  const throttled = comparer.concurrent.filter(({ reply }) => THROTTLED.includes(reply?.status));
+    return `${name} names another copy of a program than in a serial order, so it was not fully compared`;
+  const throttled = comparer.executed.filter(({ reply }) => THROTTLED.includes(reply?.status));
   if (comparer.kind === 'burst' && hasHigherCount(table, throttled.length))
     return `${name} has a higher count than in a serial order, as if rejected attempts were counted too`;
-  return warningForRejected(comparer, name);
+  if (comparer.executed.length === comparer.concurrent.length) return undefined;
+  const rejected = 'a request that was rejected as `retryable`';
+  if (isShortLived && !comparer.isStrict) return `${rejected} changed the short-lived key ${name}`;
+  return addedIn(table) && `${rejected} added to ${name}`;
 }
 
-function warningForValue(comparer: SerialComparer, { part }: ValueDifference): string | undefined {
-  if (part.kind === 'calls' || part.kind === 'replies') return undefined;
-  return warningForRejected(comparer, part.mask.path);
-}
-
-function warningForRejected(comparer: SerialComparer, table: string): string | undefined {
-  const isNoneRejected = comparer.executed.length === comparer.concurrent.length;
-  if (isNoneRejected) return undefined;
-  return `a request that was rejected as \`retryable\` changed ${table}, or another lost an update there ${IGNORE_ADVICE}`;
+/** Returns `undefined` if a row was changed or deleted. Each item of a Redis list or set counts as a row. */
+function addedIn(table: TableDifference): TableDifference | undefined {
+  const itemsOf = (row: unknown): unknown => {
+    const { value, ...rest } = Object(row);
+    return Array.isArray(value) ? value.map((item) => ({ ...rest, value: [item] })) : row;
+  };
+  const subtract = (rows: readonly unknown[], others: readonly unknown[]) =>
+    without(rows.flatMap(itemsOf), others.flatMap(itemsOf), (row) => table.mask.keyOf(row));
+  const extra = subtract(table.extra, table.missing);
+  const missing = subtract(table.missing, table.extra);
+  return extra.length > 0 && missing.length === 0 ? { ...table, extra, missing } : undefined;
 }
 
 /** True for the state of a rate limit or a cache, and for calls that may have been batched. */

@@ -1,8 +1,8 @@
 /**
  * # Small backends that test the detection of races
  *
- * A campaign reports a race if concurrent requests have an outcome that no serial order has. `races.ts` and
- * `falseAlarms.ts` list backends that test this comparison. `verdictOf` writes one as a project, and runs its campaign.
+ * A campaign reports a race if concurrent requests have an outcome that no serial order has. The other files here
+ * list backends that test this comparison. `verdictOf` writes one as a project, and runs its campaign.
  */
 import type { RequestsDescription } from '../../programs/serial/requests.ts';
 import { backendWith, serverWith, verdictIn } from '../backends.ts';
@@ -22,12 +22,16 @@ export interface CorpusBackend {
   readonly programs?: Readonly<Record<string, string>>;
   /** The source of a program with two copies. */
   readonly worker?: string;
+  /** The number of copies of the server. */
+  readonly count?: number;
   /** Must be JSON, so no request is a function. */
   readonly requests: Omit<RequestsDescription, 'to'>;
   /** How many interleavings to try beyond the fixed behaviours that `runsOf` counts. */
   readonly orders?: number;
   /** Matches the green verdict of a racy form whose outcome a correct program may have too. */
   readonly warning?: RegExp;
+  /** The lines that reports offer, until the correct form passes with `strict`. */
+  readonly strictNeeds?: readonly string[];
 }
 
 export type Corpus = Readonly<Record<string, CorpusBackend>>;
@@ -40,6 +44,9 @@ const PRELUDE = `import { createHmac, randomBytes, randomInt, randomUUID } from 
   const randomHex = (bytes) => randomBytes(bytes).toString('hex');
   const epochSeconds = () => Math.floor(Date.now() / 1000);
   const DAY_SECONDS = 86_400;`;
+
+const WORKER_PRELUDE = `import { hostname } from 'node:os';
+  import { setTimeout as sleep } from 'node:timers/promises';`;
 
 const SQL_DRIVERS = {
   postgres: `import pg from 'pg';
@@ -81,18 +88,18 @@ function projectOf(backend: CorpusBackend, form: Form): string {
     programs['db'] = { database: { kind: database, prepare: './schema.sql' } };
     server.push(SQL_DRIVERS[database], SQL_CLIENT);
   }
-  if (/\bredis\b/.test(module + routes)) {
+  if (/\bredis\b/.test(module + routes + backend.worker)) {
     programs['cache'] = { database: { kind: 'redis' } };
     server.push(REDIS_CLIENT);
   }
   if (backend.worker !== undefined) {
-    files['worker.js'] = [...server, backend.worker].join('\n');
+    files['worker.js'] = [...server, WORKER_PRELUDE, backend.worker].join('\n');
     programs['worker'] = { run: './worker.js', count: 2 };
   }
   server.push(module, serverWith(routes));
   for (const [name, source] of Object.entries({ ...backend.programs, api: server.join('\n') })) {
     files[`${name}.js`] = source;
-    programs[name] = `./${name}.js`;
+    programs[name] = { run: `./${name}.js`, count: name === 'api' ? backend.count : undefined };
   }
   const parts = { programs, requests: { to: 'http://api', ...requests } };
   return backendWith(files, `...${JSON.stringify(parts)}`);

@@ -22,6 +22,7 @@ const LATER_READS: Corpus = {
     }`,
     requests: { concurrent: ['GET /posts', 'POST /write'] },
     orders: 8,
+    strictNeeds: ["ignore: ['GET /posts.body.items']", "ignore: ['GET /posts.body.hasMore']"],
   },
 
   'a count and a list are read after the write': {
@@ -36,6 +37,10 @@ const LATER_READS: Corpus = {
     }`,
     requests: { concurrent: ['POST /comment'] },
     orders: 6,
+    strictNeeds: [
+      "ignore: ['POST /comment.body.count']",
+      "ignore: ['POST /comment.body.comments']",
+    ],
   },
 
   'a balance is read after a deposit or a withdrawal': {
@@ -52,6 +57,7 @@ const LATER_READS: Corpus = {
       concurrent: ['POST /add?amount=5', 'POST /add?amount=-3'],
       after: ['GET /balance'],
     },
+    strictNeeds: ["ignore: ['POST /add.body.balance']"],
   },
 
   'the last writer wins, and each reloads the record': {
@@ -71,6 +77,7 @@ const LATER_READS: Corpus = {
       after: ['GET /profile'],
     },
     orders: 8,
+    strictNeeds: ["ignore: ['PUT /save.body.etag']", "ignore: ['PUT /save.body.theme']"],
   },
 };
 
@@ -104,6 +111,7 @@ const GENERATED_VALUES: Corpus = {
     }`,
     requests: { concurrent: ['POST /ping'] },
     orders: 0,
+    strictNeeds: ["ignore: ['POST /ping.body.device.pings']"],
   },
 
   'the times of creation and update are equal by chance': {
@@ -179,6 +187,7 @@ const GENERATED_VALUES: Corpus = {
       },
     }`,
     requests: { concurrent: ['POST /render'] },
+    strictNeeds: ["ignore: ['POST /render.body.took']", "ignore: ['POST /render.body.message']"],
   },
 
   'lists are sorted by time or UUID, and have a limit': {
@@ -253,6 +262,7 @@ const EXPIRING_KEYS: Corpus = {
     }`,
     requests: { concurrent: ['GET /price', 'POST /raise'] },
     orders: 12,
+    strictNeeds: ["ignore: ['GET /price.body.cached']"],
   },
 
   'a lock has a TTL, and its release is published': {
@@ -357,6 +367,7 @@ const LOAD: Corpus = {
       '/statistics': () => [200, { version, received }],
     }`,
     requests: { concurrent: ['POST /edit'], after: ['GET /statistics'] },
+    strictNeeds: ["ignore: ['GET /statistics.body.received']", 'retryable: [409]'],
   },
 
   'a serializable transaction gives up after four attempts': {
@@ -383,6 +394,7 @@ const LOAD: Corpus = {
     }`,
     requests: { concurrent: ['POST /spend'] },
     orders: 0,
+    strictNeeds: ['retryable: [500]'],
   },
 
   'reindexing is debounced': {
@@ -431,6 +443,7 @@ const LOAD: Corpus = {
       }`,
     routes: "{ '/rate': async () => [200, await (flight ??= load())] }",
     requests: { concurrent: ['GET /rate'] },
+    strictNeeds: ["ignore: ['GET /rate.body.snapshot']"],
   },
 
   'BullMQ needs longer than `settle` for a burst': {
