@@ -31,7 +31,9 @@ export interface DescribedPrograms<Description> extends System {
    */
   check(options?: Pick<SystemCheckOptions, 'seed' | 'runs' | 'strict' | 'settings'>): void;
   /** Returns a fast-check arbitrary of random behaviours. Each has a method `check()` that runs it. */
-  behaviours(options?: Pick<SystemCheckOptions, 'settings'>): PortableArbitrary<GeneratedBehaviour>;
+  behaviours(
+    options?: Pick<SystemCheckOptions, 'strict' | 'settings'>,
+  ): PortableArbitrary<GeneratedBehaviour>;
 }
 
 /**
@@ -44,7 +46,7 @@ export interface DescribedPrograms<Description> extends System {
  *     db: postgres({ prepare: './schema.sql' }),
  *     api: { run: './api.mjs', env: { DATABASE_URL: 'postgres://postgres@db/postgres' } },
  *   },
- *   requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'] },
+ *   requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'], strict: true },
  * });
  */
 export function definePrograms<
