@@ -64,6 +64,12 @@ export interface CallModel extends PrintableMachine {
   readonly service: string;
 
   /**
+   * Whether any reply read so far depends on the state, unlike the acknowledgement of a blind write. If absent, every
+   * reply is assumed to.
+   */
+  readonly hasObservation?: boolean;
+
+  /**
    * Returns the partition and the operation of a call. Returns `undefined` if the call changes nothing, and its reply
    * is either missing or correct in every state.
    *

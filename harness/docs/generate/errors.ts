@@ -81,7 +81,7 @@ const VERDICTS = [
   [
     'NOTHING CHECKED',
     'evidence/trace/report.ts',
-    'No host took a step, no call was answered, or no server was killed. Run for longer, with clients.',
+    'No host took a step, no reply observed the state, or no server was killed. Run for longer, with clients that also read.',
   ],
 ] as const;
 

@@ -6,6 +6,7 @@
  */
 
 export const NIL = 'nil';
+export const EMPTY_STRING = '""';
 
 const CLOSING_BRACKETS: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' };
 /** Whitespace, commas and comments are ignored. */

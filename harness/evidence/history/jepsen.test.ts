@@ -16,7 +16,7 @@ import {
 } from '../../testing/checkers/toyStateMachines.ts';
 import { checkHistoriesOf } from './checkHistories.ts';
 import type { JepsenOptions } from './jepsen.ts';
-import { verdictOf } from './report.ts';
+import { describeReport, verdictOf } from './report.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -73,8 +73,8 @@ describe('checks a Jepsen history', () => {
       3,
     ],
     [
-      'with an uninformative nil read',
-      'linearizable',
+      'with a lost write',
+      'refused',
       '1 invoke write 3\n1 ok write 3\n2 invoke read nil\n2 ok read nil',
       2,
     ],
@@ -133,6 +133,18 @@ describe('checks a Jepsen history', () => {
       '1 invoke add 2\n1 ok add 2\n2 invoke read nil\n2 ok read 0',
       2,
     ],
+    [
+      'whose only read failed',
+      'vacuous',
+      '1 invoke write 2\n1 ok write 2\n1 invoke read nil\n1 fail read nil',
+      1,
+    ],
+    [
+      'whose only compare-and-set has no answer',
+      'vacuous',
+      '1 invoke write 2\n1 ok write 2\n1 invoke cas [2 3]',
+      2,
+    ],
     ['without an answer', 'vacuous', '1 invoke write 2', 1],
   ])('%s: %s', (_, verdict, lines, calls) => {
     const isJson = !/[N{]/.test(lines);
@@ -146,6 +158,83 @@ describe('checks a Jepsen history', () => {
       expect([verdictOf(report), report.calls]).toEqual([verdict, calls]);
     }
   });
+});
+
+/** Expands sequential calls such as `write 1; read nil -> 1`. The result defaults to the argument. */
+function sequential(calls: string): string {
+  const lines = calls.split('; ').map((call) => {
+    const [request = '', result] = call.split(' -> ');
+    const [f] = request.split(' ');
+    return `1 invoke ${request}\n1 ok ${result === undefined ? request : `${f} ${result}`}`;
+  });
+  return edn(lines.join('\n'));
+}
+
+describe('a read of nil', () => {
+  test.each<[calls: string, initial?: string]>([
+    ['write 1; read nil'],
+    ['write 1; read nil', 'nil'],
+    ['write 0; read nil', '0'],
+    ['read nil; write 1', '0'],
+    ['write ""; read nil'],
+    ['write 1; read 1 -> nil'],
+    ['cas [nil 1]; read nil'],
+    ['write [x 1]; read [x nil]'],
+    ['write [x 1]; read [x nil] -> nil'],
+    ['write [nil 5] -> [1 5]; read [nil nil]'],
+    ['write [nil 5] -> [1 5]; read [nil nil] -> [1 nil]'],
+    ['write [x [nil 5]]; read [x [nil nil]] -> [x nil]'],
+    ['add 1; read nil'],
+    ['add [x 1]; read [x nil]'],
+    ['read nil; add 1', '5'],
+    ['put "a" :key 1; get nil :key 1'],
+    ['append "a" :key 1; get nil :key 1'],
+  ])('is a violation unless it is ignored: %s, from %s', (calls, initial = undefined) => {
+    const history = sequential(calls);
+    for (const content of [history, history.replaceAll(':value nil', '')]) {
+      expect(describeReport(check(content, { initial }))).toMatch(
+        /^REFUSED.*Use --ignore-nil-reads/s,
+      );
+      const ignored = check(content, { initial, ignoreNilReads: true });
+      expect(ignored.outcome.verdict).toBe('linearizable');
+      expect(describeReport(ignored)).toContain('1 read returned nil, which is ignored');
+    }
+  });
+
+  test.each([
+    'read nil; write 1',
+    'write 1; write nil; read nil',
+    'read [nil nil]; write [nil 5]',
+    'write [nil nil] -> [1 nil]; read [nil nil]',
+    'add 1; add -1; read nil',
+    'get nil :key 1; put "a" :key 1',
+    'put "a" :key 1; put nil :key 1; get nil :key 1',
+    'read nil; append "a"; read nil -> "a"',
+  ])('is correct where there is no value: %s', (calls) => {
+    const report = check(sequential(calls));
+    expect([verdictOf(report), report.nilReads]).toEqual(['linearizable', 1]);
+    expect(describeReport(report)).not.toContain('ignored');
+  });
+
+  test.each(['read nil; write 1; read nil -> 2', 'read nil; add 1; read nil -> 0'])(
+    'is not blamed for another violation: %s',
+    (calls) => {
+      const report = check(sequential(calls));
+      expect([verdictOf(report), report.involvesNilRead]).toEqual(['refused', undefined]);
+    },
+  );
+});
+
+test.each([
+  ['write 1; read nil', 'vacuous'],
+  ['add 1; read nil', 'vacuous'],
+  ['append "a" :key 1', 'vacuous'],
+  ['write [nil 5]; read [nil nil]', 'vacuous'],
+  ['write [nil 5] -> [1 5]', 'linearizable'],
+  ['write [nil 5]; cas [nil [5 6]]', 'linearizable'],
+  ['write 1; cas [1 2]', 'linearizable'],
+])('ignored reads and blind writes observe nothing: %s is %s', (calls, verdict) => {
+  expect(verdictOf(check(sequential(calls), { ignoreNilReads: true }))).toBe(verdict);
 });
 
 /** Adds digits to a sum. */
@@ -178,7 +267,7 @@ const VERSIONED_WORKLOAD: Pick<HistoryWorkload, 'application' | 'request' | 'rep
     deserialize: (state) => [Number(state.split(',')[0]), state.split(',')[1] ?? ''],
   }),
   request: fc.constantFrom('r', 'r', 'w1', 'w2', 'c12', 'c21'),
-  reply: fc.constantFrom('1:1', '2:1', '2:2', '1:', '2:', 'fail'),
+  reply: fc.constantFrom('0:nil', '1:nil', '1:1', '2:1', '2:2', '1:', '2:', 'fail'),
 };
 
 /** A request as Jepsen's `:f`, `:value` and optional `:key`. */
@@ -233,7 +322,10 @@ describe.each<
       });
       const { invoked, completed, reply } = call;
       const completionType = reply === 'fail' ? 'fail' : 'ok';
-      const read = key ? `"${reply}"` : reply || 'nil';
+      // Every second process records an empty string or a sum of 0 as nil.
+      const isNil = process % 2 === 0 && (reply === '' || reply === '0');
+      const literal = key ? `"${reply}"` : reply || 'nil';
+      const read = isNil ? 'nil' : literal;
       const answer = reply?.includes(':')
         ? fillVersion(value, reply.split(':'))
         : isRead(call)
@@ -251,23 +343,22 @@ describe.each<
   }
 
   test('are reported as linearizable if and only if a linearization exists', () => {
-    const seen = { linearizable: 0, refused: 0 };
+    const seen = { linearizable: 0, refused: 0, nilReads: 0 };
     fc.assert(
       fc.property(possiblyWrongHistory(workload as HistoryWorkload, 2), (calls) => {
         fc.pre(calls.every(isExpressible) && calls.some(({ request }) => request !== 'r'));
         const effective = calls.filter(({ reply }) => reply !== 'fail');
-        // Here, reading nil from an unwritten register counts as reading a value.
-        const initial = workload === REGISTER_WORKLOAD ? 'nil' : undefined;
-        const { verdict } = check(formatHistory(calls), { initial }).outcome;
+        const { outcome, nilReads = 0 } = check(formatHistory(calls));
         const expected = hasLinearization(workload.application, effective)
           ? 'linearizable'
           : 'refused';
-        expect(verdict).toBe(expected);
+        expect(outcome.verdict).toBe(expected);
+        seen.nilReads += nilReads;
         seen[expected]++;
       }),
-      { numRuns: 100 },
+      { numRuns: 300 },
     );
-    expect(Math.min(seen.linearizable, seen.refused)).toBeGreaterThan(0);
+    expect(Math.min(...Object.values(seen))).toBeGreaterThan(0);
   });
 });
 

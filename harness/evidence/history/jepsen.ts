@@ -19,7 +19,7 @@ import type { CallModel } from '../../../refinement/framework/linearizability.ts
 import { FileReader, readerOf } from '../trace/fileReader.ts';
 import { type CallRequest, encodeCallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
-import { canonical, endOfForm, formsIn, NIL } from './edn.ts';
+import { canonical, EMPTY_STRING, endOfForm, formsIn, NIL } from './edn.ts';
 import { type JepsenOperation, OperationFile } from './jepsenOperations.ts';
 import type { RecordedCall } from './reader.ts';
 import { RegisterCalls } from './registerCalls.ts';
@@ -111,6 +111,8 @@ export interface JepsenOptions {
   readonly model?: JepsenModel | undefined;
   /** The initial value, in EDN. */
   readonly initial?: string | undefined;
+  /** If true, a read that returns nil matches any value, as in Knossos. By default it has found no value. */
+  readonly ignoreNilReads?: boolean | undefined;
 }
 
 export class JepsenReader extends FileReader<OperationFile> {
@@ -128,7 +130,7 @@ export class JepsenReader extends FileReader<OperationFile> {
   #now = 0;
   #nilReads = 0;
 
-  private constructor(file: OperationFile, { model, initial }: JepsenOptions) {
+  private constructor(file: OperationFile, { model, initial, ignoreNilReads }: JepsenOptions) {
     super(file);
     this.#order = new OperationOrder(file);
     // Each flag is `undefined` until `model` or an operation decides it. Read ahead until all three are decided.
@@ -172,11 +174,12 @@ export class JepsenReader extends FileReader<OperationFile> {
     this.header = { service, clock: undefined };
     this.unit = first.time === undefined ? 'events' : 'nanoseconds';
     // Without `initial`, the values of a key-value store (with `:key`) start as "", and other models use their default.
-    const value = initial === undefined ? first.key && '""' : parseInitialValue(initial, isCounter);
+    const value =
+      initial === undefined ? first.key && EMPTY_STRING : parseInitialValue(initial, isCounter);
     this.model = match({ isCounter, hasVersions: this.#hasVersions })
-      .with({ isCounter: true }, () => new CounterCalls(initial && value))
-      .with({ hasVersions: true }, () => new VersionedRegisterCalls(value))
-      .with({ hasVersions: false }, () => new RegisterCalls(value))
+      .with({ isCounter: true }, () => new CounterCalls(initial && value, ignoreNilReads))
+      .with({ hasVersions: true }, () => new VersionedRegisterCalls(value, ignoreNilReads))
+      .with({ hasVersions: false }, () => new RegisterCalls(value, ignoreNilReads))
       .exhaustive();
   }
 
@@ -189,7 +192,7 @@ export class JepsenReader extends FileReader<OperationFile> {
     return readerOf(new OperationFile(path), (file) => new JepsenReader(file, resolvedOptions));
   }
 
-  /** The number of register reads so far that returned nil. */
+  /** The number of reads so far that returned nil. */
   get nilReads(): number {
     return this.#nilReads;
   }
@@ -278,7 +281,7 @@ export class JepsenReader extends FileReader<OperationFile> {
   #replyOf({ f, line }: JepsenOperation, { version, value }: Payload): string {
     const isRead = FUNCTIONS[f] === 'read';
     if (isRead && value !== NIL && this.#isCounter) this.#requireNumber(value, line);
-    if (isRead && value === NIL && !this.#isCounter) this.#nilReads++;
+    if (isRead && value === NIL) this.#nilReads++;
     if (this.#hasVersions) return `[${version} ${isRead ? value : NIL}]`;
     return isRead ? value : 'ok';
   }
@@ -290,7 +293,9 @@ export class JepsenReader extends FileReader<OperationFile> {
 
   /** Merges a completion's payload with that of its invocation, which normally has the written value already. */
   #completedPayload(operation: JepsenOperation, request: Payload): Payload {
-    const isKnown = FUNCTIONS[operation.f] !== 'read' && request.value !== NIL;
+    const isRead = FUNCTIONS[operation.f] === 'read';
+    if (isRead && operation.value === NIL) return { key: request.key, version: NIL, value: NIL };
+    const isKnown = !isRead && request.value !== NIL;
     if (operation.value === NIL || (isKnown && !this.#hasVersions)) return request;
     const { version, value } = this.#payloadOf(operation);
     return { key: request.key, version, value: isKnown ? request.value : value };
@@ -304,7 +309,8 @@ export class JepsenReader extends FileReader<OperationFile> {
         line,
       );
     }
-    const pair = this.#hasVersions ? parsePair(tuple[1]) : ([NIL, tuple[1]] as const);
+    const pair =
+      this.#hasVersions && tuple[1] !== NIL ? parsePair(tuple[1]) : ([NIL, tuple[1]] as const);
     if (pair === undefined) {
       throw this.file.parseError(
         `expected a value with a version, such as [1 3], not ${abbreviate(value)}`,

@@ -9,7 +9,7 @@ import { ILLEGAL, NO_STATE } from '../../../refinement/framework/linearizing/mac
 import { type Bytes, toUtf8 } from '../../../spec/framework/bytes.ts';
 import { Interner } from '../../simulation/interner.ts';
 import { type CallRequest, decodeCallRequest } from './callRequest.ts';
-import { NIL } from './edn.ts';
+import { EMPTY_STRING, NIL } from './edn.ts';
 
 interface Operation {
   readonly f: CallRequest['f'];
@@ -18,6 +18,7 @@ interface Operation {
   /** The new value of a compare-and-set. */
   readonly next: number;
   readonly isAnswered: boolean;
+  readonly isNilRead: boolean;
 }
 
 /** The initial value, and a value that no call expects. */
@@ -28,33 +29,37 @@ export class RegisterCalls implements CallModel {
   readonly service = 'registers';
   readonly initial = INITIAL;
   readonly others = [ANY];
-  readonly #values = new Interner<string>();
+  readonly #values: Interner<string>;
   readonly #ops = new Interner<Operation>((operation) => Object.values(operation).join());
   /** The result of an append depends on the previous value. */
   #hasAppends = false;
   /** The expected and the new values of all compare-and-sets. */
   readonly #casExpected = new Set<number>();
   readonly #casWritten = new Set<number>();
-  readonly #isNilAValue: boolean;
+  readonly #ignoreNilReads: boolean;
+  hasObservation = false;
 
-  /** As in Jepsen, a read that returns nil carries no information, unless `initial` is explicitly nil. */
-  constructor(initial?: string) {
-    this.#isNilAValue = initial === NIL;
-    for (const value of [initial ?? NIL, 'some value']) this.#values.idOf(value);
+  /** Nil means no value. A store that starts at "" returns that for a missing key, so there the two are equal. */
+  constructor(initial: string = NIL, ignoreNilReads = false) {
+    this.#ignoreNilReads = ignoreNilReads;
+    this.#values = new Interner(initial === EMPTY_STRING ? nilToEmpty : undefined);
+    for (const value of [initial, 'some value']) this.#values.idOf(value);
   }
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
     const { f, key, values } = decodeCallRequest(request);
     const read = reply === undefined || f !== 'read' ? undefined : toUtf8(reply);
-    if (f === 'read' && (read === undefined || (read === NIL && !this.#isNilAValue)))
+    if (f === 'read' && (read === undefined || (read === NIL && this.#ignoreNilReads)))
       return undefined;
     const [value, next] = f === 'read' ? [read] : values;
+    this.hasObservation ||= reply !== undefined && (f === 'read' || f === 'cas');
     if (f === 'append') this.#hasAppends = true;
     const operation = {
       f,
       value: this.#values.idOf(value as string),
       next: next === undefined ? NO_STATE : this.#values.idOf(next),
       isAnswered: reply !== undefined,
+      isNilRead: read === NIL,
     };
     if (f === 'cas') {
       this.#casExpected.add(operation.value);
@@ -125,8 +130,9 @@ export class RegisterCalls implements CallModel {
   }
 
   showReply(op: number): string {
-    const { f, value, isAnswered } = this.#ops.at(op);
+    const { f, value, isAnswered, isNilRead } = this.#ops.at(op);
     if (!isAnswered) return 'no answer';
+    if (isNilRead) return NIL;
     return f === 'read' ? this.showState(value) : 'ok';
   }
 
@@ -135,8 +141,11 @@ export class RegisterCalls implements CallModel {
   }
 }
 
+const nilToEmpty = (value: string): string => (value === NIL ? EMPTY_STRING : value);
+
 /** Concatenates two quoted strings. */
-const concatQuoted = (text: string, suffix: string): string => text.slice(0, -1) + suffix.slice(1);
+const concatQuoted = (text: string, suffix: string): string =>
+  nilToEmpty(text).slice(0, -1) + suffix.slice(1);
 
 const isQuotedPrefix = (text: string, other: string): boolean =>
-  other.startsWith(text.slice(0, -1));
+  text === NIL || other.startsWith(text.slice(0, -1));

@@ -12,8 +12,14 @@ export interface HistoryReport {
   readonly unanswered: number;
   readonly clients: number;
   readonly partitions: number;
-  /** The number of reads in a Jepsen history that returned nil and therefore carry no information. */
+  /** The number of reads in a Jepsen history that returned nil. */
   readonly nilReads?: number;
+  /** True if those reads were ignored. */
+  readonly ignoreNilReads?: boolean;
+  /** True if one of them is among the calls that cannot be linearized. */
+  readonly involvesNilRead?: boolean;
+  /** False if no reply depends on the state. */
+  readonly hasObservation?: boolean;
   readonly outcome: HistoryOutcome;
   /** True if the search timed out before reaching a verdict. */
   readonly isLate?: boolean;
@@ -22,19 +28,26 @@ export interface HistoryReport {
 }
 
 /**
- * Returns the verdict that determines the exit code. A history without any reply has nothing to check, so it is
- * vacuous.
+ * Returns the verdict that determines the exit code. A history in which no reply depends on the state has nothing to
+ * check, so it is vacuous.
  */
 export function verdictOf({
   outcome,
   calls,
   unanswered,
+  hasObservation = true,
 }: HistoryReport): 'linearizable' | 'refused' | 'undecided' | 'vacuous' {
   if (outcome.verdict !== 'linearizable') return outcome.verdict;
-  return calls > unanswered ? 'linearizable' : 'vacuous';
+  return calls > unanswered && hasObservation ? 'linearizable' : 'vacuous';
 }
 
 const MAX_LISTED_PARTITIONS = 10;
+
+const NIL_READ_HINT = [
+  '  A read that returned nil found no value, so data may have been lost. Use --ignore-nil-reads',
+  '  only if your recorder writes ok with nil for a read without a result, such as a timeout.',
+  '  That option also hides lost writes, so it is better to record such a read as fail.',
+];
 
 /** Formats the report as text. */
 export function describeReport(report: HistoryReport): string {
@@ -44,6 +57,7 @@ export function describeReport(report: HistoryReport): string {
       return [
         `REFUSED: what clients of ${service} saw is not linearizable`,
         outcome.refusal.message,
+        ...(report.involvesNilRead ? NIL_READ_HINT : []),
         '  If other clients took part, or calls were made before, their histories are needed, too.',
         formatStatistics(report),
       ].join('\n');
@@ -64,11 +78,16 @@ export function describeReport(report: HistoryReport): string {
     }
     default:
       return verdictOf(report) === 'vacuous'
-        ? `NOTHING CHECKED: no call was answered\n${formatStatistics(report)}`
+        ? `NOTHING CHECKED: ${whyVacuous(report)}\n${formatStatistics(report)}`
         : `LINEARIZABLE: what clients of ${service} saw is consistent with a single machine\n`
             + formatStatistics(report);
   }
 }
+
+const whyVacuous = ({ calls, unanswered }: HistoryReport): string =>
+  calls > unanswered
+    ? 'no reply observed the state, so a lost write would not show; record reads that return a result'
+    : 'no call was answered';
 
 function formatStatistics(report: HistoryReport): string {
   const { calls, unanswered, clients, partitions, files, nilReads = 0 } = report;
@@ -77,9 +96,9 @@ function formatStatistics(report: HistoryReport): string {
   const unansweredNote =
     unanswered === 0 ? '' : `; ${showCount(unanswered)} of them were not answered`;
   const nilNote =
-    nilReads === 0
+    nilReads === 0 || !report.ignoreNilReads
       ? ''
-      : `; ${plural(nilReads, 'read')} returned nil, which is ignored without --initial nil`;
+      : `; ${plural(nilReads, 'read')} returned nil, which is ignored with --ignore-nil-reads`;
   return `Checked ${plural(calls, 'call')} by ${plural(clients, 'client')}${keysNote}${filesNote}${unansweredNote}${nilNote}`;
 }
 

@@ -17,6 +17,8 @@ export interface HistoryRecord {
   readonly omitted: number;
   /** The report as the command line prints it. */
   readonly message: string;
+  /** True if the history had nothing to check. */
+  readonly isVacuous?: boolean;
 }
 
 export interface ShownCall {

@@ -16,7 +16,7 @@ import type { CallTable } from '../../../refinement/framework/linearizing/timeli
 import { isOfClass } from '../../simulation/isOfClass.ts';
 import type { HistoryRecord, ShownCall, ShownPartition } from './history.ts';
 
-export type HistoryMetadata = Pick<HistoryRecord, 'service' | 'unit' | 'message'>;
+export type HistoryMetadata = Pick<HistoryRecord, 'service' | 'unit' | 'message' | 'isVacuous'>;
 
 const MAX_CALLS = 10_000;
 

@@ -88,6 +88,7 @@ export class KeyValueCalls implements CallModel {
   readonly #unread = new Map<number, number>();
   /** Whether the store was ever full. Only then do the lengths of values matter. */
   #wasFull = false;
+  hasObservation = false;
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
     const decodedRequest = decodeRequest(request);
@@ -107,6 +108,7 @@ export class KeyValueCalls implements CallModel {
     if (kind === undefined)
       throw impossibleReply(REPLY_CLAUSES[decodedRequest.type], decodedRequest, reply);
     if (kind === SET_FAILED) this.#wasFull = true;
+    this.hasObservation ||= kind !== SET;
     const value = decodedRequest.type === 'set' ? decodedRequest.value : valueFound(decodedReply);
     return { partition, op: value === undefined ? kind : this.#op(kind, value) };
   }

@@ -347,3 +347,42 @@ describe('with time and revisions', () => {
     expect(violationMessage(new StoreCalls(1), lines)).toContain(message);
   });
 });
+
+describe('whether a reply observes the state', () => {
+  const set = { type: 'set', key: 'k', value: '1' } as const;
+  const get = { type: 'get', key: 'k' } as const;
+  const expire = { type: 'expire', key: 'k', ttl: 5 } as const;
+  const stored = { type: 'stored' } as const;
+  const transaction = {
+    type: 'transaction',
+    conditions: [],
+    operations: [set, expire],
+    otherwise: [],
+  } as const;
+  const committed = { type: 'committed', holds: true, replies: [stored, stored] } as const;
+  const batch = { type: 'batch', watched: [], requests: [set] } as const;
+  const batched = { type: 'batched', holds: true, replies: [stored] } as const;
+
+  test.each<[boolean, store.StoreRequest, store.StoreReply | undefined]>([
+    [false, set, stored],
+    [false, { ...set, type: 'replace' }, stored],
+    [false, transaction, committed],
+    [false, batch, batched],
+    [false, get, undefined],
+    [false, get, { type: 'denied' }],
+    [true, get, { type: 'notFound' }],
+    [true, set, { type: 'full' }],
+    [true, expire, stored],
+    [true, { ...transaction, conditions: [{ type: 'missing', key: 'k' }] }, committed],
+    [true, { ...batch, watched: [{ type: 'unchanged', key: 'k', since: 0 }] }, batched],
+    [
+      true,
+      { type: 'changes', prefix: '', since: 0 },
+      { type: 'changed', revision: 0, changes: [] },
+    ],
+  ])('is %s for %j with %j', (expected, request, reply) => {
+    const model = new StoreCalls();
+    model.read(store.encodeRequest(request), reply && store.encodeReply(reply));
+    expect(model.hasObservation).toBe(expected);
+  });
+});

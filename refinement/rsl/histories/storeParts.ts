@@ -100,6 +100,21 @@ export const hasNoEffect = (part: CallPart): boolean =>
       || reply?.type === 'notFound',
   );
 
+/** False for an unanswered part, and for a blind write, with or without a time to live. */
+export function observesState(part: CallPart): boolean {
+  const { request, reply } = part;
+  if (reply === undefined) return false;
+  if (request.type === 'batch') return request.watched.length > 0;
+  if (request.type === 'transaction' && request.conditions.length > 0) return true;
+  if (reply.type !== 'stored' && reply.type !== 'committed') return true;
+  const written = new Set<Bytes>();
+  for (const [{ type, key }] of operationsOf(part)) {
+    if (type === 'set' || type === 'replace') written.add(key);
+    else if (type !== 'expire' || !written.has(key)) return true;
+  }
+  return false;
+}
+
 /** True if a condition tests the remaining time to live. */
 export const dependsOnTime = ({ request }: CallPart): boolean =>
   request.type === 'transaction' && request.conditions.some((condition) => 'ttl' in condition);

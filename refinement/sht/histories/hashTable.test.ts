@@ -239,3 +239,13 @@ describe('histories of a hash table', () => {
     expect(Math.min(verdicts.linearizable, verdicts.refused)).toBeGreaterThan(200);
   });
 });
+
+test('only an answered get observes the state', () => {
+  const model = new HashTableCalls();
+  model.read(set('1'), replied('1'));
+  model.read(get, redirected);
+  model.read(get, undefined);
+  expect(model.hasObservation).toBe(false);
+  model.read(get, replied(undefined));
+  expect(model.hasObservation).toBe(true);
+});

@@ -42,6 +42,7 @@ export class HashTableCalls implements CallModel {
   readonly others = [UNREAD];
   readonly #ids = new Map<Value, number>();
   readonly #values: Value[] = ['', ''];
+  hasObservation = false;
 
   read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
     const call = contentOf(request);
@@ -62,6 +63,7 @@ export class HashTableCalls implements CallModel {
     if (answer.key !== call.key) {
       throw impossible('a request is answered for its key', call, reply);
     }
+    this.hasObservation ||= call.type === 'get';
     if (call.type === 'get') return { partition, op: this.#op(GET, answer.value) };
     if (answer.value !== call.value) {
       throw impossible('a set is answered with the value set', call, reply);

@@ -8,6 +8,7 @@ import { CLI, ServerProcess } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { TestService } from '../../../testing/servers/testService.ts';
 import { perTestFolder } from '../../../testing/testFolder.ts';
+import { JSON_CALLS } from './checkHistory.ts';
 
 const directory = perTestFolder();
 
@@ -96,6 +97,23 @@ describe('check-history reports', () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/^NOTHING CHECKED: no call was answered$/m);
   });
+
+  test('that nothing was checked if only writes were answered', async () => {
+    const path = writeHistory('1', [...SETS, ['bob', 3n, 4n, GET]]);
+    const { code, stdout } = await ironfleet('check-history', '--report', directory, path);
+    expect(code).toBe(1);
+    expect(stdout).toMatch(/^NOTHING CHECKED: no reply observed the state/);
+    expect(readFileSync(join(directory, 'report.html'), 'utf8')).toContain(
+      '<h1>Nothing was checked',
+    );
+  });
+
+  test('how many reads of nil were ignored', async () => {
+    const path = join(directory, 'lost.json');
+    writeFileSync(path, JSON_CALLS.replace('"read","value":["x",1]', '"read"'));
+    const { code, stdout } = await ironfleet('check-history', '--json', '--ignore-nil-reads', path);
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { verdict: 'vacuous', nilReads: 1 }]);
+  });
 });
 
 describe('check-history rejects', () => {
@@ -126,6 +144,11 @@ describe('check-history rejects', () => {
         ),
       ],
       /1 and .*2 do not agree on clock \(.* and x\)/,
+    ],
+    [
+      'an option for Jepsen histories',
+      () => ['--ignore-nil-reads', writeHistory('1', SETS)],
+      /is not a Jepsen history; leave out --ignore-nil-reads/,
     ],
     [
       'the same file twice',
