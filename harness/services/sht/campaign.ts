@@ -24,6 +24,7 @@ import {
   weighted,
   withExtremeParameters,
   withNewerParameters,
+  withUnreleasedParameters,
 } from '../../search/campaign/generation/parameters.ts';
 import {
   DEFAULT_STEPS,
@@ -232,6 +233,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withNewerParameters(PARAMETERS, fixed))
       .map(withExtremeParameters(PARAMETERS, fixed))
       .map(withFullRecipient(options))
+      .map(withUnreleasedParameters(PARAMETERS, fixed))
       .map(withServersPeerLimit)
       .map(withClientBudget)
       .map(withWorkload);
@@ -324,6 +326,7 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withLongValues(options))
       .map(withLongLives(options))
       .map(withSweeps(options))
+      .map(withUnreleasedParameters(PARAMETERS, fixedByOptions(options)))
       .map(withFollowUpFaults(options))
       .map(withLessIdling(options))
       // Again, for the test cases that have since got a client library or a new configuration.

@@ -5,8 +5,10 @@
  * or those of the original IronFleet.
  */
 import fc from 'fast-check';
+import { VERSION } from '../../../../impl/commandLine/version.ts';
 import {
   isNew,
+  NO_LIMIT,
   type Parameter,
   type ParameterTable,
 } from '../../../../spec/framework/parameter.ts';
@@ -30,6 +32,12 @@ export const orElse = <T>(
 const LOW_PROBABILITY = 0.25;
 const LOW_VALUE_COUNT = 5;
 
+/** The lowest values that a server accepts, except for the default. */
+const lowValuesOf = ({ least = 1, most = NO_LIMIT, default: defaultValue }: Parameter) =>
+  Array.from({ length: LOW_VALUE_COUNT }, (_, index) => least + index).filter(
+    (value) => value <= most && value !== defaultValue,
+  );
+
 /**
  * Occasionally sets parameters added in later releases, which a campaign need not generate, low enough for their limits
  * to be reached. The plan's seed decides, so all other behaviours are unaffected.
@@ -46,7 +54,41 @@ export function withNewerParameters(table: ParameterTable, fixed: object) {
     const random = new Random(plan.seed);
     const low = newer
       .filter(() => random.happens(LOW_PROBABILITY))
-      .map(([name, { least: min = 1 }]) => [name, min + random.below(LOW_VALUE_COUNT)]);
+      .map(([name, row]) => [name, random.pick(lowValuesOf(row))]);
+    const parameters = { ...config.parameters, ...Object.fromEntries(low) };
+    return { config: { ...config, parameters }, plan };
+  };
+}
+
+/** True if the parameter's release is later than `version`, or `version` is its prerelease. */
+export function isUnreleased({ since = '0.0' }: Parameter, version = VERSION): boolean {
+  const [release = '', suffix] = version.split('-');
+  const withPatch = since.replace(/^\d+\.\d+$/, '$&.0');
+  const order = withPatch.localeCompare(release, 'en', { numeric: true });
+  return order > 0 || (order === 0 && suffix !== undefined);
+}
+
+/** High enough for a third of all behaviours, although compatible mode and availability checks are exempt. */
+const UNRELEASED_PROBABILITY = 0.6;
+/** Mixed into the seed, so that the choice is independent of other variations. */
+const UNRELEASED_STREAM = 0x3d4f_92a7;
+
+/**
+ * Often sets each unreleased parameter that still has its default to a low value. The plan's seed decides, so a
+ * campaign can apply it again after variations that restore the defaults.
+ */
+export function withUnreleasedParameters(table: ParameterTable, fixed: object) {
+  const rows = Object.entries(table).filter(([name, row]) => isUnreleased(row) && !(name in fixed));
+  return <Config extends { readonly parameters: { readonly compatible: boolean } }>({
+    config,
+    plan,
+  }: TestCase<Config>): TestCase<Config> => {
+    if (rows.length === 0 || config.parameters.compatible) return { config, plan };
+    const random = new Random(plan.seed ^ UNRELEASED_STREAM);
+    const low = rows
+      .filter(() => random.happens(UNRELEASED_PROBABILITY))
+      .filter(([name, row]) => Reflect.get(config.parameters, name) === row.default)
+      .map(([name, row]) => [name, random.pick(lowValuesOf(row))]);
     const parameters = { ...config.parameters, ...Object.fromEntries(low) };
     return { config: { ...config, parameters }, plan };
   };
