@@ -74,7 +74,8 @@ export function serverArguments(
   };
 }
 
-const FILES = ['service', 'private'];
+/** The keys of a server's two files. */
+export const FILES = ['service', 'private'];
 
 /** Returns an option's name, or an empty string for a positional argument. */
 const nameOf = (arg: string): string => arg.slice(0, Math.max(arg.indexOf('='), 0)).toLowerCase();

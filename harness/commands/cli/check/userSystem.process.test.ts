@@ -49,6 +49,24 @@ const ironfleet = (...args: readonly string[]) =>
     });
   });
 
+describe('a setting that is named like a flag of the command', () => {
+  const explore = (setting: string, ...args: readonly string[]) => {
+    write('flag.mjs', ring({ pass: '' }).replace('greedy: [false, true]', setting));
+    return ironfleet('explore', './flag.mjs', '--jobs', '1', ...args);
+  };
+
+  test('gets `--version`, which otherwise prints the version', async () => {
+    expect((await explore('version: [1, 2]', '--version', '3')).stderr).toContain('one of 1, 2');
+    expect((await explore('', '--version')).stdout).toMatch(/^\d+\.\d+\S+\n$/);
+  });
+
+  test('is reported if a negated flag would fix its value', async () => {
+    const setting = 'liveness: [false, true]';
+    expect((await explore(setting)).stderr).toContain('has --no-liveness; rename the setting');
+    expect((await explore(setting, '--liveness')).stdout).toContain('ring, 2 hosts');
+  });
+});
+
 test('a module may be any TypeScript, on every version of Node', async () => {
   write('tsconfig.json', '{ "compilerOptions": { "paths": { "@own/*": ["./*"] } } }');
   write(
