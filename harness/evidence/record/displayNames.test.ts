@@ -8,6 +8,9 @@ test.each([
     'B accept ← A: transfer(2) → A B: locked(2)',
   ],
   ['a b', 'a→b shard([0,1),b) [c0#1]', 'A→B shard([0,1),B) [client0#1]'],
+  ['a b', 'sends a(b 1) to b', 'sends a(b 1) to B'],
+  ['a b', 'a>b:c1() ← a: a vote()', 'A>B:c1() ← A: a vote()'],
+  ['a b', 'a(1) b holds(2) {b…', 'A(1) B holds(2) {b…'],
   ['a b', 'a: 1, b: 2', 'A: 1, B: 2'],
   ['a0 b0 c0', '2a([01#1 ad#2]) from c0 bad1', '2a([client1#1 admin1#2]) from C stranger1'],
 ])('with the hosts %s, "%s" is shown as "%s"', (hosts, text, shown) => {

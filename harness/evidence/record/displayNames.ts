@@ -12,9 +12,14 @@ type Rename = (text: string) => string;
 
 const QUOTED = /"(?:[^"\\]|\\.)*"?/;
 const PHRASE = /\bbytes? [\da-f]+|\ba reply to\b|`spec\.show`.*/;
-const FIELD = /(?<=[({](?:.*, )?)[a-z]\w*[: ]/;
-/** A string, phrase or field name is one token, so that the `a` of `a reply to` or `{a: 1}` is not taken for a host. */
-const TOKEN = new RegExp(`${QUOTED.source}|${PHRASE.source}|${FIELD.source}|[\\w.-]+`, 'g');
+const FIELD = /(?<=[({](?:.*, )?)[a-z]\w*[: …]/;
+const MESSAGE_TYPE = /(?<=: ?|\b(?:sends|receives|loses) )[\w-]+(?: [\w-]+)*\(/;
+const WORD = /[\w.-]+/;
+/** Each is one token, so that the `a` of `a reply to`, `{a: 1}` or `sends a()` is not taken for a host. */
+const TOKEN = new RegExp(
+  [QUOTED, PHRASE, FIELD, MESSAGE_TYPE, WORD].map(({ source }) => source).join('|'),
+  'g',
+);
 
 /** Where hosts have hexadecimal names such as `a0`, so do administrators and strangers, who forge packets. */
 const HEX_OTHERS = { ad: 'admin1', ae: 'admin2', bad1: 'stranger1', bae1: 'stranger2' };
@@ -32,6 +37,13 @@ export function displayNames(hosts: readonly string[]): Rename {
   const client = isHex ? /^0(\d)$/ : /^c(\d)$/;
   return (text) =>
     text.replace(TOKEN, (token) => names.get(token) ?? token.replace(client, 'client$1'));
+}
+
+/** Renames around the first occurrence of `name`, an action or a message type, which may equal a host's name. */
+export function renameExcept(name: string, text: string, rename: Rename): string {
+  const start = text.indexOf(name);
+  if (start < 0) return rename(text);
+  return rename(text.slice(0, start)) + name + rename(text.slice(start + name.length));
 }
 
 /** Programs keep the names that their description gives them. */
@@ -67,6 +79,10 @@ export function withRenaming(
     return cached;
   };
   const { participants, steps, packets, refusal: violation, initial } = record;
+  const location = violation?.place;
+  // At the deadline of a description's liveness property, the subject is the property's sentence.
+  const renameSubject: Rename = (host) =>
+    host === violation?.refusal.failed ? host : rename(host);
   return {
     ...record,
     initial: specOf(initial),
@@ -79,7 +95,7 @@ export function withRenaming(
     })),
     packets: packets.map((packet) => ({
       ...packet,
-      text: rename(packet.text),
+      text: renameExcept(String(Object(packet.message).type ?? ''), packet.text, rename),
       to: typeof packet.to === 'string' ? rename(packet.to) : packet.to,
     })),
     ...(violation && {
@@ -87,9 +103,7 @@ export function withRenaming(
         ...violation,
         message: renameInViolation(violation.message),
         ...(violation.about !== undefined && { about: rename(violation.about) }),
-        ...(violation.place && {
-          place: { ...violation.place, host: rename(violation.place.host) },
-        }),
+        ...(location && { place: { ...location, host: renameSubject(location.host) } }),
       },
     }),
   };

@@ -60,7 +60,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
     if (!isHostStep(event)) return `${event.action} ${formatPacket(event.packet)}`;
     const { host, action, packet, now, choice } = event;
     return [
-      rename(`${protocol.hosts[host]} takes ${action}`),
+      `${rename(protocol.hosts[host] ?? '')} takes ${action}`,
       ...(packet === undefined ? [] : [`on ${formatPacket(packet)}`]),
       ...(isEmptyChoice(choice) ? [] : [`choosing ${show(choice, MAX_VALUE_LENGTH)}`]),
       ...(now === undefined ? [] : [`at ${now}`]),

@@ -271,3 +271,38 @@ await defineServer({
     expect(findings).toMatchObject([{ clause: 'each method of the service returns' }]);
   });
 });
+
+describe('messages, actions, fields and properties keep a name that a host has too', () => {
+  const system = (property: string) => `
+import { defineSystem } from 'ironfleet/harness';
+
+export default defineSystem({
+  name: 'names',
+  hosts: 2,
+  messages: { a: { b: 'number' } },
+  initial: () => ({ a: 0 }),
+  actions: {
+    b({ me, state, update, send }) {
+      if (me !== 'a' || state.a > 0) return;
+      update({ a: 1 });
+      send('b', { type: 'a', b: 1 });
+    },
+  },
+  on: { a: ({ update }) => update({ a: 2 }) },
+  ${property},
+});
+`;
+  const safety = 'invariants: { small: ({ hosts }) => hosts[1].state.a < 2 }';
+  const liveness = "eventually: { 'a host has 3': ({ hosts }) => hosts[1].state.a === 3 }";
+
+  test.each([
+    ['campaign', safety, ['sends a(b 1) to B', 'receives a(b 1) from A']],
+    ['campaign', liveness, ['still missing: a host has 3']],
+    ['explore', safety, ['A b → B: a(b 1)', 'B a ← A: a(b 1)', 'state.a 2']],
+    ['explore', liveness, ['never: a host has 3']],
+  ])('in %s with %s', async (command, property, lines) => {
+    write('names.mjs', system(property));
+    const { stdout } = await ironfleet(command, './names.mjs', '--jobs', '1');
+    for (const line of lines) expect(stdout).toContain(line);
+  });
+});

@@ -4,7 +4,7 @@ import { showCount } from '../../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../../refinement/framework/violation.ts';
 import { show } from '../../../../spec/framework/difference.ts';
 import { explain, type Violation, withoutRepetition } from '../../../../spec/framework/verdict.ts';
-import { displayNames } from '../../../evidence/record/displayNames.ts';
+import { displayNames, renameExcept } from '../../../evidence/record/displayNames.ts';
 import { verdictLine } from '../../campaign/verdictLine.ts';
 import type { Exploration, SearchBound } from '../engine/breadthFirst.ts';
 import type { Behaviour, BehaviourStep, Model } from '../engine/model.ts';
@@ -186,8 +186,11 @@ function formatSteps<State, Label>(
     const rename = displayNames(
       model.hosts?.protocol.hosts ?? Object.keys(model.participants?.statesOf(state) ?? {}),
     );
+    // The space skips the acting host, with which a label starts.
+    const step =
+      label === undefined ? action : renameExcept(` ${action}`, showLabel(model, label), rename);
     return [
-      `  ${String(from + index).padStart(3)}  ${label === undefined ? action : rename(showLabel(model, label))}`,
+      `  ${String(from + index).padStart(3)}  ${step}`,
       `       ${rename(showState(model, state, label))}`,
     ];
   });
