@@ -9,7 +9,7 @@ import { runBlocking } from '../worldThread.ts';
 const POLLERS = [
   'setInterval(work, PERIOD);',
   'for (;;) { await sleep(PERIOD); await work(); }',
-  '(async () => { for (;;) { await sleep(PERIOD + Math.random() * 9); await work(); } })();',
+  '(async () => { for (;;) { await sleep(PERIOD + crypto.getRandomValues(new Uint8Array(1))[0] % 9); await work(); } })();',
   'const poll = () => work().then(() => setTimeout(poll, PERIOD)); setTimeout(poll, PERIOD);',
   "for await (const _ of (await import('node:timers/promises')).setInterval(PERIOD)) await work();",
 ];
