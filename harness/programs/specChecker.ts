@@ -12,7 +12,7 @@ import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import type { AddCount } from '../search/campaign/coverage/gaps.ts';
+import { type AddCount, errorKey } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
 import { GoalTracker } from '../simulation/goals/goalTracker.ts';
 import { PremiseTracker } from '../simulation/goals/premiseTracker.ts';
@@ -27,7 +27,7 @@ import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
 import { StateChecks } from './stateChecks.ts';
-import { unfiredTimersIn } from './unfiredTimers.ts';
+import { formatUnfired, unfiredTimersIn } from './unfiredTimers.ts';
 import type { ProgramStep, StepOutput, WorldConfig } from './worldMessages.ts';
 
 /** The observation name used for new results of the view. */
@@ -109,14 +109,23 @@ export class SpecChecker extends ProgramChecker {
     };
   }
 
-  override limitations(config: Pick<WorldConfig, 'machines'>): readonly string[] {
+  #unfiredTimers(areIgnored: boolean) {
     const { requests } = this.#deployment.description;
-    const timers = requests ? unfiredTimersIn(this.steps, requests.ignore) : [];
-    return [...super.limitations(config), ...timers];
+    const all = requests ? unfiredTimersIn(this.steps) : [];
+    return all.filter(({ line }) => (requests?.ignore ?? []).includes(line) === areIgnored);
+  }
+
+  override limitations(config: Pick<WorldConfig, 'machines'>): readonly string[] {
+    return [
+      ...super.limitations(config),
+      ...new Set(this.#unfiredTimers(false).map(formatUnfired)),
+    ];
   }
 
   override countExercised(count: AddCount): void {
     this.#committed.countExercised(count);
+    for (const { line } of this.#unfiredTimers(true))
+      count('uncompared', errorKey('ignored', `the timer at ${line}`), 1);
     for (const [gap, isMet] of Object.entries(this.#premises.met)) count('expected', gap, isMet);
     if (!this.#hasView || this.observations.length === 0) return;
     // Without `next` a view may well be constant, as a sum of balances is.

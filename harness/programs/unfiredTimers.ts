@@ -1,6 +1,6 @@
 /** # Names the repeating timers whose work `requests` have not checked */
 import { MAX_SETTLE_MS } from './serial/checkRequests.ts';
-import type { ProgramStep } from './worldMessages.ts';
+import type { ProgramStep, UnfiredTimer } from './worldMessages.ts';
 
 /** The time that is left for a timer's work. */
 const WORK_MS = 1_000;
@@ -12,21 +12,17 @@ function settleFor(periodMs: number): number {
   return Math.ceil(ms / unit) * unit;
 }
 
-export function unfiredTimersIn(
-  steps: readonly ProgramStep[],
-  ignore: readonly string[] = [],
-): readonly string[] {
-  const sentences = steps
+export const unfiredTimersIn = (steps: readonly ProgramStep[]): readonly UnfiredTimer[] =>
+  steps
     .flatMap(({ output }) => output)
-    .flatMap((each) => (each.type === 'contents' ? (each.recorded?.timers ?? []) : []))
-    .filter(({ line }) => !ignore.includes(line))
-    .map(({ line, periodMs }) => {
-      const settle = settleFor(periodMs);
-      const need =
-        settle > MAX_SETTLE_MS
-          ? 'a shorter period, since `settle` is at most ten minutes'
-          : `\`settle: ${settle}\` in \`requests\``;
-      return `the timer at ${line} never fired after the requests, so its work was not checked (it needs ${need}; if that work is unrelated, add '${line}' to \`ignore\`)`;
-    });
-  return [...new Set(sentences)];
+    .flatMap((each) => (each.type === 'contents' ? (each.recorded?.timers ?? []) : []));
+
+export function formatUnfired({ line, periodMs }: UnfiredTimer): string {
+  const settle = settleFor(periodMs);
+  const need =
+    settle > MAX_SETTLE_MS
+      ? 'a shorter period, since `settle` is at most ten minutes'
+      : `\`settle: ${settle}\` in \`requests\``;
+  const advice = `it needs ${need}; if that work is unrelated, add '${line}' to \`ignore\``;
+  return `the timer at ${line} never fired after the requests, so its work was not checked (${advice})`;
 }

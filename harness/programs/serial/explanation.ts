@@ -148,7 +148,8 @@ function* formatHint(comparer: SerialComparer, closest: SerialComparison): Corou
     const { status = 0, rejection } = order[index]?.reply ?? {};
     return rejection ?? (CONFLICTS.includes(status) || (isBurst && status >= 400) ? status : []);
   });
-  if (conflict === undefined) return [...formatAdvice(closest), ...formatDataHint(closest)];
+  const advice = order.length < comparer.concurrent.length ? [] : formatAdvice(closest);
+  if (conflict === undefined) return [...advice, ...formatDataHint(closest)];
   const rest = order.filter(({ reply }) => ![reply?.status, reply?.rejection].includes(conflict));
   const verdict = yield* comparer.compare(isBurst ? [rest] : serialOrders(rest));
   const [effect] = verdict === 'explained' ? [] : verdict;

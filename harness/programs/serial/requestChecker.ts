@@ -44,7 +44,7 @@ export class RequestChecker extends SpecChecker {
   contentsStep = 0;
   /** Sentences for the verdict, each with the difference that it is about. */
   readonly warnings = new Map<string, string>();
-  readonly #uncompared = new Set<string>();
+  readonly uncompared = new Set<string>();
   readonly #deployment: ResolvedDescription;
   readonly #scenario: DeploymentScenario;
   readonly #plan: readonly PlannedCall[];
@@ -77,7 +77,7 @@ export class RequestChecker extends SpecChecker {
   }
 
   addUncompared(name: string, reason: string): void {
-    this.#uncompared.add(errorKey(reason, name));
+    this.uncompared.add(errorKey(reason, name));
   }
 
   /** Returns the completed exchanges of these parts, in plan order. */
@@ -182,7 +182,7 @@ export class RequestChecker extends SpecChecker {
     }
     for (const { name, reply } of this.exchanges('concurrent'))
       if (reply?.isTooLarge) this.addUncompared(`${routeOf(name)}.body`, TOO_LARGE_REASON);
-    for (const key of this.#uncompared) count('uncompared', key, 1);
+    for (const key of this.uncompared) count('uncompared', key, 1);
   }
 
   protected override onOutput(step: ProgramStep, output: StepOutput): void {

@@ -58,7 +58,7 @@ function reportUncompared(comparer: SerialComparer): void {
     checker.addUncompared(name, reason);
   for (const [name, { kind, counts }] of masks.tables.varyingCounts)
     comparer.warn(
-      `the number of ${kind} of ${name} differs between serial runs; slow work needs a higher \`requests.settle\``,
+      `the number of ${kind} of ${name} differs between serial runs, so background work may be repeated or lost: claim each job in one atomic step, or raise \`requests.settle\``,
       [{ text: `Two runs of one order have ${counts.join(' and ')}.`, names: [name] }],
     );
   // A burst fills every pool, and each connection has a handshake.

@@ -84,11 +84,17 @@ test.for(POLLERS)(
   },
 );
 
+test('of two loops that share a helper, one can be ignored', async () => {
+  const loops = `${slow(POLLERS[2])}\n${POLLERS[1]}`;
+  expect(await verdictIn(backendFor(loops, "ignore: ['worker.js:11']"), 1)).toMatch(
+    /^green: the timer at worker.js:12 .*\nNot compared \(ignored\): the timer at worker.js:11.$/,
+  );
+});
+
 test.for([
-  ['is ignored', slow(POLLERS[0]), "ignore: ['worker.js:11']"],
-  ['is cleared', 'clearInterval(setInterval(console.log, 5000));', ''],
-  ['does nothing', 'setInterval(() => {}, 5000);', ''],
-  ["is Node's", 'AbortSignal.timeout(5000);', ''],
-])('a timer that %s is not named', async ([, worker, requests]) => {
-  expect(await verdictIn(backendFor(worker, requests), 1)).toBe('green: ');
+  ['is cleared', 'clearInterval(setInterval(console.log, 5000));'],
+  ['does nothing', 'setInterval(() => {}, 5000);'],
+  ["is Node's", 'AbortSignal.timeout(5000);'],
+])('a timer that %s is not named', async ([, worker]) => {
+  expect(await verdictIn(backendFor(worker), 1)).toBe('green: ');
 });

@@ -5,11 +5,11 @@
  * still run, since they may need each other. But a *wake-up* waits until the work of the previous one, its *turn*, has
  * ended. A wake-up is a timer or a notification from a database. Events inherit the turn of their cause.
  *
- * - While a turn has a packet, a statement or a job pending, the wake-ups of all other processes wait.
- * - While it sleeps, only those of its program's copies wait.
+ * - While a turn has a packet, a statement, a call or a short sleep pending, the wake-ups of other processes wait.
+ * - While it sleeps for longer, only those of its program's copies wait.
  * - The next tick of its own timer always waits.
  *
- * A sleeping turn may be polling for the work of another program, so that is not held. A request has a turn too, and
+ * A turn that sleeps for long may be polling for the work of another program, so that is not held. A request has a turn too, and
  * for the same reason holds nothing while it sleeps.
  */
 import type {
@@ -30,6 +30,9 @@ const MAX_REPLY_MS = 50;
 /** A package's timer of this duration is taken for a timeout, for which no work waits. */
 const MIN_TIMEOUT_MS = 1_000;
 
+/** A sleep is short if it ends this soon after the start of its turn. */
+const MAX_SHORT_SLEEP_MS = 250;
+
 interface Statement {
   readonly turn: Turn | undefined;
   readonly time: number;
@@ -39,7 +42,8 @@ interface Statement {
 
 interface PendingWork {
   readonly turn?: Turn | undefined;
-  readonly isSleep?: boolean;
+  /** The timer for which it sleeps, in its own process or in one that it has called. */
+  readonly sleep?: ProgramEvent;
 }
 
 interface EventQueue {
@@ -69,11 +73,13 @@ function isWakeUp(event: ProgramEvent): boolean {
   return event.site !== undefined && !isOfRequest && !isSleep(event);
 }
 
-function mustWait({ program, site, origin }: ProgramEvent, { turn, isSleep }: PendingWork) {
+function mustWait({ program, site, origin }: ProgramEvent, { turn, sleep }: PendingWork) {
   if (turn === undefined) return false;
   if (isSameTimer(site, turn.site) && !origin.turn?.request) return true;
   if (turn === origin.turn || turn.program === program) return false;
-  return !isSleep || turn.program.command.file === program?.command.file;
+  if (sleep === undefined || turn.program.command.file === program?.command.file) return true;
+  if (sleep.program !== turn.program) return sleep.program !== program;
+  return sleep.time < turn.startedAt + MAX_SHORT_SLEEP_MS;
 }
 
 export class Turns implements TurnScheduler {
@@ -103,9 +109,14 @@ export class Turns implements TurnScheduler {
     this.#waiter = { resume, until: this.#world.time + this.#maxTurnMs };
   }
 
+  #newTurn(program: SimProgram): Turn {
+    const { time } = this.#world;
+    return { program, startedAt: time, endsAt: time + this.#maxTurnMs };
+  }
+
   beginRequest(client: SimProgram): Turn {
     const world = this.#world;
-    const turn: Turn = { program: client, endsAt: world.time + this.#maxTurnMs, request: 'open' };
+    const turn: Turn = { ...this.#newTurn(client), request: 'open' };
     world.origin = { ...world.origin, turn, isNotification: false };
     return turn;
   }
@@ -142,7 +153,7 @@ export class Turns implements TurnScheduler {
       event.time = Number.POSITIVE_INFINITY;
       return true;
     }
-    const turn = { program, site: event.site, endsAt: time + this.#maxTurnMs };
+    const turn = { ...this.#newTurn(program), site: event.site };
     event.origin = { ...event.origin, turn, isNotification: false };
     return false;
   }
@@ -174,7 +185,7 @@ export class Turns implements TurnScheduler {
       event.phase !== 'timers' && event.time < time + MAX_WORK_MS && !isWakeUp(event);
     const all: readonly PendingWork[] = [
       ...events.filter(isInFlight).map(({ origin }) => origin),
-      ...events.filter(isSleep).map(({ origin }) => ({ turn: origin.turn, isSleep: true })),
+      ...events.filter(isSleep).map((sleep) => ({ turn: sleep.origin.turn, sleep })),
       ...this.#queue.gated(),
       ...[...this.#statements.values()].filter(({ isPending }) => isPending),
     ];

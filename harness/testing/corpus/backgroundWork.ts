@@ -58,9 +58,30 @@ export const BACKGROUND_RACES: Corpus = {
     module: `${deliver()} setInterval(deliver, 500);`,
   },
 
+  'the server and its workers poll, and mail is slow': {
+    ...OUTBOX,
+    programs: { mail: serverWith("{ '/send': () => sleep(300).then(() => [202]) }") },
+    module: `${deliver()} setInterval(deliver, 1000);`,
+    worker: `${deliver()} if (hostname() === 'worker1') setInterval(deliver, 1000); else setInterval(() => {}, 1000);`,
+    requests: { ...OUTBOX.requests, settle: 3000 },
+  },
+
   'a poller overlaps with its own next tick': {
     ...OUTBOX,
     module: `${deliver('sleep(150)')} setInterval(deliver, 100);`,
+  },
+
+  'a counter of five seconds loses an update beside a poller': {
+    module: 'setInterval(() => redis.ping(), 300);',
+    routes: `{
+      async '/view'() {
+        if (RACY) await redis.setex('views', 5, Number(await redis.get('views')) + 1);
+        else await redis.multi().incr('views').expire('views', 5).exec();
+        return [200];
+      },
+    }`,
+    requests: { concurrent: ['POST /view'] },
+    orders: 0,
   },
 
   'NOTIFY wakes two workers': {
@@ -81,6 +102,11 @@ export const NEEDED_COPIES: Corpus = {
     ...OUTBOX,
     routes: `{ '/orders': async () => [201, await sql('insert into outbox (sent) values (false), (false)')] }`,
     worker: `${deliver('sleep(600)', `id % 2 = \${hostname().at(-1) % 2}`)} setInterval(deliver, 100);`,
+  },
+
+  'a poller is in the middle of its work after `settle`': {
+    ...OUTBOX,
+    worker: `${deliver('sleep(100)')} setInterval(deliver, 1000);`,
   },
 
   'one worker leads, and the other waits for its lock': {

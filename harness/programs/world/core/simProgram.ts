@@ -324,6 +324,7 @@ export interface TurnScheduler {
 export interface Turn {
   readonly program: SimProgram;
   readonly site?: TimerSite | undefined;
+  readonly startedAt: number;
   /** No other work waits for it after this time. */
   readonly endsAt: number;
   request?: 'open' | 'answered';

@@ -30,15 +30,20 @@ interface UserTimer {
 }
 
 function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | undefined {
-  const frames = captureFrames(MAX_FRAMES).filter((frame) => !frame.isAsync() && fileOf(frame));
+  const all = captureFrames(MAX_FRAMES);
+  const frames = all.filter((frame) => !frame.isAsync() && fileOf(frame));
   const isOfTimers = (frame: NodeJS.CallSite): boolean => TIMER_MODULE.test(fileOf(frame));
   const callers = frames.slice(frames.findIndex(isOfTimers)).filter((frame) => !isOfTimers(frame));
   const [caller] = callers;
   if (caller === undefined || !isAbsolute(fileOf(caller))) return undefined;
   const positions = callers.filter((frame) => isAbsolute(fileOf(frame))).map(positionOf);
+  // Several loops may share a helper such as `sleep`. Its caller follows the promise's executor and the helper itself.
+  const [, , helpersCaller] = callers;
+  const isExecutor = all[all.indexOf(caller) + 1]?.getFunctionName() === 'Promise';
+  const named = isExecutor && helpersCaller && isInUserFile(helpersCaller) ? helpersCaller : caller;
   return {
     stack: positions.map(({ file, line, column }) => `${file}:${line}:${column} `).join(''),
-    position: isInUserFile(caller) ? positions[0] : undefined,
+    position: isInUserFile(caller) ? positionOf(named) : undefined,
     callback,
     repeats: Boolean(_repeat),
   };
