@@ -9,8 +9,8 @@
  * - While it sleeps for longer, only those of its program's copies wait.
  * - The next tick of its own timer always waits.
  *
- * A turn that sleeps for long may be polling for the work of another program, so that is not held. A request has a turn too, and
- * for the same reason holds nothing while it sleeps.
+ * A turn that sleeps for long may be polling for the work of another program, so that is not held. A request has a
+ * turn too, and for the same reason holds nothing while it sleeps.
  */
 import type {
   Channel,
@@ -75,9 +75,11 @@ function isWakeUp(event: ProgramEvent): boolean {
 
 function mustWait({ program, site, origin }: ProgramEvent, { turn, sleep }: PendingWork) {
   if (turn === undefined) return false;
+  // Timers that requests have set may depend on each other, as when they fill one batch.
   if (isSameTimer(site, turn.site) && !origin.turn?.request) return true;
   if (turn === origin.turn || turn.program === program) return false;
   if (sleep === undefined || turn.program.command.file === program?.command.file) return true;
+  // The turn waits for a call, and the callee may need its own timers.
   if (sleep.program !== turn.program) return sleep.program !== program;
   return sleep.time < turn.startedAt + MAX_SHORT_SLEEP_MS;
 }
