@@ -22,6 +22,7 @@ export {
   RequestTimeoutError,
   RequestTooLongError,
   ServersOutdatedError,
+  ServiceError,
   ServiceUnreachableError,
   UnexpectedReplyError,
 } from './client/errors.ts';

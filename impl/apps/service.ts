@@ -37,9 +37,10 @@ export interface Service {
   /**
    * Executes a request of arbitrary bytes and returns the reply, which may be at most 128 MiB.
    *
-   * It must never throw: all replicas execute the request, so all would crash. `request` is part of a message that was
-   * voted for, so it must not be modified, and any part that is retained must be copied unless it is the bulk of a
-   * request over 1 MiB. The method must be synchronous: the next request is executed as soon as it returns.
+   * If it throws, the call fails with a {@link ServiceError}, and changes to the state before the exception stay.
+   * `request` is part of a message that was voted for, so it must not be modified, and any part that is retained must be
+   * copied unless it is the bulk of a request over 1 MiB. The method must be synchronous: the next request is executed as
+   * soon as it returns.
    */
   handleRequest(request: Uint8Array): Uint8Array;
   /**

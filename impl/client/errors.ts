@@ -161,6 +161,26 @@ export class ReplyUnavailableError extends RequestError {
 }
 
 /**
+ * Your own service threw an exception on this request. The servers' logs have its message and location. The fate is
+ * `unknown`, because the request may have had an effect.
+ *
+ * @executed Partly: changes to the state before the exception stay.
+ * @remedy Do not repeat the request. Repair the class, and let it validate a request before it changes anything.
+ * @example
+ * if (error instanceof ServiceError) console.error('See the log of a server:', error.message);
+ */
+export class ServiceError extends RequestError {
+  override readonly name = 'ServiceError';
+
+  constructor() {
+    super(
+      "The service threw an exception on this request, and keeps any changes that it had made; see the leader's log",
+      'unknown',
+    );
+  }
+}
+
+/**
  * Some servers run an earlier release that does not support this request.
  *
  * @executed Possibly, if `fate` is `unknown`. Otherwise no.

@@ -6,6 +6,7 @@
  * request. Pending reads count towards their client's back-pressure limit.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Service } from '../apps/service.ts';
 import type { Io } from '../framework/io.ts';
 import { BACKLOGS } from '../framework/probes.ts';
 import type { AcceptorContext } from './acceptor.ts';
@@ -115,6 +116,15 @@ export type ReadContext = RequestContext &
   ProposerContext &
   ExecutorContext & { readonly reads: Reads; readonly links: Links };
 
+/** If the service's `reads` throws, the request goes through the log, and `handleRequest` decides on it. */
+export function isReadOnly(app: Service, request: Uint8Array): boolean {
+  try {
+    return app.reads?.(request) === true;
+  } catch {
+    return false;
+  }
+}
+
 /** Queues a request as a read. Returns `undefined` if it has to go through the log instead. */
 export function handleRead(
   r: ReadContext,
@@ -124,7 +134,7 @@ export function handleRead(
   const { reads, proposer, executor, constants } = r;
   if (!isRead || proposer.phase !== 2) return undefined;
   if (reads.rounds >= constants.parameters.maxInteger) return undefined;
-  if (executor.app.reads?.(request) !== true) return undefined;
+  if (!isReadOnly(executor.app, request)) return undefined;
   r.observer.requestReceived?.(client, seqno);
   reads.add(
     { client, seqno, request: retainBytes(request) },

@@ -7,7 +7,7 @@
  * - Each checkpoint has the *checksum* of the replies since the previous one.
  * - A clean stop appends a checkpoint with the *saved state*.
  *
- * After a wrong checksum or an exception, the replayed state is invalid, until a later state in the log replaces it. If
+ * After a wrong checksum or a fatal exception, the replayed state is invalid, until a later state in the log replaces it. If
  * none does, the server refuses to start.
  *
  * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
@@ -16,6 +16,7 @@
 import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
+import { oneLine } from '../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { DamagedStore } from '../storage/manifest.ts';
 import { messageOf } from '../trace/traceFile.ts';
@@ -98,6 +99,8 @@ export class ReplayCheck {
   #votesAtCleanStop = 0;
   /** The checksum of each operation that was replayed since the latest state. */
   #checksums: number[] = [];
+  /** The first exception that no checksum or state has covered yet. The original execution may have had it too. */
+  #exception: string | undefined;
 
   constructor(replica: ReplayContext, options: ReplayOptions) {
     this.#replica = replica;
@@ -139,6 +142,11 @@ export class ReplayCheck {
     }
   }
 
+  onException({ message }: Error): void {
+    const { operationsComplete } = this.#replica.executor;
+    this.#exception ??= `. Operation ${operationsComplete} throws: ${oneLine(message)}`;
+  }
+
   /** Call after replaying up to a checkpoint without a checksum. */
   onUnchecked(): void {
     const to = this.#replica.executor.operationsComplete;
@@ -156,10 +164,13 @@ export class ReplayCheck {
     // A checkpoint's record may be repeated after the snapshot that covers it.
     if (to <= this.#savedAt) return;
     const replayed = this.#checksums.slice(from - this.#savedAt, to - this.#savedAt);
-    if (replayed.reduce(extendChecksum, 0) === checksum) return;
+    if (replayed.reduce(extendChecksum, 0) === checksum) {
+      if (this.#unchecked === undefined) this.#exception = undefined;
+      return;
+    }
     executor.app = new InvalidState(
       `The service ${service.serviceName} now replies differently in ${formatRange({ from, to })} of its log, `
-        + 'so starting would change results that clients have received',
+        + `so starting would change results that clients have received${this.#exception ?? ''}`,
       `${CLEAN_STOP_ADVICE}. If not, the service is not deterministic, or its snapshot lacks some state: `
         + `\`ironfleet campaign\` with its file finds out which. To accept the new results, start once with acceptreplay=${from}`,
     );
@@ -219,6 +230,7 @@ export class ReplayCheck {
   #onStateLoaded(): void {
     this.#savedAt = this.#replica.executor.operationsComplete;
     this.#unchecked = undefined;
+    this.#exception = undefined;
     this.#checksums = [];
   }
 
@@ -266,7 +278,7 @@ export class ReplayCheck {
     }
     if (this.#unchecked !== undefined) {
       yield `The replay of ${formatRange(this.#unchecked)} is not checked, because the log has no checksums there. `
-        + 'If the code of the service has changed, so may results that clients have received';
+        + `If the code of the service has changed, so may results that clients have received${this.#exception ?? ''}`;
     } else if (this.#savedAt < end || this.#pendingVotes > this.#votesAtCleanStop) {
       yield `The log does not end with a clean stop. Its replies before operation ${end} are confirmed, but not the state `
         + 'or any later reply. This matters only if the code of the service has changed';

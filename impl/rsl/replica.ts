@@ -124,7 +124,10 @@ const TINY_LOG_BYTES = 32 * 1024;
 const TRUNCATION_INTERVAL_MS = 1000;
 
 /** Callbacks for requests, replies, leadership and failed state transfers. */
-export type ReplicaObserver = ReceiveContext['observer'];
+export type ReplicaObserver = ReceiveContext['observer'] & {
+  /** If present, an exception of the service fails only its request. Otherwise it stops the replica. */
+  requestFailed?(failure: Error): void;
+};
 
 export interface ReplicaOptions {
   /** Flow control, to pause reading from clients. By default, no client is paused. */
@@ -155,6 +158,8 @@ class Counters implements Readonly<Record<string, number>> {
   writesRefused = 0;
   /** How often a client was paused by back-pressure. */
   clientsHeld = 0;
+  /** Requests on which your own service threw an exception. */
+  requestsFailed = 0;
 }
 
 export class Replica implements DurableHost, ReplicaState {
@@ -423,6 +428,13 @@ export class Replica implements DurableHost, ReplicaState {
 
   broadcast(io: Io, bytes: Uint8Array): void {
     for (const replica of this.membership.recipients) io.send(replica, bytes);
+  }
+
+  onRequestFailed(failure: Error): void {
+    this.counters.requestsFailed++;
+    if (this.#recovery && this.replayCheck) this.replayCheck.onException(failure);
+    else if (this.observer.requestFailed) this.observer.requestFailed(failure);
+    else throw failure;
   }
 
   noteProgress(): void {

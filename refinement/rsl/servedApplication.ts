@@ -13,10 +13,14 @@ export function servedApplication(
   { compatible }: Parameters,
 ): Application {
   if (!compatible) return application;
-  const handle: Application['handle'] = (state, request) => {
+  return withHandler(application, (state, request) => {
     const result = application.handle(state, request);
     return result.reply.length > MAX_REPLY_BYTES ? { state: result.state, reply: '' } : result;
-  };
+  });
+}
+
+/** The result has no `limitedTo`. */
+export function withHandler(application: Application, handle: Application['handle']): Application {
   // A user's application may be an instance of a class, whose methods a spread would lose.
   const { name, initial, reads, minCachedReplies, decodeRequest, decodeReply } = application;
   return {

@@ -20,6 +20,9 @@ export type AppState = unknown;
 export const MAX_REQUEST_BYTES = 0x800_0000;
 export const MAX_REPLY_BYTES = 0x800_0000;
 
+/** A client gets only the length of a longer reply. This length is reserved: it means that the service has thrown. */
+export const FAILURE_REPLY_BYTES = 0x800_fa11;
+
 /** A deterministic state machine. All its functions are pure. */
 export interface Application<State = AppState> {
   readonly name: string;

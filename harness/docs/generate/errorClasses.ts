@@ -29,6 +29,7 @@ const SAMPLES: readonly Error[] = [
   new api.RequestTooLongError(2_000, 1_000),
   new api.ServersOutdatedError(false, ['server1']),
   new api.ServersOutdatedError('refused', ['server1']),
+  new api.ServiceError(),
   new api.ServiceUnreachableError('My', 5_000, ['server1 …']),
   new api.ServiceUnreachableError('My', 5_000, ['server1 …'], true),
   new api.SilentHostError('server1', 5_000, undefined),

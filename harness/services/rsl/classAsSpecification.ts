@@ -7,14 +7,18 @@
  * threw or has another result when it is executed again.
  */
 import type { ServiceClass } from '../../../impl/apps/service.ts';
+import { isReadOnly } from '../../../impl/rsl/reads.ts';
+import { isFatal, replyOf } from '../../../impl/rsl/serviceFailure.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import {
   ApplicationViolation,
   BoundaryViolation,
 } from '../../../refinement/framework/violation.ts';
+import { withHandler } from '../../../refinement/rsl/servedApplication.ts';
 import {
   type Application,
   application,
+  FAILURE_REPLY_BYTES,
   type HandleResult,
 } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
@@ -26,11 +30,29 @@ interface Execution {
   readonly service: ServiceClass;
   readonly state: Bytes;
   readonly request: Bytes;
-  /** Absent if the class threw. */
+  /** Absent if the class threw an exception that stops a server. */
   result?: HandleResult<Bytes>;
 }
 
 const RECENT_EXECUTIONS = 32;
+
+/** The reply to a request that throws. Only its length is read, so the runtime need not allocate it. */
+const FAILURE_REPLY = '\0'.repeat(FAILURE_REPLY_BYTES);
+
+/** A user's specification throws where the class may. The state must then stay unchanged. */
+export const withFailures = (spec: Application): Application =>
+  Object.assign(
+    withHandler(spec, (state, request) => {
+      try {
+        return spec.handle(state, request);
+      } catch {
+        return { state, reply: FAILURE_REPLY };
+      }
+    }),
+    spec.limitedTo && {
+      limitedTo: (bytes: number) => withFailures(spec.limitedTo?.(bytes) ?? spec),
+    },
+  );
 
 export class ClassAsSpecification {
   readonly #service: ServiceClass;
@@ -60,7 +82,7 @@ export class ClassAsSpecification {
         }
       },
       ...(initial.reads && {
-        reads: (request: Bytes) => initial.reads?.(ofBytes(request)) === true,
+        reads: (request: Bytes) => isReadOnly(initial, ofBytes(request)),
       }),
       ...(service.limitedTo && {
         limitedTo: (bytes: number) => this.application(service.limitedTo?.(bytes)),
@@ -100,7 +122,12 @@ const concernsService = (error: unknown): error is BoundaryViolation =>
 
 function execute({ service, state, request }: Execution): HandleResult<Bytes> {
   const instance = service.deserialize(ofBytes(state));
-  const reply = toBytes(instance.handleRequest(ofBytes(request)));
+  let reply = FAILURE_REPLY;
+  try {
+    reply = toBytes(replyOf(instance, ofBytes(request)));
+  } catch (error) {
+    if (isFatal(error)) throw error;
+  }
   return { state: toBytes(instance.serialize()), reply };
 }
 

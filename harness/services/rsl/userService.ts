@@ -16,7 +16,7 @@ import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { ClientWorkload } from '../../system/clientsProgram.ts';
 import { machineCalls } from '../../system/machineCalls.ts';
 import type { RequestGenerator, System } from '../../system/system.ts';
-import { blameDeviation, ClassAsSpecification } from './classAsSpecification.ts';
+import { blameDeviation, ClassAsSpecification, withFailures } from './classAsSpecification.ts';
 import { replicaStores } from './stores.ts';
 import { replicaTrace } from './trace.ts';
 
@@ -27,7 +27,7 @@ export function userService(
 ): System {
   const ownSpec = new ClassAsSpecification(service);
   // Creating it calls the class, which a campaign must do under its checks.
-  const spec = () => application ?? ownSpec.application();
+  const spec = () => (application ? withFailures(application) : ownSpec.application());
   const name = service.serviceName;
   const serviceType = serviceTypeOf(service);
   const histories = (): CallModel => callModelOf(spec());

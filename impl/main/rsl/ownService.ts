@@ -1,5 +1,5 @@
 /**
- * # The durable state of a user's service
+ * # The settings of a user's service
  *
  * Its code may change between any two starts, so its log is checked; see `impl/rsl/replayCheck.ts`. The built-in services
  * execute old requests in the same way in every release. They keep the records that earlier releases can read.
@@ -8,9 +8,11 @@ import { CounterService } from '../../apps/counter.ts';
 import { KeyValueService } from '../../apps/keyValue.ts';
 import type { ServiceClass } from '../../apps/service.ts';
 import { StoreService } from '../../apps/store.ts';
+import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import type { Storage } from '../../framework/durable.ts';
-import type { ReplicaOptions } from '../../rsl/replica.ts';
+import type { ReplicaObserver, ReplicaOptions } from '../../rsl/replica.ts';
+import { locationOf } from '../../rsl/serviceFailure.ts';
 import { BATCHED_FORMAT, CHECKSUMS_FORMAT } from '../../storage/manifest.ts';
 
 /** A user's service may have the name of a built-in one. */
@@ -21,6 +23,32 @@ interface Options {
   readonly data?: string;
   readonly checksums?: boolean;
   readonly acceptreplay?: number;
+  readonly onexception?: 'fail' | 'stop';
+  readonly compatible?: boolean;
+}
+
+/**
+ * Logs the exceptions of a user's service, unless they stop the server. The original's wire format cannot report them.
+ * Throws a {@link UsageError} if `onexception=fail` is not possible.
+ */
+export function exceptionLogger(
+  service: ServiceClass,
+  { onexception, compatible }: Options,
+  warn: (warning: string) => void,
+): ReplicaObserver {
+  const canFail = isOwnService(service) && !compatible;
+  if (onexception === 'fail' && !canFail)
+    throw new UsageError(
+      'onexception=fail is only for your own service, and not with compatible=true',
+    );
+  if (onexception === 'stop' || !canFail) return {};
+  const log = new RateLimitedLog(warn);
+  return {
+    requestFailed: (failure) =>
+      log.line(
+        `A call has failed ${locationOf(failure) ?? 'in handleRequest'}, and its earlier changes stay: ${failure.message}`,
+      ),
+  };
 }
 
 /** Throws a {@link UsageError} if `acceptreplay=` could not be recorded in that format. */

@@ -41,7 +41,7 @@ import {
   storedStateBytes,
 } from '../../server/stateBudget.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
-import { dataFormatOf, replayOptions } from './ownService.ts';
+import { dataFormatOf, exceptionLogger, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';
 import { storeExtension } from './storeExtension.ts';
 
@@ -109,6 +109,7 @@ export async function runRslServer(
   for (const warning of restoreWarnings(parsed, { hasChangedMembers, suffix })) warn(warning);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
+  const exceptions = exceptionLogger(serviceClass, parsed, warn);
   return serve(
     {
       ...common,
@@ -135,7 +136,11 @@ export async function runRslServer(
       },
       createHost: (announce, flow, storage, requests) => {
         const logger = progress ? progressLogger(service, announce) : undefined;
-        const observer = { ...combineObservers(logger, requests), ...eventLogger(announce) };
+        const observer = {
+          ...combineObservers(logger, requests),
+          ...eventLogger(announce),
+          ...exceptions,
+        };
         const replay = storage && replayOptions(serviceClass, storage, parsed, warn);
         const context = { flow, observer, longestMessage, members, replay, storage };
         const args = [me.endPoint, replicas, parameters, initial.serviceClass, context] as const;

@@ -4,7 +4,13 @@
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
 import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
-import { flag, parseKeyValues, text, wholeNumber } from '../../commandLine/keyValue.ts';
+import {
+  flag,
+  parseKeyValues,
+  text,
+  type ValueKind,
+  wholeNumber,
+} from '../../commandLine/keyValue.ts';
 import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
@@ -28,6 +34,11 @@ export const ORIGINAL = {
     'delete the private key file once the server is ready to serve',
     'true',
   ),
+};
+
+const EXCEPTION_HANDLING: ValueKind<'fail' | 'stop'> = {
+  mustBe: 'must be fail or stop',
+  read: (value) => (value === 'fail' || value === 'stop' ? value : undefined),
 };
 
 export const OTHERS = {
@@ -65,6 +76,13 @@ export const OTHERS = {
     'accept, once, what the current code of your own service makes\n'
       + 'of the log from operation N on, even if clients have received\n'
       + 'other results; a refused start names N',
+  ),
+  onexception: option(
+    EXCEPTION_HANDLING,
+    'MODE',
+    'if your own service throws: `fail` that call, and keep what it\n'
+      + 'has changed, or `stop` the server',
+    'fail',
   ),
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,

@@ -4,7 +4,7 @@
  * A request as its caller sees it: a promise that is settled once, by a reply, a failure, the abort signal or the
  * closing of the client, whichever happens first.
  */
-import { MAX_REPLY_BYTES } from '../../../spec/apps/application.ts';
+import { FAILURE_REPLY_BYTES, MAX_REPLY_BYTES } from '../../../spec/apps/application.ts';
 import type { Abortable, AbortListeners } from '../../client/abortListeners.ts';
 import type { Settlement } from '../../client/caller.ts';
 import {
@@ -13,6 +13,7 @@ import {
   RequestAbortedError,
   type RequestError,
   RequestTimeoutError,
+  ServiceError,
 } from '../../client/errors.ts';
 import type { LinkedList, ListNode } from '../../client/linkedList.ts';
 import type { QueuedCall } from './callMerging.ts';
@@ -69,7 +70,8 @@ export class RslCall implements ReplyHandler, Abortable {
 
   replied(reply: Uint8Array | number, isCopy = false): void {
     if (typeof reply === 'number') {
-      this.fail(new ReplyUnavailableError(reply, MAX_REPLY_BYTES));
+      const hasThrown = reply === FAILURE_REPLY_BYTES;
+      this.fail(hasThrown ? new ServiceError() : new ReplyUnavailableError(reply, MAX_REPLY_BYTES));
       return;
     }
     this.#unregister();

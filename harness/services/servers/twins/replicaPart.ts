@@ -43,6 +43,7 @@ export function replicaPart(
         flow: { ...NO_FLOW_CONTROL, meet },
         storage: NO_STORAGE,
         members: options?.members,
+        observer: original.observer.requestFailed ? { requestFailed() {} } : {},
       }),
     snapshot: () => createSnapshot(original),
     factsOf,

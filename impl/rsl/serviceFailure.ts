@@ -1,0 +1,82 @@
+/**
+ * # Exceptions of a service
+ *
+ * A deterministic service throws at the same point on all replicas, which thus keep the same partial changes. So an
+ * exception need fail only its request. The failure counts as the reply, and is cached, checksummed and compared like one.
+ */
+import { inspect } from 'node:util';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Service, ServiceClass } from '../apps/service.ts';
+
+/** Calls `handleRequest`. Throws a TypeError if that returns no bytes. */
+export function replyOf(app: Service, request: Uint8Array): Uint8Array {
+  const reply: unknown = app.handleRequest(request);
+  if (reply instanceof Uint8Array) return reply;
+  throw new InvalidReplyError(reply);
+}
+
+class InvalidReplyError extends TypeError {
+  readonly isPromise: boolean;
+  readonly problem: string;
+
+  constructor(reply: unknown) {
+    const isPromise = typeof Object(reply).then === 'function';
+    const problem = isPromise
+      ? 'returned a promise: it must not be async'
+      : `returned ${describe(reply)}, but must return a Uint8Array`;
+    super(`handleRequest ${problem}`);
+    this.isPromise = isPromise;
+    this.problem = problem;
+  }
+}
+
+const describe = (value: unknown): string =>
+  typeof value === 'object' && value !== null
+    ? `an object of ${value.constructor?.name ?? 'no class'}`
+    : `${typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : String(value)}`;
+
+/** Matches entire messages, because others may quote a request. */
+const EXHAUSTION =
+  /^(?:Maximum call stack size exceeded|Array buffer allocation failed|Failed to allocate memory|WebAssembly\.\S+ .*(?:allocate|grow).*)$/;
+
+/** Causes may form a cycle. */
+const INSPECTED_CAUSES = 8;
+
+/**
+ * True if the replica must stop, because others may have another state: they may have more memory or stack, and an async
+ * method continues at any time.
+ */
+export function isFatal(thrown: unknown): boolean {
+  if (thrown instanceof InvalidReplyError) return thrown.isPromise;
+  let error = thrown;
+  for (let depth = 0; depth < INSPECTED_CAUSES && error !== undefined; depth++) {
+    const { name, code, message, cause } = Object(error);
+    const isFromRuntime = name === 'RangeError' || code === 'ERR_MEMORY_ALLOCATION_FAILED';
+    if (isFromRuntime && EXHAUSTION.test(message)) return true;
+    error = cause;
+  }
+  return false;
+}
+
+/** The error names the service and the request. */
+export function serviceFailure(
+  { serviceName }: ServiceClass,
+  client: EndPoint,
+  { length }: Uint8Array,
+  cause: unknown,
+): Error {
+  if (cause instanceof InvalidReplyError)
+    return new TypeError(`handleRequest of the service ${serviceName} ${cause.problem}`);
+  const request = `a request of ${length} bytes of client ${client}`;
+  const message: unknown = cause instanceof Error ? cause.message : cause;
+  const reason = typeof message === 'string' ? message : inspect(message);
+  return new Error(`the service ${serviceName} failed on ${request}: ${reason}`, { cause });
+}
+
+/** The innermost stack frame of a failure, preferably outside dependencies, as in `at add (shop.js:3:9)`. */
+export function locationOf({ cause }: Error): string | undefined {
+  if (!(cause instanceof Error) || typeof cause.stack !== 'string') return undefined;
+  const frames = cause.stack.replace(cause.message, '').match(/(?<=^ +)at .*:\d+:\d+\)?$/gm) ?? [];
+  const inFiles = frames.filter((frame) => !/[ (]node:/.test(frame));
+  return inFiles.find((frame) => !frame.includes('node_modules')) ?? inFiles[0];
+}
