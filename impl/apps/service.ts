@@ -73,11 +73,16 @@ export interface ServiceClass<S extends Service = Service> {
   readonly serviceName: string;
   /**
    * The version of the set of supported requests. Defaults to 1; increment it in each release that adds requests or
-   * changes the format of the state. Servers with different versions reject each other, since only some of them would
-   * execute a new request. Once a server has logged a request or a state, code with a lower version refuses its data
-   * folder. Clients specify the version that a new request needs; see {@link SubmitOptions}.
+   * changes the format of the state. Servers with different versions work together until all have the new one, and reject
+   * a lower one from then on. Clients must specify the version that a new request needs, so that it is not sent earlier;
+   * see {@link SubmitOptions}. Code refuses a data folder with requests or a state of a higher version.
    */
   readonly requestsVersion?: number;
+  /**
+   * Identifies whatever decides the replies apart from the modules that are loaded at the start, such as a file of prices.
+   * Servers treat another value as changed code.
+   */
+  readonly codeVersion?: string;
   /** Returns the service in its initial state. */
   initialize(): S;
   /**

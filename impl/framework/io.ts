@@ -43,6 +43,8 @@ export interface Io {
    * `sendChunked`, which has a fallback if this method is absent.
    */
   sendInPieces?(dst: EndPoint, begin: () => ChunkedMessage): void;
+  /** Sends a message that is lost at once. Only a trace needs its bytes. */
+  lose?(dst: EndPoint, begin: () => ChunkedMessage): void;
 }
 
 /** The progress of bulk data between two servers: more data than their link carries at once. */

@@ -16,9 +16,11 @@ import {
   encodeHello,
   type Hello,
   isReadable,
+  knownVersion,
   type NamedParameters,
   parameterMismatch,
   REQUESTS_VERSION,
+  requiredVersion,
 } from './hello.ts';
 import type { KnownService } from './knownService.ts';
 import { firstDifference, layoutConflict, type TableLayout } from './messageLayout.ts';
@@ -265,12 +267,12 @@ export class HelloExchange {
     this.#log.line(line);
   }
 
-  #checkVersion({ knowsRequests = 1, parameters }: Hello): string | undefined {
+  #checkVersion(hello: Hello): string | undefined {
     if (this.versions === undefined) return undefined;
     const { known, required } = this.versions;
-    if (knowsRequests < required)
+    if (knownVersion(hello) < required)
       return 'is of a release that lacks requests which this service uses';
-    const isLater = Number(parameters?.[REQUESTS_VERSION] ?? 1) > known;
+    const isLater = requiredVersion(hello) > known;
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
   }
 

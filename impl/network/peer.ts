@@ -82,6 +82,7 @@ export interface PeerContext {
   /** A client no longer waits for its requests below this sequence number. */
   requestsAbandoned?(client: EndPoint, below: number): void;
   /** A member has sent a `compare` signal. */
+  onCodeReport?(server: EndPoint, message: Uint8Array): void;
   onComparison?(server: EndPoint, message: Uint8Array): void;
   /** A server's reachability may have changed. */
   reachChanged(): void;
@@ -485,7 +486,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   onComparison(message: Uint8Array): void {
-    if (this.isMember) this.#context.onComparison?.(this.endPoint, message);
+    if (!this.isMember) return;
+    this.#context.onComparison?.(this.endPoint, message);
+    this.#context.onCodeReport?.(this.endPoint, message);
   }
 
   /** Writes a signal ahead of all queued messages. Drops it if the peer does not respond. */

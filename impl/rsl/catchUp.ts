@@ -197,6 +197,7 @@ export function supplyDecisions(
   // `operation - 1` is the first operation that the requester lacks. One that has executed nothing gets a snapshot.
   const isAllowed = operation > 1 && !isBelow(ballot, r.executor.maxBallotReflected);
   if (!isAllowed || r.flow.takesLinks?.(src) !== true) return undefined;
+  if (r.policy?.needsSnapshot?.(src)) return undefined;
   const decisions = r.catchUp.messageFrom(operation - 1);
   if (decisions.length === 0) return undefined;
   io.send(src, marshal({ type: 'decisions', decisions }));
@@ -252,6 +253,7 @@ const isAhead = (r: CatchUpContext, replica: number): boolean =>
  */
 export function fetchTime(r: CatchUpContext): number {
   const { catchUp, links, flow } = r;
+  if (r.policy?.mayExecute?.() === false) return Number.POSITIVE_INFINITY;
   const isCutOff = !links.works(r.election.view.proposer) || lacksVoters(r);
   const isNeeded = hasLostProposal(r) || lagsTooFarToForward(r);
   if (!isCutOff && !catchUp.isFetching && !isNeeded) return Number.POSITIVE_INFINITY;

@@ -141,10 +141,21 @@ function isLagging(r: ElectionContext, replica: number): boolean {
   return distance > 0 && r.lags[replica]?.isBehind === true;
 }
 
-/** The first of the next views whose leader is new and quorum-connected, and has executed as much as any such replica. */
+const isOutvoted = ({ policy, membership }: ElectionContext, replica: number): boolean =>
+  policy?.isOutvoted?.(membership.replicas[replica] ?? '') === true;
+
+/** The view of the best successor. That is an outvoted replica only if no other has caught up. */
 function bestSuccessorView(r: ElectionContext): Ballot | undefined {
+  const views = nextViews(r);
+  const agreeing = views.filter(({ proposer }) => !isOutvoted(r, proposer));
+  const best = bestViewAmong(r, agreeing);
+  return best !== undefined && !isLagging(r, best.proposer) ? best : bestViewAmong(r, views);
+}
+
+/** The first of these views whose leader is new and quorum-connected, and has executed as much as any such replica. */
+function bestViewAmong(r: ElectionContext, views: readonly Ballot[]): Ballot | undefined {
   let best: Ballot | undefined;
-  for (const view of nextViews(r)) {
+  for (const view of views) {
     const { proposer } = view;
     if (proposer === r.election.view.proposer || !isQuorumConnected(r, proposer)) continue;
     if (best === undefined || checkpointOf(r, proposer) > checkpointOf(r, best.proposer))
@@ -253,6 +264,7 @@ export function transferObstacle(r: ElectionContext, successor: number): string 
   if (!isLeading(r) || !hasNextView(r)) return 'this server does not lead';
   if (successor === r.constants.index) return 'that server leads already';
   if (viewLedBy(r, successor) === undefined) return 'that server does not vote';
+  if (isOutvoted(r, successor)) return 'that server has diverged from the majority';
   if (!r.links.works(successor)) return 'the leader does not reach that server';
   if (!isQuorumConnected(r, successor)) return 'that server does not reach a majority';
   return isLagging(r, successor) ? 'that server has not caught up' : undefined;

@@ -111,15 +111,19 @@ export interface PendingCheckpoint {
 export interface JournalOptions {
   /** Whether checkpoints have the checksum of the replies, and a clean stop saves the state. */
   readonly hasChecksums?: boolean;
-  /** The version that code needs in order to read the requests and states that are logged from now on. */
+  /** The version that code needs in order to read this replica's states. */
   readonly requestsVersion?: number | undefined;
+  /** The version of the requests, if that is lower: not all members support `requestsVersion` yet. */
+  readonly agreedVersion?: number | undefined;
 }
 
 /** Writes local records to storage, and tracks which batches are already on disk. */
 export class Journal {
   readonly storage: Storage;
   readonly hasChecksums: boolean;
-  readonly #requestsVersion: number;
+  readonly #stateVersion: number;
+  /** The version that code needs in order to read what is logged from now on. */
+  #requestsVersion: number;
   /** `maxLogLength`. Once per window, `onVoted` evicts the entries of `voted` that are over two windows old. */
   readonly #window: number;
   /**
@@ -145,7 +149,8 @@ export class Journal {
   constructor(storage: Storage, { maxLogLength }: Parameters, options: JournalOptions = {}) {
     this.storage = storage;
     this.hasChecksums = options.hasChecksums ?? false;
-    this.#requestsVersion = options.requestsVersion ?? 1;
+    this.#stateVersion = options.requestsVersion ?? 1;
+    this.#requestsVersion = options.agreedVersion ?? this.#stateVersion;
     this.#window = maxLogLength;
   }
 
@@ -161,6 +166,11 @@ export class Journal {
   onProposalLogged(operation: number): void {
     this.#requireVersion();
     if (operation > this.#highestLogged) this.#highestLogged = operation;
+  }
+
+  /** Call before requests or a state of this version may be logged. */
+  raiseVersion(version = this.#stateVersion): void {
+    this.#requestsVersion = Math.max(this.#requestsVersion, Math.min(version, this.#stateVersion));
   }
 
   /** Raises the version on disk. That waits until a request or a state is logged, so that an upgrade can be undone. */
@@ -238,6 +248,7 @@ export class Journal {
     chunks: readonly SnapshotChunk[],
     promised: Ballot,
   ): void {
+    this.raiseVersion();
     const pending = this.pendingCheckpoint;
     // The pending one may never reach the disk, so this one includes its batches. If the operations executed since do
     // not add up to `state.operation`, a snapshot was adopted in between, and covers those batches.
@@ -285,6 +296,7 @@ export class Journal {
     for (const operation of this.voted.keys()) {
       if (!votes.has(operation)) this.voted.delete(operation);
     }
+    this.raiseVersion();
     this.#requireVersion();
     this.#isSaving = true;
     this.storage.save(chunks, () => {

@@ -10,6 +10,7 @@ import { isLeading } from './election.ts';
 import { type FailoverContext, hasLeaderFailed, lagTimeoutMs } from './failover.ts';
 import { nextHop } from './forwarding.ts';
 import { Lag } from './lag.ts';
+import type { Vote } from './messages.ts';
 
 export class Readiness {
   /** True if this replica leads or has a link to the leader, and that leader is working. Heartbeats report it. */
@@ -22,6 +23,7 @@ export class Readiness {
 
 export interface ReadinessContext extends FailoverContext {
   readonly readiness: Readiness;
+  readonly executor: FailoverContext['executor'] & { readonly decided?: Vote | undefined };
 }
 
 /** True if a neighbour is in the same view and has a working leader. Earlier releases do not report that. */
@@ -46,9 +48,16 @@ export function notReadyReason(r: ReadinessContext): string | undefined {
   if (r.readiness.lag.isBehind) {
     return `This server is catching up: it is at operation ${operationsComplete} of ${latestOperation(r)}`;
   }
+  if (r.policy?.mayExecute?.() === false && lacksOperations(r)) {
+    return `This server waits for the others, because other code may have answered operation ${operationsComplete}`;
+  }
   const voters = membership.configurationAt(operationsComplete)?.voters;
   return voters?.includes(constants.index) === false ? 'This server does not vote' : undefined;
 }
+
+/** True if the replica knows of a chosen operation that it has not executed. */
+export const lacksOperations = (r: ReadinessContext): boolean =>
+  r.executor.decided !== undefined || latestOperation(r) > r.executor.operationsComplete;
 
 const latestOperation = ({ acceptor, executor }: ReadinessContext): number =>
   Math.max(executor.operationsComplete, ...acceptor.lastCheckpointed);

@@ -12,6 +12,8 @@
  *
  * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
  * lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=`.
+ *
+ * `impl/server/codeChange.ts` covers the operations after the last checkpoint.
  */
 import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
@@ -62,9 +64,10 @@ class InvalidState implements Service {
   }
 }
 
-const CLEAN_STOP_ADVICE =
-  'If the code has changed, start the previous code, wait until it is ready, and stop it with SIGTERM or Ctrl-C: '
-  + 'the new code then starts from the saved state';
+export const CLEAN_STOP_ADVICE =
+  'If the code has changed, which includes its dependencies and Node: stop the clients, start the previous code on all '
+  + 'servers that refuse or wait, let them become ready, and stop them with SIGTERM or Ctrl-C. The new code then starts '
+  + 'from the saved states';
 
 /** A later state in the log may make this one unnecessary, so an error of the service is not thrown. */
 function loadOrInvalidate(service: ServiceClass, load: () => Service): Service {
@@ -111,6 +114,17 @@ export class ReplayCheck {
   /** True while `acceptreplay=` is in force, and the state that results from the replay is not on disk yet. */
   get hasUnsavedAcceptance(): boolean {
     return this.#acceptFrom !== undefined;
+  }
+
+  /** Valid between the recovery and the first step. */
+  get endsWithCleanStop(): boolean {
+    const { operationsComplete } = this.#replica.executor;
+    return this.#savedAt >= operationsComplete && this.#pendingVotes <= this.#votesAtCleanStop;
+  }
+
+  /** The operation of the latest saved state that shows a change of the code, or 0. */
+  get changedAt(): number {
+    return this.#discarded?.to ?? 0;
   }
 
   /** Loads the snapshot at which the log begins. An `acceptreplay=` before it is void: that part is not replayed. */
@@ -171,7 +185,7 @@ export class ReplayCheck {
     executor.app = new InvalidState(
       `The service ${service.serviceName} now replies differently in ${formatRange({ from, to })} of its log, `
         + `so starting would change results that clients have received${this.#exception ?? ''}`,
-      `${CLEAN_STOP_ADVICE}. If not, the service is not deterministic, or its snapshot lacks some state: `
+      `${CLEAN_STOP_ADVICE}. If it is unchanged, the service is not deterministic, or its snapshot lacks some state: `
         + `\`ironfleet campaign\` with its file finds out which. To accept the new results, start once with acceptreplay=${from}`,
     );
   }
@@ -201,7 +215,7 @@ export class ReplayCheck {
   /** Call after the last record. Throws a {@link UsageError} if the server must not start. */
   finish(): void {
     const { app, operationsComplete: end } = this.#replica.executor;
-    if (this.#acceptFrom !== undefined && this.#acceptFrom >= end) {
+    if (this.#acceptFrom !== undefined && this.#acceptFrom > end) {
       throw new UsageError(
         `acceptreplay=${this.#acceptFrom} is not an operation in the log of this server; start it without that option`,
       );
@@ -216,6 +230,11 @@ export class ReplayCheck {
     const { executor, acceptor, journal } = this.#replica;
     const { operationsComplete: operation, maxBallotReflected: ballot, checkpoint } = executor;
     if (operation === this.#savedAt && !this.hasUnsavedAcceptance) return 'idle';
+    const reason = this.hasUnsavedAcceptance ? undefined : this.#replica.policy?.notSavedReason?.();
+    if (reason !== undefined) {
+      this.#options.warn(`The state is not saved, ${reason}`);
+      return 'idle';
+    }
     const accepted = this.#acceptFrom === undefined ? [] : [this.#acceptFrom];
     const chunks = Array.from({ [Symbol.iterator]: () => captureExecutor(executor) });
     const state = { operation, ballot, correctedAt: this.correctedAt, accepted };
@@ -264,8 +283,8 @@ export class ReplayCheck {
   *#warnings(end: number): Generator<string> {
     const { acceptFrom } = this.#options;
     if (this.#acceptFrom !== undefined) {
-      yield `The results of ${formatRange({ from: this.#acceptFrom, to: end })} are now those of the current code, `
-        + 'whatever clients have received';
+      yield `The results from operation ${this.#acceptFrom} on are now those of the current code, whatever clients `
+        + 'have received';
       return;
     }
     if (acceptFrom !== undefined) {
@@ -279,9 +298,9 @@ export class ReplayCheck {
     if (this.#unchecked !== undefined) {
       yield `The replay of ${formatRange(this.#unchecked)} is not checked, because the log has no checksums there. `
         + `If the code of the service has changed, so may results that clients have received${this.#exception ?? ''}`;
-    } else if (this.#savedAt < end || this.#pendingVotes > this.#votesAtCleanStop) {
-      yield `The log does not end with a clean stop. Its replies before operation ${end} are confirmed, but not the state `
-        + 'or any later reply. This matters only if the code of the service has changed';
+    } else if (!this.endsWithCleanStop) {
+      yield `The log does not end with a clean stop. Its replies before operation ${end} are confirmed, but not the state. `
+        + 'This matters only if the code of the service has changed';
     }
   }
 }

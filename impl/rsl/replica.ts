@@ -76,6 +76,7 @@ import { Membership, type MembershipOptions } from './membership.ts';
 import { CASE_OFFSET, isBackgroundWrite, isRequest, READ_CASE } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
+import type { ReplicaPolicy } from './policy.ts';
 import {
   announceChosen,
   BatchLinger,
@@ -169,6 +170,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly observer: ReplicaObserver;
   readonly longestMessage: number;
   readonly flow: FlowControl;
+  readonly policy: ReplicaPolicy = {};
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
@@ -400,7 +402,10 @@ export class Replica implements DurableHost, ReplicaState {
       this.journal.onProposalLogged(msg.operation);
       this.catchUp.highestLogged = Math.max(this.catchUp.highestLogged, msg.operation);
     }
-    if (isSupply(bytes)) this.retry.isSnapshotPending = true;
+    if (isSupply(bytes)) {
+      this.retry.isSnapshotPending = true;
+      this.journal.raiseVersion(this.policy.versionOf?.(src));
+    }
     return [bytes];
   }
 
@@ -471,6 +476,7 @@ export class Replica implements DurableHost, ReplicaState {
     if (mayYieldLeadership(this)) return yieldLeadership;
     const next = nextReadAction(this) ?? nextProposal(this);
     if (next !== undefined) return next;
+    if (this.policy.isPaused?.(this.constants.me) && mayAnnounceChosen(this)) return announceEarly;
     if (mayLeadAnew(this)) return leadAnew;
     if (maySaveSnapshot(this)) return saveSnapshot;
     if (mayBeginCheckpoint(this)) return beginCheckpoint;
@@ -536,6 +542,12 @@ export class Replica implements DurableHost, ReplicaState {
     const { compatible } = this.constants.parameters;
     return !compatible && now >= retryTime(this) ? retry(this, io, now) : 'idle';
   }
+}
+
+/** Before the leader pauses, so that its followers reach the same operation and pause at the same time. */
+function announceEarly(r: Replica, io: Io): string {
+  io.readClock();
+  return announceChosen(r, io);
 }
 
 export type ReplicaStatus = ReturnType<typeof statusOf>;

@@ -8,11 +8,13 @@ import type { Io } from '../framework/io.ts';
 import type { Constants } from './constants.ts';
 import type { Journal } from './journal.ts';
 import type { Membership } from './membership.ts';
+import type { ReplicaPolicy } from './policy.ts';
 
 /** The part of a replica that every role may use. */
 export interface RoleContext {
   readonly constants: Constants;
   readonly membership: Membership;
+  readonly policy?: ReplicaPolicy;
   readonly executor: {
     readonly operationsComplete: number;
     /** The operation of the latest checkpoint, if the replica is durable. */

@@ -14,6 +14,7 @@ import { isBelow } from './ballot.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import type { ExecutorContext } from './executor.ts';
 import { voteLookahead } from './learner.ts';
+import type { Links } from './links.ts';
 import {
   CASE_OFFSET,
   type Message,
@@ -30,6 +31,8 @@ import type { Retry } from './retry.ts';
 /** The part of a replica that sends and adopts snapshots. */
 export interface StateTransferContext extends ExecutorContext {
   readonly retry: Retry;
+  readonly links: Links;
+  readonly acceptor: { readonly lastCheckpointed: readonly number[] };
   /** The longest message that other replicas accept, in bytes. */
   readonly longestMessage: number;
   readonly counters: ExecutorContext['counters'] & { malformed: number };
@@ -69,9 +72,32 @@ export function supplyState(
 ): string {
   const { operationsComplete, maxBallotReflected } = r.executor;
   if (isBelow(ballot, maxBallotReflected) || operationsComplete < operation) return 'ignore';
-  sendChunked(io, src, () => new ChunkedSnapshot(r));
+  const begin = () => new ChunkedSnapshot(r);
+  if (withholdsState(r, src, operation)) io.lose?.(src, begin);
+  else sendChunked(io, src, begin);
   r.catchUp.onStateSupplied();
   return 'supplyState';
+}
+
+/**
+ * True if the requester may be unable to read this replica's state, or if the majority disagrees with that state and
+ * another replica can supply its own. The requester then turns to the next source.
+ */
+function withholdsState(r: StateTransferContext, requester: EndPoint, operation: number): boolean {
+  const { policy, constants, membership, links, acceptor } = r;
+  const versionOf = (replica: EndPoint): number => policy?.versionOf?.(replica) ?? 1;
+  if (versionOf(constants.me) > versionOf(requester)) return true;
+  if (!policy?.isOutvoted?.(constants.me)) return false;
+  const linked = links.linksOf(membership.indices.get(requester) ?? -1);
+  return [...membership.sources].some(
+    ([other, index]) =>
+      other !== requester
+      && !policy.isOutvoted?.(other)
+      && versionOf(other) <= versionOf(requester)
+      && (linked?.has(index) ?? links.works(index))
+      && (acceptor.lastCheckpointed[index] ?? 0)
+        >= Math.min(operation, r.executor.checkpoint ?? operation),
+  );
 }
 
 /**

@@ -3,7 +3,7 @@
  *
  * On a slow link, a proposal may take seconds. Resending it, or replacing its leader, would only add to the data. So a
  * replica asks its network what is in transit. Its timeouts start when the data has arrived or has stalled, and arriving
- * bytes are a sign of life. No rate is assumed for the network.
+ * bytes are a sign of life. No rate is assumed for the network. A pause that a replica has announced counts likewise.
  */
 import type { FlowControl, TransferStatus } from '../framework/io.ts';
 import type { Links } from './links.ts';
@@ -46,6 +46,10 @@ export function updateTransfers(r: TransfersContext, clock: number): void {
   if (flow.transferOf === undefined) return;
   for (const [endPoint, replica] of membership.sources) {
     if (replica === constants.index) continue;
+    if (r.policy?.isPaused?.(endPoint)) {
+      links.onPacket(replica);
+      transfers.blockedAt = clock;
+    }
     const status = flow.transferOf(endPoint);
     if (status?.isReceiving && status.bytes !== transfers.of(replica).bytes)
       links.onPacket(replica);

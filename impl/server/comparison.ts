@@ -9,26 +9,20 @@
  * round. In some rounds it also takes a snapshot, reads it between requests, and sends its checksum. `divergence.ts`
  * compares the checksums.
  *
- * This runs beside the replica, and changes nothing in it. A lost message only leaves a replica out of a round.
+ * A user's class may block for seconds to serialise its state. So a replica announces that pause, and the others do not
+ * suspect it meanwhile.
+ *
+ * This runs beside the replica, and affects it only through its policy. A lost message leaves a replica out of a round.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
+import { extendChecksum, stateChecksum } from '../apps/checksum.ts';
 import type { Service } from '../apps/service.ts';
-import { type CodecValue, marshal, parse, taggedUnion, u64 } from '../framework/marshal.ts';
+import { marshal, parse } from '../framework/marshal.ts';
 import type { Transport } from '../network/transport.ts';
+import type { ReplicaPolicy } from '../rsl/policy.ts';
 import { messageOf } from '../trace/traceFile.ts';
+import { COMPARISON_MESSAGE, type ComparisonMessage } from './comparisonMessages.ts';
 import { DivergenceDetector } from './divergence.ts';
-
-const MESSAGE = taggedUnion({
-  compareReplies: { operation: u64 },
-  /** Replies are compared in such a round, too. */
-  compareStates: { operation: u64 },
-  replies: { from: u64, to: u64, checksum: u64 },
-  /** A state is the result of all operations before `to`, so `from` is 0. */
-  states: { from: u64, to: u64, checksum: u64 },
-});
-
-type ComparisonMessage = CodecValue<typeof MESSAGE>;
 
 export const ROUND_INTERVAL_MS = 1000;
 
@@ -41,11 +35,24 @@ const PENDING_ROUNDS = 16;
 /** States are compared so rarely that it takes this share of a replica's time. */
 const STATE_TIME_SHARE = 0.005;
 
+/** After a replica's start, when its state is most likely to differ, the share may be this large. */
+const REQUESTED_TIME_SHARE = 0.05;
+
 /** A step counts as at most this long, so that one stall of the process does not delay the next comparison for minutes. */
 const COUNTED_STEP_MS = 10;
 
-/** `serialize` blocks the replica. For a longer state, clients would notice that. */
-const BLOCKING_STATE_BYTES = 4 * 1024 * 1024;
+/** A replica that fails during a pause is suspected after a multiple of its last one, within these limits. */
+const PAUSE_TIMEOUT = { factor: 4, minMs: 4000, maxMs: 60_000 };
+
+/** The log warns of a longer pause. */
+const NOTICEABLE_PAUSE_MS = 250;
+
+interface ComparisonOptions {
+  /** True if the first step of a state's checksum may take long. */
+  readonly mayBlock?: boolean;
+  /** Schedules a batch of the replica's steps. */
+  wake?(): void;
+}
 
 /** The part of a replica that the comparison uses. */
 interface ComparedReplica {
@@ -54,10 +61,12 @@ interface ComparedReplica {
   readonly executor: { readonly app: Service; readonly operationsComplete: number };
   readonly proposer: { readonly nextOperation: number };
   readonly leads: boolean;
+  readonly policy: ReplicaPolicy;
+  transferLeadership(successor: EndPoint): string | undefined;
 }
 
 interface ComparisonNetwork extends Pick<Transport, 'service' | 'reached'> {
-  sendComparison(message: Uint8Array): void;
+  sendComparison(message: Uint8Array, isRecipient: (server: EndPoint) => boolean): void;
   onComparison: (server: EndPoint, message: Uint8Array) => void;
 }
 
@@ -65,13 +74,20 @@ export class ReplicaComparison {
   readonly #replica: ComparedReplica;
   readonly #network: ComparisonNetwork;
   readonly #warn: (warning: string) => void;
+  readonly #options: ComparisonOptions;
   readonly #detector: DivergenceDetector;
   /** For each operation with a round that this replica has yet to reach, whether it compares states. */
   readonly #rounds = new Map<number, boolean>();
   #lastRoundAt = performance.now();
   /** The replies since this replica's last round. */
   #replies = { from: 0, to: 0, checksum: 0 };
-  #nextStatesAt = 0;
+  /** When this replica has last read its state, and how much of its time that took. */
+  #lastRead: { readonly at: number; readonly busyMs: number } | undefined;
+  #timeShare = STATE_TIME_SHARE;
+  /** For each paused replica, when its pause times out. */
+  readonly #pauses = new Map<EndPoint, number>();
+  #hasWarnedOfPause = false;
+  #pauseTimer: NodeJS.Immediate | undefined;
   /** False while a checksum is computed, and for ever after a failure. */
   #canReadState = true;
   readonly #roundTimer: NodeJS.Timeout;
@@ -81,7 +97,9 @@ export class ReplicaComparison {
     replica: ComparedReplica,
     network: ComparisonNetwork,
     warn: (warning: string) => void,
+    options: ComparisonOptions = {},
   ) {
+    this.#options = options;
     this.#replica = replica;
     this.#network = network;
     this.#warn = warn;
@@ -89,11 +107,14 @@ export class ReplicaComparison {
     this.#roundTimer = setInterval(() => this.#tick(), ROUND_INTERVAL_MS);
     replica.observer.executed = (checksum) => this.#onExecuted(checksum);
     network.onComparison = (server, bytes) => {
-      const message = parse(MESSAGE, bytes);
+      const message = parse(COMPARISON_MESSAGE, bytes);
       if (message !== undefined) this.#receive(server, message);
     };
-    // Finds out now whether the state is too long, while no client waits for this replica.
-    if (isBlocking(replica.executor.app) && network.service.servers.length > 1) this.#readState();
+    replica.policy.isOutvoted = (server) => this.#detector.outvoted.has(server);
+    if (options.mayBlock) {
+      replica.policy.isPaused = (server) =>
+        this.#pauses.has(server) && performance.now() < (this.#pauses.get(server) ?? 0);
+    }
   }
 
   get health(): DivergenceDetector['health'] {
@@ -103,6 +124,7 @@ export class ReplicaComparison {
   close(): void {
     clearInterval(this.#roundTimer);
     clearTimeout(this.#stepTimer);
+    clearImmediate(this.#pauseTimer);
     this.#network.onComparison = () => {};
   }
 
@@ -117,31 +139,71 @@ export class ReplicaComparison {
 
   #tick(): void {
     this.#detector.checkIncomplete();
+    for (const [server, operation] of this.#detector.outvoted)
+      this.#broadcast({ type: 'outvoted', server, operation });
+    this.#handOverIfOutvoted();
     const { leads, proposer, executor } = this.#replica;
     const now = performance.now();
     const isDue = leads || now - this.#lastRoundAt >= LEADERLESS_INTERVAL_MS;
     if (!isDue || this.#network.reached.size === 0) return;
+    const { at = 0, busyMs = 0 } = this.#lastRead ?? {};
     this.#broadcast({
-      type: this.#canReadState && now >= this.#nextStatesAt ? 'compareStates' : 'compareReplies',
+      type:
+        this.#canReadState && now >= at + busyMs / this.#timeShare
+          ? 'compareStates'
+          : 'compareReplies',
       operation: Math.max(leads ? proposer.nextOperation : 0, executor.operationsComplete),
     });
   }
 
+  #handOverIfOutvoted(): void {
+    const replica = this.#replica;
+    if (!replica.leads || !this.#detector.outvoted.has(replica.constants.me)) return;
+    for (const server of this.#network.reached)
+      if (replica.transferLeadership(server) === undefined) break;
+    this.#options.wake?.();
+  }
+
   #broadcast(message: ComparisonMessage): void {
-    this.#network.sendComparison(marshal(MESSAGE, message));
-    this.#receive(this.#replica.constants.me, message);
+    const { constants, policy } = this.#replica;
+    // An earlier release would compare the states of different versions.
+    const isRecipient = (server: EndPoint): boolean =>
+      message.type !== 'states' || policy.versionOf?.(server) === policy.versionOf?.(constants.me);
+    this.#network.sendComparison(marshal(COMPARISON_MESSAGE, message), isRecipient);
+    this.#receive(constants.me, message);
   }
 
   #receive(server: EndPoint, message: ComparisonMessage): void {
-    if ('checksum' in message) {
-      this.#detector.add(server, message);
-      return;
+    switch (message.type) {
+      case 'replies':
+      case 'states':
+        this.#detector.add(server, message, this.#replica.policy.versionOf?.(server));
+        break;
+      case 'compareReplies':
+      case 'compareStates':
+        this.#onRound(message.operation, message.type === 'compareStates');
+        break;
+      case 'pause':
+        if (message.ms === 0) this.#pauses.delete(server);
+        else
+          this.#pauses.set(server, performance.now() + Math.min(message.ms, PAUSE_TIMEOUT.maxMs));
+        break;
+      case 'requestStates':
+        this.#timeShare = REQUESTED_TIME_SHARE;
+        break;
+      case 'outvoted':
+        this.#detector.onOutvoted(message.server, message.operation);
+        break;
+      case 'codeReport':
+        break;
     }
+  }
+
+  #onRound(operation: number, comparesStates: boolean): void {
     const rounds = this.#rounds;
-    const { type, operation } = message;
     if (operation < this.#replica.executor.operationsComplete) return;
     this.#lastRoundAt = performance.now();
-    rounds.set(operation, type === 'compareStates' || rounds.get(operation) === true);
+    rounds.set(operation, comparesStates || rounds.get(operation) === true);
     if (rounds.size > PENDING_ROUNDS) rounds.delete(Math.min(...rounds.keys()));
     this.#joinRound();
   }
@@ -155,7 +217,37 @@ export class ReplicaComparison {
     const replies = this.#replies;
     this.#replies = { from: operation, to: operation, checksum: 0 };
     if (replies.from < replies.to) this.#broadcast({ type: 'replies', ...replies });
-    if (comparesStates && this.#canReadState) this.#readState();
+    if (!this.#canReadState) return;
+    const { mayBlock } = this.#options;
+    if (comparesStates && mayBlock) this.#pauseAndReadState();
+    else if (comparesStates) this.#readState();
+    else if (mayBlock && this.#lastRead === undefined) this.#broadcast({ type: 'requestStates' });
+  }
+
+  /** The replica executes nothing meanwhile. Two turns of the event loop let its announcement and its replies leave. */
+  #pauseAndReadState(): void {
+    const pause = (ms: number): void => {
+      this.#broadcast({ type: 'pause', ms });
+      this.#options.wake?.();
+    };
+    this.#canReadState = false;
+    const { factor, minMs } = PAUSE_TIMEOUT;
+    pause(Math.ceil(Math.max(minMs, factor * (this.#lastRead?.busyMs ?? minMs))));
+    this.#pauseTimer = setImmediate(() => {
+      this.#pauseTimer = setImmediate(() => {
+        this.#readState();
+        pause(0);
+      });
+    });
+  }
+
+  #onBlocked(ms: number): void {
+    if (ms < NOTICEABLE_PAUSE_MS || this.#hasWarnedOfPause) return;
+    this.#hasWarnedOfPause = true;
+    this.#warn(
+      `Comparing the state with the other replicas has paused the service for ${Math.round(ms)} ms. `
+        + 'To avoid that, give the class a method snapshot that returns the state in chunks',
+    );
   }
 
   /** Computes the checksum of the current state in steps, between which the replica runs, and sends it. */
@@ -164,11 +256,12 @@ export class ReplicaComparison {
     let steps: Iterator<unknown, number> | undefined;
     let count = 0;
     let busyMs = 0;
+    let blockedMs = 0;
     const step = (): void => {
       const startedAt = performance.now();
       let result: IteratorResult<unknown, number>;
       try {
-        steps ??= beginChecksum(app);
+        steps ??= stateChecksum(app);
         result = steps.next();
       } catch (error) {
         this.#warn(
@@ -178,27 +271,23 @@ export class ReplicaComparison {
       }
       count++;
       busyMs += performance.now() - startedAt;
+      if (count === 1 && this.#options.mayBlock) {
+        blockedMs = busyMs;
+        this.#onBlocked(blockedMs);
+      }
       if (!result.done) {
         this.#stepTimer = setTimeout(step, 0);
         return;
       }
       this.#canReadState = true;
-      this.#nextStatesAt = startedAt + Math.min(busyMs, count * COUNTED_STEP_MS) / STATE_TIME_SHARE;
+      this.#lastRead = {
+        at: startedAt,
+        busyMs: Math.min(busyMs, blockedMs + count * COUNTED_STEP_MS),
+      };
+      this.#timeShare = STATE_TIME_SHARE;
       this.#broadcast({ type: 'states', from: 0, to, checksum: result.value >>> 0 });
     };
     this.#canReadState = false;
     step();
   }
-}
-
-const isBlocking = (app: Service): boolean =>
-  app.snapshot === undefined && app.checksumInSteps === undefined;
-
-function beginChecksum(app: Service): Iterator<unknown, number> {
-  if (!isBlocking(app)) return stateChecksum(app);
-  const state = app.serialize();
-  if (state.length <= BLOCKING_STATE_BYTES) return chunksChecksum([state].values());
-  throw new RangeError(
-    `it exceeds ${BLOCKING_STATE_BYTES} bytes, and serialize blocks the server; give the service a method snapshot`,
-  );
 }

@@ -4,8 +4,9 @@
  * Compares the checksums that replicas have computed for the same operations; see `comparison.ts`. A replica has
  * *diverged* if its checksum differs from another's, and no majority shares it.
  *
- * This is only reported. No replica stops: the majority may be wrong, and a service that is not deterministic would stop
- * entirely.
+ * No replica stops: the majority may be wrong, and a service that is not deterministic would stop entirely. But one that
+ * differs from a majority is *outvoted* until its state agrees again. It then neither leads nor supplies its state, while
+ * another replica can.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { Tap } from '../framework/probes.ts';
@@ -53,7 +54,10 @@ export class DivergenceDetector {
     Subject['type'],
     { readonly verdict: string; readonly at: number }
   >();
-  #confirmedOperation = 0;
+  /** For each server, the latest operation at which a majority had its state. */
+  readonly #confirmed = new Map<EndPoint, number>();
+  /** For each outvoted server, the operation before which it has differed. */
+  readonly outvoted = new Map<EndPoint, number>();
 
   constructor(
     me: EndPoint,
@@ -68,13 +72,29 @@ export class DivergenceDetector {
   get health(): { readonly diverged: number; readonly confirmedOperation: number } {
     const repliesAlarmEnd = (this.#alarms.get('replies')?.deadline ?? -Infinity) + REPLIES_ALARM_MS;
     return {
-      diverged: Number(this.#alarms.has('states') || performance.now() < repliesAlarmEnd),
-      confirmedOperation: this.#confirmedOperation,
+      diverged: Number(
+        this.#alarms.has('states')
+          || this.outvoted.has(this.#me)
+          || performance.now() < repliesAlarmEnd,
+      ),
+      confirmedOperation: this.#confirmed.get(this.#me) ?? 0,
     };
   }
 
-  add(server: EndPoint, { checksum, ...subject }: Subject & { readonly checksum: number }): void {
-    const key = `${subject.type} ${subject.from} ${subject.to}`;
+  /** Adopts another replica's verdict, unless it is disproved. */
+  onOutvoted(server: EndPoint, operation: number): void {
+    const isMember = this.#network.service.servers.some(({ endPoint }) => endPoint === server);
+    if (isMember && operation > (this.#confirmed.get(server) ?? -1))
+      this.#outvote(server, operation);
+  }
+
+  /** States are compared only with those of the same `version`, because their formats may differ. */
+  add(
+    server: EndPoint,
+    { checksum, ...subject }: Subject & { readonly checksum: number },
+    version = 1,
+  ): void {
+    const key = `${subject.type} ${subject.from} ${subject.to} ${subject.type === 'states' ? version : ''}`;
     const deadline = performance.now() + MAJORITY_TIMEOUT_MS;
     const tally = this.#tallies.get(key) ?? { ...subject, checksums: new Map(), deadline };
     this.#tallies.set(key, tally);
@@ -87,6 +107,9 @@ export class DivergenceDetector {
   /** Call periodically. */
   checkIncomplete(): void {
     for (const tally of [...this.#incomplete]) this.#check(tally);
+    const members = this.#network.service.servers.map(({ endPoint }) => endPoint);
+    for (const server of this.outvoted.keys())
+      if (!members.includes(server)) this.outvoted.delete(server);
   }
 
   #check(tally: Tally): void {
@@ -101,6 +124,8 @@ export class DivergenceDetector {
     const majority = groups.find(({ length }) => length > service.servers.length / 2) ?? [];
     this.#incomplete.delete(tally);
     if (majority.includes(this.#me)) this.#onConfirmed(tally);
+    if (majority.length > 0)
+      for (const server of compared) this.#judge(server, tally, majority.includes(server));
     const allAgree = groups.every(({ length }) => length === compared.length);
     if (allAgree) return;
     const expectsMore = [this.#me, ...reached].some((server) => !checksums.has(server));
@@ -120,7 +145,20 @@ export class DivergenceDetector {
     const alarm = this.#alarms.get(type);
     const isDisproved = type === 'states' ? to >= (alarm?.to ?? 0) : alarm === tally;
     if (isDisproved) this.#alarms.delete(type);
-    if (type === 'states') this.#confirmedOperation = Math.max(this.#confirmedOperation, to);
+  }
+
+  #judge(server: EndPoint, { type, to }: Tally, agrees: boolean): void {
+    const confirmed = this.#confirmed.get(server) ?? 0;
+    if (to < confirmed) return;
+    if (!agrees) this.#outvote(server, to);
+    else if (type === 'states') {
+      this.#confirmed.set(server, to);
+      if (to >= (this.outvoted.get(server) ?? 0)) this.outvoted.delete(server);
+    }
+  }
+
+  #outvote(server: EndPoint, operation: number): void {
+    this.outvoted.set(server, Math.max(operation, this.outvoted.get(server) ?? 0));
   }
 
   #report(tally: Tally, diverged: readonly EndPoint[], hasMajority: boolean): void {

@@ -42,7 +42,7 @@ export interface ServerSettings extends CommonOptions {
   readonly tunableOptions?: readonly string[];
   /** The message table of a described system. Peers that would misread it are rejected. */
   readonly messages?: TableLayout | undefined;
-  /** See {@link ServiceClass.requestsVersion}. */
+  /** See {@link ServiceClass.requestsVersion}. Absent if the extension negotiates it. */
   readonly requestsVersion?: number | undefined;
   /** The value that {@link ServerExtension.minCachedReplies} reaches once all servers are upgraded. */
   readonly minCachedReplies?: number | undefined;
@@ -75,9 +75,14 @@ export interface ServerSettings extends CommonOptions {
   ): Host;
   /** Creates the server's extension, before any client can connect. */
   createExtension?: ((transport: Transport) => ServerExtension) | undefined;
-  /** Starts to watch the host, after its recovery. */
+  /** Starts to watch the host, after its recovery. `wake` schedules a batch of its steps. */
   watchHost?:
-    | ((host: Host, transport: Transport, log: (line: string) => void) => HostWatch)
+    | ((
+        host: Host,
+        transport: Transport,
+        log: (line: string) => void,
+        wake: () => void,
+      ) => HostWatch)
     | undefined;
 }
 
@@ -93,7 +98,7 @@ export interface ServerExtension {
   /** Called after the durable store is opened, before recovery. Throws a {@link UsageError} if it is unusable. */
   opened(store: DurableStore): void;
   /** Called before the host's first step. */
-  serves(host: Host, print: (line: string) => void): void;
+  serves(host: Host, print: (line: string) => void, wake: () => void): void;
   /** Called after each batch of steps. */
   afterBatch(): void;
   /** The current {@link Service.minCachedReplies}; `undefined` until the host runs. */

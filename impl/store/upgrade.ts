@@ -4,8 +4,8 @@
  * A replica of an earlier release rejects a request that a later release would execute. So a store executes new request
  * types only after an `upgrade` entry in its log. That takes two steps:
  *
- * 1. When a server sees that all members *allow* a version, it *requires* that version. It records this in its data, so
- *    that earlier releases do not open it, and in its hello, so that servers of earlier releases reject it.
+ * 1. Each server *requires* the version once all members *allow* it; see `impl/network/versionAgreement.ts`. Earlier
+ *    releases then do not open its data.
  * 2. The leader sends `upgrade` when all members require the version. From then on, none can be downgraded.
  *
  * A store upgrades only as far as its clients and its {@link StoreSetup} need, to keep downgrades possible. The leader
@@ -15,8 +15,8 @@
 import { CLIENT_VERSION, LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { type Hello, REQUESTS_VERSION } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
+import { VersionAgreement } from '../network/versionAgreement.ts';
 import type { DurableStore as Data } from '../storage/durableStore.ts';
 import type { LocalRequests } from './localRequests.ts';
 import type { StoreSetup } from './setup.ts';
@@ -31,26 +31,19 @@ export const COMPLETE_VERSION = REQUESTS.enqueue.since;
 const clientVersionUpTo = (known: number): number =>
   Math.max(...Object.values(REQUESTS).map(({ since }) => (since <= known ? since : 1)));
 
-const allowedBy = (hello: Hello | undefined): number =>
-  hello?.allowsRequests ?? hello?.knowsRequests ?? 1;
-
-const requiredBy = (hello: Hello | undefined): number =>
-  Number(hello?.parameters?.[REQUESTS_VERSION] ?? 1);
-
 interface UpgradeContext {
   store(): StoreStateMachine | undefined;
   leads(): boolean;
 }
 
 export class Upgrade {
-  readonly #transport: Transport;
+  readonly #agreement: VersionAgreement;
   readonly #requests: LocalRequests;
   readonly #replica: UpgradeContext;
   readonly #setup: StoreSetup;
   /** The value of `storeversion=`. */
   readonly #chosen: number | undefined;
   #data: Data | undefined;
-  #required = 1;
   #print = (_: string): void => {};
   /** The version of the store, as last announced. `undefined` until the server has begun. */
   #executed: number | undefined;
@@ -66,12 +59,21 @@ export class Upgrade {
     setup: StoreSetup,
     chosen?: number,
   ) {
-    this.#transport = transport;
     this.#requests = requests;
     this.#replica = replica;
     this.#setup = setup;
     this.#chosen = chosen;
-    this.#require(1);
+    this.#agreement = new VersionAgreement(transport, {
+      terms: () => ({
+        known: LATEST_VERSION,
+        min: setup.version,
+        allowed: this.#allowed,
+        executed: this.#executed ?? 1,
+      }),
+      latestUseful: clientVersionUpTo,
+      persist: (version) => this.#data?.requireRequests(version) ?? true,
+    });
+    this.#agreement.announce();
   }
 
   /** Throws a {@link UsageError} if the log may have requests that this release does not know. */
@@ -83,7 +85,7 @@ export class Upgrade {
       );
     }
     this.#data = data;
-    this.#require(data.requestsVersion);
+    this.#agreement.announce(data.requestsVersion);
   }
 
   begin(print: (line: string) => void): void {
@@ -100,18 +102,12 @@ export class Upgrade {
     if (store === undefined) return;
     if (store.version !== this.#executed) {
       this.#executed = store.version;
-      this.#announce();
+      this.#agreement.announce();
     }
-    const common = Math.min(LATEST_VERSION, Math.max(store.version, this.#commonVersion()));
-    if (common > this.#required && (this.#data?.requireRequests(common) ?? true)) {
-      this.#require(common);
-      this.#print(
-        `All servers know the requests of version ${common}; earlier releases are refused from now on`,
-      );
-    }
-    const version = this.#requiredByAll();
+    this.#agreement.check(this.#print);
+    const { required, requiredByAll: version } = this.#agreement;
     if (version <= store.version && this.#setup.isDone(store)) {
-      if (Math.min(store.version, this.#required) >= this.#allowed) this.#onReached(store);
+      if (Math.min(store.version, required) >= this.#allowed) this.#onReached(store);
     } else if (this.#replica.leads() && !this.#requests.isBusy) {
       const request =
         version > store.version
@@ -148,40 +144,12 @@ export class Upgrade {
     this.#timer = undefined;
   }
 
-  #require(required: number): void {
-    this.#required = required;
-    this.#announce();
-  }
-
-  #announce(): void {
-    this.#transport.versions = {
-      known: LATEST_VERSION,
-      required: Math.max(this.#required, this.#setup.version),
-      allowed: this.#allowed,
-      executed: this.#executed ?? 1,
-    };
-  }
-
   /** A server allows no upgrade before it has read its data. */
   get #allowed(): number {
-    if (this.#executed === undefined) return this.#required;
-    const current = Math.max(this.#required, this.#executed);
+    const { required } = this.#agreement;
+    if (this.#executed === undefined) return required;
+    const current = Math.max(required, this.#executed);
     const byDefault = current < COMPLETE_VERSION ? CLIENT_VERSION : current;
     return Math.max(current, this.#chosen ?? byDefault);
-  }
-
-  /** The latest version for clients that all members allow, or that one of them requires. */
-  #commonVersion(): number {
-    const { others } = this.#transport;
-    const allowed = others.map(({ hello, isReached }) => (isReached ? allowedBy(hello) : 1));
-    const required = others.map(({ hello }) => requiredBy(hello));
-    const allowedByAll = clientVersionUpTo(Math.min(this.#allowed, ...allowed));
-    return Math.max(this.#setup.version, allowedByAll, ...required);
-  }
-
-  #requiredByAll(): number {
-    const { others } = this.#transport;
-    const required = others.map(({ hello }) => Math.max(this.#setup.version, requiredBy(hello)));
-    return Math.min(this.#required, ...required);
   }
 }

@@ -67,6 +67,7 @@ export function replayOptions(
   { requestsVersion: storedVersion = 1 }: Storage,
   { checksums = true, acceptreplay }: Options,
   warn: (warning: string) => void,
+  agreedVersion?: number,
 ): ReplicaOptions['replay'] {
   if (!isOwnService(service)) return undefined;
   const { serviceName, requestsVersion = 1 } = service;
@@ -78,5 +79,11 @@ export function replayOptions(
         + `${storedVersion} and a deserialize that reads the newer state`,
     );
   }
-  return { hasChecksums: checksums, requestsVersion, acceptFrom: acceptreplay, warn };
+  return {
+    hasChecksums: checksums,
+    requestsVersion,
+    agreedVersion,
+    acceptFrom: acceptreplay,
+    warn,
+  };
 }

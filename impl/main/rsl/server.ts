@@ -5,7 +5,7 @@
  * would break them. So the server deletes its private key as soon as startup can no longer fail.
  *
  * The options are parsed three times: to wait for the files, to find the data folder, and with its state budget. Only
- * the store has an `extension`, so each `extension && …` is undefined for other services.
+ * the store has an `extension`, and only a user's service has `own`.
  *
  * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
  * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
@@ -41,7 +41,9 @@ import {
   storedStateBytes,
 } from '../../server/stateBudget.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
-import { dataFormatOf, exceptionLogger, replayOptions } from './ownService.ts';
+import { codeIdOf } from './codeId.ts';
+import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
+import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';
 import { storeExtension } from './storeExtension.ts';
 
@@ -87,6 +89,8 @@ export async function runRslServer(
   const type = serviceTypeOf(serviceClass);
   const warn = announceStart(`${type}Server`, options, surroundings);
   const initialOptions = parseServerOptions(options);
+  // Before the first `await`, after which the program may load further modules.
+  const code = isOwnService(serviceClass) ? codeIdOf(serviceClass) : undefined;
   const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
   const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
   const parsed = parseServerOptions(
@@ -96,7 +100,7 @@ export async function runRslServer(
   const limitedClass = withBudget(serviceClass, parsed.parameters, storedBudget, warn);
   const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
-  const { parameters, progress = false, safeguard = true, checksums = true } = parsed;
+  const { parameters, progress = false, checksums = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
@@ -110,6 +114,7 @@ export async function runRslServer(
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
   const exceptions = exceptionLogger(serviceClass, parsed, warn);
+  const own = ownCode(serviceClass, code, parsed, isFounder);
   return serve(
     {
       ...common,
@@ -126,22 +131,16 @@ export async function runRslServer(
       quorum: Math.floor(service.servers.length / 2) + 1,
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
-      watchHost: checksums && !parameters.compatible ? compareReplicas : undefined,
+      ...(own && ownSettings(own, warn)),
+      watchHost: checksums && !parameters.compatible ? compareReplicas(own) : undefined,
       minCachedReplies: extension && REPLY_CACHE.clients,
-      beforeReady: (print) => {
-        // A replica that is stopped before it has served may keep its key.
-        if (surroundings.signal.aborted || data !== undefined) return;
-        if (safeguard) deleteKeyFile(files.privateKeyFile);
-        (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
-      },
+      ...(data === undefined && { beforeReady: guardKey(files, parsed, surroundings) }),
       createHost: (announce, flow, storage, requests) => {
         const logger = progress ? progressLogger(service, announce) : undefined;
-        const observer = {
-          ...combineObservers(logger, requests),
-          ...eventLogger(announce),
-          ...exceptions,
-        };
-        const replay = storage && replayOptions(serviceClass, storage, parsed, warn);
+        const observer = { ...combineObservers(logger, requests), ...eventLogger(announce) };
+        Object.assign(observer, exceptions);
+        const replay =
+          storage && replayOptions(serviceClass, storage, parsed, warn, own?.agreedVersion);
         const context = { flow, observer, longestMessage, members, replay, storage };
         const args = [me.endPoint, replicas, parameters, initial.serviceClass, context] as const;
         const replica = new Replica(...args);
@@ -153,8 +152,16 @@ export async function runRslServer(
   );
 }
 
-const compareReplicas: ServerSettings['watchHost'] = (host, transport, log) =>
-  new ReplicaComparison(host as Replica, transport, (warning) => log(`WARNING - ${warning}`));
+/** The built-in services read their states in steps, and a user's may block. */
+const compareReplicas =
+  (own: OwnCode | undefined): ServerSettings['watchHost'] =>
+  (host, transport, log, wake) => {
+    const warn = (warning: string): void => log(`WARNING - ${warning}`);
+    return new ReplicaComparison(host as Replica, transport, warn, {
+      mayBlock: own !== undefined,
+      wake,
+    });
+  };
 
 /** Prints the rare events of a replica. */
 function eventLogger(print: (line: string) => void): ReplicaObserver {
@@ -171,6 +178,19 @@ function eventLogger(print: (line: string) => void): ReplicaObserver {
 
 /** Printed when a replica becomes the leader. */
 export const LEADER_LINE = 'This replica leads now';
+
+/** Keeps a replica without data from running twice. If it is stopped before it has served, it may keep its key. */
+const guardKey =
+  (
+    { privateKeyFile }: Pick<ServerArguments, 'privateKeyFile'>,
+    { safeguard = true }: { readonly safeguard?: boolean },
+    { signal }: Surroundings,
+  ) =>
+  (print: (line: string) => void): void => {
+    if (signal.aborted) return;
+    if (safeguard) deleteKeyFile(privateKeyFile);
+    (safeguard ? KEY_DELETED_LINES : SAFEGUARD_OFF_LINES).forEach(print);
+  };
 
 const KEY_DELETED_LINES = [
   'Deleted private key file after reading it since RSL servers should never run twice.',

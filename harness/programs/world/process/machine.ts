@@ -236,6 +236,7 @@ const guardedModules = new Set<string>();
 
 function blockRealMachine(): void {
   forbidCallsOf('process', process);
+  perProgram(process.features, 'inspector', () => false);
   replace(process, 'binding', ({ program, real }, name: string) =>
     HARMLESS_BINDINGS.test(name)
       ? real(name)

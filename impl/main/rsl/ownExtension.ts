@@ -1,0 +1,105 @@
+/**
+ * # The server extension of a user's service
+ *
+ * Runs beside the replica, and lets servers with different code work together. It negotiates the version of requests, and
+ * keeps changed code from executing what other code has answered.
+ */
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { ServiceClass } from '../../apps/service.ts';
+import { bootId } from '../../commandLine/bootId.ts';
+import { knownVersion } from '../../network/hello.ts';
+import type { Transport } from '../../network/transport.ts';
+import { VersionAgreement } from '../../network/versionAgreement.ts';
+import type { Replica } from '../../rsl/replica.ts';
+import { CodeChange } from '../../server/codeChange.ts';
+import type { ServerExtension, ServerSettings } from '../../server/serverSettings.ts';
+import { manifestIn } from '../../storage/dataFolder.ts';
+import type { DurableStore } from '../../storage/durableStore.ts';
+import { ExecutionRecord } from '../../storage/executionRecord.ts';
+
+export interface OwnCode {
+  readonly code: number;
+  readonly requestsVersion: number;
+  /** The version that the server requires from its start. */
+  readonly agreedVersion: number;
+}
+
+/** Returns `undefined` for a built-in service, which has no `code`, and in compatible mode, which has no hellos. */
+export function ownCode(
+  { requestsVersion = 1 }: ServiceClass,
+  code: number | undefined,
+  { data, compatible }: { readonly data?: string; readonly compatible?: boolean },
+  isFounder: boolean,
+): OwnCode | undefined {
+  if (code === undefined || compatible) return undefined;
+  const manifest = data === undefined ? undefined : manifestIn(data);
+  // A new service has no earlier code to work with.
+  const initial = manifest === undefined && isFounder ? requestsVersion : 1;
+  const stored = manifest?.agreedVersion ?? manifest?.requestsVersion ?? initial;
+  return { code, requestsVersion, agreedVersion: Math.min(requestsVersion, stored) };
+}
+
+export const ownSettings = (
+  own: OwnCode,
+  warn: (warning: string) => void,
+): Pick<ServerSettings, 'requestsVersion' | 'createExtension'> => ({
+  requestsVersion: undefined,
+  createExtension: (transport) => ownExtension(transport, own, warn),
+});
+
+function ownExtension(
+  transport: Transport,
+  { code, requestsVersion: known, agreedVersion }: OwnCode,
+  warn: (warning: string) => void,
+): ServerExtension {
+  let data: DurableStore | undefined;
+  let change: CodeChange | undefined;
+  let checkVersion = (): void => {};
+  // A server allows no upgrade until its code has taken over: it may still need the previous code.
+  let allowed = agreedVersion;
+  const agreement = new VersionAgreement(transport, {
+    terms: () => ({ known, allowed }),
+    persist: (version) => data?.setAgreedVersion(version) ?? true,
+  });
+  agreement.announce(agreedVersion);
+  const versionOf = (server: EndPoint): number => {
+    const { hello } = transport.others.find(({ endPoint }) => endPoint === server) ?? {};
+    return hello === undefined ? known : knownVersion(hello);
+  };
+  const rollbackReason = (): string | undefined => {
+    const isRollingOut = transport.others.some(({ endPoint }) => versionOf(endPoint) < known);
+    return isRollingOut && (data?.requestsVersion ?? known) < known
+      ? `so that you can roll back: not all servers have requestsVersion ${known} yet`
+      : undefined;
+  };
+  return {
+    opened(store) {
+      data = store;
+      store.setAgreedVersion(agreedVersion);
+    },
+    serves(host, print, wake) {
+      const replica = host as Replica;
+      const { journal, executor, policy } = replica;
+      const record =
+        data && journal?.hasChecksums
+          ? new ExecutionRecord(data.disk, executor.operationsComplete, bootId())
+          : undefined;
+      change = new CodeChange(replica, transport, { code, record, warn, wake });
+      policy.versionOf = versionOf;
+      policy.notSavedReason = () => change?.notSavedReason ?? rollbackReason();
+      checkVersion = () => {
+        if (allowed < known && change?.hasTakenOver) {
+          allowed = known;
+          agreement.announce();
+        }
+        agreement.check(print);
+        journal?.raiseVersion(agreement.required);
+      };
+    },
+    afterBatch() {
+      change?.check();
+      if (Math.min(allowed, agreement.required) < known) checkVersion();
+    },
+    close: () => change?.close(),
+  };
+}

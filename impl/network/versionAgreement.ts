@@ -1,0 +1,78 @@
+/**
+ * # Agreeing on the version of requests
+ *
+ * Earlier code rejects a request that later code would execute, so new requests must wait for the end of a rolling
+ * upgrade. Until then, servers with different versions work together. When a server sees that all members *allow* a
+ * version, it *requires* that version. It records this in its data, and announces it in its hello. From then on, it and any
+ * server that lacks the version reject each other.
+ */
+import { knownVersion, requiredVersion } from './hello.ts';
+import type { Transport } from './transport.ts';
+
+export interface VersionTerms {
+  /** The latest version that this server supports. */
+  readonly known: number;
+  /** The latest version to which it lets the service upgrade. Default: `known`. */
+  readonly allowed?: number;
+  /** Every member requires at least this version. */
+  readonly min?: number;
+  /** The version that the replicated state has reached, if it has one. */
+  readonly executed?: number;
+}
+
+export interface VersionedService {
+  terms(): VersionTerms;
+  /** The latest version up to this one that is worth an upgrade. By default, each is. */
+  latestUseful?(version: number): number;
+  /** Returns false if the version could not be stored now. */
+  persist(version: number): boolean;
+}
+
+export class VersionAgreement {
+  readonly #transport: Pick<Transport, 'others' | 'versions'>;
+  readonly #service: VersionedService;
+  #required = 1;
+
+  constructor(transport: Pick<Transport, 'others' | 'versions'>, service: VersionedService) {
+    this.#transport = transport;
+    this.#service = service;
+  }
+
+  get required(): number {
+    return this.#required;
+  }
+
+  get requiredByAll(): number {
+    const { min = 1 } = this.#service.terms();
+    const required = this.#transport.others.map(({ hello }) =>
+      Math.max(min, requiredVersion(hello)),
+    );
+    return Math.min(this.#required, ...required);
+  }
+
+  /** Call with the stored version, and whenever the terms change. */
+  announce(required = this.#required): void {
+    this.#required = required;
+    const { min = 1, ...terms } = this.#service.terms();
+    this.#transport.versions = { ...terms, required: Math.max(required, min) };
+  }
+
+  /** Requires the latest version that all members allow, or that one of them requires. */
+  check(print: (line: string) => void): void {
+    const service = this.#service;
+    const { known, allowed = known, min = 1, executed = 1 } = service.terms();
+    const { others } = this.#transport;
+    const allowedByOthers = others.map(({ hello, isReached }) =>
+      isReached ? (hello?.allowsRequests ?? knownVersion(hello)) : 1,
+    );
+    const allowedByAll = Math.min(allowed, ...allowedByOthers);
+    const useful = service.latestUseful?.(allowedByAll) ?? allowedByAll;
+    const required = others.map(({ hello }) => requiredVersion(hello));
+    const version = Math.min(known, Math.max(min, executed, useful, ...required));
+    if (version <= this.#required || !service.persist(version)) return;
+    this.announce(version);
+    print(
+      `All servers know the requests of version ${version}; earlier releases are refused from now on`,
+    );
+  }
+}

@@ -1,0 +1,25 @@
+/**
+ * # A server's policy for its replica
+ *
+ * The protocol assumes that all replicas run the same deterministic code. A server learns more from checksums and
+ * hellos, and tells its replica here. The answers only delay steps, lose packets, or choose among steps that the protocol
+ * allows.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+
+export interface ReplicaPolicy {
+  /** False while other code may have answered the next operation; see `impl/server/codeChange.ts`. */
+  mayExecute?(): boolean;
+  /** Called with the checksum of an operation's replies, before they are sent. Throws if they must not be. */
+  beforeReplies?(operation: number, checksum: number): void;
+  /** True if that replica would not execute the operations that it lacks. */
+  needsSnapshot?(replica: EndPoint): boolean;
+  /** Why a clean stop must not save the state, if so. */
+  notSavedReason?(): string | undefined;
+  /** The `requestsVersion` of a replica's class. */
+  versionOf?(replica: EndPoint): number;
+  /** True if a majority has other results than that replica; see `impl/server/divergence.ts`. */
+  isOutvoted?(replica: EndPoint): boolean;
+  /** True while a replica, possibly this one, pauses to compare its state; see `impl/server/comparison.ts`. */
+  isPaused?(replica: EndPoint): boolean;
+}

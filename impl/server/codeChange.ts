@@ -1,0 +1,298 @@
+/**
+ * # Changed code must not execute what other code has answered
+ *
+ * Replicas stop at different operations, and a crash takes them back to their checkpoints. So after a start, the next
+ * operations may have been answered already. A replica of a user's service votes at once, but executes nothing until
+ * the others have reported their code and progress.
+ *
+ * If its code has changed, it waits until it has reached a *bound*, from which nothing was answered. Either will do:
+ *
+ * - the highest operation that a *majority* had voted for, since an answered operation is chosen;
+ * - the highest that *any member* has executed, if all of them wait and know that; see `executionRecord.ts`.
+ *
+ * It gets there with a snapshot. If no replica has one, it executes again what it has executed before, and compares the
+ * replies before it sends them. It stops if they differ, or if nothing leads to the bound.
+ *
+ * Unchanged code needs no report for more than a moment, and is never refused for lack of one. It only prefers a snapshot
+ * for the operations that another replica has executed with other code.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import { UsageError } from '../commandLine/usageError.ts';
+import { marshal, parse } from '../framework/marshal.ts';
+import type { Transport } from '../network/transport.ts';
+import { lacksOperations } from '../rsl/readiness.ts';
+import { CLEAN_STOP_ADVICE, formatRange } from '../rsl/replayCheck.ts';
+import type { Replica } from '../rsl/replica.ts';
+import { stableCheckpoint } from '../rsl/snapshot.ts';
+import { type CodeRecord, type ExecutionRecord, UNBOUNDED } from '../storage/executionRecord.ts';
+import { COMPARISON_MESSAGE, type ComparisonMessage } from './comparisonMessages.ts';
+
+type Report = Extract<ComparisonMessage, { type: 'codeReport' }>;
+
+/** Unchanged code is `starting` until it has reports, and `behind` while it waits for a snapshot. */
+const STATUS = { running: 0, starting: 1, behind: 2, changed: 3 } as const;
+
+/** A waiting replica sends its report this often, and running ones answer. Timeouts count these intervals. */
+const REPORT_INTERVAL_MS = 50;
+
+/** How long unchanged code waits for the reports of a majority. An older report asks for no snapshot. */
+const REPORT_TIMEOUT_MS = 1000;
+
+/** After this long without progress, a waiting replica warns, and then gives up. */
+const WARNING_MS = 5000;
+const TIMEOUT_MS = 20_000;
+
+interface Peer {
+  readonly first: Report;
+  readonly latest: Report;
+  readonly receivedAt: number;
+}
+
+export interface CodeChangeOptions {
+  /** The id of the running code. */
+  readonly code: number;
+  /** Without it, the replica only reports to the others. */
+  readonly record: ExecutionRecord | undefined;
+  warn(warning: string): void;
+  /** Schedules a batch of steps, after which {@link CodeChange.check} must be called. */
+  wake(): void;
+}
+
+type Network = Pick<
+  Transport,
+  'service' | 'others' | 'reached' | 'sendComparison' | 'onCodeReport'
+>;
+
+export class CodeChange {
+  readonly #replica: Replica;
+  readonly #network: Network;
+  readonly #options: CodeChangeOptions;
+  readonly #peers = new Map<EndPoint, Peer>();
+  readonly #votedAtStart: number;
+  /** What has produced this replica's state. */
+  #origin: CodeRecord;
+  #status: number = STATUS.running;
+  #bound = UNBOUNDED;
+  /** The operation that the replica lacks, and for how long it has. */
+  #stall = { operation: 0, ms: 0 };
+  #timer: NodeJS.Timeout | undefined;
+
+  /** Call between the replica's recovery and its first step. */
+  constructor(replica: Replica, network: Network, options: CodeChangeOptions) {
+    const { code, record } = options;
+    this.#replica = replica;
+    this.#network = network;
+    this.#options = options;
+    this.#votedAtStart = this.#voted;
+    this.#origin = { code, from: 0, executed: UNBOUNDED };
+    network.onCodeReport = (server, bytes) => {
+      const message = parse(COMPARISON_MESSAGE, bytes);
+      if (message?.type === 'codeReport') this.#receive(server, message);
+    };
+    replica.policy.needsSnapshot = (server) => {
+      const peer = this.#peers.get(server);
+      const isRecent =
+        peer !== undefined && performance.now() < peer.receivedAt + REPORT_TIMEOUT_MS;
+      return isRecent && peer.latest.status >= STATUS.behind;
+    };
+    if (record !== undefined) this.#beginWaiting(record);
+  }
+
+  get hasTakenOver(): boolean {
+    return this.#status === STATUS.running;
+  }
+
+  /** A saved state would hide the wrong checksums by which new code is refused at its start. */
+  get notSavedReason(): string | undefined {
+    if (this.#status === STATUS.changed) return 'because this code has not taken over yet';
+    const range = { from: this.#operation, to: this.#options.record?.end ?? 0 };
+    if (range.from >= range.to) return undefined;
+    return `because it lacks ${formatRange(range)} from before the crash. Run this code until the server is ready`;
+  }
+
+  /** Call after each batch of steps. Throws a {@link UsageError} if the server must stop. */
+  check(): void {
+    if (this.hasTakenOver) return;
+    // Such a server sends no reports, and no snapshot while it has the operations.
+    const hasEarlierRelease = this.#network.others.some(
+      ({ hello, isReached }) => isReached && hello?.knowsRequests === undefined,
+    );
+    const isDone = this.#status === STATUS.changed ? this.#checkChanged() : this.#checkUnchanged();
+    if (isDone || hasEarlierRelease) this.#takeOver();
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#network.onCodeReport = () => {};
+    this.#options.record?.close();
+  }
+
+  #beginWaiting(record: ExecutionRecord): void {
+    const { replayCheck, policy } = this.#replica;
+    const { code } = this.#options;
+    const operation = this.#operation;
+    if (replayCheck?.hasUnsavedAcceptance) {
+      record.clear();
+      record.begin({ code, from: operation, executed: operation });
+    }
+    if (record.stored !== undefined) this.#origin = { ...record.stored, executed: record.executed };
+    else if (replayCheck?.endsWithCleanStop) this.#origin = { code, from: 0, executed: operation };
+    // The replay may reveal a change that the id misses, as of a setting.
+    const { from, executed } = this.#origin;
+    if ((replayCheck?.changedAt ?? 0) > from && executed < UNBOUNDED && this.#origin.code === code)
+      this.#origin = { code: 0, from, executed };
+    // A crash may have undone the snapshot with which this code has taken over.
+    if (this.#origin.code === code) this.#bound = from;
+    this.#status = operation < this.#bound ? STATUS.changed : STATUS.starting;
+    policy.mayExecute = () => this.hasTakenOver || this.#mayExecuteAgain(record);
+    policy.beforeReplies = (executedOperation, checksum) => {
+      const expected = record.checksums.get(executedOperation);
+      if (expected === undefined)
+        record.append(executedOperation, checksum, stableCheckpoint(this.#replica));
+      else if (expected !== checksum) throw new UsageError(this.#mismatchMessage());
+    };
+    this.#timer = setInterval(() => this.#tick(), REPORT_INTERVAL_MS);
+    this.#sendReport();
+  }
+
+  get #operation(): number {
+    return this.#replica.executor.operationsComplete;
+  }
+
+  get #voted(): number {
+    const { highestVoted, logTruncationPoint } = this.#replica.acceptor;
+    return Math.max(highestVoted + 1, logTruncationPoint, this.#operation);
+  }
+
+  /** How many other servers form a majority with this one. */
+  get #neededPeers(): number {
+    return Math.floor(this.#network.service.servers.length / 2);
+  }
+
+  get #reachedPeers(): readonly Peer[] {
+    return [...this.#network.reached].flatMap((server) => this.#peers.get(server) ?? []);
+  }
+
+  /** The lowest operation from which some majority had not voted. */
+  get #votedByMajority(): number {
+    const voted = this.#network.others.map(
+      ({ endPoint }) => this.#peers.get(endPoint)?.first.voted ?? UNBOUNDED,
+    );
+    return [this.#votedAtStart, ...voted].sort((a, b) => a - b)[this.#neededPeers] ?? UNBOUNDED;
+  }
+
+  /** Changed code prefers a snapshot, because equal replies do not prove an equal state. */
+  #mayExecuteAgain({ checksums, end }: ExecutionRecord): boolean {
+    if (!checksums.has(this.#operation)) return false;
+    if (this.#status !== STATUS.changed) return true;
+    const peers = this.#reachedPeers;
+    return (
+      peers.length >= Math.max(this.#neededPeers, this.#network.reached.size)
+      && peers.every(({ latest }) => latest.status === STATUS.changed && latest.operation < end)
+    );
+  }
+
+  #checkChanged(): boolean {
+    const executed = this.#network.others.map(
+      ({ endPoint }) => this.#peers.get(endPoint)?.latest.executed ?? UNBOUNDED,
+    );
+    const executedByAny = Math.max(this.#origin.executed, ...executed);
+    this.#bound = Math.min(this.#bound, this.#votedByMajority, executedByAny);
+    if (this.#operation >= this.#bound) return true;
+    const allWait = this.#reachedPeers.every(({ latest }) => latest.status === STATUS.changed);
+    if (allWait && this.#stall.ms >= TIMEOUT_MS) throw new UsageError(this.#waitMessage());
+    return false;
+  }
+
+  #checkUnchanged(): boolean {
+    const peers = this.#reachedPeers;
+    // A server that has restarted since its first report may have lost operations.
+    const isBehind = peers.some(({ first, latest }) => {
+      const bound = first.code === this.#options.code ? first.from : first.operation;
+      return this.#operation < Math.min(bound, latest.operation);
+    });
+    this.#status = isBehind ? STATUS.behind : STATUS.starting;
+    if (isBehind) return this.#stall.ms >= TIMEOUT_MS;
+    return peers.length >= this.#neededPeers || this.#stall.ms >= REPORT_TIMEOUT_MS;
+  }
+
+  #takeOver(): void {
+    const { code, record } = this.#options;
+    const changedAt = this.#replica.replayCheck?.changedAt ?? 0;
+    const voted = this.#votedByMajority < UNBOUNDED ? this.#votedByMajority : this.#voted;
+    this.#origin = {
+      code,
+      from: Math.max(Math.min(this.#bound, this.#operation), changedAt),
+      executed: this.#origin.executed < UNBOUNDED ? this.#origin.executed : voted,
+    };
+    record?.begin(this.#origin);
+    this.#status = STATUS.running;
+    clearInterval(this.#timer);
+    this.#sendReport();
+  }
+
+  #tick(): void {
+    const { flow, retry } = this.#replica;
+    const isReceiving = flow.isReceivingLong === true || retry.isSnapshotPending;
+    const isStalled = this.#stall.operation === this.#operation && lacksOperations(this.#replica);
+    // Without a majority, no code would serve.
+    const isAlone =
+      this.#status === STATUS.changed && this.#reachedPeers.length < this.#neededPeers;
+    if (isStalled && !isReceiving && !isAlone) this.#stall.ms += REPORT_INTERVAL_MS;
+    else this.#stall = { operation: this.#operation, ms: 0 };
+    if (this.#status === STATUS.changed && this.#stall.ms === WARNING_MS)
+      this.#options.warn(this.#waitMessage());
+    this.#sendReport();
+    this.#options.wake();
+  }
+
+  #sendReport(): void {
+    const status = this.#status;
+    const isChanged = status === STATUS.changed;
+    const report: Report = {
+      type: 'codeReport',
+      status,
+      code: this.#origin.code,
+      from: this.#origin.from,
+      operation: this.#operation,
+      voted: isChanged ? this.#votedAtStart : this.#voted,
+      executed: isChanged ? Math.max(this.#origin.executed, this.#operation) : UNBOUNDED,
+    };
+    this.#network.sendComparison(marshal(COMPARISON_MESSAGE, report));
+  }
+
+  #receive(server: EndPoint, latest: Report): void {
+    const { first = latest } = this.#peers.get(server) ?? {};
+    this.#peers.set(server, { first, latest, receivedAt: performance.now() });
+    const isQuery = latest.status !== STATUS.running;
+    if (isQuery && (this.hasTakenOver || first === latest)) this.#sendReport();
+    this.#options.wake();
+  }
+
+  #mismatchMessage(): string {
+    return (
+      `The service ${this.#replica.service.serviceName} now replies differently in operation ${this.#operation}, which it `
+      + `has executed before a crash, so continuing would change results that clients have received. ${this.#advice()}`
+    );
+  }
+
+  #waitMessage(): string {
+    const { service, reached } = this.#network;
+    const missing = service.servers
+      .filter(({ endPoint }) => endPoint !== this.#replica.constants.me && !reached.has(endPoint))
+      .map(({ friendlyName }) => friendlyName);
+    const start =
+      missing.length === 0 ? '' : `Start ${missing.join(', ')} too, unless that was refused. `;
+    return (
+      `The service ${this.#replica.service.serviceName} cannot execute operation ${this.#operation}: its previous code may `
+      + `have answered that to clients, and no server has supplied the result. ${start}${this.#advice()}`
+    );
+  }
+
+  #advice(): string {
+    return (
+      `${CLEAN_STOP_ADVICE}. To accept the results of this code instead, start once with `
+      + `acceptreplay=${stableCheckpoint(this.#replica)}`
+    );
+  }
+}

@@ -1,0 +1,32 @@
+/** # The messages by which servers compare their results and their code. Earlier releases ignore the later types. */
+import { endPoint } from '../framework/endPoints.ts';
+import { type CodecValue, taggedUnion, u64 } from '../framework/marshal.ts';
+
+export const COMPARISON_MESSAGE = taggedUnion({
+  compareReplies: { operation: u64 },
+  /** Replies are compared in such a round, too. */
+  compareStates: { operation: u64 },
+  replies: { from: u64, to: u64, checksum: u64 },
+  /** A state is the result of all operations before `to`, so `from` is 0. */
+  states: { from: u64, to: u64, checksum: u64 },
+  /** The sender may be silent for this long. 0 ends the pause. */
+  pause: { ms: u64 },
+  /** The sender has started, and its state has not been compared since. */
+  requestStates: {},
+  /** A majority has disagreed with this server before this operation. Repeated for those that have restarted. */
+  outvoted: { server: endPoint, operation: u64 },
+  /** See `codeChange.ts`. */
+  codeReport: {
+    status: u64,
+    /** The code that has produced the sender's state, and since which operation. */
+    code: u64,
+    from: u64,
+    /** The sender's next operation. */
+    operation: u64,
+    /** It has not voted for, or not executed, any operation from this one on. */
+    voted: u64,
+    executed: u64,
+  },
+});
+
+export type ComparisonMessage = CodecValue<typeof COMPARISON_MESSAGE>;
