@@ -20,6 +20,7 @@ function deploy(code: BankCode = {}, firstOptions = {}, count = 1) {
   let seqno = 0;
   const cluster = new RunningReplicas(count, PARAMETERS, service, (id) => ({
     storage: storages[id],
+    observer: { requestFailed() {} },
     replay: { hasChecksums: true, warn: (line) => warnings.push(line), ...options },
   }));
   cluster.settle();
@@ -75,11 +76,18 @@ describe('after a crash', () => {
     expect(() => withDeposits().start({ reply })).toThrow(/Operation 1 .* no such account/);
   });
 
+  test('an exception that the client has received is replayed, and its repair is refused', () => {
+    const reply = (balance) => (balance === 1000 ? fail('no such account') : `${balance}`);
+    const bank = withDeposits({ reply });
+    expect(bank.start({ reply })).toEqual(warns(1050, UNCLEAN));
+    expect(() => bank.start({})).toThrow('replies differently in operation 1');
+  });
+
   test('acceptreplay is needed once, and works once', () => {
     const bank = withDeposits();
     expect(() => bank.start(STRICT, { acceptFrom: 2 })).toThrow('acceptreplay=1');
-    expect(() => bank.start(STRICT, { acceptFrom: 3 })).toThrow('is not an operation');
-    expect(bank.start(STRICT, { acceptFrom: 1 })).toEqual(warns(150, 'operations 1 to 2 are now'));
+    expect(() => bank.start(STRICT, { acceptFrom: 4 })).toThrow('is not an operation');
+    expect(bank.start(STRICT, { acceptFrom: 1 })).toEqual(warns(150, 'operation 1 on are now'));
     expect(bank.start(STRICT).balance).toBe(150);
     bank.deposit(400);
     expect(() => bank.start({ limit: 10 }, { acceptFrom: 1 })).toThrow('replies differently');

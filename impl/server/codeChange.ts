@@ -42,7 +42,13 @@ const REPORT_TIMEOUT_MS = 1000;
 const WARNING_MS = 5000;
 const TIMEOUT_MS = 20_000;
 
+const OUTDATED_WARNING =
+  'This server cannot become ready with this code, because the others have continued with a higher requestsVersion. '
+  + 'Stop it with SIGTERM or Ctrl-C, and start their code';
+
 interface Peer {
+  /** Its `requestsVersion`, if that is higher than this replica's, or else 0. It then supplies no snapshot. */
+  readonly higherVersion: number;
   readonly first: Report;
   readonly latest: Report;
   readonly receivedAt: number;
@@ -73,6 +79,7 @@ export class CodeChange {
   #origin: CodeRecord;
   #status: number = STATUS.running;
   #bound = UNBOUNDED;
+  #besideVersion = 0;
   /** The operation that the replica lacks, and for how long it has. */
   #stall = { operation: 0, ms: 0 };
   #timer: NodeJS.Timeout | undefined;
@@ -102,16 +109,21 @@ export class CodeChange {
     return this.#status === STATUS.running;
   }
 
-  /** A saved state would hide the wrong checksums by which new code is refused at its start. */
+  /** A saved state would hide the wrong checksums by which new code is refused at its start. It is harmless if a snapshot follows. */
   get notSavedReason(): string | undefined {
     if (this.#status === STATUS.changed) return 'because this code has not taken over yet';
     const range = { from: this.#operation, to: this.#options.record?.end ?? 0 };
-    if (range.from >= range.to) return undefined;
+    const isCovered = [...this.#peers.values()].some(
+      ({ latest }) => latest.status === STATUS.running && latest.operation >= range.to,
+    );
+    if (range.from >= range.to || isCovered) return undefined;
     return `because it lacks ${formatRange(range)} from before the crash. Run this code until the server is ready`;
   }
 
   /** Call after each batch of steps. Throws a {@link UsageError} if the server must stop. */
   check(): void {
+    if (this.#besideVersion > (this.#origin.besideVersion ?? 0))
+      this.#setOrigin({ ...this.#origin, besideVersion: this.#besideVersion });
     if (this.hasTakenOver) return;
     // Such a server sends no reports, and no snapshot while it has the operations.
     const hasEarlierRelease = this.#network.others.some(
@@ -204,28 +216,52 @@ export class CodeChange {
     return false;
   }
 
-  #checkUnchanged(): boolean {
-    const peers = this.#reachedPeers;
-    // A server that has restarted since its first report may have lost operations.
-    const isBehind = peers.some(({ first, latest }) => {
+  /** The peers that have a result of other code for this replica's next operation. */
+  get #peersAhead(): readonly Peer[] {
+    return this.#reachedPeers.filter(({ first, latest, higherVersion }) => {
+      // In a rolling upgrade, both versions execute the same operations anyway.
+      if (higherVersion === this.#origin.besideVersion) return false;
       const bound = first.code === this.#options.code ? first.from : first.operation;
+      // A server that has restarted since its first report may have lost operations.
       return this.#operation < Math.min(bound, latest.operation);
     });
+  }
+
+  /** True if the service has moved on with a higher version, from which this code gets no snapshot. */
+  get #isOutdated(): boolean {
+    return this.#peersAhead.some(
+      ({ higherVersion, latest }) => higherVersion > 0 && latest.status === STATUS.running,
+    );
+  }
+
+  #checkUnchanged(): boolean {
+    const isBehind = this.#peersAhead.length > 0;
     this.#status = isBehind ? STATUS.behind : STATUS.starting;
-    if (isBehind) return this.#stall.ms >= TIMEOUT_MS;
-    return peers.length >= this.#neededPeers || this.#stall.ms >= REPORT_TIMEOUT_MS;
+    if (!isBehind)
+      return this.#reachedPeers.length >= this.#neededPeers || this.#stall.ms >= REPORT_TIMEOUT_MS;
+    if (this.#stall.ms < TIMEOUT_MS || this.#isOutdated) return false;
+    this.#options.warn(
+      `No snapshot has arrived, so this server executes operation ${this.#operation} and later ones, which other code may `
+        + 'have answered. The replicas will report if they diverge',
+    );
+    return true;
+  }
+
+  #setOrigin(origin: CodeRecord): void {
+    this.#origin = origin;
+    this.#options.record?.begin(origin);
   }
 
   #takeOver(): void {
-    const { code, record } = this.#options;
+    const { code } = this.#options;
     const changedAt = this.#replica.replayCheck?.changedAt ?? 0;
     const voted = this.#votedByMajority < UNBOUNDED ? this.#votedByMajority : this.#voted;
-    this.#origin = {
+    this.#setOrigin({
       code,
+      besideVersion: this.#origin.code === code ? this.#origin.besideVersion : undefined,
       from: Math.max(Math.min(this.#bound, this.#operation), changedAt),
       executed: this.#origin.executed < UNBOUNDED ? this.#origin.executed : voted,
-    };
-    record?.begin(this.#origin);
+    });
     this.#status = STATUS.running;
     clearInterval(this.#timer);
     this.#sendReport();
@@ -240,8 +276,10 @@ export class CodeChange {
       this.#status === STATUS.changed && this.#reachedPeers.length < this.#neededPeers;
     if (isStalled && !isReceiving && !isAlone) this.#stall.ms += REPORT_INTERVAL_MS;
     else this.#stall = { operation: this.#operation, ms: 0 };
-    if (this.#status === STATUS.changed && this.#stall.ms === WARNING_MS)
-      this.#options.warn(this.#waitMessage());
+    if (this.#stall.ms === WARNING_MS) {
+      if (this.#isOutdated) this.#options.warn(OUTDATED_WARNING);
+      else if (this.#status === STATUS.changed) this.#options.warn(this.#waitMessage());
+    }
     this.#sendReport();
     this.#options.wake();
   }
@@ -263,7 +301,11 @@ export class CodeChange {
 
   #receive(server: EndPoint, latest: Report): void {
     const { first = latest } = this.#peers.get(server) ?? {};
-    this.#peers.set(server, { first, latest, receivedAt: performance.now() });
+    const { policy, constants } = this.#replica;
+    const version = policy.versionOf?.(server) ?? 1;
+    const higherVersion = version > (policy.versionOf?.(constants.me) ?? 1) ? version : 0;
+    if (this.hasTakenOver) this.#besideVersion = Math.max(this.#besideVersion, higherVersion);
+    this.#peers.set(server, { higherVersion, first, latest, receivedAt: performance.now() });
     const isQuery = latest.status !== STATUS.running;
     if (isQuery && (this.hasTakenOver || first === latest)) this.#sendReport();
     this.#options.wake();

@@ -3,15 +3,20 @@ import { fc, test } from '@fast-check/vitest';
 import { afterEach, beforeEach, expect, vi } from 'vitest';
 import { type BankCode, bankService } from '../../harness/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { DEFAULT } from '../rsl/parameters.ts';
+import { isSupply } from '../rsl/stateTransfer.ts';
 import { ReplicaComparison } from './comparison.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Each replica runs its own code. One without code stands for an earlier release. */
-function compare(...codes: (BankCode | undefined)[]) {
-  const cluster = new RunningReplicas(codes.length, DEFAULT, bankService());
+const compare = (...codes: (BankCode | undefined)[]) => compareWith({}, codes);
+
+function compareWith(options, codes: (BankCode | undefined)[]) {
+  const flow = { ...NO_FLOW_CONTROL, transferOf() {} };
+  const cluster = new RunningReplicas(codes.length, DEFAULT, bankService(), () => ({ flow }));
   const servers = cluster.ids.map((id) => ({ endPoint: id, friendlyName: id }));
   const warnings = codes.map(() => []);
   const networks = cluster.ids.map((id, index) => ({
@@ -25,12 +30,13 @@ function compare(...codes: (BankCode | undefined)[]) {
   const comparisons = cluster.hosts.map((replica, index) => {
     replica.executor.app = bankService(codes[index]).initialize();
     const warn = (line) => warnings[index].push(line);
-    return codes[index] && new ReplicaComparison(replica, networks[index], warn);
+    return codes[index] && new ReplicaComparison(replica, networks[index], warn, options);
   });
   cluster.settle();
   let seqno = 0;
   return {
     cluster,
+    comparisons,
     networks,
     warnings,
     /** Only the replicas in `running` take steps. */
@@ -82,17 +88,112 @@ test('without a majority, no replica is cleared', () => {
   expect(health()).toEqual([undefined, 1, 1]);
 });
 
+test('an outvoted leader hands over, and is passed over until it agrees again', () => {
+  const { cluster, deposit } = compare({}, {}, {});
+  const leader = () => {
+    cluster.advance(300);
+    return cluster.hosts.findIndex(({ leads }) => leads);
+  };
+  deposit(5);
+  cluster.hosts[0].executor.app.balance++;
+  seconds(2);
+  expect(leader()).toBe(1);
+  expect(cluster.hosts[1].transferLeadership('a0')).toContain('diverged');
+  cluster.hosts[1].transferLeadership('c0');
+  expect(leader()).toBe(2);
+  cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
+  cluster.advance(3000);
+  expect(leader()).toBe(1);
+  cluster.hosts[0].executor.app.balance--;
+  seconds(1);
+  expect(cluster.hosts[1].transferLeadership('a0')).toBeUndefined();
+});
+
+test('an outvoted replica supplies its state only if no other can, also after its restart', () => {
+  const { cluster, deposit, networks, comparisons } = compare({}, {}, {});
+  const isSupplied = (isCutOff) => {
+    let supplied = false;
+    cluster.isLost = ({ src, dst, bytes }) => {
+      supplied ||= isSupply(bytes);
+      return isCutOff && (src === 'a0' || dst === 'a0');
+    };
+    cluster.advance(3000);
+    cluster.send('c0', 'b0', {
+      type: 'appStateRequest',
+      ballot: cluster.hosts[2].election.view,
+      operation: 1,
+    });
+    cluster.settle();
+    return supplied;
+  };
+  deposit(5);
+  cluster.hosts[1].executor.app.balance++;
+  seconds(1);
+  for (const comparison of comparisons.slice(1)) comparison.close();
+  new ReplicaComparison(cluster.hosts[1], networks[1], () => {});
+  seconds(1);
+  expect([isSupplied(false), isSupplied(true)]).toEqual([false, true]);
+});
+
+test('an exception on one replica is a divergence', () => {
+  const { cluster, deposit, health } = compare({}, {}, { reply: () => fail('only here') });
+  cluster.hosts[2].observer.requestFailed = () => {};
+  deposit(5);
+  seconds(1);
+  expect(health()).toEqual([0, 0, 1]);
+});
+
+test('a higher version neither compares its state with a lower one, nor supplies it', () => {
+  const { cluster, deposit, warnings } = compare({}, {}, { save: (balance) => `+${balance}` });
+  for (const { policy } of cluster.hosts) policy.versionOf = (id) => (id === 'c0' ? 2 : 1);
+  deposit(5);
+  seconds(10);
+  const suppliers = [];
+  cluster.isLost = ({ src, bytes }) => isSupply(bytes) && suppliers.push(src) > 0;
+  const request = { type: 'appStateRequest', ballot: cluster.hosts[0].election.view, operation: 1 };
+  cluster.send('b0', 'c0', request);
+  cluster.send('c0', 'b0', request);
+  cluster.settle();
+  expect([warnings.flat(), suppliers]).toEqual([[], ['b0']]);
+});
+
 test.each([
-  [() => 'x'.repeat(2 ** 22 + 1), /not its state: it exceeds 4194304 bytes/],
-  [() => fail('not implemented'), /not its state: not implemented/],
-])('a state that cannot be compared is read once, and the log says so', (format, warning) => {
-  const save = vi.fn(format);
+  [true, 0],
+  [false, 1],
+])(
+  'a leader that blocks for seconds, announced: %s, causes %i elections',
+  (mayBlock, elections) => {
+    const save = vi.fn(String).mockImplementationOnce((balance) => {
+      cluster.send('01', 'b0', { type: 'request', seqno: 9, request: Buffer.from('1') });
+      cluster.advance(3500, [1, 2]);
+      return `${balance}`;
+    });
+    const { cluster, deposit } = compareWith({ mayBlock }, [{ save }, {}, {}]);
+    deposit(5);
+    seconds(1.1);
+    cluster.advance(500);
+    expect(save).toHaveBeenCalled();
+    expect(cluster.count('startPhase2')).toBe(1 + elections);
+  },
+);
+
+test('a state of megabytes is compared', () => {
+  const code = { save: (balance) => `${balance}`.padStart(5_000_000) };
+  const { cluster, deposit, health } = compareWith({ mayBlock: true }, [code, code, code]);
+  deposit(5);
+  cluster.hosts[1].executor.app.balance++;
+  seconds(1.5);
+  expect(health()).toEqual([0, 1, 0]);
+});
+
+test('a state that cannot be compared is read once, and the log says so', () => {
+  const save = vi.fn(() => fail('not implemented'));
   const { deposit, warnings, health } = compare({ save }, {}, {});
   deposit(5);
   seconds(10);
   expect([save.mock.calls.length, warnings[0], health('confirmedOperation')[0]]).toEqual([
     1,
-    once(warning),
+    once(/not its state: not implemented/),
     0,
   ]);
 });

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +23,8 @@ async function deploy(count: number) {
     program,
     `import { defineServer } from ${built('../impl/index.js')};
      import { bankService } from ${built('testing/rsl/bank.js')};
-     await defineServer(bankService(JSON.parse(process.env.BANK_CODE ?? '{}')));`,
+     const reply = (balance) => (balance === -13 ? balance.unlucky() : String(balance));
+     await defineServer(bankService({ reply, ...JSON.parse(process.env.BANK_CODE ?? '{}') }));`,
   );
   const service = await TestService.create('IronRSLCounter', folder, { count, program: [program] });
   const data = (number: number) => join(folder, `data${number}`);
@@ -42,9 +44,9 @@ async function deploy(count: number) {
       await server.printed('[[READY]]');
       return server;
     },
-    async deposit(amount: number) {
+    async deposit(amount: number, options = {}) {
       client ??= await RslClient.connect(service.serviceFile, { timeout: 60_000 });
-      return Number(Buffer.from(await client.submit(Buffer.from(`${amount}`))).toString());
+      return Number(Buffer.from(await client.submit(Buffer.from(`${amount}`), options)).toString());
     },
   };
 }
@@ -73,6 +75,67 @@ test('a refused start changes no file, and the way out keeps the balance', async
   expect(await deposit(900)).toBe(1050);
   await server.stop();
   expect(await launch(1, {}, 'window=4').ended).toMatchObject(refusal('a state of version 2'));
+});
+
+test('an exception fails its call, and recovery, traces and data agree', async () => {
+  const { start, deposit, service, program, data } = await deploy(1);
+  const trace = `trace=${service.traceFile(1)}`;
+  let server = await start(1, {}, trace);
+  await expect(deposit(-13)).rejects.toMatchObject({ name: 'ServiceError', fate: 'unknown' });
+  expect((await server.stop()).stderr).toMatch(/call has failed at .*bank\.mjs:3:.*unlucky/);
+  server = await start(1, {}, trace);
+  expect(await deposit(1)).toBe(-12);
+  await server.stop();
+  expect(await ironfleet('check-trace', program, service.traceFile(1))).toMatchObject({ code: 0 });
+  expect(await ironfleet('data', 'verify', program, data(1))).toMatchObject({ code: 0 });
+  server = await start(1, {}, 'onexception=stop');
+  deposit(-1).catch(() => {});
+  expect(await server.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('unlucky') });
+});
+
+test('a new version rolls out, and back until all servers have it', {
+  tags: ['deep'],
+}, async () => {
+  const { start, deposit, service, program } = await deploy(3);
+  const run = (number: number, requestsVersion: number) =>
+    start(number, { requestsVersion }, `trace=${service.traceFile(number)}`);
+  const servers = await Promise.all([1, 2, 3].map((number) => run(number, 1)));
+  const depositNew = () => deposit(0, { requestsVersion: 2 }).catch(({ name }) => name);
+  let balance = 0;
+  for (const [number, version] of [
+    [3, 2],
+    [2, 1],
+    [3, 1],
+    [3, 2],
+    [2, 2],
+    [1, 2],
+  ]) {
+    await servers[number - 1].stop();
+    expect([await deposit(1), await depositNew()]).toEqual([++balance, 'ServersOutdatedError']);
+    servers[number - 1] = await run(number, version);
+    await expect
+      .poll(async () => (await ironfleet('status', service.serviceFile)).code, { timeout: 60_000 })
+      .toBe(0);
+  }
+  await expect.poll(depositNew, { timeout: 60_000 }).toBe(balance);
+  for (const server of servers) await server.stop();
+  expect(await ironfleet('check-trace', program, ...service.traceFiles)).toMatchObject({ code: 0 });
+});
+
+test('the id of the code covers its modules, but not their location', () => {
+  const files = { 'a.mjs': 'export default 1', 'b.cjs': 'exports.fee = 1', 'c.json': '1' };
+  const main = `import './a.mjs'; import './b.cjs'; import './c.json' with { type: 'json' };
+    import { codeIdOf } from ${built('../impl/main/rsl/codeId.js')};
+    console.log(codeIdOf(class {}));`;
+  const idWith = (changed?: string) => {
+    const folder = mkdtempSync(join(tmpdir(), 'code-id-'));
+    onTestFinished(() => removeFolder(folder));
+    for (const [name, text] of Object.entries({ ...files, 'main.mjs': main }))
+      writeFileSync(join(folder, name), name === changed ? text.replace('1', '2') : text);
+    return `${execFileSync(process.execPath, [join(folder, 'main.mjs')])}`;
+  };
+  const ids = [undefined, undefined, ...Object.keys(files)].map(idWith);
+  expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2, 3, 4]);
 });
 
 test('the format and the version are raised only when they are needed', {
