@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { otherTimeZone } from '../services/apps/userClass/environment.ts';
 import type { Sequence, Transcript } from '../services/apps/userClass/transcript.ts';
 
 const TIMEOUT_MS = 300_000;
@@ -20,11 +21,11 @@ export function transcriptsInOtherProcess(
   sequences: readonly Sequence[],
 ): readonly Transcript[] {
   const program = fileURLToPath(new URL('./otherProcessMain.js', import.meta.url));
-  const { locale, timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  const { locale } = new Intl.DateTimeFormat().resolvedOptions();
   const env = {
     ...process.env,
-    TZ: timeZone === 'Pacific/Marquesas' ? 'UTC' : 'Pacific/Marquesas',
-    LC_ALL: locale.startsWith('de') ? 'en_US.UTF-8' : 'de_DE.UTF-8',
+    TZ: otherTimeZone(),
+    LC_ALL: locale.startsWith('az') ? 'en_US.UTF-8' : 'az_AZ.UTF-8',
   };
   const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   try {

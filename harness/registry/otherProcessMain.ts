@@ -2,21 +2,23 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { asDeployed } from '../services/apps/userClass/classCampaign.ts';
-import { ClassViolation } from '../services/apps/userClass/guardedClass.ts';
-import {
-  repliesIn,
-  type Sequence,
-  type Transcript,
-  transcriptOf,
-} from '../services/apps/userClass/transcript.ts';
+import { LONG_STEP_MS, OPPOSITE } from '../services/apps/userClass/environment.ts';
+import { type Sequence, transcriptOrViolation } from '../services/apps/userClass/transcript.ts';
 import { importSystem } from './module.ts';
 
 /** 400 days and 5 hours, which change each part of a date. Backwards, so that the compiler's cache does not expire. */
 const CLOCK_SHIFT_MS = -(400 * 24 + 5) * 3_600_000;
 
+/** During a sequence the clock jumps at each read. A module that has saved `Date.now` bypasses the simulated clock. */
+let stepsTaken: number | undefined;
+const MAX_STEPS = 5_000;
+
 function shiftClock(): void {
   const { now } = Date;
-  const shifted = () => now() + CLOCK_SHIFT_MS;
+  const shifted = () =>
+    now()
+    + CLOCK_SHIFT_MS
+    + (stepsTaken === undefined ? 0 : Math.min(stepsTaken++, MAX_STEPS) * LONG_STEP_MS);
   Date.now = shifted;
   globalThis.Date = new Proxy(Date, {
     construct: (target, args, type) =>
@@ -42,18 +44,11 @@ const { userClass } = await importSystem(module);
 if (userClass === undefined) process.exit(2);
 const subject = asDeployed(userClass);
 
-/** A violation replaces the reply, so that the transcripts differ there. */
-function transcriptOrViolation(events: Sequence): Transcript {
-  try {
-    return transcriptOf(subject, events);
-  } catch (error) {
-    if (!(error instanceof ClassViolation)) throw error;
-    const { step } = subject;
-    const before = step === 0 ? [] : repliesIn(transcriptOrViolation(events.slice(0, step - 1)));
-    return [...before, { step, kind: 'reply', bytes: error.evidence.cause ?? error.clause }];
-  }
-}
-
 const sequences: readonly Sequence[] = deserialize(readFileSync(file));
-writeFileSync(file, serialize(sequences.map(transcriptOrViolation)));
+const transcripts = sequences.map((events) => {
+  stepsTaken = 0;
+  subject.environment.use(OPPOSITE);
+  return transcriptOrViolation(subject, events);
+});
+writeFileSync(file, serialize(transcripts));
 process.exit(0);

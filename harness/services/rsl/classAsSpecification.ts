@@ -147,7 +147,14 @@ function brokenRule({ service, state, request }: Execution): ClassViolation | un
     const instance = subject.restore('deserialize', [state]);
     subject.handle(instance, ofBytes(request));
     subject.serialize(instance);
-    return undefined;
+    const [read] = subject.environment.reads.values();
+    return (
+      read
+      && subject.violation(RULES[read.kind], {
+        cause: `it calls \`${read.callee}\``,
+        source: read.source,
+      })
+    );
   } catch (error) {
     if (error instanceof ClassViolation) return error;
     throw error;

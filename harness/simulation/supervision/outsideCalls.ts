@@ -3,7 +3,7 @@
  *
  * A host is a synchronous function of its state, its clock and the packets that it receives. The process's timers,
  * clocks and random numbers would make it nondeterministic, or cause effects that no checker sees. These functions
- * therefore throw when a host calls them. Other code is unaffected.
+ * therefore throw when a host calls them. Other code is unaffected. For a service class, most are simulated instead.
  *
  * They are patched at the first host call in a turn of the event loop, and restored at the end of that turn. A turn has
  * thousands of steps, and patching for each would cost more than the step itself.
@@ -20,9 +20,13 @@ const TIMER_HINT = 'set a timer with `set`, and add its handler to `timers`';
 const SYNC_HINT = 'do the work synchronously, or set a timer with `set`';
 const CLOCK_HINT = 'read `now`';
 const RANDOM_HINT = 'use `choose` instead';
+const LOCALE_HINT = 'pass a locale';
 const NETWORK_HINT = '`send` a message to a host that models the remote service';
 
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
+const DEFERRING = ['nextTick', 'setImmediate'];
+/** The arguments that select the default locale, as strings. The second is an empty list. */
+const DEFAULT_LOCALES = ['undefined', '', 'default'];
 const RANDOM = ['randomUUID', 'getRandomValues'];
 
 let globals = globalThis;
@@ -56,6 +60,26 @@ const forbiddenFunctions = (): readonly (readonly [
   [crypto, 'crypto.', [...RANDOM, 'randomInt', 'randomBytes', 'randomFillSync'], RANDOM_HINT],
 ];
 
+/** These use the default locale unless they are given one. They are patched only for {@link simulateOutsideCalls}. */
+const localeFunctions = (): ReturnType<typeof forbiddenFunctions> => [
+  [String.prototype, '', ['localeCompare', 'toLocaleLowerCase', 'toLocaleUpperCase'], LOCALE_HINT],
+  [Date.prototype, '', ['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'], LOCALE_HINT],
+  [Number.prototype, '', ['toLocaleString'], LOCALE_HINT],
+  [BigInt.prototype, '', ['toLocaleString'], LOCALE_HINT],
+  [Intl, 'Intl.', ['Collator', 'NumberFormat', 'DateTimeFormat', 'ListFormat'], LOCALE_HINT],
+];
+
+export interface OutsideCall {
+  readonly kind: OutsideCallError['kind'] | 'locale';
+  readonly callee: string;
+  readonly args: readonly unknown[];
+  /** Calls the real function. */
+  invoke(args: readonly unknown[], locale?: string): unknown;
+}
+
+const kindOf = (hint?: string): OutsideCallError['kind'] =>
+  hint === CLOCK_HINT ? 'clock' : hint === RANDOM_HINT ? 'random' : 'async';
+
 const PROMISE_MESSAGE =
   'it makes a promise, or calls something `async`; a handler returns nothing, not even a promise, and does all its work '
   + 'synchronously: to act later, set a timer with `set`';
@@ -69,7 +93,7 @@ export class OutsideCallError extends HandlerError {
   constructor(callee?: string, hint?: string) {
     super(callee === undefined ? PROMISE_MESSAGE : `it must not call \`${callee}\`: ${hint}`);
     this.callee = callee;
-    this.kind = hint === CLOCK_HINT ? 'clock' : hint === RANDOM_HINT ? 'random' : 'async';
+    this.kind = kindOf(hint);
   }
 }
 
@@ -78,6 +102,14 @@ let isInHost = false;
 let violation: OutsideCallError | undefined;
 let promises: Promise<unknown>[] = [];
 let restoreAll: (() => void) | undefined;
+let restoreLocales: readonly (() => void)[] | undefined;
+let simulator: ((call: OutsideCall) => unknown) | undefined;
+
+/** Until `end`, passes reads of clocks, random numbers and the locale to `simulate`, with `nextTick` and `setImmediate`. */
+export function simulateOutsideCalls(simulate: (call: OutsideCall) => unknown): void {
+  restoreLocales ??= replaceEach(localeFunctions());
+  simulator = simulate;
+}
 
 /** Forbids these calls between `begin` and `end`. */
 export const outsideCalls: CallObserver = {
@@ -87,6 +119,7 @@ export const outsideCalls: CallObserver = {
   },
   end() {
     isInHost = false;
+    simulator = undefined;
     if (violation === undefined && promises.length === 0) return;
     const error = violation ?? new OutsideCallError();
     // Avoids unhandled rejections: the step has failed already.
@@ -98,6 +131,7 @@ export const outsideCalls: CallObserver = {
 
 function reset(): void {
   isInHost = false;
+  simulator = undefined;
   violation = undefined;
   promises = [];
 }
@@ -107,13 +141,18 @@ export function endOutsideCalls(): void {
   reset();
   restoreAll?.();
   restoreAll = undefined;
+  for (const restore of restoreLocales ?? []) restore();
+  restoreLocales = undefined;
 }
+
+const replaceEach = (rows: ReturnType<typeof forbiddenFunctions>): (() => void)[] =>
+  rows.flatMap(([owner, prefix, names, hint]) =>
+    names.map((name) => replace(owner, name, prefix, hint)),
+  );
 
 function replaceAll(): () => void {
   const realQueueMicrotask = queueMicrotask;
-  const undo = forbiddenFunctions().flatMap(([owner, prefix, names, hint]) =>
-    names.map((name) => replace(owner, name, prefix, hint)),
-  );
+  const undo = replaceEach(forbiddenFunctions());
   undo.push(
     promiseHooks.onInit((promise) => void (isInHost && promises.push(promise))) as () => void,
   );
@@ -129,20 +168,40 @@ function replaceAll(): () => void {
 function replace(owner: object, name: string, prefix: string, hint: string): () => void {
   const real: unknown = Reflect.get(owner, name);
   if (typeof real !== 'function') return () => {};
-  const throwIfInHost = (): void => {
-    if (!isInHost || isCalledByNode(new Error().stack)) return;
-    violation ??= new OutsideCallError(prefix + name, hint);
+  const callee = prefix + name;
+  const kind = hint === LOCALE_HINT ? 'locale' : kindOf(hint);
+  /** Stack traces are slow. So once a class defers a callback, as loggers do for each line, callers are not checked. */
+  let simulatesAllCallers = kind !== 'async';
+  const intercept = (args: unknown[], invoke: (args: readonly unknown[]) => unknown): unknown => {
+    if (!isInHost) return invoke(args);
+    if (kind === 'locale') {
+      const index = name === 'localeCompare' ? 1 : 0;
+      if (!simulator || !DEFAULT_LOCALES.includes(String(args[index]))) return invoke(args);
+      return simulator({
+        kind,
+        callee,
+        args,
+        invoke: (_, locale) => invoke(Object.assign(args, { [index]: locale })),
+      });
+    }
+    const hasCallback = args.some((arg) => typeof arg === 'function');
+    const isSimulated = kind === 'async' ? hasCallback && DEFERRING.includes(name) : !hasCallback;
+    const simulate = isSimulated ? simulator : undefined;
+    if (!(simulate && simulatesAllCallers) && isCalledByNode(new Error().stack))
+      return invoke(args);
+    if (simulate) {
+      simulatesAllCallers = true;
+      return simulate({ kind, callee, args, invoke });
+    }
+    violation ??= new OutsideCallError(callee, hint);
     throw violation;
   };
   const guarded = new Proxy(real, {
-    apply(target, self, args) {
-      throwIfInHost();
-      return Reflect.apply(target, self, args);
-    },
+    apply: (target, self, args) => intercept(args, (each) => Reflect.apply(target, self, each)),
     construct(target, args, type) {
       // `new Date(value)` does not read the clock.
-      if (args.length === 0) throwIfInHost();
-      return Reflect.construct(target, args, type);
+      if (kind !== 'locale' && args.length > 0) return Reflect.construct(target, args, type);
+      return intercept(args, (each) => Reflect.construct(target, each, type)) as object;
     },
   });
   const descriptor = Reflect.getOwnPropertyDescriptor(owner, name);

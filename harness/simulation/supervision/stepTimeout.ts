@@ -82,7 +82,8 @@ export class TimedAttempts {
     try {
       return runWithTimeout(this.#timeoutMs, work);
     } catch (error) {
-      if (!(error instanceof AttemptTimeoutError)) throw error;
+      if (error instanceof NonTerminationError || !(error instanceof AttemptTimeoutError))
+        throw error;
       const { steps, at: stepStartedAt } = progress?.() ?? { steps: 0, at: startedAt };
       const usedMs = Math.min(
         usageOf(thread).processorMs - usedBefore,

@@ -6,10 +6,12 @@ import { formatCommand } from '../../../../impl/commandLine/shellQuote.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { exitCodeOf, stopSignal } from '../../../../impl/server/stopSignals.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { checkedService } from '../../../../refinement/apps/checkedService.ts';
 import { loadSystem } from '../../../registry/load.ts';
 import { transcriptsInOtherProcess } from '../../../registry/otherProcess.ts';
 import { flagOf } from '../../../search/campaign/generation/settings.ts';
 import type { CampaignVerdict } from '../../../search/campaign/report.ts';
+import { runEvents } from '../../../services/apps/checkService.ts';
 import {
   ClassCampaign,
   type Finding,
@@ -34,6 +36,7 @@ import {
   DEFAULT_RUNS,
   requestsOf,
 } from '../../../services/apps/userClass/sequences.ts';
+import { withoutOutput } from '../../../services/apps/userClass/withoutOutput.ts';
 import { printReport } from '../output/printReport.ts';
 import { showProgress } from '../output/progress.ts';
 import { writeResults } from '../output/writeResults.ts';
@@ -152,7 +155,7 @@ export async function replayClassFailure(
   const campaign = await loadCampaign(module, saved.previous);
   const replay = () =>
     saved.findings.flatMap(({ check, events }) => campaign.replay(check, events) ?? []);
-  const findings = options.json ? withoutOutput(replay) : replay();
+  const findings = options.full && !options.json ? replay() : withoutOutput(replay);
   const json = {
     verdict: findings.length > 0 ? 'refused' : 'allowed',
     findings: findings.map((each) => findingAsJson(each, module)),
@@ -191,7 +194,12 @@ async function loadVersion(module: string, successor?: Version): Promise<Version
   const { userClass } = await loadSystem(module, { hostsOnly: true });
   if (userClass === undefined) throw new UsageError(`${module} passes no class to defineServer`);
   const request = userClass.request ?? successor?.request;
-  if (typeof request === 'function') return { ...userClass, requests: requestsOf(request) };
+  const { service, application } = userClass;
+  const checkApplication: Version['checkApplication'] =
+    application
+    && ((events) => runEvents(checkedService(service, application, { every: 1 }), events));
+  if (typeof request === 'function')
+    return { ...userClass, checkApplication, requests: requestsOf(request) };
   throw new UsageError(
     `${module} exports no generator of requests; add a function that makes each kind, such as: `
       + "export const request = ({ id, choose }) => new TextEncoder().encode(choose(['tea', 'coffee']));",
@@ -213,14 +221,18 @@ async function runWithProgress(
   const progress = showProgress(`campaign ${campaign.current.service.serviceName}`, 100, !json);
   const signal = stopSignal();
   const sequences = campaign.run(seed, runs, steps);
+  /** Returns false if the campaign is over. */
+  const runTurn = (): boolean => {
+    const turnEnd = seconds() + TURN_SECONDS;
+    while (!sequences.next().done && seconds() < time && !signal.aborted)
+      if (seconds() >= turnEnd) return true;
+    return false;
+  };
   try {
-    let turnEnd = TURN_SECONDS;
-    while (!withoutOutput(() => sequences.next()).done && seconds() < time && !signal.aborted) {
-      if (seconds() < turnEnd) continue;
+    while (withoutOutput(runTurn)) {
       const done = campaign.tally.sequences;
       progress.update(100 * Math.max(done / runs, seconds() / time), `${done} sequences`);
       await setImmediate();
-      turnEnd = seconds() + TURN_SECONDS;
     }
     if (!signal.aborted) withoutOutput(() => campaign.compareProcesses());
   } catch (error) {
@@ -231,20 +243,6 @@ async function runWithProgress(
     progress.stop();
   }
   return seconds();
-}
-
-/** Drops what the service logs, which would be thousands of lines. */
-function withoutOutput<Result>(run: () => Result): Result {
-  const streams = [process.stdout, process.stderr].map((stream) => ({
-    stream,
-    write: stream.write,
-  }));
-  for (const { stream } of streams) stream.write = () => true;
-  try {
-    return run();
-  } finally {
-    for (const { stream, write } of streams) stream.write = write;
-  }
 }
 
 function verdictOf(campaign: ClassCampaign, { strict }: Options): CampaignVerdict {

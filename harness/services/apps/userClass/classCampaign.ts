@@ -7,15 +7,19 @@
  */
 import { DEFAULT_STATE_BYTES } from '../../../../impl/apps/service.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import { checkedService } from '../../../../refinement/apps/checkedService.ts';
 import { Random } from '../../../simulation/random.ts';
 import type { UserClass } from '../../../system/system.ts';
-import { runEvents } from '../checkService.ts';
 import { attempt, type Check, type Counterexample, shrunk } from './counterexample.ts';
+import type { Read } from './environment.ts';
 import { GuardedClass } from './guardedClass.ts';
 import { checkReplicas } from './replicaChecks.ts';
 import { RULES } from './rules.ts';
-import { hasMalformedRequests, type RequestSource, randomSequence } from './sequences.ts';
+import {
+  hasMalformedRequests,
+  type RequestSource,
+  randomSequence,
+  withEdgeCases,
+} from './sequences.ts';
 import {
   firstMismatch,
   repliesIn,
@@ -41,6 +45,8 @@ export interface Finding extends Counterexample {
 
 export interface Version extends UserClass {
   readonly requests: RequestSource;
+  /** Compares the class with its `application`. */
+  readonly checkApplication?: Check | undefined;
 }
 
 /** Returns the transcripts of these sequences in a new process. */
@@ -51,6 +57,8 @@ export const asDeployed = ({ service }: UserClass): GuardedClass =>
   new GuardedClass(service.limitedTo?.(DEFAULT_STATE_BYTES) ?? service);
 
 const SEQUENCES_IN_OTHER_PROCESS = 200;
+/** Sequences with edge cases are short, and few of them show a locale. So they are added up to this total. */
+const MAX_SAMPLES = 700;
 
 /** Versions are compared only in every n-th run, because a comparison costs several times as much. */
 const COMPARISON_INTERVAL = 4;
@@ -66,12 +74,18 @@ export class ClassCampaign {
   readonly #subjects: readonly [current: GuardedClass, previous: GuardedClass];
   readonly #otherProcess: OtherProcess;
   readonly #findings = new Map<string, Finding>();
+  readonly #repeats: { fewer?: Sequence; more?: Sequence } = {};
   readonly #samples: Sequence[] = [];
 
-  constructor(current: Version, previous: Version | undefined, otherProcess: OtherProcess) {
+  constructor(
+    current: Version,
+    previous: Version | undefined,
+    otherProcess: OtherProcess,
+    guard = asDeployed,
+  ) {
     this.current = current;
     this.previous = previous;
-    this.#subjects = [asDeployed(current), asDeployed(previous ?? current)];
+    this.#subjects = [guard(current), guard(previous ?? current)];
     this.#otherProcess = otherProcess;
   }
 
@@ -97,6 +111,23 @@ export class ClassCampaign {
     return versionOf(current) > versionOf(previous);
   }
 
+  /** The current version's reads of clocks, random numbers and the locale. */
+  get reads(): readonly Read[] {
+    return [...this.#subjects[0].environment.reads.values()];
+  }
+
+  /**
+   * A sequence that read a time or random number only at its first run. The module may have cached the value, and only
+   * a new process can vary it. Reads that come and go, as in a sampled log, have been varied.
+   */
+  get cachedRead(): Counterexample | undefined {
+    const { fewer: events, more } = this.#repeats;
+    if (events === undefined || more) return undefined;
+    const [subject] = this.#subjects;
+    subject.step = events.length;
+    return { refusal: subject.violation({ ...RULES.cachedRead, method: 'handleRequest' }), events };
+  }
+
   get deployments(): readonly Deployment[] {
     if (this.previous === undefined || this.#ownFinding) return [];
     const failed = this.findings.map(({ check }) => check);
@@ -106,12 +137,21 @@ export class ClassCampaign {
   /** Yields after each sequence. */
   *run(seed: number, runs: number, maxLength: number): Generator<void> {
     const random = new Random(seed);
+    const edgeRandom = new Random(~seed);
     for (let run = 0; run < runs && !this.#ownFinding; run++) {
       const hasMalformed = hasMalformedRequests(run, runs);
       const events = randomSequence(this.current.requests, random, maxLength, hasMalformed);
       this.#count(events);
-      if (this.#samples.length < SEQUENCES_IN_OTHER_PROCESS) this.#samples.push(events);
-      this.#try('class', this.#checkClass, events);
+      if (run < SEQUENCES_IN_OTHER_PROCESS) this.#samples.push(events);
+      this.#try('class', (each) => this.#noteOutputs(each, this.#checkClass(each)), events);
+      if (hasMalformed) {
+        // Twice, so that a huge number is added to itself, and a name is used again.
+        const valid = randomSequence(this.current.requests, edgeRandom, maxLength);
+        const doubled: Sequence = [...valid, { type: 'restore' }, ...valid];
+        const edgeCases = withEdgeCases(doubled.slice(0, maxLength), edgeRandom);
+        if (this.#samples.length < MAX_SAMPLES) this.#samples.push(edgeCases);
+        this.#try('class', this.#checkClass, edgeCases);
+      }
       if (this.previous && !this.#ownFinding && run % COMPARISON_INTERVAL === 0)
         this.#compareVersions(this.previous, random, maxLength);
       yield;
@@ -148,16 +188,21 @@ export class ClassCampaign {
     return found && { ...found, check: name };
   }
 
-  readonly #checkClass: Check = (events) => {
-    const transcript = checkReplicas(this.#subjects[0], events);
-    const { service, application } = this.current;
-    if (application) runEvents(checkedService(service, application, { every: 1 }), events);
+  readonly #checkClass = (events: Sequence): Transcript => {
+    const transcript = checkReplicas(this.#subjects[0], events, undefined, (reads) => {
+      this.#repeats[reads] ??= events;
+    });
+    this.current.checkApplication?.(events);
+    return transcript;
+  };
+
+  #noteOutputs(events: Sequence, transcript: Transcript): void {
     // Replies to malformed requests would hide from `seen` that all valid ones are rejected.
     if (events.some((event) => event.type === 'ask' && event.isMalformed)) return;
     const { states, replies } = this.seen;
     if (states.size < 2) states.add(stateIn(transcript));
     for (const { bytes } of repliesIn(transcript)) if (replies.size < 2) replies.add(bytes);
-  };
+  }
 
   #count(events: Sequence): void {
     this.tally.sequences++;

@@ -1,11 +1,15 @@
 /** # Running one check on a sequence, and shrinking the sequence if it fails */
+import { getHeapStatistics } from 'node:v8';
+import { toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { ApplicationViolation } from '../../../../refinement/framework/violation.ts';
 import {
   AttemptTimeoutError,
   NonTerminationError,
+  runWithTimeout,
   STEP_TIMEOUT_MS,
   TimedAttempts,
 } from '../../../simulation/supervision/stepTimeout.ts';
+import { INHERITED_NAMES } from './builtIns.ts';
 import type { GuardedClass } from './guardedClass.ts';
 import { RULES } from './rules.ts';
 import type { ClassEvent, Sequence } from './transcript.ts';
@@ -18,6 +22,41 @@ export interface Counterexample<Event = ClassEvent> {
 /** Throws an ApplicationViolation if the sequence fails. */
 export type Check = (events: Sequence) => unknown;
 
+const INHERITED_NAME = new RegExp(INHERITED_NAMES.join('|'));
+const HUGE_NUMBER = /\d{16}|\de\+?\d|Infinity/;
+
+const hasRequestWith = (pattern: RegExp, events: Sequence): boolean =>
+  events.some((event) => event.type === 'ask' && pattern.test(toBytes(event.request)));
+
+const MEMORY_TIMEOUTS_MS = [200, 400, 800];
+const MAX_GROWTH_BYTES = 128 * 2 ** 20;
+
+/**
+ * Returns the result of `run`, which may be repeated. A loop up to a huge number can exhaust the memory before it times
+ * out, and that would end the process. So a long call that allocates much counts as one that hangs.
+ */
+export function withinMemory<Result>(
+  subject: GuardedClass,
+  events: Sequence,
+  run: () => Result,
+): Result {
+  const usedBytes = ({ used_heap_size, external_memory } = getHeapStatistics()) =>
+    used_heap_size + external_memory;
+  if (!hasRequestWith(HUGE_NUMBER, events)) return run();
+  const limit = usedBytes() + MAX_GROWTH_BYTES;
+  for (const timeoutMs of MEMORY_TIMEOUTS_MS) {
+    try {
+      return runWithTimeout(timeoutMs, run);
+    } catch (error) {
+      if (!(error instanceof AttemptTimeoutError)) throw error;
+      const callMs = performance.now() - (subject.calledAt ?? performance.now());
+      if (subject.step > 0 && callMs > timeoutMs / 2 && usedBytes() > limit)
+        throw new NonTerminationError();
+    }
+  }
+  return run();
+}
+
 /** Runs a check that calls these classes. A call that does not return is a violation, too. */
 export function attempt(
   subjects: readonly GuardedClass[],
@@ -25,9 +64,13 @@ export function attempt(
   events: Sequence,
 ): Counterexample | undefined {
   const running = () => subjects.find(({ calledAt }) => calledAt !== undefined);
+  for (const subject of subjects) subject.mayPollute = hasRequestWith(INHERITED_NAME, events);
   // A timeout may only mean that the machine is slow. So the check is repeated until it ends, or a call hangs.
   for (const attempts = new TimedAttempts(STEP_TIMEOUT_MS); ; ) {
-    for (const subject of subjects) subject.calledAt = undefined;
+    for (const subject of subjects) {
+      subject.calledAt = undefined;
+      subject.environment.use();
+    }
     const progress = () => ({
       steps: running()?.step ?? 0,
       at: running()?.calledAt ?? performance.now(),
@@ -36,6 +79,8 @@ export function attempt(
       attempts.run(() => check(events), progress);
       return undefined;
     } catch (error) {
+      // Terminated code and specifications are not checked for pollution.
+      for (const subject of subjects) subject.restoreBuiltIns();
       if (error instanceof ApplicationViolation) return { refusal: error, events };
       if (!(error instanceof AttemptTimeoutError)) throw error;
       const subject = running();

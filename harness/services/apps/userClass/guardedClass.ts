@@ -3,8 +3,6 @@
  *
  * Calls each method as a server does, and checks the rules that a single call can break.
  */
-import { relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
 import { stateChecksum } from '../../../../impl/apps/checksum.ts';
 import type { Service, ServiceClass } from '../../../../impl/apps/service.ts';
@@ -14,15 +12,21 @@ import {
   runToCompletion,
   snapshotOf,
 } from '../../../../impl/apps/snapshots.ts';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { ofBytes, toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { ApplicationViolation } from '../../../../refinement/framework/violation.ts';
 import { MAX_REPLY_BYTES } from '../../../../spec/apps/application.ts';
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { Difference } from '../../../../spec/framework/difference.ts';
-import { OutsideCallError, outsideCalls } from '../../../simulation/supervision/outsideCalls.ts';
+import {
+  OutsideCallError,
+  outsideCalls,
+  simulateOutsideCalls,
+} from '../../../simulation/supervision/outsideCalls.ts';
 import type { RESTORE_METHODS } from '../guidedEvents.ts';
+import { saveBuiltIns } from './builtIns.ts';
+import { Environment } from './environment.ts';
 import { RULES, type Rule } from './rules.ts';
+import { sourceOf } from './source.ts';
 
 export type RestoreMethod = (typeof RESTORE_METHODS)[number];
 
@@ -39,6 +43,10 @@ interface Evidence {
 
 export class GuardedClass {
   readonly serviceClass: ServiceClass;
+  readonly environment = new Environment();
+  readonly restoreBuiltIns = saveBuiltIns();
+  /** True if a request of this sequence has an inherited name. Only then are the built-ins checked, which is slow. */
+  mayPollute = false;
   /** The number of the current event, from 1. It is 0 for the initial state. */
   step = 0;
   /** The method that was called last. */
@@ -52,7 +60,7 @@ export class GuardedClass {
     this.serviceClass = serviceClass;
   }
 
-  violation({ clause, advice, method }: Rule, evidence: Evidence = {}): ClassViolation {
+  violation({ clause, advice, method, listsReads }: Rule, evidence: Evidence = {}): ClassViolation {
     const { difference, cause, source } = evidence;
     const host = this.serviceClass.serviceName;
     const location = { host, step: this.step, action: method ?? this.method };
@@ -61,6 +69,8 @@ export class GuardedClass {
     violation.evidence = evidence;
     if (cause !== undefined) violation.withDetails([`    cause     ${cause}`]);
     if (source !== undefined) violation.withDetails([`    source    ${source}`]);
+    for (const read of listsReads ? this.environment.reads.keys() : [])
+      violation.withDetails([`    calls     ${read}`]);
     return violation.withDetails([`    ${advice}`]);
   }
 
@@ -72,6 +82,7 @@ export class GuardedClass {
   /** With `reusesBytes`, the request's memory is overwritten after the call. */
   handle(service: Service, request: Uint8Array, reusesBytes = false): Bytes {
     const view = viewOf(request);
+    this.environment.request = request;
     const reply = this.#bytesOf(this.#call('handleRequest', () => service.handleRequest(view)));
     if (Buffer.compare(view, request) !== 0) throw this.violation(RULES.changedArgument);
     if (reply.length > MAX_REPLY_BYTES) throw this.violation(RULES.longReply);
@@ -125,7 +136,7 @@ export class GuardedClass {
     this.method = method;
     this.calledAt = performance.now();
     try {
-      return withoutOutsideInput(call);
+      return withoutOutsideInput(() => this.#simulate(call));
     } catch (error) {
       if (error instanceof ClassViolation) throw error;
       const source = sourceOf(error);
@@ -136,6 +147,28 @@ export class GuardedClass {
     } finally {
       this.calledAt = undefined;
     }
+  }
+
+  #simulate<Result>(call: () => Result): Result {
+    const { environment } = this;
+    const { callbacks } = environment;
+    environment.beginCall();
+    simulateOutsideCalls(environment.simulate);
+    try {
+      const result = call();
+      while (callbacks.length > 0) for (const callback of callbacks.splice(0)) callback();
+      return result;
+    } finally {
+      if (this.mayPollute) this.#requireIntactBuiltIns();
+    }
+  }
+
+  #requireIntactBuiltIns(): void {
+    const key = this.restoreBuiltIns();
+    if (key !== undefined)
+      throw this.violation(RULES.inherited, {
+        cause: `it changes \`${key}\` of a built-in object`,
+      });
   }
 
   #requireBytes(result: unknown): Uint8Array {
@@ -149,6 +182,10 @@ export class GuardedClass {
       if (toBytes(current) !== copy) throw this.violation({ ...RULES.changedResult, method });
     }
     const bytes = toBytes(array);
+    if (this.mayPollute && bytes.includes('() { [native code] }'))
+      throw this.violation(RULES.inherited, {
+        cause: 'the result has the text of a built-in function',
+      });
     this.#returned.set(this.method, [array, bytes]);
     return bytes;
   }
@@ -171,17 +208,4 @@ function viewOf(bytes: Uint8Array): Uint8Array {
   const view = new Uint8Array(bytes.length + 2).fill(FILLER).subarray(1, -1);
   view.set(bytes);
   return view;
-}
-
-const FRAME = /^\s+at (?:[^(]* \()?((?:file:|\/|\w:\\).*):(\d+):\d+\)?$/gm;
-const NOT_USER_CODE = /(?:^|\/)node_modules\/|\/(?:supervision\/outsideCalls|apps\/snapshots)\./;
-
-/** Returns the innermost `file:line` of the user's code in an error's stack. */
-export function sourceOf(error: unknown): string | undefined {
-  for (const [, file = '', line] of String(Object(error).stack).matchAll(FRAME)) {
-    const path = withSlashes(relative('.', file.startsWith('file:') ? fileURLToPath(file) : file));
-    if (path.includes('userClass/guardedClass.')) return undefined;
-    if (!NOT_USER_CODE.test(path)) return `${path}:${line}`;
-  }
-  return undefined;
 }

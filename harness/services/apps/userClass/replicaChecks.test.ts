@@ -77,10 +77,12 @@ test.each<[string, keyof typeof RULES, number, JsonOptions]>([
 
 test('a finding has its source, repeats with its seed, and leaves the globals unchanged', () => {
   const { now } = Date;
+  const { localeCompare } = String.prototype;
   const options: JsonOptions = { handle: (state) => ++state.count > 5 && Date.now() };
   expect(check(options)?.refusal.message).toMatch(/source .*replicaChecks\.test\.ts:\d+/);
   expect(check(options)?.events).toEqual(check(options)?.events);
   expect(Date.now).toBe(now);
+  expect(String.prototype.localeCompare).toBe(localeCompare);
 });
 
 test('a generator that reads the clock is not blamed on the service', () => {

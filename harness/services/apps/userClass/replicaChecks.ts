@@ -4,27 +4,118 @@
  * Replicas execute the same requests, but differ in everything else: when they take snapshots, whether they restart, and
  * which reads they answer. So a sequence is run once undisturbed, and once for each such difference. All runs must have
  * the same transcript. Each adds one difference to the runs before it, so the first that fails identifies the mistake.
+ * If the class reads a clock, random numbers or the locale, the runs are repeated with other values of those.
  */
+import { crc32 } from 'node:zlib';
 import type { Service } from '../../../../impl/apps/service.ts';
 import { LONG_BYTES } from '../../../../impl/framework/allocate.ts';
+import type { Bytes } from '../../../../spec/framework/bytes.ts';
+import { withinMemory } from './counterexample.ts';
+import { formatRead, type Read, VARIANTS } from './environment.ts';
 import { ClassViolation, type GuardedClass, type RestoreMethod } from './guardedClass.ts';
 import { RULES, type Rule } from './rules.ts';
 import {
   requireSame,
   requireSameBytes,
   type Sequence,
+  sortedBytes,
+  stateIn,
   type Transcript,
   transcriptOf,
   type Variation,
 } from './transcript.ts';
 
-/** Returns the transcript, or throws a {@link ClassViolation}. */
+/**
+ * Returns the transcript, or throws a {@link ClassViolation}. Calls `onRepeat` if a second instance reads fewer or more
+ * times and random numbers than the first.
+ */
 export function checkReplicas(
   subject: GuardedClass,
   events: Sequence,
   start = () => subject.initialize(),
+  onRepeat?: (reads: 'fewer' | 'more') => void,
 ): Transcript {
-  const expected = transcriptOf(subject, events, { start });
+  const run = () => transcriptOf(subject, events, { start });
+  const { environment } = subject;
+  let firstReads = 0;
+  const expected = withinMemory(subject, events, () => {
+    const before = environment.draws;
+    const transcript = run();
+    firstReads = environment.draws - before;
+    return transcript;
+  });
+  if (environment.draws > 0) {
+    const before = environment.draws;
+    requireSame(subject, RULES.deterministic, expected, blaming(subject, RULES.deterministic, run));
+    const repeatedReads = environment.draws - before;
+    if (repeatedReads < firstReads) onRepeat?.('fewer');
+    if (repeatedReads > firstReads) onRepeat?.('more');
+  }
+  checkVariations(subject, events, start, expected);
+  checkEnvironments(subject, events, (isThorough) => {
+    requireSame(subject, RULES.deterministic, expected, run());
+    if (isThorough) checkVariations(subject, events, start, expected);
+  });
+  return expected;
+}
+
+/** A longer sequence is run with all variations in only some environments, to save time. */
+const MAX_THOROUGH_LENGTH = 10;
+
+/** `check` has passed in the baseline environment, so any violation is caused by what the class reads. */
+function checkEnvironments(
+  subject: GuardedClass,
+  events: Sequence,
+  check: (isThorough: boolean) => void,
+): void {
+  const { environment } = subject;
+  if (environment.reads.size === 0) return;
+  // The events determine the values, so that a failure file needs no seed.
+  const seed = events.reduce(
+    (sum, event) => crc32(event.type === 'ask' ? event.request : '.', sum),
+    0,
+  );
+  for (const [index, [kind, variant]] of VARIANTS.entries()) {
+    const reads = () => [...environment.reads.values()].filter((read) => read.kind === kind);
+    const violationIf = (isVaried?: (read: Read) => boolean): ClassViolation | undefined => {
+      environment.use(variant, seed, isVaried);
+      try {
+        check(events.length <= MAX_THOROUGH_LENGTH || seed % VARIANTS.length === index);
+        return undefined;
+      } catch (error) {
+        if (error instanceof ClassViolation) return error;
+        throw error;
+      } finally {
+        environment.use();
+      }
+    };
+    const found = reads().length > 0 && violationIf();
+    if (!found) continue;
+    // If the baseline fails now, too, the class has module state.
+    const isRepeatable = !violationIf(() => false);
+    // Varying one read at a time separates the cause from log lines.
+    const read =
+      isRepeatable
+      && reads().find((each) => violationIf((other) => formatRead(other) === formatRead(each)));
+    const rule = isRepeatable ? RULES[kind] : RULES.deterministic;
+    const causes = [read && `it calls \`${read.callee}\``, found.evidence.cause];
+    subject.step = found.place.step;
+    throw subject.violation(
+      { ...rule, method: found.place.action, listsReads: !read },
+      {
+        ...found.evidence,
+        ...(read && { cause: causes.filter(Boolean).join('; '), source: read.source }),
+      },
+    );
+  }
+}
+
+function checkVariations(
+  subject: GuardedClass,
+  events: Sequence,
+  start: () => Service,
+  expected: Transcript,
+): void {
   const compare = (rule: Rule, variation: Variation): void => {
     const actual = blaming(subject, rule, () =>
       transcriptOf(subject, events, { start, ...variation }),
@@ -62,7 +153,40 @@ export function checkReplicas(
     });
     for (const check of checks) check();
   }
-  return expected;
+  if (initial.checksumInSteps) checkChecksumDiffers(subject, events, stateIn(expected));
+}
+
+const REPEATED_EVENTS = 8;
+/** A sum or XOR of the entries' checksums is acceptable, although two changes of equal length may cancel out. */
+const MAX_COLLIDING_STATES = 3;
+
+/** Compares the checksums of the final state, and of those that one repeated request leads to. */
+function checkChecksumDiffers(subject: GuardedClass, events: Sequence, finalState: Bytes): void {
+  const byChecksum = new Map<number, readonly Bytes[]>();
+  for (const event of [undefined, ...events.slice(-REPEATED_EVENTS)]) {
+    const service = subject.restore('deserialize', [finalState]);
+    if (event?.type === 'ask') subject.handle(service, event.request);
+    const state = subject.serialize(service);
+    const checksum = subject.checksum(service)();
+    const others = byChecksum.get(checksum) ?? [];
+    // Ignoring the order is the purpose of `checksumInSteps`.
+    if (others.some((other) => other === state || sortedBytes(other).equals(sortedBytes(state))))
+      continue;
+    for (const other of others) {
+      const isSystematic = others.length >= MAX_COLLIDING_STATES && other.length !== state.length;
+      if (isSystematic || differInOneValue(other, state))
+        requireSameBytes(subject, RULES.weakChecksum, other, state);
+    }
+    byChecksum.set(checksum, [...others, state]);
+  }
+}
+
+function differInOneValue(a: Bytes, b: Bytes): boolean {
+  const [left = [], right = []] = [a, b].map((state) => state.match(/[\w.-]+|./gs) ?? []);
+  return (
+    left.length === right.length
+    && left.filter((token, index) => token !== right[index]).length === 1
+  );
 }
 
 /** Reports a throw in `run` as a violation of the rule, since the service did not throw without the variation. */

@@ -8,12 +8,14 @@ import { toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { show } from '../../../../spec/framework/difference.ts';
 import type { CampaignVerdict } from '../../../search/campaign/report.ts';
 import type { ClassCampaign, Finding } from './classCampaign.ts';
+import { formatRead } from './environment.ts';
 import { ClassViolation } from './guardedClass.ts';
 import { RULES } from './rules.ts';
 import type { ClassEvent } from './transcript.ts';
 
 const MAX_SHOWN_LENGTH = 200;
 const MAX_SHOWN_EVENTS = 20;
+const MAX_SHOWN_READS = 4;
 
 function showRequest(request: Uint8Array): string {
   const value = asTextOrBytes(toBytes(request));
@@ -75,7 +77,13 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
 /** Reasons to doubt a green verdict, which the user can remove. */
 export function caveatsOf(campaign: ClassCampaign): readonly string[] {
   const { seen, tally, ambiguousRequest, findings } = campaign;
+  // A read without a source is a library's, in a callback.
+  const located = campaign.reads.filter(({ source }) => source !== undefined);
+  const reads = (located.length > 0 ? located : campaign.reads).map(formatRead);
+  const more = reads.length > MAX_SHOWN_READS ? ` and ${reads.length - MAX_SHOWN_READS} more` : '';
   return [
+    reads.length > 0
+      && `the service calls ${reads.slice(0, MAX_SHOWN_READS).join(', ')}${more} (no effect on a reply or state was seen)`,
     seen.states.size < 2 && 'no request changed the snapshot',
     tally.restarts === 0 && 'the service was never restarted',
     tally.malformed === 0 && 'no request was malformed',

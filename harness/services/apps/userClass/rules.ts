@@ -5,16 +5,33 @@ export interface Rule {
   readonly advice: string;
   /** The method to blame, if it is not the one that was called last. */
   readonly method?: string;
+  /** If true, the violation lists the class's reads of clocks, random numbers and the locale, as possible causes. */
+  readonly listsReads?: boolean;
 }
 
 export const RULES = {
   clock: {
-    clause: 'the service reads no clock',
+    clause: 'no reply or state depends on a clock',
     advice: 'Each replica would read another time. Let the client put the time into the request.',
   },
   random: {
-    clause: 'the service uses no random numbers',
+    clause: 'no reply or state depends on random numbers',
     advice: 'Each replica would draw others. Count ids in the state, or let the client send them.',
+  },
+  locale: {
+    clause: 'no reply or state depends on the default locale',
+    advice: 'Replicas may have different locales. Compare with `<`, or pass a locale.',
+  },
+  cachedRead: {
+    clause: 'the service keeps no time or random number in a module variable',
+    advice:
+      'A second instance did not repeat the call. `ironfleet campaign` can check its effect, in another process.',
+    listsReads: true,
+  },
+  inherited: {
+    clause: 'the service does not mistake inherited properties for its data',
+    advice:
+      'Every plain object has `constructor` and `__proto__`. Use a Map for keys that clients choose.',
   },
   async: {
     clause: 'the service is synchronous',
@@ -22,11 +39,14 @@ export const RULES = {
   },
   throws: {
     clause: 'the service does not throw',
-    advice: 'Replicas would crash. Reply to any bytes, and accept each snapshot that was written.',
+    advice:
+      'A request would fail with ServiceError, and keep its partial changes. Reply to any bytes, and accept each snapshot that was written.',
   },
   hangs: {
     clause: 'each method of the service returns',
-    advice: 'Replicas would hang. Look for a loop that never ends.',
+    advice:
+      'Replicas would hang or run out of memory. Look for an endless loop, or a number in a request that needs a limit.',
+    listsReads: true,
   },
   returnsBytes: {
     clause: 'the service returns a Uint8Array',
@@ -53,11 +73,13 @@ export const RULES = {
     clause: 'the service is deterministic',
     advice:
       'Two instances got the same requests. Look for state in module variables or static fields.',
+    listsReads: true,
   },
   otherProcess: {
     clause: 'the service behaves the same in another process',
     advice:
       'Look for module variables, times or random numbers taken at startup, the time zone and the locale.',
+    listsReads: true,
   },
   serializeWrites: {
     clause: 'taking a snapshot does not change the service',
@@ -68,6 +90,11 @@ export const RULES = {
     clause: 'equal states have equal checksums',
     advice:
       'Replicas would report that they differ. Give `snapshot` a fixed order, or let `checksumInSteps` ignore it.',
+  },
+  weakChecksum: {
+    clause: 'different states have different checksums',
+    advice:
+      'These two have the same, so replicas could diverge unnoticed. Include every key and value.',
   },
   readWrites: {
     clause: 'a read-only request does not change the service',
@@ -81,7 +108,7 @@ export const RULES = {
   restored: {
     clause: 'the service behaves the same after a restart from its snapshot',
     advice:
-      'The snapshot lacks a field or changes a value, or the service depends on an order that it loses.',
+      'The snapshot lacks a field or changes a value (JSON has no Infinity or NaN), or the service depends on an order that it loses.',
     method: 'serialize',
   },
   restoreMethods: {

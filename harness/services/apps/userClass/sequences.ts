@@ -1,10 +1,13 @@
 /** # Random sequences of events for a service class */
+import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import type { Random } from '../../../simulation/random.ts';
 import { OutsideCallError } from '../../../simulation/supervision/outsideCalls.ts';
 import type { RequestGenerator } from '../../../system/system.ts';
-import { sourceOf, withoutOutsideInput } from './guardedClass.ts';
+import { INHERITED_NAMES } from './builtIns.ts';
+import { withoutOutsideInput } from './guardedClass.ts';
+import { sourceOf } from './source.ts';
 import type { ClassEvent, Sequence } from './transcript.ts';
 
 export const DEFAULT_RUNS = 1_000;
@@ -89,4 +92,41 @@ function withOtherJson(request: Uint8Array, random: Random): Uint8Array {
   } catch {
     return Uint8Array.from({ length: random.below(40) }, () => random.below(256));
   }
+}
+
+const WORD = /[\p{L}_][\p{L}\w]*(?:[-.@]\w+)*/gu;
+const NUMBER = /(?<![\w.])-?\d+(?:\.\d+)?/g;
+
+/** No number is near 2 ** 32: an array of that length is valid, and filling it cannot be interrupted. */
+const EDGE_CASES: readonly (readonly [RegExp, readonly string[]])[] = [
+  [WORD, INHERITED_NAMES],
+  // Locales disagree on the order and the case of these.
+  [WORD, ['xena', 'ivy', 'Ivy', 'IVY', 'XENA', 'aaron', 'Ärla', 'Łucja']],
+  [NUMBER, ['1e308', '-1e308', `${1e18}`, `${2 ** 53}`, `${Number.MAX_SAFE_INTEGER}`]],
+  [NUMBER, ['1e308', '1e999', 'NaN', '-0', '0', '5e-324', '1234.5', '1234']],
+];
+
+const EDGE_CASE_RATES = [0.1, 0.3, 0.6];
+const MAX_EDGE_CASE_LENGTH = 40;
+
+/** Replaces some words or numbers in text and JSON, each throughout the sequence, so that requests affect each other. */
+export function withEdgeCases(events: Sequence, random: Random): Sequence {
+  const [pattern, values] = random.pick(EDGE_CASES);
+  const rate = random.pick(EDGE_CASE_RATES);
+  const replacements = new Map<string, string>();
+  const replace = (token: string, offset: number, text: string): string => {
+    // Most keys in JSON are field names, without which a request is only rejected.
+    const isKey = text.startsWith('":', offset + token.length);
+    if (!replacements.has(token))
+      replacements.set(
+        token,
+        random.happens(isKey ? rate / 4 : rate) ? random.pick(values) : token,
+      );
+    return replacements.get(token) ?? token;
+  };
+  return events.slice(0, MAX_EDGE_CASE_LENGTH).map((event) => {
+    if (event.type !== 'ask' || !isUtf8(event.request)) return event;
+    const text = new TextDecoder().decode(event.request).replace(pattern, replace);
+    return { ...event, request: new TextEncoder().encode(text) };
+  });
 }

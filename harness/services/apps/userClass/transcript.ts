@@ -1,8 +1,11 @@
 /** # What one instance of a service returns for a sequence of events */
+import { inspect } from 'node:util';
+import { deserialize } from 'node:v8';
 import type { Service } from '../../../../impl/apps/service.ts';
 import { asTextOrBytes } from '../../../../refinement/apps/decoded.ts';
+import { ofBytes } from '../../../../refinement/framework/byteStrings.ts';
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
-import type { GuardedClass } from './guardedClass.ts';
+import { ClassViolation, type GuardedClass } from './guardedClass.ts';
 import type { Rule } from './rules.ts';
 
 /** A request, or a point at which a replica may restart from a snapshot. */
@@ -50,6 +53,19 @@ export function transcriptOf(
   return outputs;
 }
 
+/** A violation replaces the reply, so that the transcripts differ there. */
+export function transcriptOrViolation(subject: GuardedClass, events: Sequence): Transcript {
+  try {
+    return transcriptOf(subject, events);
+  } catch (error) {
+    if (!(error instanceof ClassViolation)) throw error;
+    const { step } = subject;
+    const before =
+      step === 0 ? [] : repliesIn(transcriptOrViolation(subject, events.slice(0, step - 1)));
+    return [...before, { step, kind: 'reply', bytes: error.evidence.cause ?? error.clause }];
+  }
+}
+
 export const repliesIn = (transcript: Transcript): Transcript =>
   transcript.filter(({ kind }) => kind === 'reply');
 
@@ -88,7 +104,29 @@ export function requireSameBytes(
     expected: asTextOrBytes(expected),
     actual: asTextOrBytes(actual),
   };
-  const isReordered = Buffer.from(expected).sort().equals(Buffer.from(actual).sort());
+  if (areEqualV8Values(expected, actual)) {
+    const cause = '`v8.serialize` wrote different bytes for equal values';
+    const advice = 'Replicas compare the bytes. Use another format, such as JSON.';
+    throw subject.violation({ ...rule, advice }, { difference, cause });
+  }
+  const isReordered = sortedBytes(expected).equals(sortedBytes(actual));
   const cause = isReordered ? 'only the order differs' : undefined;
   throw subject.violation(rule, { difference, cause });
+}
+
+export const sortedBytes = (bytes: Bytes): Buffer => Buffer.from(bytes).sort();
+
+function areEqualV8Values(a: Bytes, b: Bytes): boolean {
+  // Unlike a deep comparison, the text shows the order of keys.
+  const textOf = (bytes: Bytes) =>
+    inspect(deserialize(ofBytes(bytes)), {
+      depth: null,
+      maxArrayLength: null,
+      maxStringLength: null,
+    });
+  try {
+    return textOf(a) === textOf(b);
+  } catch {
+    return false;
+  }
 }
