@@ -104,6 +104,8 @@ export function uncheckedBy(
     'input from environment variables, files or the machine',
     !current.application && 'whether the replies are right (export an `application`)',
     current.service.limitedTo && 'a state that fills its budget',
+    previous
+      && 'a change of Node or of shared dependencies, which are part of the code: both versions ran with the same',
     previous ? 'changes in files that both versions import' : 'upgrades and rollbacks (--previous)',
   ].filter((text) => typeof text === 'string');
 }
@@ -118,10 +120,15 @@ export function formatTally({ tally, previous }: ClassCampaign): string {
   ].join(', ');
 }
 
+const CLEAN_STOPS = 'clean stops: of all servers together, or with no requests meanwhile';
+
+/** Scripts identify a deployment by its name in the JSON report, so only the text has the full condition. */
+const titleOf = (name: string): string => name.replace(/clean stops.*/, CLEAN_STOPS);
+
 export function formatDeployments({ deployments, findings, previous }: ClassCampaign): string {
   const indent = ' '.repeat(11);
   const rows = deployments.flatMap(({ name, verdict, because }) => [
-    `  ${verdict.padEnd(7)}  ${name}`,
+    `  ${verdict.padEnd(7)}  ${titleOf(name)}`,
     ...findings
       .filter(({ check }) => because.some((each) => each === check))
       .map(
@@ -131,7 +138,7 @@ export function formatDeployments({ deployments, findings, previous }: ClassCamp
     ...(verdict === 'BLOCKED'
       ? [
           `${indent}Servers refuse it. The next rows are for the old logic with the raised`,
-          `${indent}number, clean stops and no requests meanwhile.`,
+          `${indent}number, and ${CLEAN_STOPS}.`,
         ]
       : []),
   ]);
@@ -159,6 +166,7 @@ export function conclusionOf(campaign: ClassCampaign, verdict: CampaignVerdict):
   if (clean === 'UNKNOWN') return `REFUSED: no upgrade of ${name} is known to be safe.`;
   if (clean === 'UNSAFE') return `REFUSED: no upgrade of ${name} is safe.`;
   if (rolling === 'SAFE') return `REFUSED: an upgrade of ${name} is safe, but not every rollback.`;
-  const condition = crash === 'SAFE' ? '' : 'clean stops and ';
-  return `REFUSED: an upgrade of ${name} is safe only with ${condition}no requests meanwhile.`;
+  const condition =
+    crash === 'SAFE' ? 'all servers stopped together, or no requests meanwhile' : CLEAN_STOPS;
+  return `REFUSED: an upgrade of ${name} is safe only with ${condition}.`;
 }

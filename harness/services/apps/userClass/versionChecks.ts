@@ -134,7 +134,7 @@ export function deploymentsGiven(
   const upgrades = [
     judge('upgrade with clean stops and no requests meanwhile', CLEAN),
     judge('upgrade after a crash or kill -9', REPLAY),
-    // Only servers with the same version send each other snapshots.
+    // Both versions execute the old requests, and the new one receives old snapshots. None goes to a lower version.
     judge('rolling upgrade under load', isVersionRaised ? REPLAY : [...REPLAY, 'rollback']),
   ];
   if (!isVersionRaised) {
