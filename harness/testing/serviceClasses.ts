@@ -106,6 +106,7 @@ export const WRONG: Readonly<Record<string, readonly [keyof typeof RULES, ShopVa
   'a timestamp beside a log': ['clock', 'console.log(Date.now());\ndata.at = Date.now()', /`Date.now`\n +source .*mjs:30/],
   'a time to live': ['clock', 'this.since ??= Date.now(); if (Date.now() - this.since > 30 * 864e5) totals.clear()'],
   'a time budget': ['clock', 'const start = performance.now(); if (performance.now() - start > 50) return "busy"'],
+  'a rate limit outside the snapshot': ['restored', 'const key = user + Math.floor(Date.now() / 6e4); if ((this[key] = (this[key] ?? 0) + 1) > 100) return "later"'],
   'an expiry': ['clock', 'if (amount === 5 && at < Date.now()) return "expired"'],
   'a bonus for fresh orders': ['clock', 'if (Math.abs(Date.now() - at) < 5e3) amount++'],
   'a holiday': ['clock', 'if (new Date().toISOString().includes("-12-25")) amount = 0'],

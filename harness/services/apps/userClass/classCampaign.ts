@@ -63,6 +63,9 @@ const MAX_SAMPLES = 700;
 /** Versions are compared only in every n-th run, because a comparison costs several times as much. */
 const COMPARISON_INTERVAL = 4;
 
+/** A class that reads a clock may limit a rate. So every n-th sequence is extended by repeating its last event. */
+const BURST_INTERVAL = 50;
+
 export class ClassCampaign {
   readonly tally = { sequences: 0, requests: 0, malformed: 0, restarts: 0, comparisons: 0 };
   /** Up to two different states, and as many replies. One alone suggests that the service rejects all requests. */
@@ -152,6 +155,10 @@ export class ClassCampaign {
         if (this.#samples.length < MAX_SAMPLES) this.#samples.push(edgeCases);
         this.#try('class', this.#checkClass, edgeCases);
       }
+      if (this.reads.length > 0 && run % BURST_INTERVAL === 0) {
+        const burst = Array.from({ length: maxLength }, () => events.slice(-1)).flat();
+        this.#try('class', this.#checkClass, [...events, ...burst].slice(0, maxLength));
+      }
       if (this.previous && !this.#ownFinding && run % COMPARISON_INTERVAL === 0)
         this.#compareVersions(this.previous, random, maxLength);
       yield;
@@ -185,7 +192,12 @@ export class ClassCampaign {
     const found = check
       ? attempt(this.#subjects, check, events)
       : this.#differenceBetweenProcesses([events]);
-    return found && { ...found, check: name };
+    if (found || name !== 'class' || this.reads.length === 0)
+      return found && { ...found, check: name };
+    // Files of earlier releases end at the first read of a clock or random number, which may be before its effect.
+    const twice = [...events, ...events];
+    const later = attempt(this.#subjects, this.#checkClass, twice);
+    return later ? { ...later, check: name } : this.replay('process', twice);
   }
 
   readonly #checkClass = (events: Sequence): Transcript => {

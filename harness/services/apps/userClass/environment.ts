@@ -1,7 +1,7 @@
 /**
  * # Simulated clocks, random numbers and locales for a service class
  *
- * A class may read them, as for a log line, if no reply or state depends on them. Most runs use `BASELINE`, in which
+ * A class may read them, as for a log line, if no reply or state depends on them. By default, runs use `BASELINE`, in which
  * every call reads the same values. `replicaChecks.ts` compares those with runs in each of the `VARIANTS`.
  */
 import { Random } from '../../../simulation/random.ts';

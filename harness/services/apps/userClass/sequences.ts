@@ -115,7 +115,7 @@ export function withEdgeCases(events: Sequence, random: Random): Sequence {
   const rate = random.pick(EDGE_CASE_RATES);
   const replacements = new Map<string, string>();
   const replace = (token: string, offset: number, text: string): string => {
-    // Most keys in JSON are field names, without which a request is only rejected.
+    // Keys in JSON are usually field names, without which a request is only rejected.
     const isKey = text.startsWith('":', offset + token.length);
     if (!replacements.has(token))
       replacements.set(

@@ -69,7 +69,7 @@ for (const [name, [rule, variation, detail = /./]] of Object.entries(WRONG)) {
 
 test('checkService warns of a read without an effect, and refuses one that it cannot vary', () => {
   check('read', 'Date.now()', 10);
-  expect(warn.mock.lastCall?.[0]).toMatch(/`Date.now` at .*read\.mjs:29/);
+  expect(warn.mock.calls.join()).toMatch(/`Date.now` at .*read\.mjs:29/);
   const cached = { top: 'let start;', handle: 'data.start = start ??= Date.now()' };
   expect(check('cached', cached, 10)?.clause).toBe(RULES.cachedRead.clause);
 });
