@@ -14,6 +14,8 @@ export interface ReplicaPolicy {
   beforeReplies?(operation: number, checksum: number): void;
   /** True if that replica would not execute the operations that it lacks. */
   needsSnapshot?(replica: EndPoint): boolean;
+  /** True while the state may still be discarded, so that no snapshot of it is sent or saved. */
+  isProvisional?(): boolean;
   /** Why a clean stop must not save the state, if so. */
   notSavedReason?(): string | undefined;
   /** The `requestsVersion` of a replica's class. */

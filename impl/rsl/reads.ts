@@ -158,6 +158,7 @@ export function nextReadAction(r: ReadContext): ReplicaAction<ReadContext> | und
   const { operationsComplete: next } = r.executor;
   const isConfirmed =
     next >= round.operation
+    && r.policy?.mayExecute?.() !== false
     && r.membership.isQuorum(next, round.confirmedBy)
     && hasPromiseQuorum(r, next);
   return isConfirmed ? answerReads : undefined;

@@ -65,9 +65,9 @@ class InvalidState implements Service {
 }
 
 export const CLEAN_STOP_ADVICE =
-  'If the code has changed, which includes its dependencies and Node: stop the clients, start the previous code on all '
-  + 'servers that refuse or wait, let them become ready, and stop them with SIGTERM or Ctrl-C. The new code then starts '
-  + 'from the saved states';
+  'If the code has changed, which includes its dependencies and Node: stop the clients, and all servers that are not '
+  + 'ready. Then start the previous code on those, let them become ready, and stop them with SIGTERM or Ctrl-C. The new '
+  + 'code then starts from the saved states';
 
 /** A later state in the log may make this one unnecessary, so an error of the service is not thrown. */
 function loadOrInvalidate(service: ServiceClass, load: () => Service): Service {

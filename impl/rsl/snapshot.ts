@@ -190,11 +190,12 @@ export const isSignificantProgress = (
 ): boolean => operations >= constants.parameters.maxLogLength / 4;
 
 /** True if a snapshot is due, and the state of the latest checkpoint is at hand: captured, or still the current one. */
-export const maySaveSnapshot = ({ journal, executor }: RoleContext): boolean =>
+export const maySaveSnapshot = ({ journal, executor, policy }: RoleContext): boolean =>
   journal?.needsSnapshot === true
   && journal.pendingCheckpoint === undefined
   && (journal.captured !== undefined || executor.operationsComplete === executor.checkpoint)
-  && journal.storage.isQuiet;
+  && journal.storage.isQuiet
+  && policy?.isProvisional?.() !== true;
 
 /** Starts saving a snapshot. For the protocol, this is a stuttering step. */
 export function saveSnapshot(r: SnapshotContext): string {

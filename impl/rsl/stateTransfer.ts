@@ -80,13 +80,13 @@ export function supplyState(
 }
 
 /**
- * True if the requester may be unable to read this replica's state, or if the majority disagrees with that state and
- * another replica can supply its own. The requester then turns to the next source.
+ * True if this replica's state is provisional, if the requester may be unable to read it, or if the majority disagrees
+ * with it and another replica can supply its own. The requester then turns to the next source.
  */
 function withholdsState(r: StateTransferContext, requester: EndPoint, operation: number): boolean {
   const { policy, constants, membership, links, acceptor } = r;
   const versionOf = (replica: EndPoint): number => policy?.versionOf?.(replica) ?? 1;
-  if (versionOf(constants.me) > versionOf(requester)) return true;
+  if (policy?.isProvisional?.() || versionOf(constants.me) > versionOf(requester)) return true;
   if (!policy?.isOutvoted?.(constants.me)) return false;
   const linked = links.linksOf(membership.indices.get(requester) ?? -1);
   return [...membership.sources].some(

@@ -239,6 +239,22 @@ test('the last server of a lower version catches up after a restart', () => {
   expect(servers.balances()).toEqual(Array(4).fill(103));
 });
 
+test('servers that accept different replays end with one state', () => {
+  const servers = new Deployment();
+  for (const index of ALL) {
+    servers.stop([index], 'cleanly');
+    servers.start([index], OLD);
+    servers.deposit(900);
+    servers.run(1000);
+  }
+  servers.stop(ALL, 'kill');
+  servers.start(ALL, STRICT);
+  const named = servers.refusals.map((refusal) => Number(refusal.split('=').at(-1)));
+  expect(new Set(named).size).toBe(3);
+  for (const index of ALL) servers.start([index], STRICT, named[index]);
+  expect(servers.balances()).toEqual(Array(4).fill(100));
+});
+
 const restart = fc.record({
   amounts: fc.array(fc.constantFrom(1, 900), { maxLength: 3 }),
   stops: fc.tuple(...ALL.map(() => fc.constantFrom('cleanly', 'cleanly', 'kill', 'power'))),

@@ -13,6 +13,9 @@
  * It gets there with a snapshot. If no replica has one, it executes again what it has executed before, and compares the
  * replies before it sends them. It stops if they differ, or if nothing leads to the bound.
  *
+ * With `acceptreplay=` after a crash, each server replays from its own last state, so their results may differ. Each is
+ * only a *candidate*, and takes a snapshot from a running server. If none runs, the best candidate begins.
+ *
  * Unchanged code needs no report for more than a moment, and is never refused for lack of one. It only prefers a snapshot
  * for the operations that another replica has executed with other code.
  */
@@ -42,11 +45,15 @@ const REPORT_TIMEOUT_MS = 1000;
 const WARNING_MS = 5000;
 const TIMEOUT_MS = 20_000;
 
+/** A candidate leaves this much time for other servers to connect, or to take over. */
+const CANDIDATE_WAIT_MS = 2000;
+
 const OUTDATED_WARNING =
   'This server cannot become ready with this code, because the others have continued with a higher requestsVersion. '
   + 'Stop it with SIGTERM or Ctrl-C, and start their code';
 
 interface Peer {
+  readonly server: EndPoint;
   /** Its `requestsVersion`, if that is higher than this replica's, or else 0. It then supplies no snapshot. */
   readonly higherVersion: number;
   readonly first: Report;
@@ -80,6 +87,8 @@ export class CodeChange {
   #status: number = STATUS.running;
   #bound = UNBOUNDED;
   #besideVersion = 0;
+  /** For how long this replica has been the best candidate. */
+  #bestCandidateMs = 0;
   /** The operation that the replica lacks, and for how long it has. */
   #stall = { operation: 0, ms: 0 };
   #timer: NodeJS.Timeout | undefined;
@@ -140,22 +149,33 @@ export class CodeChange {
   }
 
   #beginWaiting(record: ExecutionRecord): void {
-    const { replayCheck, policy } = this.#replica;
+    const { replayCheck, policy, constants, journal } = this.#replica;
     const { code } = this.#options;
     const operation = this.#operation;
     if (replayCheck?.hasUnsavedAcceptance) {
       record.clear();
-      record.begin({ code, from: operation, executed: operation });
+      record.begin({
+        code,
+        from: operation,
+        executed: operation,
+        isCandidate: !replayCheck.endsWithCleanStop,
+      });
     }
     if (record.stored !== undefined) this.#origin = { ...record.stored, executed: record.executed };
     else if (replayCheck?.endsWithCleanStop) this.#origin = { code, from: 0, executed: operation };
     // The replay may reveal a change that the id misses, as of a setting.
     const { from, executed } = this.#origin;
     if ((replayCheck?.changedAt ?? 0) > from && executed < UNBOUNDED && this.#origin.code === code)
-      this.#origin = { code: 0, from, executed };
+      this.#origin = { ...this.#origin, code: 0 };
     // A crash may have undone the snapshot with which this code has taken over.
     if (this.#origin.code === code) this.#bound = from;
+    if (this.#origin.isCandidate) this.#bound = operation + 1;
     this.#status = operation < this.#bound ? STATUS.changed : STATUS.starting;
+    // A state of a higher version would keep the previous code from starting, which a refusal advises.
+    const isHigherVersion = () =>
+      (policy.versionOf?.(constants.me) ?? 1) > (journal?.storage.requestsVersion ?? 1);
+    policy.isProvisional = () =>
+      this.#status === STATUS.changed && (this.#origin.isCandidate || isHigherVersion());
     policy.mayExecute = () => this.hasTakenOver || this.#mayExecuteAgain(record);
     policy.beforeReplies = (executedOperation, checksum) => {
       const expected = record.checksums.get(executedOperation);
@@ -204,15 +224,37 @@ export class CodeChange {
     );
   }
 
+  get #allWait(): boolean {
+    return this.#reachedPeers.every(({ latest }) => latest.status === STATUS.changed);
+  }
+
+  get #isBestCandidate(): boolean {
+    const peers = this.#reachedPeers;
+    const isBetter = ({ server, latest }: Peer): boolean =>
+      latest.operation === this.#operation
+        ? server < this.#replica.constants.me
+        : latest.operation > this.#operation;
+    const hasRival = peers.some((peer) => peer.latest.isCandidate === 1 && isBetter(peer));
+    return peers.length >= this.#neededPeers && this.#allWait && !hasRival;
+  }
+
+  /** A replica adopts only a snapshot that is ahead, so it may have to wait for the next request. */
+  #checkCandidate(): boolean {
+    if (this.#neededPeers === 0) return true;
+    if (!this.#allWait) return this.#operation >= this.#bound && this.#peersAhead.length === 0;
+    this.#bound = this.#operation + 1;
+    return this.#bestCandidateMs >= CANDIDATE_WAIT_MS;
+  }
+
   #checkChanged(): boolean {
+    if (this.#origin.isCandidate) return this.#checkCandidate();
     const executed = this.#network.others.map(
       ({ endPoint }) => this.#peers.get(endPoint)?.latest.executed ?? UNBOUNDED,
     );
     const executedByAny = Math.max(this.#origin.executed, ...executed);
     this.#bound = Math.min(this.#bound, this.#votedByMajority, executedByAny);
     if (this.#operation >= this.#bound) return true;
-    const allWait = this.#reachedPeers.every(({ latest }) => latest.status === STATUS.changed);
-    if (allWait && this.#stall.ms >= TIMEOUT_MS) throw new UsageError(this.#waitMessage());
+    if (this.#allWait && this.#stall.ms >= TIMEOUT_MS) throw new UsageError(this.#waitMessage());
     return false;
   }
 
@@ -276,6 +318,7 @@ export class CodeChange {
       this.#status === STATUS.changed && this.#reachedPeers.length < this.#neededPeers;
     if (isStalled && !isReceiving && !isAlone) this.#stall.ms += REPORT_INTERVAL_MS;
     else this.#stall = { operation: this.#operation, ms: 0 };
+    this.#bestCandidateMs = this.#isBestCandidate ? this.#bestCandidateMs + REPORT_INTERVAL_MS : 0;
     if (this.#stall.ms === WARNING_MS) {
       if (this.#isOutdated) this.#options.warn(OUTDATED_WARNING);
       else if (this.#status === STATUS.changed) this.#options.warn(this.#waitMessage());
@@ -290,6 +333,7 @@ export class CodeChange {
     const report: Report = {
       type: 'codeReport',
       status,
+      isCandidate: Number(this.#origin.isCandidate === true),
       code: this.#origin.code,
       from: this.#origin.from,
       operation: this.#operation,
@@ -305,7 +349,13 @@ export class CodeChange {
     const version = policy.versionOf?.(server) ?? 1;
     const higherVersion = version > (policy.versionOf?.(constants.me) ?? 1) ? version : 0;
     if (this.hasTakenOver) this.#besideVersion = Math.max(this.#besideVersion, higherVersion);
-    this.#peers.set(server, { higherVersion, first, latest, receivedAt: performance.now() });
+    this.#peers.set(server, {
+      server,
+      higherVersion,
+      first,
+      latest,
+      receivedAt: performance.now(),
+    });
     const isQuery = latest.status !== STATUS.running;
     if (isQuery && (this.hasTakenOver || first === latest)) this.#sendReport();
     this.#options.wake();

@@ -217,7 +217,7 @@ export class ReplicaComparison {
     const replies = this.#replies;
     this.#replies = { from: operation, to: operation, checksum: 0 };
     if (replies.from < replies.to) this.#broadcast({ type: 'replies', ...replies });
-    if (!this.#canReadState) return;
+    if (!this.#canReadState || this.#replica.policy.isProvisional?.()) return;
     const { mayBlock } = this.#options;
     if (comparesStates && mayBlock) this.#pauseAndReadState();
     else if (comparesStates) this.#readState();

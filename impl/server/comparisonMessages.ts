@@ -18,6 +18,7 @@ export const COMPARISON_MESSAGE = taggedUnion({
   /** See `codeChange.ts`. */
   codeReport: {
     status: u64,
+    isCandidate: u64,
     /** The code that has produced the sender's state, and since which operation. */
     code: u64,
     from: u64,

@@ -22,6 +22,8 @@ export interface CodeRecord {
   readonly from: number;
   /** This replica had executed no operation from this one on when it wrote the file. */
   readonly executed: number;
+  /** True while the state results from `acceptreplay=`, and another server's may still replace it. */
+  readonly isCandidate?: boolean;
   /** The highest `requestsVersion` of a server that has started beside this code, if that is above its own. */
   readonly besideVersion?: number | undefined;
   /** The boot in which it may have executed more. Absent after a stop. */
