@@ -4,7 +4,6 @@
  * A deterministic service throws at the same point on all replicas, which thus keep the same partial changes. So an
  * exception need fail only its request. The failure counts as the reply, and is cached, checksummed and compared like one.
  */
-import { inspect } from 'node:util';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 
@@ -68,8 +67,8 @@ export function serviceFailure(
   if (cause instanceof InvalidReplyError)
     return new TypeError(`handleRequest of the service ${serviceName} ${cause.problem}`);
   const request = `a request of ${length} bytes of client ${client}`;
-  const message: unknown = cause instanceof Error ? cause.message : cause;
-  const reason = typeof message === 'string' ? message : inspect(message);
+  const message: unknown = Object(cause).message ?? cause;
+  const reason = typeof message === 'string' ? message : describe(message);
   return new Error(`the service ${serviceName} failed on ${request}: ${reason}`, { cause });
 }
 

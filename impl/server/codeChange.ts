@@ -8,7 +8,7 @@
  * If its code has changed, it waits until it has reached a *bound*, from which nothing was answered. Either will do:
  *
  * - the highest operation that a *majority* had voted for, since an answered operation is chosen;
- * - the highest that *any member* has executed, if all of them wait and know that; see `executionRecord.ts`.
+ * - the highest that *any member* has executed, if all of them wait and know that; see `impl/storage/executionRecord.ts`.
  *
  * It gets there with a snapshot. If no replica has one, it executes again what it has executed before, and compares the
  * replies before it sends them. It stops if they differ, or if nothing leads to the bound.

@@ -202,13 +202,6 @@ export class DurableStore implements Storage {
     return this.#amendManifest({ format, requestsVersion });
   }
 
-  /** Sets {@link Manifest.agreedVersion}. Before {@link recover}, that writes it. Returns false like `requireRequests`. */
-  setAgreedVersion(agreedVersion: number): boolean {
-    if (this.#log !== undefined) return this.#amendManifest({ agreedVersion });
-    this.#manifest = { ...this.#manifest, agreedVersion };
-    return true;
-  }
-
   /** For other files in the same folder. */
   get disk(): Disk {
     return this.#disk;

@@ -42,8 +42,6 @@ export interface Manifest extends StoreIdentity {
   readonly state?: SavedSnapshot | undefined;
   /** The version of the application's requests that the log may have, if that is not 1. */
   readonly requestsVersion?: number;
-  /** The version that a user's service requires of all members. Default: `requestsVersion`. */
-  readonly agreedVersion?: number;
   /** The ids of the latest starts of the server, oldest first. A release that does not know them adds none. */
   readonly starts?: readonly string[];
   /** The numbers of the logs after the snapshot, in order. */

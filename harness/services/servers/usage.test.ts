@@ -71,6 +71,7 @@ const UNUSED_OPTIONS = {
   acceptreplay: "it is only for a user's service",
   checksums: 'it only turns off a check that the audit relies on',
   compatible: 'it excludes data=; host campaigns have --compatible',
+  onexception: "it is only for a user's service",
   overwrite: 'it would discard a trace that the checker needs',
 };
 

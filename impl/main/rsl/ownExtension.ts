@@ -13,15 +13,32 @@ import { VersionAgreement } from '../../network/versionAgreement.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import { CodeChange } from '../../server/codeChange.ts';
 import type { ServerExtension, ServerSettings } from '../../server/serverSettings.ts';
+import { readCheckedFile, replaceCheckedFile } from '../../storage/checkedFile.ts';
 import { manifestIn } from '../../storage/dataFolder.ts';
+import { type Disk, runStepsSync } from '../../storage/disk.ts';
 import type { DurableStore } from '../../storage/durableStore.ts';
 import { ExecutionRecord } from '../../storage/executionRecord.ts';
+import { NodeDisk } from '../../storage/nodeDisk.ts';
 
 export interface OwnCode {
   readonly code: number;
   readonly requestsVersion: number;
   /** The version that the server requires from its start. */
   readonly agreedVersion: number;
+}
+
+/** Holds the agreed version. The manifest's may be higher, because it also covers this server's own snapshots. */
+const VERSION_FILE = 'version';
+
+function readVersion(disk: Disk): number | undefined {
+  const file = readCheckedFile(disk, VERSION_FILE);
+  return typeof file === 'object' ? Number(file.content) : undefined;
+}
+
+function writeVersion(disk: Disk | undefined, version: number): true {
+  if (disk !== undefined && readVersion(disk) !== version)
+    runStepsSync(replaceCheckedFile(disk, VERSION_FILE, version));
+  return true;
 }
 
 /** Returns `undefined` for a built-in service, which has no `code`, and in compatible mode, which has no hellos. */
@@ -35,7 +52,10 @@ export function ownCode(
   const manifest = data === undefined ? undefined : manifestIn(data);
   // A new service has no earlier code to work with.
   const initial = manifest === undefined && isFounder ? requestsVersion : 1;
-  const stored = manifest?.agreedVersion ?? manifest?.requestsVersion ?? initial;
+  const stored =
+    (data && manifest ? readVersion(new NodeDisk(data)) : undefined)
+    ?? manifest?.requestsVersion
+    ?? initial;
   return { code, requestsVersion, agreedVersion: Math.min(requestsVersion, stored) };
 }
 
@@ -59,7 +79,7 @@ function ownExtension(
   let allowed = agreedVersion;
   const agreement = new VersionAgreement(transport, {
     terms: () => ({ known, allowed }),
-    persist: (version) => data?.setAgreedVersion(version) ?? true,
+    persist: (version) => writeVersion(data?.disk, version),
   });
   agreement.announce(agreedVersion);
   const versionOf = (server: EndPoint): number => {
@@ -75,9 +95,9 @@ function ownExtension(
   return {
     opened(store) {
       data = store;
-      store.setAgreedVersion(agreedVersion);
     },
     serves(host, print, wake) {
+      writeVersion(data?.disk, agreedVersion);
       const replica = host as Replica;
       const { journal, executor, policy } = replica;
       const record =

@@ -28,6 +28,7 @@ import type { MembershipOptions } from '../../rsl/membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
 import { REPLICA_CREATED, Replica, type ReplicaObserver } from '../../rsl/replica.ts';
 import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
+import { codeIdOf } from '../../server/codeId.ts';
 import { ReplicaComparison } from '../../server/comparison.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
@@ -41,7 +42,6 @@ import {
   storedStateBytes,
 } from '../../server/stateBudget.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
-import { codeIdOf } from './codeId.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import type { ServiceClass } from '../../apps/service.ts';
+import type { ServiceClass } from '../apps/service.ts';
 
 const ID_BYTES = 6;
 
@@ -45,7 +45,7 @@ function loadedFiles(): readonly string[] {
     // Node's permission model forbids the inspector.
   }
   // In a bundle, this module has no file of its own.
-  const [ownUrl] = /^file:.*\/(?=impl\/main\/rsl\/codeId\.js$)/.exec(import.meta.url) ?? [];
+  const [ownUrl] = /^file:.*\/(?=impl\/server\/codeId\.js$)/.exec(import.meta.url) ?? [];
   return ownUrl === undefined
     ? files
     : files.filter((file) => !file.startsWith(fileURLToPath(ownUrl)));
