@@ -3,11 +3,13 @@
  *
  * The queue of the RSL and SHT clients. If requests arrive faster than they are answered, a plain queue grows until
  * each is sent just before its deadline. All are then executed, and all time out. So once that has happened, the queue
- * *sheds* those with too little time left: they are never sent, and time out at their deadlines.
+ * *sheds* those with too little time left: they are never sent, and time out at their deadlines. Requests also wait here
+ * instead of in an overloaded service; see `congestionWindow.ts`.
  *
  * In an outage, requests time out in the same way. But the service is then silent, and may be quick when it returns. So
  * the time that a request has spent in an outage never counts.
  */
+import { CongestionWindow } from './congestionWindow.ts';
 import { LinkedList, type ListNode } from './linkedList.ts';
 
 interface Waiting<Request> {
@@ -16,10 +18,15 @@ interface Waiting<Request> {
   readonly deadline?: number;
   /** The request's node in the queue. */
   entry?: ListNode<Request> | undefined;
+  /** How many requests were in flight when it left the queue, itself included. */
+  readonly inFlight?: number;
 }
 
 /** A request is sent only with this multiple of the expected time left. */
 const SAFETY_FACTOR = 3;
+
+/** The silence, in timeouts, that counts as an outage. An overloaded service replies late, and only after each batch. */
+const OUTAGE_TIMEOUTS = { normal: 0.5, afterLateReply: 2 };
 
 /** The search for expired requests visits at most this many per millisecond, on average. */
 const VISITS_PER_MS = 1000;
@@ -27,9 +34,12 @@ const VISITS_PER_MS = 1000;
 export class WaitingRequests<Request extends Waiting<Request>> {
   readonly #queue = new LinkedList<Request>();
   readonly #shed = new Set<Request>();
+  readonly #window = new CongestionWindow();
   /** How long a reply takes at least, while the client is overloaded. Otherwise 0. */
   #replyMs = 0;
   #repliedAt = Number.NEGATIVE_INFINITY;
+  #wasReplyLate = false;
+  #busyAt = Number.NEGATIVE_INFINITY;
   /** Only requests sent from this time on can raise `#replyMs`. It is infinite during an outage. */
   #measuredFrom = Number.NEGATIVE_INFINITY;
 
@@ -87,24 +97,36 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     return true;
   }
 
-  /**
-   * A timeout shows an outage if there was no reply for most of the request's time. Otherwise it shows overload if the
-   * request has spent most of its time in this queue.
-   */
-  onTimeout({ submittedAt = 0 }: Request, sentAt: number, now: number): void {
-    const halfTime = (submittedAt + now) / 2;
-    if (this.#repliedAt < halfTime) {
+  /** False if the service is overloaded, and has enough of this client's requests. */
+  mayJoin(request: Request, inFlight: number, now: number): boolean {
+    return this.#window.admits(inFlight, timeoutOf(request), now);
+  }
+
+  /** A timeout shows an outage if the service has been silent, and otherwise overload. */
+  onTimeout(request: Request, sentAt: number, now: number): void {
+    const { submittedAt = 0 } = request;
+    const silence = this.#wasReplyLate ? OUTAGE_TIMEOUTS.afterLateReply : OUTAGE_TIMEOUTS.normal;
+    if (now - this.#repliedAt > silence * (now - submittedAt)) {
       this.#replyMs = 0;
       this.#measuredFrom = Number.POSITIVE_INFINITY;
-    } else if (sentAt > halfTime && sentAt >= this.#measuredFrom) {
-      this.#replyMs = Math.max(this.#replyMs, now - sentAt);
+      this.#window.reset();
+    } else if (sentAt >= this.#measuredFrom && sentAt <= now) {
+      this.#onOverload(request, now - sentAt, now);
     }
   }
 
-  /** The estimate rises only once in a round trip, so that the replies after a short outage hardly change it. */
-  onReply(sentAt: number, now: number): void {
-    this.onLateReply(now);
+  /**
+   * `answered` counts the requests that share the reply. The estimate rises only once in a round trip, so that the replies
+   * after a short outage hardly change it.
+   */
+  onReply(sentAt: number, now: number, request?: Request, answered = 1): void {
     const inFlightMs = now - sentAt;
+    // A server that reports that it is busy has no outage, so a slow reply shows overload before any timeout.
+    if (request && this.#busyAt > sentAt && SAFETY_FACTOR * inFlightMs > timeoutOf(request))
+      this.#onOverload(request, inFlightMs, now);
+    this.#onSignOfLife(now);
+    this.#wasReplyLate = false;
+    this.#window.onReply(inFlightMs, request?.inFlight ?? 1, answered);
     if (inFlightMs <= this.#replyMs) {
       this.#replyMs = inFlightMs;
     } else if (this.#replyMs > 0 && sentAt >= this.#measuredFrom) {
@@ -115,7 +137,30 @@ export class WaitingRequests<Request extends Waiting<Request>> {
 
   /** A reply to a request that has ended still shows that there is no outage. */
   onLateReply(now: number): void {
-    this.#repliedAt = now;
-    this.#measuredFrom = Math.min(this.#measuredFrom, now);
+    this.#onSignOfLife(now);
+    this.#wasReplyLate = true;
+  }
+
+  /** So does a server's report that it is busy. Call this with the time of the latest, before a slow reply or a timeout. */
+  onBusy(at: number): void {
+    if (at <= this.#busyAt) return;
+    this.#busyAt = at;
+    this.#window.onBusy(at);
+    if (at > this.#repliedAt) this.#onSignOfLife(at);
+  }
+
+  #onSignOfLife(at: number): void {
+    this.#repliedAt = at;
+    this.#measuredFrom = Math.min(this.#measuredFrom, at);
+  }
+
+  #onOverload({ inFlight = 1 }: Request, tookMs: number, now: number): void {
+    this.#replyMs = Math.max(this.#replyMs, tookMs);
+    this.#window.onOverload(tookMs, inFlight, now);
   }
 }
+
+const timeoutOf = ({
+  submittedAt = 0,
+  deadline = Number.POSITIVE_INFINITY,
+}: Waiting<unknown>): number => deadline - submittedAt;

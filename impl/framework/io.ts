@@ -190,6 +190,8 @@ export interface Host {
    * large for the links' send windows, the transport throttles clients that send much data.
    */
   readonly backlogBytes?: number;
+  /** While this returns true, the host receives nothing from clients. They are notified that it is busy. */
+  readonly isSaturated?: (() => boolean) | undefined;
   /** About the bytes that the reply to a client's message would need; see `impl/network/replyPacer.ts`. */
   estimateReply?(message: Uint8Array): number;
   /** The sum of those estimates for the requests that the host has received and not answered. */

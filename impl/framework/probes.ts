@@ -19,6 +19,8 @@ export type ProbeScope =
   | 'server'
   /** The hosts of a service, and what only their servers and clients add. */
   | `${'replica' | 'store' | 'table'}${'' | 'Server'}`
+  /** Servers whose requests take time, and their clients. */
+  | 'overload'
   /** States of the hash table's client library that only campaigns of hosts must reach. */
   | 'tableClient'
   /** The same for replicas and their client library. */

@@ -60,3 +60,25 @@ test('a waiting client whose requests are discarded does not block the line', ()
   execute();
   expect(turn()).toBe('');
 });
+
+test('a saturated host receives only from servers, and clients then take turns frame by frame', () => {
+  const { inboxes, put } = congestible();
+  let capacity = 2;
+  inboxes.isSaturated = () => capacity === 0;
+  const receive = (count) => {
+    capacity = count;
+    inboxes.admitRationed();
+    let sources = '';
+    for (let packet = inboxes.receive(); packet; packet = inboxes.receive()) {
+      if (packet.src !== 's') capacity--;
+      sources += packet.src;
+    }
+    return sources;
+  };
+  for (const name of 'abc') put(name, [1, 1, 1]);
+  expect(receive(2)).toBe('aa');
+  put('s', [1], 'server');
+  expect([receive(0), inboxes.isRationing]).toEqual(['s', true]);
+  expect([receive(2), receive(2), receive(9)]).toEqual(['ab', 'cb', 'cbc']);
+  expect([receive(9), inboxes.isRationing]).toEqual(['', false]);
+});

@@ -12,6 +12,9 @@
  * data are then *throttled*: held, and released one at a time. Other clients pass them, so a short request waits behind
  * a bounded amount of bulk, however many clients write it.
  *
+ * The host is *saturated* while it has more requests than it can soon execute. All clients are then held, and afterwards
+ * take turns with one frame each.
+ *
  * A client is also held while its next request waits for its turn in `replyPacer.ts`.
  *
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
@@ -71,6 +74,8 @@ const FRAMES_PER_TURN = new Limit(16, {
 
 const THROTTLED = new Probe('replicaServer', 'a client with much data waits for its turn');
 
+const RATIONED = new Probe('overload', 'a client waits because the leader has enough work');
+
 interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
   /** True once it has been passed to the pacer. */
@@ -90,7 +95,7 @@ interface Sender {
   /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
   /**
-   * Number of active holds: one each for `#onHold`, `#throttled`, `#deferred`, `isSharing` and the pacer. While it is
+   * Number of active holds: one each for `#onHold`, `#throttled`, `#rationed`, `#deferred`, `isSharing` and the pacer. While it is
    * positive, its frames are not delivered, and do not count as waiting.
    */
   holds: number;
@@ -113,6 +118,13 @@ export class Inboxes implements FlowControl {
   isCongested: (nextBytes: number) => boolean = () => false;
   /** The clients that are held because of that, in the order of their next turns. */
   readonly #throttled = new Fifo<Sender>();
+  isSaturated: (() => boolean) | undefined;
+  /** Called when a client is held because of that. */
+  onSaturated: () => void = () => {};
+  /** Those clients, in the order of their next turns. */
+  readonly #rationed: Sender[] = [];
+  /** True from their release until the host has had a turn without being saturated. */
+  #isRationing = false;
   pacer: Pick<ReplyPacer, 'excessOf' | 'enqueue'> | undefined;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
@@ -136,7 +148,7 @@ export class Inboxes implements FlowControl {
       'bytes in inboxes': this.#totalBytes - this.#resumableBytes(),
       'held peers': this.#onHold.size,
       'frames in inboxes': this.#waiting,
-      'throttled clients': this.#throttled.length,
+      'throttled clients': this.#throttled.length + this.#rationed.length,
     }));
   }
 
@@ -167,6 +179,7 @@ export class Inboxes implements FlowControl {
   /** The oldest frame of the peer whose turn it is. */
   receive(): ReceivedPacket | undefined {
     for (let sender = this.#nextSender(); sender !== undefined; sender = this.#nextSender()) {
+      if (this.isSaturated !== undefined) this.#ration(sender);
       if (this.#mustThrottle(sender)) {
         this.#hold(sender);
         this.#throttled.push(sender);
@@ -205,6 +218,26 @@ export class Inboxes implements FlowControl {
     first.isPaced = true;
     this.#hold(sender);
     this.pacer?.enqueue(sender.src, replyBytes, () => this.#release(sender));
+  }
+
+  #ration(sender: Sender): void {
+    if (sender.standing !== 'client' || sender.holds > 0 || sender.frames.length === 0) return;
+    if (!RATIONED.hitIf(this.isSaturated?.() === true)) return;
+    this.#hold(sender);
+    this.#rationed.push(sender);
+    this.onSaturated();
+  }
+
+  /** Releases all rationed clients, unless the host is saturated. Call it after each turn of the host. */
+  admitRationed(): void {
+    if ((this.#rationed.length === 0 && !this.#isRationing) || this.isSaturated?.()) return;
+    this.#isRationing = this.#rationed.length > 0;
+    for (const sender of this.#rationed.splice(0)) this.#release(sender);
+  }
+
+  /** True while clients wait because the host is saturated. */
+  get isRationing(): boolean {
+    return this.#isRationing || this.#rationed.length > 0;
   }
 
   #mustThrottle(sender: Sender): boolean {
@@ -255,7 +288,7 @@ export class Inboxes implements FlowControl {
       this.#endTurn();
     }
     this.#currentSender = this.#readyQueue.shift();
-    this.#framesLeft = FRAMES_PER_TURN.value;
+    this.#framesLeft = this.#isRationing ? 1 : FRAMES_PER_TURN.value;
     return this.#currentSender;
   }
 

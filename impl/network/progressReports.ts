@@ -4,8 +4,9 @@
  * A peer cannot tell a slow server from a failed one. So while data is in transit, or a connection is not being read, the
  * server reports that a few times a second:
  *
- * - `busy` to a client whose requests wait for that data, or for their turn in `replyPacer.ts`. The client then resends
- *   nothing. A server that is not ready never claims this, so that its clients try the others.
+ * - `busy` to a client whose requests wait for that data, or for their turn in `replyPacer.ts`, and to all clients of a
+ *   saturated host. The client then resends nothing. A server that is not ready never claims this, so that its clients
+ *   try the others.
  * - `pong` to any other peer whose pings cannot be read yet, so that it keeps the connection.
  *
  * Otherwise no timer runs.
@@ -34,11 +35,11 @@ export class ProgressReports {
   localClients: ReadonlyMap<EndPoint, InProcessClient> = new Map();
   pacer: Pick<ReplyPacer, 'clients'> | undefined;
   readonly #peers: ReadonlyMap<EndPoint, ReportedPeer>;
-  readonly #inboxes: Pick<Inboxes, 'isDelayed'>;
+  readonly #inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(peers: ReadonlyMap<EndPoint, ReportedPeer>, inboxes: Pick<Inboxes, 'isDelayed'>) {
+  constructor(peers: ReadonlyMap<EndPoint, ReportedPeer>, inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>) {
     this.#peers = peers;
     this.#inboxes = inboxes;
   }
@@ -58,7 +59,10 @@ export class ProgressReports {
     this.#timer = undefined;
     const isReady = this.host.notReadyReason?.() === undefined;
     const paced = this.pacer?.clients;
-    const isWaiting = (client: EndPoint): boolean => paced?.has(client) || this.#isWaiting(client);
+    const { isRationing } = this.#inboxes;
+    if (isRationing) this.start();
+    const isWaiting = (client: EndPoint): boolean =>
+      isRationing || paced?.has(client) || this.#isWaiting(client);
     for (const { endPoint, standing, connections } of this.#peers.values()) {
       for (const { isReading, flow } of connections) {
         const { isReceiving, isSending } = flow;

@@ -59,3 +59,61 @@ test('a leader keeps abandoned requests until it steps down, except those that t
   cluster.advance(5_000);
   expect([...new Set(cluster.replies().map(({ msg }) => msg.seqno))]).toEqual([3]);
 });
+
+/** The first request is in flight, and the others are queued behind it when `giveUp` is called. */
+function answeredByLeader(giveUp) {
+  const cluster = new PartitionedReplicas(3);
+  const send = (client, seqno) => {
+    cluster.send(client, cluster.ids[0], { type: 'request', seqno, request: new Uint8Array(8) });
+    cluster.settle([0]);
+  };
+  for (const seqno of [1, 2, 3, 4]) for (const client of ['02', '03']) send(client, seqno);
+  giveUp(cluster.hosts[0], send);
+  cluster.advance(500);
+  return cluster
+    .replies()
+    .map(({ client, msg }) => `${client}#${msg.seqno}`)
+    .filter((each) => !each.endsWith('#1'));
+}
+
+test('a leader drops the queued requests that their client has given up', () => {
+  expect(answeredByLeader((leader) => leader.abandon('02', 4))).toEqual([
+    '03#2',
+    '03#3',
+    '02#4',
+    '03#4',
+  ]);
+});
+
+test('it keeps those of a client that has only closed its connection', () => {
+  const answered = answeredByLeader((leader) => {
+    leader.abandon('02', Infinity);
+    leader.abandon('03', 5);
+  });
+  expect(answered).toEqual(['02#2', '02#3', '02#4']);
+});
+
+test('with a backlog it drops those too', () => {
+  const answered = answeredByLeader((leader) => {
+    leader.abandon('02', Infinity);
+    leader.election.waiting.startEpoch();
+    leader.election.waiting.startEpoch();
+  });
+  expect(answered).toEqual(['03#2', '03#3', '03#4']);
+});
+
+test('a dropped request is queued again if its client still sends it', () => {
+  const cluster = new PartitionedReplicas(3);
+  const send = (seqno) =>
+    cluster.send('02', cluster.ids[0], { type: 'request', seqno, request: new Uint8Array(8) });
+  for (const seqno of [1, 2]) {
+    send(seqno);
+    cluster.settle([0]);
+  }
+  cluster.hosts[0].abandon('02', 3);
+  cluster.advance(500);
+  expect(cluster.replies().map(({ msg }) => msg.seqno)).toEqual([1]);
+  send(2);
+  cluster.advance(100);
+  expect(cluster.replies().map(({ msg }) => msg.seqno)).toEqual([2]);
+});

@@ -44,6 +44,8 @@ export class PendingRequests {
   #clients = new Map<EndPoint, ClientQueue>();
   /** For each client that has given up on pending requests, the highest sequence number among them. */
   readonly #abandoned = new Map<EndPoint, number>();
+  /** Those of them that have said so, and have not merely closed their connections. */
+  readonly #cancelled = new Set<EndPoint>();
   #first: Entry | undefined;
   #last: Entry | undefined;
   /** The first entry of the current epoch. */
@@ -60,7 +62,7 @@ export class PendingRequests {
     BACKLOGS.emit(() => ({
       'clients with pending requests': this.#clients.size,
       'estimated bytes of replies': this.replyBytes,
-      'clients with abandoned requests': this.#abandoned.size,
+      'clients with abandoned requests': this.#abandoned.size + this.#cancelled.size,
     }));
   }
 
@@ -80,6 +82,11 @@ export class PendingRequests {
 
   get isEmpty(): boolean {
     return this.#first === undefined;
+  }
+
+  /** True if a request has been pending for a whole epoch. */
+  get hasBacklog(): boolean {
+    return this.#first !== undefined && this.#first.epoch < this.#epoch - 1;
   }
 
   get oldest(): Request | undefined {
@@ -153,10 +160,11 @@ export class PendingRequests {
     return this.#clients.has(client);
   }
 
-  /** Marks a client's pending requests below a sequence number as abandoned. */
-  abandon(client: EndPoint, below: number): void {
+  /** Marks a client's pending requests below a sequence number as abandoned. That is ∞ if the client has gone. */
+  abandon(client: EndPoint, below: number, isCancelled = below < Number.POSITIVE_INFINITY): void {
     const queue = this.#clients.get(client);
     if (queue === undefined || queue.lowest.request.seqno >= below) return;
+    if (isCancelled) this.#cancelled.add(client);
     const highest = Math.min(below - 1, queue.highest.request.seqno);
     this.#abandoned.set(client, Math.max(highest, this.#abandoned.get(client) ?? 0));
   }
@@ -165,16 +173,24 @@ export class PendingRequests {
   reclaim(client: EndPoint, seqno: number): void {
     if (this.#abandoned.size === 0 || (this.#abandoned.get(client) ?? -1) < seqno) return;
     this.#abandoned.delete(client);
-    this.abandon(client, seqno);
+    this.abandon(client, seqno, this.#cancelled.delete(client));
   }
 
   get hasAbandoned(): boolean {
     return this.#abandoned.size > 0;
   }
 
-  /** Removes the abandoned requests of one client, and returns it with the highest number among them. */
+  get hasCancelled(): boolean {
+    return this.#cancelled.size > 0;
+  }
+
+  /**
+   * Removes the abandoned requests of one client, and returns it with the highest number among them. Clients that have
+   * cancelled them come first.
+   */
   dropAbandoned(): readonly [client: EndPoint, seqno: number] | undefined {
-    for (const [client, seqno] of this.#abandoned) {
+    for (const client of this.hasCancelled ? this.#cancelled : this.#abandoned.keys()) {
+      const seqno = this.#abandoned.get(client) ?? -1;
       this.settle(client, seqno);
       return [client, seqno];
     }
@@ -223,7 +239,7 @@ export class PendingRequests {
     const cost = costOf(request);
     if (this.#abandoned.size > 0 && lower === undefined) {
       const isLast = (higher?.request.seqno ?? Infinity) > (this.#abandoned.get(id) ?? 0);
-      if (isLast) this.#abandoned.delete(id);
+      if (isLast && this.#abandoned.delete(id)) this.#cancelled.delete(id);
     }
     client.requests--;
     client.cost -= cost;

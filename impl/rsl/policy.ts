@@ -6,12 +6,20 @@
  * allows.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Batch } from './batch.ts';
 
 export interface ReplicaPolicy {
   /** False while other code may have answered the next operation; see `impl/server/codeChange.ts`. */
   mayExecute?(): boolean;
   /** Called with the checksum of an operation's replies, before they are sent. Throws if they must not be. */
   beforeReplies?(operation: number, checksum: number): void;
+  /** Called before and after a batch is executed; see `impl/server/workload.ts`. */
+  beforeExecution?(): void;
+  afterExecution?(batch: Batch): void;
+  /** True if the batch takes much longer to execute than to send. */
+  isSlow?(batch: Batch): boolean;
+  /** True while the leader has all the requests that it can soon execute. */
+  isSaturated?: () => boolean;
   /** True if that replica would not execute the operations that it lacks. */
   needsSnapshot?(replica: EndPoint): boolean;
   /** True while the state may still be discarded, so that no snapshot of it is sent or saved. */

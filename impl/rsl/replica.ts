@@ -362,6 +362,10 @@ export class Replica implements DurableHost, ReplicaState {
     return this.backPressure.total;
   }
 
+  get isSaturated(): (() => boolean) | undefined {
+    return this.policy.isSaturated;
+  }
+
   estimateReply(message: Uint8Array): number {
     const msg = isRequest(message) ? parsePacket(this, message) : undefined;
     return (msg?.type === 'request' && this.executor.app.estimateReply?.(msg.request)) || 0;

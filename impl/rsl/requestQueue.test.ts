@@ -24,6 +24,7 @@ const operation = fc.oneof(
   { weight: 6, arbitrary: fc.nat(12) },
   { weight: 2, arbitrary: fc.constant('take' as const) },
   { weight: 1, arbitrary: fc.constant('clear' as const) },
+  { weight: 2, arbitrary: fc.array(fc.tuple(fc.nat(2), fc.nat(60)), { maxLength: 3 }) },
 );
 const limit = fc.integer({ min: 1, max: 12 });
 
@@ -48,8 +49,13 @@ test('the next batch is the longest that the limits allow, and at least one requ
           } else if (step === 'clear') {
             queue.clear();
             list = [];
+          } else if (Array.isArray(step)) {
+            for (const [client, last] of step) {
+              queue.drop(`0${client}`, last);
+              list = list.filter((each) => each.client !== `0${client}` || each.seqno > last);
+            }
           } else {
-            const request = { client: '01', seqno, request: new Uint8Array(step) };
+            const request = { client: `0${step % 3}`, seqno, request: new Uint8Array(step) };
             queue.push(request);
             list.push(request);
           }

@@ -31,6 +31,8 @@ export class RequestQueue implements RequestList {
   #batchSize = 0;
   /** How many bytes the requests of the next batch have. */
   #batchBytes = 0;
+  /** For each client, the highest number to drop. Many clients give up together, so one pass removes them all later. */
+  readonly #dropped = new Map<EndPoint, number>();
 
   constructor({ maxBatchSize, maxBatchBytes }: Parameters) {
     this.#maxSize = maxBatchSize;
@@ -38,18 +40,19 @@ export class RequestQueue implements RequestList {
   }
 
   get length(): number {
+    if (this.#dropped.size > 0) this.#removeDropped();
     return this.#items.length - this.#head;
   }
 
   /** How many requests the next batch would have. */
   get batchSize(): number {
-    return this.#batchSize;
+    return this.length === 0 ? 0 : this.#batchSize;
   }
 
   /** True if the next batch has reached a limit, or the next queued request does not fit in it. */
   get isFull(): boolean {
     return (
-      this.#batchSize < this.length
+      this.length > this.#batchSize
       || this.#batchSize === this.#maxSize
       || this.#batchBytes >= this.#maxBytes
     );
@@ -57,7 +60,7 @@ export class RequestQueue implements RequestList {
 
   /** Returns the request at `index`, counted from the front. */
   at(index: number): Request | undefined {
-    return this.#items[this.#head + index];
+    return index < this.length ? this.#items[this.#head + index] : undefined;
   }
 
   *[Symbol.iterator](): Generator<Request> {
@@ -65,13 +68,29 @@ export class RequestQueue implements RequestList {
   }
 
   push(request: Request): void {
+    if (this.#dropped.size > 0) this.#removeDropped();
     this.#items.push(request);
+    this.#extendBatch();
+  }
+
+  /** Removes a client's requests up to a sequence number. */
+  drop(client: EndPoint, seqno: number): void {
+    this.#dropped.set(client, Math.max(seqno, this.#dropped.get(client) ?? seqno));
+  }
+
+  #removeDropped(): void {
+    const kept = (this.#items.slice(this.#head) as Request[]).filter(
+      ({ client, seqno }) => seqno > (this.#dropped.get(client) ?? -1),
+    );
+    this.clear();
+    this.#items = kept;
     this.#extendBatch();
   }
 
   /** Takes the next batch from the front. */
   takeBatch(): readonly Request[] {
-    const end = this.#head + this.#batchSize;
+    const { batchSize } = this;
+    const end = this.#head + batchSize;
     const batch = this.#items.slice(this.#head, end) as Request[];
     // Allows garbage collection. `fill` is slow here.
     for (let index = this.#head; index < end; index++) this.#items[index] = undefined;
@@ -91,6 +110,7 @@ export class RequestQueue implements RequestList {
 
   clear(): void {
     this.#items = [];
+    this.#dropped.clear();
     this.#head = 0;
     this.#batchSize = 0;
     this.#batchBytes = 0;
@@ -123,13 +143,9 @@ export class InFlightClients {
   /** The operation that blocks the first request after that prefix. */
   #blockingOperation = -1;
 
-  /**
-   * Records a proposal, and restarts the scan because the queue has changed. All operations before `complete` are
-   * executed.
-   */
+  /** Records a proposal. All operations before `complete` are executed. */
   add(operation: number, { requests }: Batch, complete: number): void {
-    this.#unblockedCount = 0;
-    this.#blockingOperation = -1;
+    this.restartScan();
     if (operation < complete) return;
     for (const { client } of requests) this.#operations.set(client, operation);
   }
@@ -154,6 +170,11 @@ export class InFlightClients {
 
   clear(): void {
     this.#operations.clear();
+    this.restartScan();
+  }
+
+  /** Call when requests have left the queue. */
+  restartScan(): void {
     this.#unblockedCount = 0;
     this.#blockingOperation = -1;
   }

@@ -17,10 +17,12 @@ import { MAX_BATCH_ON_WIRE } from '../../spec/rsl/parameters.ts';
 import type { Parameters } from './configuration.ts';
 import { type ElectionContext, mayForwardTo, pendingOf, removePending } from './election.ts';
 import { type Request, send } from './messages.ts';
+import { dropQueued, type Proposer } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
 interface ForwardingContext extends ElectionContext {
   readonly forwarded: ReadonlyMap<EndPoint, number>;
+  readonly proposer: Proposer;
 }
 
 /**
@@ -93,7 +95,8 @@ export type Abandoned = Pick<Request, 'client' | 'seqno'>;
 
 /**
  * Drops a client's pending requests up to some number, because it seems to have given up. If it has not, it sends them
- * again, as after a loss in the network.
+ * again, as after a loss in the network. A leader also drops them from its queue: under overload, new requests would
+ * otherwise time out behind them.
  */
 export const dropRequests: RoleAction<ForwardingContext, Abandoned> = {
   name: 'dropRequests',
@@ -110,6 +113,7 @@ export const dropRequests: RoleAction<ForwardingContext, Abandoned> = {
     const forwarded = new Map(r.forwarded);
     const hasMore = pendingOf(election).some(({ client }) => client === choice.client);
     if (!hasMore) forwarded.delete(choice.client);
-    return { state: { ...r, election, forwarded }, sends: [] };
+    const proposer = dropQueued(r.proposer, choice);
+    return { state: { ...r, election, forwarded, proposer }, sends: [] };
   },
 };

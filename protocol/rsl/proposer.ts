@@ -25,7 +25,7 @@
  *
  * Follows `Protocol/RSL/Proposer.i.dfy`, whose `LProposerMaybeNominateValueAndSend2a` is four actions here. New, but
  * not with `compatible`: a leader remembers its proposals to repeat them, and forgets which requests it has queued once
- * they are executed; the bytes of a batch are limited; and a batch is not delayed if at least as many requests are
+ * they are executed or dropped; the bytes of a batch are limited; and a batch is not delayed if at least as many requests are
  * queued as are in flight. There votes go to all replicas; here a leader may collect them itself, and then announces
  * what is chosen.
  */

@@ -106,6 +106,21 @@ export function forgetRequested(
   return { ...p, highestRequested };
 }
 
+/** Removes a client's requests up to a number from a leader's queue. They can then be queued again. */
+export function dropQueued(
+  p: Proposer,
+  { client, seqno }: Pick<Request, 'client' | 'seqno'>,
+): Proposer {
+  if (p.phase === 0) return p;
+  const requestQueue: Request[] = [];
+  for (const request of p.requestQueue) {
+    if (request.client !== client || request.seqno > seqno) requestQueue.push(request);
+  }
+  const highestRequested = new Map(p.highestRequested);
+  if ((highestRequested.get(client) ?? Infinity) <= seqno) highestRequested.delete(client);
+  return { ...p, requestQueue, highestRequested };
+}
+
 /** Queues a request if this replica leads, unless this one or a later one of its client was queued before. */
 export function queueRequest(p: Proposer, request: Request): Proposer {
   const highest = p.highestRequested.get(request.client);

@@ -321,6 +321,11 @@ const answered: Theorem<RslLiveness> = {
       receives: isTheRequest,
       step: keepsRequest,
     },
+    'nor does it seem so to a leader': {
+      isDuty: true,
+      at: 'live',
+      step: (step, c) => step.before.proposer.phase === 0 || keepsRequest(step, c),
+    },
     // A contact that lags for ever must not forward the request, which could be executed twice: see `mayForwardTo`.
     'the client reaches all live replicas, or else the contact finally keeps up with a live leader’s checkpoints':
       {

@@ -143,7 +143,7 @@ test('sampled invariants detect a violation that predates the last step', () => 
 describe.each(SERVICES)('a service of $replicas', (config) => {
   test('satisfies every invariant, and its ghost state can be rebuilt from its packets', () => {
     const sent: Packet<Message>[] = [];
-    const { monitor } = simulate(rslProtocol(config), 4, 1500, {
+    const { monitor } = simulate(rslProtocol(config), 4, 2000, {
       act: ({ step }) => sent.push(...step.sends),
       onExternalPacket: (packet) => sent.push(packet),
     });

@@ -41,6 +41,7 @@ import {
   memoryOfProcess,
   storedStateBytes,
 } from '../../server/stateBudget.ts';
+import { limitWorkload } from '../../server/workload.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
@@ -144,6 +145,7 @@ export async function runRslServer(
         const context = { flow, observer, longestMessage, members, replay, storage };
         const args = [me.endPoint, replicas, parameters, initial.serviceClass, context] as const;
         const replica = new Replica(...args);
+        if (!parameters.compatible) limitWorkload(replica);
         REPLICA_CREATED.emit(replica, args, service.friendlyName);
         return replica;
       },

@@ -15,6 +15,7 @@ import { Alarm } from '../../client/retry.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Probe } from '../../framework/probes.ts';
 import { EndOfTurn, type Timers } from '../../framework/timers.ts';
+import { REPORT_INTERVAL_MS } from '../../network/progressReports.ts';
 import { GroupSizes, MIN_GROUP_BYTES } from './groupSizes.ts';
 import type { ReplyHandler, SessionRequest, WindowLimits } from './requestWindow.ts';
 import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';
@@ -46,7 +47,7 @@ export interface Merging {
 export interface QueuedCall
   extends Pick<
     SessionRequest,
-    'waiter' | 'reads' | 'submittedAt' | 'deadline' | 'asked' | 'number'
+    'waiter' | 'reads' | 'submittedAt' | 'deadline' | 'asked' | 'number' | 'inFlight'
   > {
   readonly bytes: Uint8Array;
   readonly merging: Merging;
@@ -168,6 +169,7 @@ export class MergingQueue {
       deadline,
       asked: [],
       number: undefined,
+      inFlight: 1,
       merging: options,
       isRepeatable: reads && merging !== undefined,
       maxGroupSize: options.merger === undefined ? 1 : Number.POSITIVE_INFINITY,
@@ -277,6 +279,7 @@ export class MergingQueue {
       call.group = group;
       call.asked = request.asked;
       call.number = request.number;
+      call.inFlight = calls.length;
     }
   }
 
@@ -303,6 +306,7 @@ export class MergingQueue {
         !blockedStreams.has(stream)
         && calls.length < call.maxGroupSize
         && this.#mayStart(call)
+        && this.#waiting.mayJoin(call, calls.length, now)
         && !MIN_GROUP_BYTES.hitIf(bytes + call.bytes.length > maxBytes);
       if (mayJoin && merged.add(call.bytes)) {
         bytes += call.bytes.length;
@@ -353,7 +357,8 @@ export class MergingQueue {
     const now = this.#timers.now();
     this.#repliedAt = now;
     this.#firstReadsLeft = Number.POSITIVE_INFINITY;
-    this.#waiting.onReply(request.sentAt, now);
+    if (now - request.sentAt >= REPORT_INTERVAL_MS) this.#waiting.onBusy(this.#session.busyAt);
+    this.#waiting.onReply(request.sentAt, now, calls[0], calls.length);
     if (replies.length === 0) return;
     if (request.asked.length > 1) this.#sizes.forgetRoundTrip();
     let requestBytes = 0;
@@ -409,6 +414,7 @@ export class MergingQueue {
     const now = this.#timers.now();
     const inFlight = this.#groups.flatMap(({ calls }) => calls.filter(({ group }) => group));
     let nextDeadline = Number.POSITIVE_INFINITY;
+    this.#waiting.onBusy(this.#session.busyAt);
     for (const call of [...inFlight, ...this.#waiting.items]) {
       if (!REQUEST_TIMEOUT_MS.hitIf(now >= call.deadline)) {
         nextDeadline = Math.min(nextDeadline, call.deadline);

@@ -73,6 +73,8 @@ export interface SessionRequest {
   /** The sequence number. `undefined` while the request is queued. */
   number: number | undefined;
   sentAt: number;
+  /** How many requests were in flight when it was admitted, itself included. */
+  inFlight?: number;
   /** When a later request was first seen to be answered. */
   overtakenAt: number;
 }
@@ -161,6 +163,7 @@ export class RequestWindow {
       entry: undefined,
       number: undefined,
       sentAt: NEVER,
+      inFlight: 1,
       overtakenAt: NEVER,
     };
     this.#waiting.add(added);
@@ -187,7 +190,9 @@ export class RequestWindow {
       // Either all requests in flight bypass the log, or none does. A request of the other kind waits.
       if (this.#readsInFlight !== (isRead ? count : 0)) break;
       if (this.#waiting.shedIfLate(request, now)) continue;
+      if (!this.#waiting.mayJoin(request, count, now)) break;
       this.#waiting.delete(request);
+      request.inFlight = count + 1;
       if (!request.reads) this.#writesInFlight++;
       request.isRead = isRead;
       if (isRead) this.#readsInFlight++;
@@ -213,8 +218,12 @@ export class RequestWindow {
     while (this.oldest < this.next && this.get(this.oldest) === undefined) this.#numbered.shift();
   }
 
+  onBusy(at: number): void {
+    this.#waiting.onBusy(at);
+  }
+
   onReply(request: SessionRequest, now: number): void {
-    this.#waiting.onReply(request.sentAt, now);
+    this.#waiting.onReply(request.sentAt, now, request);
     this.remove(request);
   }
 

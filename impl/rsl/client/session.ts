@@ -23,6 +23,7 @@ import type { NetworkListener, ServerConnections } from '../../client/network.ts
 import { Alarm, inTransitUntil } from '../../client/retry.ts';
 import { Limit, Probe } from '../../framework/probes.ts';
 import type { Timers } from '../../framework/timers.ts';
+import { REPORT_INTERVAL_MS } from '../../network/progressReports.ts';
 import { LeaderGuess, SLOW_MS } from './leaderGuess.ts';
 import { readReply, toReadMessage } from './messages.ts';
 import {
@@ -219,6 +220,12 @@ export class RslSession implements NetworkListener {
     }
   }
 
+  /** When a server last reported that it is busy. */
+  get busyAt(): number {
+    const reports = this.#links.map((_, server) => this.#network.movement?.(server));
+    return Math.max(...reports.map((each) => (each?.isReported ? each.at : -NEVER)));
+  }
+
   isWaitingFor(server: number): boolean {
     return this.#requests.get(this.#requests.oldest)?.asked.includes(server) === true;
   }
@@ -284,6 +291,7 @@ export class RslSession implements NetworkListener {
       this.counters.replies++;
       const tookMs = now - request.sentAt;
       const isLong = LONG_MESSAGE_BYTES.isExceededBy(request.message.length);
+      if (tookMs >= REPORT_INTERVAL_MS) requests.onBusy(this.busyAt);
       requests.onReply(request, now);
       if (this.#firstAbandoned < NEVER) this.#notifyAbandoned([]);
       this.#progressAt = now;
@@ -429,6 +437,7 @@ export class RslSession implements NetworkListener {
   #wake(): void {
     const now = this.#timers.now();
     if (this.inFlight > 0) this.#unansweredAt = now;
+    this.#requests.onBusy(this.busyAt);
     const failed = this.#requests.expire(now, this.guess.trialMs);
     this.#notifyAbandoned(failed.map(([request]) => request));
     if (failed.length > 0) this.#route();

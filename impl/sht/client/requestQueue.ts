@@ -64,6 +64,8 @@ export interface QueuedRequest {
   readonly deadline?: number;
   /** When the request left the waiting list. Set by the queue. */
   sentAt?: number | undefined;
+  /** How many requests were in flight then, itself included. */
+  inFlight?: number;
   /** Set by the queue if the request is too late to be sent. */
   isShed?: boolean;
   /** The request's entry in the waiting list. Set by the queue. */
@@ -246,7 +248,10 @@ export class ShtRequestQueue {
       const request = next.item;
       request.isShed = this.#waiting.shedIfLate(request, now);
       if (request.isShed) continue;
+      if (!this.#waiting.mayJoin(request, this.inFlight, now) && !this.#needsSuccessor(maxInFlight))
+        return;
       this.#waiting.delete(request);
+      request.inFlight = this.inFlight + 1;
       request.sentAt = now;
       this.begin(request);
     }
@@ -295,7 +300,7 @@ export class ShtRequestQueue {
     if (request === undefined) return undefined;
     const { sentAt = now, deadline = Number.POSITIVE_INFINITY } = request;
     if (now < deadline) {
-      this.#waiting.onReply(sentAt, now);
+      this.#waiting.onReply(sentAt, now, request);
     } else {
       this.#waiting.onTimeout(request, sentAt, now);
       this.#waiting.onLateReply(now);

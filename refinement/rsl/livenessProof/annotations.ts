@@ -1,4 +1,5 @@
 /** # The loop invariants and contracts for liveness and `../stepConditions.ts`: see `../proof/annotations.ts` */
+import type { Abandoned } from '../../../protocol/rsl/forwarding.ts';
 import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -14,6 +15,11 @@ interface Executing {
   readonly r: Replica;
   readonly replyCache: ReplyCache;
   readonly replies: readonly Packet<Message>[];
+}
+
+/** The variables of `dropQueued`. */
+interface Dropping extends Abandoned {
+  readonly requestQueue: Batch;
 }
 
 type Requested = Pick<Proposer, 'highestRequested'>;
@@ -37,6 +43,18 @@ const loops: Readonly<Record<string, LoopInvariant<History>>> = {
         seen.every((request) => isCached(replyCache, request))
         && [...r.executor.replyCache].every(([client, { seqno }]) =>
           isCached(replyCache, { client, seqno }),
+        ),
+    ),
+
+  /** A request that stays is no further from the front of the queue. */
+  dropQueued: ({ requestQueue, client, seqno }: Dropping, seen: Batch) =>
+    requestQueue.length <= seen.length
+    && seen.every(
+      (request, index) =>
+        (request.client === client && request.seqno <= seqno)
+        || requestQueue.some(
+          (kept, position) =>
+            position <= index && kept.client === request.client && kept.seqno === request.seqno,
         ),
     ),
 

@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { WaitingRequests } from './waitingRequests.ts';
+
+const TIMEOUT = 1200;
+const requestAt = (submittedAt, inFlight = 1, timeout = TIMEOUT) => ({
+  submittedAt,
+  deadline: submittedAt + timeout,
+  inFlight,
+});
+
+/** How many requests may be in flight, up to 1,000. */
+function windowOf(queue, now, timeout = TIMEOUT) {
+  let count = 0;
+  while (count < 1000 && queue.mayJoin(requestAt(now, 1, timeout), count, now)) count++;
+  return count;
+}
+
+/** At the time 1200, the last of 24 requests times out while replies arrive. So each takes 50 ms. */
+function overloaded() {
+  const queue = new WaitingRequests();
+  queue.onReply(0, 1000);
+  queue.onTimeout(requestAt(0, 24), 0, 1200);
+  return queue;
+}
+
+test('after a timeout under load, a client keeps a sixth of a timeout of work in flight', () => {
+  expect([windowOf(overloaded(), 1200), windowOf(overloaded(), 1200, 10 * TIMEOUT)]).toEqual([
+    4, 40,
+  ]);
+  expect(windowOf(overloaded(), 1200, Infinity)).toBe(1000);
+});
+
+test('an outage leaves the window open, and opens it again', () => {
+  for (const queue of [new WaitingRequests(), overloaded()]) {
+    queue.onTimeout(requestAt(1200, 24), 1200, 2400);
+    expect(windowOf(queue, 2400)).toBe(1000);
+  }
+});
+
+test.for(['onLateReply', 'onBusy'])('silence is no outage after %s', (sign) => {
+  const queue = new WaitingRequests();
+  queue.onReply(0, 1);
+  queue[sign](sign === 'onBusy' ? 2000 : 1000);
+  queue.onTimeout(requestAt(1200, 24), 1200, 2400);
+  expect(windowOf(queue, 2400)).toBe(4);
+});
+
+test('a slow reply narrows the window only if the server has reported that it is busy', () => {
+  const queue = new WaitingRequests();
+  queue.onReply(0, 600, requestAt(0, 12));
+  expect(windowOf(queue, 600)).toBe(1000);
+  queue.onBusy(1000);
+  queue.onReply(600, 1200, requestAt(600, 12));
+  expect(windowOf(queue, 1200)).toBe(4);
+});
+
+test('quick replies widen the window', () => {
+  const queue = overloaded();
+  for (let count = 0; count < 6; count++) queue.onReply(1199, 1200, requestAt(1199));
+  expect(windowOf(queue, 1200)).toBeGreaterThan(100);
+});
+
+test('so does time, however slow the route, and sooner once a server is no longer busy', () => {
+  const [silent, reporting] = [overloaded(), overloaded()];
+  reporting.onBusy(1200);
+  const windowsAfter = (timeouts) =>
+    [silent, reporting].map((each) => windowOf(each, (1 + timeouts) * TIMEOUT));
+  expect([windowsAfter(1), windowsAfter(4), windowsAfter(13)]).toEqual([
+    [4, 16],
+    [8, 1000],
+    [1000, 1000],
+  ]);
+});
