@@ -124,6 +124,10 @@ describe('after a crash', () => {
     expect(bank.cluster.count('adoptState', 2)).toBe(1);
     bank.deposit(1, 1, 0, 0);
     expect(bank.start(STRICT, {}, 2)).toEqual(warns(923, UNCLEAN));
+    const { warnings } = bank.start(STRICT, { acceptFrom: 0 }, 2);
+    expect(warnings).toEqual([
+      expect.stringMatching(/from operation 22 on .* another server's snapshot$/),
+    ]);
   });
 });
 

@@ -20,12 +20,14 @@ import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
 import { oneLine } from '../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import type { SnapshotChunk } from '../framework/durable.ts';
 import { DamagedStore } from '../storage/manifest.ts';
 import { messageOf } from '../trace/traceFile.ts';
 import type { Batch } from './batch.ts';
 import { replayBatch } from './executor.ts';
 import type { SavedState } from './journal.ts';
 import type { Message } from './messages.ts';
+import { ServiceFailure } from './serviceFailure.ts';
 import { captureExecutor, restoreSnapshot, type SnapshotContext } from './snapshot.ts';
 import { adoptState, type StateTransferContext } from './stateTransfer.ts';
 
@@ -66,7 +68,7 @@ class InvalidState implements Service {
 
 export const CLEAN_STOP_ADVICE =
   'If the code has changed, which includes its dependencies and Node: stop the clients, and all servers that are not '
-  + 'ready. Then start the previous code on those, let them become ready, and stop them with SIGTERM or Ctrl-C. The new '
+  + 'ready. Then start the previous code on those, wait until /readyz or `ironfleet status` shows them ready, and stop them with SIGTERM or Ctrl-C. The new '
   + 'code then starts from the saved states';
 
 /** A later state in the log may make this one unnecessary, so an error of the service is not thrown. */
@@ -92,6 +94,8 @@ export class ReplayCheck {
   #acceptFrom: number | undefined;
   /** The operation of the latest state on disk. */
   #savedAt = 0;
+  /** The operation of the latest snapshot from another replica. */
+  #adoptedAt = 0;
   /** The operation of the latest state that has replaced a wrong replay, or 0. */
   correctedAt = 0;
   /** The operations whose replay was discarded for saved states, unless an earlier start has reported that. */
@@ -141,6 +145,7 @@ export class ReplayCheck {
     const wasInvalid = executor.app instanceof InvalidState;
     const app = loadOrInvalidate(service, () => service.deserialize(supply.app));
     if (adoptState(this.#replica, supply, app) === 'ignore') return;
+    this.#adoptedAt = supply.operation;
     if (wasInvalid) this.correctedAt = supply.operation;
     this.#onStateLoaded();
   }
@@ -236,7 +241,7 @@ export class ReplayCheck {
       return 'idle';
     }
     const accepted = this.#acceptFrom === undefined ? [] : [this.#acceptFrom];
-    const chunks = Array.from({ [Symbol.iterator]: () => captureExecutor(executor) });
+    const chunks = this.#capture();
     const state = { operation, ballot, correctedAt: this.correctedAt, accepted };
     journal?.writeSavedState(state, chunks, acceptor.maxBallot);
     this.#acceptFrom = undefined;
@@ -244,6 +249,16 @@ export class ReplayCheck {
     executor.checkpoint = operation;
     // The protocol sees a step only if the checkpoint advances.
     return operation === checkpoint ? 'idle' : 'takeCheckpoint';
+  }
+
+  #capture(): readonly SnapshotChunk[] {
+    const { executor, service } = this.#replica;
+    try {
+      return Array.from({ [Symbol.iterator]: () => captureExecutor(executor) });
+    } catch (cause) {
+      const problem = `the service ${service.serviceName} failed to serialise its state, so it is not saved`;
+      throw new ServiceFailure(`${problem}: ${messageOf(cause)}`, { cause });
+    }
   }
 
   #onStateLoaded(): void {
@@ -283,8 +298,11 @@ export class ReplayCheck {
   *#warnings(end: number): Generator<string> {
     const { acceptFrom } = this.#options;
     if (this.#acceptFrom !== undefined) {
-      yield `The results from operation ${this.#acceptFrom} on are now those of the current code, whatever clients `
-        + 'have received';
+      const from = Math.max(this.#acceptFrom, this.#adoptedAt);
+      const skipped =
+        "Earlier ones are not: this server has replaced them with another server's snapshot";
+      yield `The results from operation ${from} on are now those of the current code, whatever clients have received`
+        + (from > this.#acceptFrom ? `. ${skipped}` : '');
       return;
     }
     if (acceptFrom !== undefined) {
@@ -292,8 +310,9 @@ export class ReplayCheck {
     }
     if (this.#discarded !== undefined) {
       yield `The service continues from its saved state, because replaying ${formatRange(this.#discarded)} has another `
-        + 'result. This is expected after a change of its rules. Any field that its snapshot lacks has been reset; '
-        + `acceptreplay=${this.#discarded.from} would use the replay instead`;
+        + 'result. This is expected after a change of its rules, and needs no action. Any field that its snapshot lacks has '
+        + `been reset. Only to recover such a field: acceptreplay=${this.#discarded.from} would use the replay instead, `
+        + 'and a changed rule would then change results that clients have received';
     }
     if (this.#unchecked !== undefined) {
       yield `The replay of ${formatRange(this.#unchecked)} is not checked, because the log has no checksums there. `

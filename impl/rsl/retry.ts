@@ -259,7 +259,13 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const supplier = ahead.filter(
     (other) => indexOf(other) === r.catchUp.supplier && state.tries <= SUPPLIER_TRIES,
   );
-  const candidates = [supplier, ahead, reachable].find(({ length }) => length > 0) ?? others;
+  // A snapshot of a higher version would end the way back from a rollout.
+  const versionOf = (replica: EndPoint): number => r.policy?.versionOf?.(replica) ?? 1;
+  const earlier = ahead.filter(
+    (other) => versionOf(other) < versionOf(r.constants.me) && state.tries <= SUPPLIER_TRIES,
+  );
+  const candidates =
+    [earlier, supplier, ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });

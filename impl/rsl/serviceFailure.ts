@@ -57,6 +57,9 @@ export function isFatal(thrown: unknown): boolean {
   return false;
 }
 
+/** Its `cause` is what the service's class has thrown. */
+export class ServiceFailure extends Error {}
+
 /** The error names the service and the request. */
 export function serviceFailure(
   { serviceName }: ServiceClass,
@@ -69,7 +72,9 @@ export function serviceFailure(
   const request = `a request of ${length} bytes of client ${client}`;
   const message: unknown = Object(cause).message ?? cause;
   const reason = typeof message === 'string' ? message : describe(message);
-  return new Error(`the service ${serviceName} failed on ${request}: ${reason}`, { cause });
+  return new ServiceFailure(`the service ${serviceName} failed on ${request}: ${reason}`, {
+    cause,
+  });
 }
 
 /** The innermost stack frame of a failure, preferably outside dependencies, as in `at add (shop.js:3:9)`. */

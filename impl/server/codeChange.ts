@@ -126,7 +126,7 @@ export class CodeChange {
       ({ latest }) => latest.status === STATUS.running && latest.operation >= range.to,
     );
     if (range.from >= range.to || isCovered) return undefined;
-    return `because it lacks ${formatRange(range)} from before the crash. Run this code until the server is ready`;
+    return `because it lacks ${formatRange(range)} from before the crash. Run this code on a majority of the servers until this one is ready`;
   }
 
   /** Call after each batch of steps. Throws a {@link UsageError} if the server must stop. */

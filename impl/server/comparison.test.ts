@@ -88,6 +88,18 @@ test('without a majority, no replica is cleared', () => {
   expect(health()).toEqual([undefined, 1, 1]);
 });
 
+test('an outvoted replica casts no doubt on a healthy one while the third is down', () => {
+  const { cluster, comparisons, deposit, health, warnings } = compare({}, {}, {});
+  deposit(5);
+  cluster.hosts[1].executor.app.balance++;
+  seconds(2);
+  comparisons[2].close();
+  deposit(5);
+  seconds(20);
+  expect(health().slice(0, 2)).toEqual([0, 1]);
+  expect(warnings[0].join()).not.toContain('no majority');
+});
+
 test('an outvoted leader hands over, and is passed over until it agrees again', () => {
   const { cluster, deposit } = compare({}, {}, {});
   const leader = () => {

@@ -126,8 +126,9 @@ export class DivergenceDetector {
     if (majority.includes(this.#me)) this.#onConfirmed(tally);
     if (majority.length > 0)
       for (const server of compared) this.#judge(server, tally, majority.includes(server));
-    const allAgree = groups.every(({ length }) => length === compared.length);
-    if (allAgree) return;
+    // A replica that is known to differ casts no doubt on the others while one of them is missing.
+    const trusted = compared.filter((server) => majority.length > 0 || !this.outvoted.has(server));
+    if (new Set(trusted.map((server) => checksums.get(server))).size <= 1) return;
     const expectsMore = [this.#me, ...reached].some((server) => !checksums.has(server));
     if (majority.length === 0 && expectsMore && performance.now() < tally.deadline) {
       this.#incomplete.add(tally);

@@ -23,8 +23,12 @@ async function deploy(count: number) {
     program,
     `import { defineServer } from ${built('../impl/index.js')};
      import { bankService } from ${built('testing/rsl/bank.js')};
-     const reply = (balance) => (balance === -13 ? balance.unlucky() : String(balance));
-     await defineServer(bankService({ reply, ...JSON.parse(process.env.BANK_CODE ?? '{}') }));`,
+     const reply = (balance) => (balance === -13 ? balance.unlucky() : String(balance + wait()));
+     await defineServer(bankService({ reply, ...JSON.parse(process.env.BANK_CODE ?? '{}') }));
+     function wait() {
+       const { costMs = 0 } = JSON.parse(process.env.BANK_CODE ?? '{}');
+       return Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, costMs) && 0;
+     }`,
   );
   const service = await TestService.create('IronRSLCounter', folder, { count, program: [program] });
   const data = (number: number) => join(folder, `data${number}`);
@@ -90,7 +94,36 @@ test('an exception fails its call, and recovery, traces and data agree', async (
   expect(await ironfleet('data', 'verify', program, data(1))).toMatchObject({ code: 0 });
   server = await start(1, {}, 'onexception=stop');
   deposit(-1).catch(() => {});
-  expect(await server.ended).toMatchObject({ code: 1, stderr: expect.stringContaining('unlucky') });
+  expect(await server.ended).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/unlucky is not a function\. Repair the code at .*bank\.mjs:3:/),
+  });
+});
+
+test('a leader drops the requests that were given up, as the protocol allows', async () => {
+  const { start, deposit, service, program } = await deploy(3);
+  const traces = [1, 2, 3].map((number) => service.traceFile(number));
+  const servers = await Promise.all(
+    traces.map((file, index) => start(index + 1, { costMs: 20 }, `trace=${file}`)),
+  );
+  for (let count = 0; count < 3; count++) await deposit(0);
+  const drops = () =>
+    traces.flatMap(
+      (file) => readFileSync(file, 'utf8').match(/^.*"dropRequests".*"queue":.*/gm) ?? [],
+    );
+  let rounds = 0;
+  while (drops().length === 0 && rounds++ < 20) {
+    const controller = new AbortController();
+    const calls = Array.from({ length: 100 }, () => deposit(1, { signal: controller.signal }));
+    await Promise.race(calls);
+    controller.abort();
+    await Promise.allSettled(calls);
+    await deposit(0);
+  }
+  expect(drops()).not.toEqual([]);
+  expect(await deposit(0)).toBeLessThan(100 * rounds);
+  await Promise.all(servers.map((server) => server.stop()));
+  expect(await ironfleet('check-trace', program, ...traces)).toMatchObject({ code: 0 });
 });
 
 test('a new version rolls out, and back until all servers have it', {
