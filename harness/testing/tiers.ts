@@ -49,6 +49,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/prover/proof/induction.process.test.ts': { deep: 150 },
     'harness/services/availability/campaign.process.test.ts': { deep: 200 },
     'harness/services/coordination/campaign.process.test.ts': { deep: 110 },
+    'harness/services/rollout/campaign.process.test.ts': { deep: 120 },
     'harness/services/servers/campaign.process.test.ts': { gate: 80 },
     'harness/system/verdicts.process.test.ts': { gate: 50, deep: 280 },
     'harness/testing/corpus/corpus.process.test.ts': { deep: 700 },

@@ -131,6 +131,21 @@ export const SERVER_WAIVERS = {
     when: 'they write a snapshot a few bytes at a time',
     reason: 'Such a snapshot has no deadline. Packets and actions are still checked.',
   },
+  acceptedReplay: {
+    check: 'that an acknowledged result stays true',
+    when: 'the operator passes `acceptreplay=`',
+    reason:
+      'That option announces the change. The requests and their order must stay, and so must all later results.',
+    options: ['episodes'],
+    minShare: 1 / 2,
+  },
+  laterSnapshot: {
+    check: 'that a rollout can be rolled back before it is complete',
+    when: 'a server may have stored a snapshot of the higher version',
+    reason:
+      'That takes a long log, or a fault that hides the servers with the previous code. The way out of the refusal must work.',
+    options: ['episodes'],
+  },
 } as const satisfies Readonly<Record<string, Waiver>>;
 
 export type WaiverName = keyof typeof SERVER_WAIVERS;

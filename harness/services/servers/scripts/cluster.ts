@@ -66,6 +66,11 @@ export class Cluster {
 
   /** Starts a server, and waits until it is ready. */
   async start(machine: string, server: Server): Promise<void> {
+    this.launch(machine, server);
+    await this.#shell.waitForLine(machine, READY);
+  }
+
+  launch(machine: string, server: Server): void {
     const { served, setup } = this.#script;
     const service = this.service;
     const ports = (['resp', 'http'] as const).filter((option) => this.#hasPort(option, server));
@@ -74,16 +79,19 @@ export class Cluster {
       this.#shell.write(machine, `${HOME}/${CONFIG_FILE}`, Buffer.from(setup.tuning.join('\n')));
     this.servers.set(machine, server);
     this.#shell.start(machine, commandOf(server.cli, args));
-    await this.#shell.waitForLine(machine, READY);
+  }
+
+  /** The files and options with which a founder starts. */
+  argumentsOf(machine: string): readonly string[] {
+    const { served, setup } = this.#script;
+    const key = keyFile(served, this.service, machine);
+    return [this.serviceFile, key, setup.option, ...limitOptions(setup.limits)];
   }
 
   async startAll(cli: string, options: readonly string[]): Promise<void> {
-    const { served, setup } = this.#script;
-    const allOptions = [setup.option, ...limitOptions(setup.limits), ...options];
-    const started = serverNames(setup.servers).map((name) => {
-      const key = keyFile(served, this.service, name);
-      return this.start(name, { cli, args: [this.serviceFile, key, ...allOptions] });
-    });
+    const started = serverNames(this.#script.setup.servers).map((name) =>
+      this.start(name, { cli, args: [...this.argumentsOf(name), ...options] }),
+    );
     this.notifyClients();
     await Promise.all(started);
   }

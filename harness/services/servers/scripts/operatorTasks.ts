@@ -18,7 +18,7 @@ import {
 } from '../deployments.ts';
 import { ScriptedClient } from './client.ts';
 import { BackupFolder } from './durability.ts';
-import { keyOption, pick, randomBelow } from './script.ts';
+import { keyOption, pick, randomBelow, shuffled } from './script.ts';
 import { suspend } from './suspension.ts';
 import type { TaskRunner } from './taskRunner.ts';
 
@@ -271,9 +271,3 @@ async function backUpAllWrites(runner: TaskRunner): Promise<void> {
   }
   throw new Error('no server has made a backup with the latest write');
 }
-
-const shuffled = <Item>(items: Iterable<Item>): Item[] =>
-  [...items]
-    .map((item) => [randomBelow(2 ** 32), item] as const)
-    .sort(([a], [b]) => a - b)
-    .map(([, item]) => item);

@@ -63,6 +63,11 @@ export class UnexpectedError extends Error {
 export const randomBelow = (count: number): number => randomInt(Math.max(1, count));
 export const pick = <Item>(items: readonly Item[]): Item | undefined =>
   items[randomBelow(items.length)];
+export const shuffled = <Item>(items: Iterable<Item>): Item[] =>
+  [...items]
+    .map((item) => [randomBelow(2 ** 32), item] as const)
+    .sort(([a], [b]) => a - b)
+    .map(([, item]) => item);
 
 export const commandOf = (file: string, args: readonly string[]): ProgramCommand => ({
   file,

@@ -1,0 +1,101 @@
+/**
+ * # What clients were told of the ledger
+ *
+ * Each reply tells the balance at one index of the ledger. That of a deposit also tells the request there, and a list tells
+ * both for all indices. No two replies may disagree. With the order of the calls, that makes the history linearizable.
+ */
+import type { LedgerReply, LedgerRequest } from './ledger.ts';
+import { CLAUSES } from './requirements.ts';
+
+interface Told {
+  readonly value: number;
+  /** The step of the reply. */
+  readonly step: number;
+}
+
+export interface LedgerConflict {
+  readonly clause: string;
+  readonly detail: string;
+  readonly step?: number;
+}
+
+/** What was acknowledged when a call began. */
+export interface Acknowledged {
+  readonly length: number;
+  readonly failures: number;
+}
+
+export class LedgerCheck {
+  /** By the length of the ledger. */
+  readonly #balances = new Map<number, Told>();
+  readonly #ids = new Map<number, Told>();
+  /** The requests that may have been executed, and those that have thrown after their change. */
+  readonly #possible = new Set<number>();
+  readonly #failures: Told[] = [];
+  readonly #executed = new Set<number>();
+  #length = 0;
+
+  onCall(request: LedgerRequest): Acknowledged {
+    if ('id' in request) this.#possible.add(request.id);
+    return { length: this.#length, failures: this.#failures.length };
+  }
+
+  onException(request: LedgerRequest, step: number): void {
+    if ('id' in request) this.#failures.push({ value: request.id, step });
+  }
+
+  *onNotExecuted(request: LedgerRequest): Iterable<LedgerConflict> {
+    if (!('id' in request)) return;
+    this.#possible.delete(request.id);
+    if (this.#executed.has(request.id))
+      yield { clause: CLAUSES.once, detail: `Request ${request.id} is in the ledger.` };
+  }
+
+  *onReply(
+    request: LedgerRequest,
+    { length, balance, entries }: LedgerReply,
+    before: Acknowledged,
+    step: number,
+  ): Iterable<LedgerConflict> {
+    yield* this.#tell(length, 'id' in request ? request.id : undefined, balance, step);
+    for (const [index, entry] of entries?.entries() ?? []) yield* this.#tell(index + 1, ...entry, step);
+    if (length < before.length + Number('id' in request)) {
+      const detail = `The ledger had ${before.length} entries before the call, and has ${length} after it.`;
+      yield { clause: CLAUSES.current, detail };
+    }
+    this.#length = Math.max(this.#length, length);
+    for (const { value, step } of entries ? this.#failures.slice(0, before.failures) : [])
+      if (!this.#executed.has(value))
+        yield { clause: CLAUSES.staysTrue, detail: `Request ${value} has left no entry.`, step };
+  }
+
+  /** The requests and their order must stay. Returns how many balances need not. */
+  forgetBalances(): number {
+    const { size } = this.#balances;
+    this.#balances.clear();
+    return size;
+  }
+
+  get balances(): number {
+    return this.#balances.size;
+  }
+
+  *#tell(length: number, id: number | undefined, balance: number, step: number): Iterable<LedgerConflict> {
+    if (id !== undefined && !this.#ids.has(length)) {
+      if (this.#executed.has(id) || !this.#possible.has(id))
+        yield { clause: CLAUSES.once, detail: `Entry ${length} is of request ${id}.` };
+      this.#executed.add(id);
+    }
+    const facts = [
+      ['request', this.#ids, id],
+      ['balance', this.#balances, balance],
+    ] as const;
+    for (const [name, told, value] of facts) {
+      if (value === undefined) continue;
+      const earlier = told.get(length) ?? { value, step };
+      told.set(length, earlier);
+      const detail = `The ${name} at entry ${length} was ${earlier.value}, and is now ${value}.`;
+      if (earlier.value !== value) yield { clause: CLAUSES.staysTrue, detail, step: earlier.step };
+    }
+  }
+}
