@@ -95,8 +95,8 @@ interface Sender {
   /** True if it is the current sender or in the ready queue. */
   inLine: boolean;
   /**
-   * Number of active holds: one each for `#onHold`, `#throttled`, `#rationed`, `#deferred`, `isSharing` and the pacer. While it is
-   * positive, its frames are not delivered, and do not count as waiting.
+   * Number of active holds: one each for `#onHold`, `#throttled`, `#rationed`, `#deferred`, `isSharing` and the pacer.
+   * While it is positive, its frames are not delivered, and do not count as waiting.
    */
   holds: number;
   /** True while one of its messages is being sent ahead. */

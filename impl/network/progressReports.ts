@@ -39,7 +39,10 @@ export class ProgressReports {
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(peers: ReadonlyMap<EndPoint, ReportedPeer>, inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>) {
+  constructor(
+    peers: ReadonlyMap<EndPoint, ReportedPeer>,
+    inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>,
+  ) {
     this.#peers = peers;
     this.#inboxes = inboxes;
   }

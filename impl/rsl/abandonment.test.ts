@@ -68,7 +68,7 @@ function answeredByLeader(giveUp) {
     cluster.settle([0]);
   };
   for (const seqno of [1, 2, 3, 4]) for (const client of ['02', '03']) send(client, seqno);
-  giveUp(cluster.hosts[0], send);
+  giveUp(cluster.hosts[0]);
   cluster.advance(500);
   return cluster
     .replies()
@@ -91,6 +91,14 @@ test('it keeps those of a client that has only closed its connection', () => {
     leader.abandon('03', 5);
   });
   expect(answered).toEqual(['02#2', '02#3', '02#4']);
+});
+
+test('it keeps a last request that follows a cancelled one', () => {
+  const answered = answeredByLeader((leader) => {
+    for (const client of ['02', '03'])
+      for (const below of [4, Infinity]) leader.abandon(client, below);
+  });
+  expect(answered).toEqual(['02#4', '03#4']);
 });
 
 test('with a backlog it drops those too', () => {

@@ -44,8 +44,8 @@ export class PendingRequests {
   #clients = new Map<EndPoint, ClientQueue>();
   /** For each client that has given up on pending requests, the highest sequence number among them. */
   readonly #abandoned = new Map<EndPoint, number>();
-  /** Those of them that have said so, and have not merely closed their connections. */
-  readonly #cancelled = new Set<EndPoint>();
+  /** The same for the requests that a client has cancelled, and not merely left by closing its connection. */
+  readonly #cancelled = new Map<EndPoint, number>();
   #first: Entry | undefined;
   #last: Entry | undefined;
   /** The first entry of the current epoch. */
@@ -161,19 +161,26 @@ export class PendingRequests {
   }
 
   /** Marks a client's pending requests below a sequence number as abandoned. That is ∞ if the client has gone. */
-  abandon(client: EndPoint, below: number, isCancelled = below < Number.POSITIVE_INFINITY): void {
+  abandon(client: EndPoint, below: number): void {
+    this.#mark(this.#abandoned, client, below);
+    if (below < Number.POSITIVE_INFINITY) this.#mark(this.#cancelled, client, below);
+  }
+
+  #mark(marks: Map<EndPoint, number>, client: EndPoint, below: number): void {
     const queue = this.#clients.get(client);
     if (queue === undefined || queue.lowest.request.seqno >= below) return;
-    if (isCancelled) this.#cancelled.add(client);
     const highest = Math.min(below - 1, queue.highest.request.seqno);
-    this.#abandoned.set(client, Math.max(highest, this.#abandoned.get(client) ?? 0));
+    marks.set(client, Math.max(highest, marks.get(client) ?? 0));
   }
 
   /** Call when the client itself sends a request. It waits for that one and for all later ones. */
   reclaim(client: EndPoint, seqno: number): void {
-    if (this.#abandoned.size === 0 || (this.#abandoned.get(client) ?? -1) < seqno) return;
-    this.#abandoned.delete(client);
-    this.abandon(client, seqno, this.#cancelled.delete(client));
+    if (this.#abandoned.size === 0) return;
+    for (const marks of [this.#abandoned, this.#cancelled]) {
+      if ((marks.get(client) ?? -1) < seqno) continue;
+      marks.delete(client);
+      this.#mark(marks, client, seqno);
+    }
   }
 
   get hasAbandoned(): boolean {
@@ -185,12 +192,11 @@ export class PendingRequests {
   }
 
   /**
-   * Removes the abandoned requests of one client, and returns it with the highest number among them. Clients that have
-   * cancelled them come first.
+   * Removes the abandoned requests of one client, and returns it with the highest number among them. Cancelled
+   * requests come first.
    */
   dropAbandoned(): readonly [client: EndPoint, seqno: number] | undefined {
-    for (const client of this.hasCancelled ? this.#cancelled : this.#abandoned.keys()) {
-      const seqno = this.#abandoned.get(client) ?? -1;
+    for (const [client, seqno] of this.hasCancelled ? this.#cancelled : this.#abandoned) {
       this.settle(client, seqno);
       return [client, seqno];
     }
@@ -238,8 +244,9 @@ export class PendingRequests {
     else if (lower !== undefined) client.highest = lower;
     const cost = costOf(request);
     if (this.#abandoned.size > 0 && lower === undefined) {
-      const isLast = (higher?.request.seqno ?? Infinity) > (this.#abandoned.get(id) ?? 0);
-      if (isLast && this.#abandoned.delete(id)) this.#cancelled.delete(id);
+      const lowest = higher?.request.seqno ?? Infinity;
+      if (lowest > (this.#abandoned.get(id) ?? 0)) this.#abandoned.delete(id);
+      if (lowest > (this.#cancelled.get(id) ?? 0)) this.#cancelled.delete(id);
     }
     client.requests--;
     client.cost -= cost;

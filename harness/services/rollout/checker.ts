@@ -46,7 +46,8 @@ export class RolloutChecker extends ProgramChecker {
     } else if (output.type === 'reply' || output.type === 'failure') {
       const call = this.#pending.get(output.call);
       this.#pending.delete(output.call);
-      for (const conflict of call ? this.#conflictsOf(call, output) : []) throw this.#violationOf(conflict);
+      for (const conflict of call ? this.#conflictsOf(call, output) : [])
+        throw this.#violationOf(conflict);
     }
   }
 
@@ -56,7 +57,8 @@ export class RolloutChecker extends ProgramChecker {
   }
 
   #onText(line: string): void {
-    for (const [goal, { text }] of Object.entries(GOALS)) if (line.includes(text)) this.#met.add(goal);
+    for (const [goal, { text }] of Object.entries(GOALS))
+      if (line.includes(text)) this.#met.add(goal);
     if (line === ACCEPTS)
       this.#waived.count(SERVER_WAIVERS.acceptedReplay, true, this.#ledger.forgetBalances());
   }
@@ -98,7 +100,9 @@ export class RolloutChecker extends ProgramChecker {
     if (time <= Math.max(oldest?.time ?? time, this.#faultsEndAt) + TASK_MS) return time + TASK_MS;
     const location = { host: OPERATOR, step: this.steps.length, action: oldest?.text ?? '' };
     const violation = new LivenessViolation(location, { failed: CLAUSES.task });
-    violation.story = [...this.#lastLines].map(([name, line]) => `    ${name} printed last: ${line}`);
+    violation.story = [...this.#lastLines].map(
+      ([name, line]) => `    ${name} printed last: ${line}`,
+    );
     throw violation;
   }
 

@@ -38,7 +38,8 @@ export interface LedgerReply {
 const DEPOSIT = 100;
 
 export const encode = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value));
-export const decode = <Value>(bytes: Uint8Array): Value => JSON.parse(Buffer.from(bytes).toString());
+export const decode = <Value>(bytes: Uint8Array): Value =>
+  JSON.parse(Buffer.from(bytes).toString());
 
 export const isRead = (request: LedgerRequest): boolean => !('id' in request);
 export const throws = ({ op }: LedgerRequest): boolean => op === 'fail' || op === 'failToRead';

@@ -1,13 +1,13 @@
 /**
- * # What clients were told of the ledger
+ * # The check of the ledger's replies
  *
- * Each reply tells the balance at one index of the ledger. That of a deposit also tells the request there, and a list tells
+ * Each reply shows the balance at one index of the ledger. That of a deposit also shows the request there, and a list shows
  * both for all indices. No two replies may disagree. With the order of the calls, that makes the history linearizable.
  */
 import type { LedgerReply, LedgerRequest } from './ledger.ts';
 import { CLAUSES } from './requirements.ts';
 
-interface Told {
+interface Observation {
   readonly value: number;
   /** The step of the reply. */
   readonly step: number;
@@ -27,11 +27,11 @@ export interface Acknowledged {
 
 export class LedgerCheck {
   /** By the length of the ledger. */
-  readonly #balances = new Map<number, Told>();
-  readonly #ids = new Map<number, Told>();
+  readonly #balances = new Map<number, Observation>();
+  readonly #ids = new Map<number, Observation>();
   /** The requests that may have been executed, and those that have thrown after their change. */
   readonly #possible = new Set<number>();
-  readonly #failures: Told[] = [];
+  readonly #failures: Observation[] = [];
   readonly #executed = new Set<number>();
   #length = 0;
 
@@ -57,8 +57,9 @@ export class LedgerCheck {
     before: Acknowledged,
     step: number,
   ): Iterable<LedgerConflict> {
-    yield* this.#tell(length, 'id' in request ? request.id : undefined, balance, step);
-    for (const [index, entry] of entries?.entries() ?? []) yield* this.#tell(index + 1, ...entry, step);
+    yield* this.#record(length, 'id' in request ? request.id : undefined, balance, step);
+    for (const [index, entry] of entries?.entries() ?? [])
+      yield* this.#record(index + 1, ...entry, step);
     if (length < before.length + Number('id' in request)) {
       const detail = `The ledger had ${before.length} entries before the call, and has ${length} after it.`;
       yield { clause: CLAUSES.current, detail };
@@ -80,7 +81,12 @@ export class LedgerCheck {
     return this.#balances.size;
   }
 
-  *#tell(length: number, id: number | undefined, balance: number, step: number): Iterable<LedgerConflict> {
+  *#record(
+    length: number,
+    id: number | undefined,
+    balance: number,
+    step: number,
+  ): Iterable<LedgerConflict> {
     if (id !== undefined && !this.#ids.has(length)) {
       if (this.#executed.has(id) || !this.#possible.has(id))
         yield { clause: CLAUSES.once, detail: `Entry ${length} is of request ${id}.` };
@@ -90,10 +96,10 @@ export class LedgerCheck {
       ['request', this.#ids, id],
       ['balance', this.#balances, balance],
     ] as const;
-    for (const [name, told, value] of facts) {
+    for (const [name, observations, value] of facts) {
       if (value === undefined) continue;
-      const earlier = told.get(length) ?? { value, step };
-      told.set(length, earlier);
+      const earlier = observations.get(length) ?? { value, step };
+      observations.set(length, earlier);
       const detail = `The ${name} at entry ${length} was ${earlier.value}, and is now ${value}.`;
       if (earlier.value !== value) yield { clause: CLAUSES.staysTrue, detail, step: earlier.step };
     }

@@ -34,7 +34,10 @@ export const GOALS: Readonly<Record<string, { text: string; needs: readonly Epis
     text: 'now replies differently',
     needs: ['crash', 'accept'],
   },
-  'the operator returns to the previous code': { text: 'starts the previous code', needs: ['crash'] },
+  'the operator returns to the previous code': {
+    text: 'starts the previous code',
+    needs: ['crash'],
+  },
   'the operator accepts new results': { text: ACCEPTS, needs: ['accept'] },
   'the servers agree on a new version': {
     text: 'All servers know the requests of version',

@@ -67,7 +67,7 @@ async function measurePeak(quick: boolean, count: number, costMs: number, timeou
   const clients: RslClient[] = [];
   while (clients.length < count)
     clients.push(await RslClient.connect(service.serviceFile, { timeout }));
-  await offer(clients, LOAD.normal / costMs, phasesMs.before);
+  await Promise.all(await offer(clients, LOAD.normal / costMs, phasesMs.before));
   const leadersBefore = countLeaders();
   const during = await offer(clients, LOAD.peak / costMs, phasesMs.peak);
   const after = await Promise.all(await offer(clients, LOAD.normal / costMs, phasesMs.after));

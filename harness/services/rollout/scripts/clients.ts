@@ -52,7 +52,9 @@ export class Clients {
     this.#isRunning = true;
     this.#loops = this.#connected.map(async (client) => {
       while (this.#isRunning) {
-        await Promise.all(Array.from({ length: 1 + randomBelow(2) }, () => this.#call(client, this.#next())));
+        await Promise.all(
+          Array.from({ length: 1 + randomBelow(2) }, () => this.#call(client, this.#next())),
+        );
         await sleep(randomBelow(MAX_GAP_MS));
       }
     });
@@ -80,7 +82,8 @@ export class Clients {
   /** Offers more than the capacity, and then less. No fault may strike meanwhile. */
   async peak({ clients, costMs, timeoutMs }: RolloutScenario['setup']['peak']): Promise<void> {
     await this.connect(clients, timeoutMs);
-    const offer = (load: number, timeouts: number) => this.#offer(costMs, load, timeouts * timeoutMs);
+    const offer = (load: number, timeouts: number) =>
+      this.#offer(costMs, load, timeouts * timeoutMs);
     const successes = async (calls: readonly Promise<boolean>[]) =>
       (await Promise.all(calls)).filter(Boolean).length;
     const during = await offer(PEAK.load, PEAK.duration);
@@ -92,7 +95,11 @@ export class Clients {
     ] as const;
     for (const [clause, calls, needed] of phases) {
       const count = await successes(calls);
-      refuseIfAny(this.#shell, clause, count < needed ? [`${count} of ${calls.length} have succeeded.`] : []);
+      refuseIfAny(
+        this.#shell,
+        clause,
+        count < needed ? [`${count} of ${calls.length} have succeeded.`] : [],
+      );
     }
   }
 
