@@ -87,8 +87,9 @@ export class Clients {
     const successes = async (calls: readonly Promise<boolean>[]) =>
       (await Promise.all(calls)).filter(Boolean).length;
     const during = await offer(PEAK.load, PEAK.duration);
-    await offer(NORMAL.load, NORMAL.recovery);
+    const recovering = await offer(NORMAL.load, NORMAL.recovery);
     const after = await offer(NORMAL.load, NORMAL.duration);
+    await Promise.all(recovering);
     const phases = [
       [CLAUSES.recovers, after, after.length],
       [CLAUSES.goodput, during, (MIN_GOODPUT * during.length) / PEAK.load],
