@@ -30,19 +30,20 @@ interface ReportedPeer {
   readonly connections: readonly PeerConnection[];
 }
 
+interface ReportedInboxes extends Pick<Inboxes, 'isDelayed'> {
+  readonly isRationing?: boolean;
+}
+
 export class ProgressReports {
   host: Pick<Host, 'notReadyReason' | 'isWaitingForData'> = {};
   localClients: ReadonlyMap<EndPoint, InProcessClient> = new Map();
   pacer: Pick<ReplyPacer, 'clients'> | undefined;
   readonly #peers: ReadonlyMap<EndPoint, ReportedPeer>;
-  readonly #inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>;
+  readonly #inboxes: ReportedInboxes;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(
-    peers: ReadonlyMap<EndPoint, ReportedPeer>,
-    inboxes: Pick<Inboxes, 'isDelayed' | 'isRationing'>,
-  ) {
+  constructor(peers: ReadonlyMap<EndPoint, ReportedPeer>, inboxes: ReportedInboxes) {
     this.#peers = peers;
     this.#inboxes = inboxes;
   }
@@ -62,7 +63,7 @@ export class ProgressReports {
     this.#timer = undefined;
     const isReady = this.host.notReadyReason?.() === undefined;
     const paced = this.pacer?.clients;
-    const { isRationing } = this.#inboxes;
+    const { isRationing = false } = this.#inboxes;
     if (isRationing) this.start();
     const isWaiting = (client: EndPoint): boolean =>
       isRationing || paced?.has(client) || this.#isWaiting(client);

@@ -14,10 +14,10 @@ import { type FailoverContext, hasLeaderFailed } from './failover.ts';
 import type { Forwarding } from './forwarding.ts';
 import { isAboutToPropose, type ProposerContext } from './proposer.ts';
 
-export type AbandonmentContext = FailoverContext & {
-  readonly flow: Pick<FlowControl, 'isListening'>;
+export interface AbandonmentContext extends FailoverContext {
+  readonly flow: FailoverContext['flow'] & Pick<FlowControl, 'isListening'>;
   readonly forwarding: Forwarding;
-};
+}
 
 /** Marks the requests of silent clients, if this replica cannot forward them. Call it after each update of the links. */
 export function abandonSilentClients(r: AbandonmentContext): void {

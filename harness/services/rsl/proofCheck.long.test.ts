@@ -53,7 +53,7 @@ const CHANGING_VIEWS = withReads({
 const BEHAVIOURS: Readonly<Record<string, readonly { config: RslConfig; seed: number }[]>> = {
   'fixed replicas': [8, 14, 17, 26, 131].map((seed) => ({ config: withReads(FIXED), seed })),
   'durable replicas': [
-    ...[1, 8, 11, 12, 23, 39, 120].map((seed) => ({ config: withReads(DURABLE), seed })),
+    ...[1, 5, 8, 11, 12, 23, 39, 120].map((seed) => ({ config: withReads(DURABLE), seed })),
     { config: withGaps(DURABLE), seed: 76 },
   ],
   'compatible replicas': [
