@@ -120,6 +120,11 @@ export class ReplayCheck {
     return this.#acceptFrom !== undefined;
   }
 
+  /** True if a snapshot from another replica has replaced some of the replay that `acceptreplay=` accepts. */
+  get isAcceptancePartial(): boolean {
+    return this.#acceptsBefore(this.#adoptedAt);
+  }
+
   /** Valid between the recovery and the first step. */
   get endsWithCleanStop(): boolean {
     const { operationsComplete } = this.#replica.executor;
@@ -302,7 +307,7 @@ export class ReplayCheck {
       const skipped =
         "Earlier ones are not: this server has replaced them with another server's snapshot";
       yield `The results from operation ${from} on are now those of the current code, whatever clients have received`
-        + (from > this.#acceptFrom ? `. ${skipped}` : '');
+        + (this.isAcceptancePartial ? `. ${skipped}` : '');
       return;
     }
     if (acceptFrom !== undefined) {

@@ -291,3 +291,22 @@ test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
     }
   },
 );
+
+test.each(ALL)(
+  'an accepted replay wins over the snapshots that others have taken of it (full log on %i)',
+  (complete) => {
+    const servers = new Deployment();
+    const others = ALL.filter((index) => index !== complete);
+    servers.deposit(900);
+    servers.run(1000);
+    for (const index of others) {
+      servers.stop([index], 'cleanly');
+      servers.deposit(1);
+      servers.start([index], HARMLESS + 2 * index);
+      servers.run(3000);
+    }
+    servers.stop(ALL, 'cleanly');
+    servers.start(ALL, STRICT, 0);
+    expect(servers.balances()).toEqual(Array(4).fill(102));
+  },
+);

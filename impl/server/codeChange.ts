@@ -14,7 +14,8 @@
  * replies before it sends them. It stops if they differ, or if nothing leads to the bound.
  *
  * With `acceptreplay=` after a crash, each server replays from its own last state, so their results may differ. Each is
- * only a *candidate*, and takes a snapshot from a running server. If none runs, the best candidate begins.
+ * only a *candidate*, and takes a snapshot from a running server. If none runs, the best candidate begins. A server is
+ * also a candidate if a snapshot in its log has replaced a part of the replay, and then ranks last.
  *
  * Unchanged code needs no report for more than a moment, and is never refused for lack of one. It only prefers a snapshot
  * for the operations that another replica has executed with other code.
@@ -158,7 +159,8 @@ export class CodeChange {
         code,
         from: operation,
         executed: operation,
-        isCandidate: !replayCheck.endsWithCleanStop,
+        isCandidate: !replayCheck.endsWithCleanStop || replayCheck.isAcceptancePartial,
+        isPartial: replayCheck.isAcceptancePartial,
       });
     }
     if (record.stored !== undefined) this.#origin = { ...record.stored, executed: record.executed };
@@ -230,10 +232,11 @@ export class CodeChange {
 
   get #isBestCandidate(): boolean {
     const peers = this.#reachedPeers;
-    const isBetter = ({ server, latest }: Peer): boolean =>
-      latest.operation === this.#operation
-        ? server < this.#replica.constants.me
-        : latest.operation > this.#operation;
+    const isPartial = Number(this.#origin.isPartial === true);
+    const isBetter = ({ server, latest }: Peer): boolean => {
+      const lead = isPartial - latest.isPartial || latest.operation - this.#operation;
+      return lead === 0 ? server < this.#replica.constants.me : lead > 0;
+    };
     const hasRival = peers.some((peer) => peer.latest.isCandidate === 1 && isBetter(peer));
     return peers.length >= this.#neededPeers && this.#allWait && !hasRival;
   }
@@ -334,6 +337,7 @@ export class CodeChange {
       type: 'codeReport',
       status,
       isCandidate: Number(this.#origin.isCandidate === true),
+      isPartial: Number(this.#origin.isPartial === true),
       code: this.#origin.code,
       from: this.#origin.from,
       operation: this.#operation,

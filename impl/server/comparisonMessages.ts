@@ -19,6 +19,7 @@ export const COMPARISON_MESSAGE = taggedUnion({
   codeReport: {
     status: u64,
     isCandidate: u64,
+    isPartial: u64,
     /** The code that has produced the sender's state, and since which operation. */
     code: u64,
     from: u64,

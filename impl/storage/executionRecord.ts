@@ -24,6 +24,8 @@ export interface CodeRecord {
   readonly executed: number;
   /** True while the state results from `acceptreplay=`, and another server's may still replace it. */
   readonly isCandidate?: boolean;
+  /** True for a candidate whose log has a snapshot instead of some operations that were to be replayed. */
+  readonly isPartial?: boolean;
   /** The highest `requestsVersion` of a server that has started beside this code, if that is above its own. */
   readonly besideVersion?: number | undefined;
   /** The boot in which it may have executed more. Absent after a stop. */
