@@ -16,7 +16,9 @@ export interface ServerHealth {
   /** Why the server is disconnected, or `undefined` if it is connected. */
   readonly trouble: string | undefined;
   /** The release and health from the server's hello. `undefined` for the original IronFleet's servers. */
-  readonly told: Pick<Hello, 'version' | 'health' | 'unreachable' | 'refusal'> | undefined;
+  readonly told:
+    | Pick<Hello, 'version' | 'health' | 'unreachable' | 'refused' | 'refusal'>
+    | undefined;
 }
 
 /** How often to check whether all servers have replied. */

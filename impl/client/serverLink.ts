@@ -107,7 +107,7 @@ export interface LinkContext {
   /** Whether the service is known to have no servers of the original. */
   readonly survivesBrokenHandshakes: () => boolean;
   /** Called with a service file that a server sent, which may be newer than the client's. */
-  readonly told: (members: string) => void;
+  readonly told: (members: string, hasMoved?: boolean) => void;
 }
 
 interface Connection {
@@ -362,7 +362,7 @@ export class ServerLink implements HandshakeListener {
     HELLO_LATE.hitIf(this.#helloTimedOut);
     this.#helloTimedOut = false;
     this.#setTakesSignals(hello.takesSignals === true);
-    if (hello.members !== undefined) this.#context.told(hello.members);
+    if (hello.members !== undefined) this.#context.told(hello.members, hello.hasMoved);
     if (rejection === undefined) {
       this.#context.listener.greeted?.(this.#index);
       this.#markReady();
@@ -480,7 +480,7 @@ export class UnexpectedServer {
   constructor(
     opened: IdentifiedSocket,
     timers: Timers,
-    onServiceFile: (members: string) => void,
+    onServiceFile: LinkContext['told'],
     failed: (failure: HandshakeFailure) => void,
   ) {
     this.#opened = opened;
@@ -496,7 +496,8 @@ export class UnexpectedServer {
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         const hello = isHello(frame) ? helloReader.read(frame) : {};
         if (hello === undefined) continue; // The hello is still incomplete.
-        if (hello.members !== undefined && !this.#isClosed) onServiceFile(hello.members);
+        if (hello.members !== undefined && !this.#isClosed)
+          onServiceFile(hello.members, hello.hasMoved);
         close();
       }
       if (reader.failure !== undefined) close();

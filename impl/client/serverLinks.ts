@@ -88,7 +88,7 @@ export class ServerLinks implements ClientNetwork {
         this.#links.some(
           ({ greeting: { parameters } = {} }) => parameters && parameters['compatible'] !== true,
         ),
-      told: (members) => this.#onServiceFile(members),
+      told: (members, hasMoved) => this.#onServiceFile(members, hasMoved),
     };
     this.#connectToMembers();
   }
@@ -98,9 +98,9 @@ export class ServerLinks implements ClientNetwork {
     return this.#known.service;
   }
 
-  /** The text of that service file, if it was received from a server. */
+  /** The text of that service file, if it was received from a server that uses its addresses. */
   get file(): string | undefined {
-    return this.#known.file;
+    return this.#known.fileForClients;
   }
 
   isMember(server: number): boolean {
@@ -169,15 +169,15 @@ export class ServerLinks implements ClientNetwork {
   }
 
   /** Adopts a service file received from a server, if it is newer. Clients opt in by having `membersChanged`. */
-  #onServiceFile(members: string): void {
+  #onServiceFile(members: string, hasMoved = false): void {
     const { listener, log } = this.#context;
     if (listener.membersChanged === undefined) return;
-    const previousFile = this.file;
+    const previousFile = this.#known.file;
     const previousMembership = this.servers.map((_, server) => this.isMember(server));
-    const problem = this.#known.receiveFile(members);
+    const problem = this.#known.receiveFile(members, !hasMoved);
     if (problem !== undefined)
       log.line(`Ignored a service file received from a server: it ${problem}`);
-    if (this.file === previousFile) return;
+    if (this.#known.file === previousFile) return;
     this.#connectToMembers();
     for (const [server, wasMember] of previousMembership.entries()) {
       if (wasMember && !this.isMember(server)) this.#links[server]?.retire();

@@ -5,8 +5,13 @@
  * until one presents the server's key. That address is tried first the next time.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { Handshake } from './handshake.ts';
+import type { ServerIdentity } from '../identity/identity.ts';
+import type { Attempt, Handshake } from './handshake.ts';
 import type { KnownService } from './knownService.ts';
+import type { HandshakeListener } from './pendingConnection.ts';
+
+const UNKNOWN_ADDRESS =
+  'its address is unknown, because the servers have moved; use a service file that lists it at its new address';
 
 /** Wraps a handshake so that each attempt dials the server's next address. */
 export function withAddressRotation(handshake: Handshake, known: KnownService): Handshake {
@@ -17,7 +22,10 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
     dial(server, listener) {
       const { endPoint } = server;
       const attempt = attempts.get(endPoint) ?? 0;
-      const addresses = known.addressesOf(server);
+      // A guessed address may lead to another server, which only such a listener expects.
+      const guesses = listener.hearsStrangers ? known.vacatedAddressesFor(server) : [];
+      const addresses = [...known.addressesOf(server), ...guesses];
+      if (addresses.length === 0) return failSoon(server, listener);
       const candidate = { ...server, ...addresses[attempt % addresses.length] };
       attempts.set(endPoint, attempt + 1);
       return handshake.dial(candidate, {
@@ -36,4 +44,14 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
       });
     },
   };
+}
+
+function failSoon({ friendlyName }: ServerIdentity, listener: HandshakeListener): Attempt {
+  const failure = {
+    reason: 'unreachable',
+    detail: UNKNOWN_ADDRESS,
+    address: friendlyName,
+  } as const;
+  void Promise.resolve().then(() => listener.failed(failure));
+  return { isConnected: false, fail() {} };
 }

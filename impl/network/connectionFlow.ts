@@ -52,6 +52,8 @@ export class ConnectionFlow {
   #receivedAt = performance.now();
   /** When bytes of a large message last arrived. */
   #bulkReceivedAt = Number.NEGATIVE_INFINITY;
+  /** When the latest challenge that the peer has responded to was sent. */
+  aliveAt = Number.NEGATIVE_INFINITY;
 
   constructor(writer: SocketWriter, owner: FlowOwner) {
     this.#writer = writer;
@@ -141,6 +143,11 @@ export class ConnectionFlow {
     if (this.#takesSignals && writer.isOpen && !isBlocked) writer.write([frame]);
   }
 
+  /** Requests proof that the peer is running now; see {@link aliveAt}. */
+  challenge(): void {
+    this.signal(encodeSignal('challenge', Math.floor(performance.now())));
+  }
+
   onReceived(bytes: number): void {
     this.#receivedBytes += bytes;
     this.#receivedAt = performance.now();
@@ -161,6 +168,8 @@ export class ConnectionFlow {
     else if (signal?.kind === 'part' && isFromServer) this.#onPart(signal);
     else if (signal?.kind === 'abandon' && !isFromServer) this.#owner.onAbandoned(signal.value);
     else if (signal?.kind === 'compare') this.#owner.onComparison(signal.payload);
+    else if (signal?.kind === 'challenge') this.signal(encodeSignal('response', signal.value));
+    else if (signal?.kind === 'response') this.aliveAt = signal.value;
   }
 
   /** A pong also answers all earlier pings. */

@@ -10,7 +10,14 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
+import { nonce } from '../framework/nonce.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
+import {
+  compareHistories,
+  type HistoryOrder,
+  type PeerStarts,
+  type StartHistory,
+} from '../storage/peerStarts.ts';
 import type { PeerStores, StoreIds } from '../storage/peerStores.ts';
 import {
   encodeHello,
@@ -49,6 +56,17 @@ export interface RequestVersions {
   readonly executed?: number;
 }
 
+/** What a durable server knows of its own starts, and those of its peers. */
+export interface KnownStarts {
+  readonly own: StartHistory;
+  readonly peers: Pick<PeerStarts, 'historyOf' | 'record'>;
+  /** Called when a peer has found this server's data outdated. */
+  onOutdated(reason: string): void;
+}
+
+/** How long clients are told that a second process was refused, while the first one is connected. */
+const REFUSAL_REPORT_MS = 600_000;
+
 /** How long the health figures in the hello for clients are cached. */
 const HEALTH_CACHE_MS = 100;
 
@@ -58,11 +76,25 @@ const WARNING_INTERVAL_MS = 60_000;
 /** Clients share one entry among the last warnings, because their number is unbounded. */
 const ANY_CLIENT = 'client';
 
+interface Refusal {
+  readonly name: string;
+  readonly reason: string;
+  readonly at: number;
+}
+
 export class HelloExchange {
   host: HostInfo = {};
   versions: RequestVersions | undefined;
   /** The ids of this server's latest starts, from which clients detect a rollback of its data. */
   starts: readonly string[] | undefined;
+  /** True while this server has yet to open its data. */
+  isOpening = false;
+  knownStarts: KnownStarts | undefined;
+  readonly #process = nonce().toString(36);
+  /** Why servers were refused for their data. An entry ends when another process of the server is accepted. */
+  readonly #refusals = new Map<EndPoint, Refusal>();
+  readonly #acceptedProcesses = new Map<EndPoint, string | undefined>();
+  #hasReportedMove = false;
   /** The encoded hellos for servers and for clients, cached until their content changes. */
   #toServers: readonly Uint8Array[] = [];
   #toClients: readonly Uint8Array[] = [];
@@ -111,6 +143,7 @@ export class HelloExchange {
   /** Includes the ids of this server's store and of known peer stores in later hellos to servers. */
   set stores(stores: PeerStores) {
     this.#stores = stores;
+    this.isOpening = false;
     for (const [server, storeIds] of this.#pendingStoreIds) stores.receiveIds(server, storeIds);
     this.#pendingStoreIds.clear();
     this.refresh();
@@ -129,8 +162,30 @@ export class HelloExchange {
       takesQuestions: true,
       messages: this.#messages,
     };
-    this.#toServers = this.#encode({ ...capabilities, ...stores }, this.#limits.payloadBytes);
+    const process = this.initiates && {
+      process: this.#process,
+      isOpening: this.isOpening || undefined,
+      ...(this.#stores && this.knownStarts?.own),
+    };
+    const extra = { ...capabilities, ...stores, ...process, ...this.#members };
+    this.#toServers = this.#encode(extra, this.#limits.payloadBytes);
     this.#refreshForClients();
+    this.#reportMove();
+  }
+
+  /** For servers and administrators, who need the members even if the addresses are of no use. */
+  get #members(): Hello {
+    return { members: this.#known.file, hasMoved: this.#known.hasMoved || undefined };
+  }
+
+  #reportMove(): void {
+    if (!this.#known.hasMoved || this.#hasReportedMove) return;
+    this.#hasReportedMove = true;
+    this.#log.line(
+      'The given service file has other addresses than the signed one, for all servers. This server uses only the '
+        + 'given ones, so that a copy of a service stays apart from the original. Give clients a file that lists all '
+        + 'current servers at their new addresses',
+    );
   }
 
   #refreshForClients(): void {
@@ -138,8 +193,20 @@ export class HelloExchange {
     this.#toClients = this.#encode({
       health: this.host.health?.(),
       unreachable: this.host.unreachable?.(),
+      refused: this.#reportedRefusals(),
       starts: this.starts,
     });
+  }
+
+  #reportedRefusals(): Hello['refused'] {
+    const unreachable = this.host.unreachable?.() ?? [];
+    const current = [...this.#refusals].filter(
+      ([server, { name, at }]) =>
+        this.#known.servers.has(server)
+        && (unreachable.includes(name) || performance.now() - at < REFUSAL_REPORT_MS),
+    );
+    const entries = current.map(([, { name, reason }]) => [name, reason]);
+    return entries.length === 0 ? undefined : Object.fromEntries(entries);
   }
 
   /**
@@ -160,6 +227,7 @@ export class HelloExchange {
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {
       return this.#encode({
+        ...this.#members,
         status: { ...status },
         transferRefusal: successor && this.host.transferLeadership?.(successor),
         health: this.host.health?.(),
@@ -194,15 +262,15 @@ export class HelloExchange {
     };
   }
 
-  /** Encodes a hello. Omits the service file, and then the store ids, if it would be too long. */
+  /** Encodes a hello. Omits the service file, then the starts, and then the store ids, if it would be too long. */
   #encode(extra: Hello, maxBytes?: number): readonly Uint8Array[] {
-    const hello = { ...this.terms, ...extra };
-    const members = this.#known.file;
-    for (const candidate of [{ ...hello, members }, hello]) {
-      const frames = encodeHello(candidate, maxBytes);
+    let hello: Hello = { ...this.terms, members: this.#known.fileForClients, ...extra };
+    for (const field of ['members', 'starts', 'stores'] as const) {
+      const frames = encodeHello(hello, maxBytes);
       if (isReadable(frames)) return frames;
+      hello = { ...hello, [field]: undefined };
     }
-    return encodeHello({ ...hello, stores: undefined }, maxBytes);
+    return encodeHello(hello, maxBytes);
   }
 
   warn(line: string): void {
@@ -217,6 +285,7 @@ export class HelloExchange {
   checkHello(server: ServerIdentity, hello: Hello): string | undefined {
     clearTimeout(this.#missingHelloTimers.get(server.endPoint));
     this.#missingHelloTimers.delete(server.endPoint);
+    if (hello.refusal !== undefined) return this.#onRefusal(server, hello.refusal);
     const conflict = this.#checkTable(server.endPoint, describe(server), hello);
     if (conflict !== undefined) {
       this.tableConflicts.set(server.endPoint, `${describe(server)} ${conflict}`);
@@ -228,13 +297,73 @@ export class HelloExchange {
       versionMismatch
       ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello), this.#tunable);
     const rejection = mismatch ?? this.#checkStores(server, hello);
-    if (rejection === undefined) return undefined;
+    if (rejection === undefined) {
+      this.#onAccepted(server, hello);
+      return undefined;
+    }
+    if (mismatch === undefined) this.#recordRefusal(server, rejection);
     let advice: string;
     if (versionMismatch !== undefined) advice = 'upgrade the earlier one';
     else if (mismatch !== undefined) advice = 'all servers of a service must be given the same';
     else advice = 'if its data is lost, leave it stopped';
     this.#warnAbout(server.endPoint, `Refused ${describe(server)}: it ${rejection}; ${advice}`);
     return rejection;
+  }
+
+  /** Only a server that takes this one for a client sends a `refusal` without `isOutdated`. */
+  #onRefusal(server: ServerIdentity, refusal: string): string {
+    const rejection = `takes this server for a client, and refuses it (${refusal})`;
+    const causes = 'It has removed this server, or has not yet learned that it has joined';
+    this.#warnAbout(server.endPoint, `${describe(server)} ${rejection}. ${causes}`);
+    return rejection;
+  }
+
+  /** Compares the starts in a server's hello with those that it reported before. */
+  historyOrder({ endPoint }: ServerIdentity, hello: Hello): HistoryOrder {
+    const seen = this.knownStarts?.peers.historyOf(hello.stores?.[endPoint] ?? '');
+    if (seen === undefined) return 'continued';
+    const history = historyIn(hello);
+    return history === undefined ? 'unknown' : compareHistories(seen, history);
+  }
+
+  #onAccepted(server: ServerIdentity, hello: Hello): void {
+    const { endPoint } = server;
+    if (hello.isOpening) return;
+    if (this.#acceptedProcesses.get(endPoint) !== hello.process) this.#refusals.delete(endPoint);
+    this.#acceptedProcesses.set(endPoint, hello.process);
+    if (this.historyOrder(server, hello) === 'unknown') {
+      this.#warnAbout(
+        endPoint,
+        `WARNING - Cannot tell whether ${describe(server)} has its latest data: it runs an earlier release, or has `
+          + 'restarted too often since it last connected. If its machine was reverted, stop it and replace it',
+      );
+    }
+    const store = hello.stores?.[endPoint];
+    const history = historyIn(hello);
+    if (store !== undefined && history !== undefined)
+      this.knownStarts?.peers.record(store, history);
+  }
+
+  /** Reports that a process of a server is refused for its data. Returns the last hello for that process. */
+  refuseProcess(server: ServerIdentity, reason: string): readonly Uint8Array[] {
+    this.#recordRefusal(server, reason);
+    this.#warnAbout(
+      server.endPoint,
+      `Refused ${describe(server)}: it ${reason}; leave that process stopped. If no other has the server's latest `
+        + 'data, replace the server',
+    );
+    return encodeHello({ refusal: reason, isOutdated: true }, this.#limits.payloadBytes);
+  }
+
+  #recordRefusal({ endPoint, friendlyName: name }: ServerIdentity, reason: string): void {
+    this.#refusals.set(endPoint, { name, reason, at: performance.now() });
+  }
+
+  /** Handles the other end of {@link refuseProcess}. */
+  onRefusedAsOutdated(server: ServerIdentity, refusal: string): void {
+    const reason = `${describe(server)} refuses it, because it ${refusal}`;
+    if (this.knownStarts !== undefined) this.knownStarts.onOutdated(reason);
+    else this.#warnAbout(server.endPoint, `WARNING - Stop this server: ${reason}`);
   }
 
   /** Returns the reason for rejecting a client with this hello, or `undefined` to accept it. */
@@ -311,3 +440,6 @@ export class HelloExchange {
     this.#missingHelloTimers.set(server.endPoint, setTimeout(logWarning, this.#limits.greetingMs));
   }
 }
+
+const historyIn = ({ starts, lastLog }: Hello): StartHistory | undefined =>
+  starts?.length && lastLog !== undefined ? { starts, lastLog } : undefined;

@@ -9,6 +9,8 @@
  * checks the peer's *hello*, its announcement of parameters and capabilities. A server with different parameters is
  * rejected. It is still dialled occasionally, but is sent no messages until its hello has the right parameters.
  *
+ * Only one process of a server is accepted at a time; see `serverProcesses.ts`.
+ *
  * Between servers that take *signals*, the frames for flow control (`signals.ts`), each connection also has a *send
  * queue* (`sendQueue.ts`). *Long* messages are sent in chunks: they are those that `#transfers` accepts.
  *
@@ -33,6 +35,7 @@ import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts'
 import type { Relay } from './relay.ts';
 import { type MessageClassifier, SendQueue } from './sendQueue.ts';
 import type { ServerClients } from './serverClients.ts';
+import { type ProcessOwner, ServerProcesses } from './serverProcesses.ts';
 import type { SocketWriter } from './socketWriter.ts';
 import {
   FRAME_OVERHEAD,
@@ -66,7 +69,9 @@ export interface PeerContext {
    */
   dialFailed(failure: HandshakeFailure, isRepeat: boolean): void;
   /** The peer sent a service file, which may be newer than the local one. */
-  hearMembers(peer: TransportPeer, file: string): void;
+  hearMembers(peer: TransportPeer, file: string, isVouchedFor?: boolean): void;
+  /** True for a server that the newest service file has removed, and the host's log has not. */
+  isLeaving?(server: EndPoint): boolean;
   /** The peer's last connection has closed. */
   abandoned(peer: TransportPeer): void;
   /**
@@ -76,7 +81,7 @@ export interface PeerContext {
   takeSpareRoom(bytes: number): boolean;
   /** The peer exceeded a limit, and its connection was closed. */
   troubled(peer: TransportPeer, reason: string): void;
-  readonly classifier?: MessageClassifier & Pick<Host, 'prefersLossToDelay'>;
+  readonly classifier?: MessageClassifier & Pick<Host, 'prefersLossToDelay' | 'carriesRequest'>;
   /** Bulk data is in transit on a connection, or it is not being read. */
   delayed?(): void;
   /** A client no longer waits for its requests below this sequence number. */
@@ -101,7 +106,7 @@ interface PendingMessage {
   tries: number;
 }
 
-export class TransportPeer implements ConnectionListener, DiallerOwner {
+export class TransportPeer implements ConnectionListener, DiallerOwner, ProcessOwner {
   readonly endPoint: EndPoint;
   /** The server to dial, or `undefined` for a client. */
   readonly server: ServerIdentity | undefined;
@@ -135,6 +140,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** Whether a client wants to be relayed, and whether that has begun; see `relay.ts`. */
   relaying: 'wanted' | 'begun' | undefined;
   readonly #transfers: PeerTransfers;
+  /** Only for a server. */
+  readonly #processes: ServerProcesses | undefined;
 
   constructor(
     endPoint: EndPoint,
@@ -150,6 +157,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       : perClient(context.limits.clientOutboxBytes, context.limits);
     this.#eager = eager;
     this.#dialler = server && new Dialler(server, context, this);
+    this.#processes = server && new ServerProcesses(this, context.limits.silenceMs);
     this.#failureDetector = new FailureDetector(context.silenceTimes);
     this.#transfers = new PeerTransfers(endPoint, context, () => this.#writableConnection());
   }
@@ -163,12 +171,22 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#dialler !== undefined;
   }
 
+  /** A removed server may still take part in the protocol, but it does not speak for clients. */
+  get #hasMemberRights(): boolean {
+    return this.isMember && this.#context.isLeaving?.(this.endPoint) !== true;
+  }
+
   /** Bytes queued for the peer, including the socket's backlog, but without long messages. */
   get queued(): number {
-    const [connection] = this.#connections;
+    const connection = this.#newestConnection;
     return (
       this.#queuedBytes + (connection?.backlog ?? 0) + (connection?.flow.queue?.shortBytes ?? 0)
     );
+  }
+
+  get #newestConnection(): PeerConnection | undefined {
+    for (const connection of this.#connections) if (!connection.isMuted) return connection;
+    return undefined;
   }
 
   /** Newest first. */
@@ -277,14 +295,15 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   /** A client may use the capacity that all share. An urgent message to a server bypasses the send queue. */
   #mayExceedLimit(bytes: Uint8Array, cost: number): boolean {
     if (this.server === undefined) return this.#context.takeSpareRoom(cost);
-    const bypassedBytes = this.#connections[0]?.flow.queue?.shortBytes ?? 0;
+    const bypassedBytes = this.#newestConnection?.flow.queue?.shortBytes ?? 0;
     const isUrgent = this.#context.classifier?.priorityOf?.(bytes) === 'urgent';
     return isUrgent && this.queued - bypassedBytes < this.#limit;
   }
 
   /** Long messages have a limit of their own, so that they do not displace short ones. */
   #sendLong(bytes: Uint8Array): boolean {
-    const queued = this.#transfers.queuedBytes + (this.#connections[0]?.flow.queue?.longBytes ?? 0);
+    const queued =
+      this.#transfers.queuedBytes + (this.#newestConnection?.flow.queue?.longBytes ?? 0);
     if (queued >= this.#limit) {
       this.#context.counters.droppedQueueFull++;
       return false;
@@ -318,13 +337,22 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   hearMessages(from: PeerConnection, received: readonly Uint8Array[]): readonly Uint8Array[] {
+    if (this.server !== undefined) return this.#filterServerMessages(from, received);
     const { gate, relay } = this.#context;
-    const messages = gate && !this.server ? gate.pass(this.endPoint, received, false) : received;
+    const messages = gate ? gate.pass(this.endPoint, received, false) : received;
     return this.relaying && messages.length > 0 ? relay.forward(this, from, messages) : messages;
   }
 
+  #filterServerMessages(from: PeerConnection, messages: readonly Uint8Array[]) {
+    // These have overtaken the hello that reports the server's data. The next connection begins with that.
+    if (this.#processes?.isOpening(from)) from.destroy();
+    if (from.isMuted || this.#processes?.isOpening(from)) return [];
+    if (this.#hasMemberRights) return messages;
+    return messages.filter((bytes) => this.#context.classifier?.carriesRequest?.(bytes) !== true);
+  }
+
   hearRelayed(frame: Uint8Array): void {
-    if (this.isMember) this.#context.relay.onFrame(this.endPoint, frame);
+    if (this.#hasMemberRights) this.#context.relay.onFrame(this.endPoint, frame);
   }
 
   /** Writes the queued messages. Without a connection, keeps them for a member and drops them otherwise. */
@@ -468,6 +496,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
    * If stale messages must be dropped, destroys a replaced or dead connection, so that it cannot deliver them later.
    */
   silent(connection: PeerConnection, isDead: boolean): void {
+    if (connection.isMuted) return;
     const isReplaced = connection !== this.#writableConnection();
     if (!isReplaced && !this.#context.isRemoved) this.dial();
     if (!(isReplaced || isDead) || !this.#dropsStaleMessages) return;
@@ -486,7 +515,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   onComparison(message: Uint8Array): void {
-    if (!this.isMember) return;
+    if (!this.#hasMemberRights) return;
     this.#context.onComparison?.(this.endPoint, message);
     this.#context.onCodeReport?.(this.endPoint, message);
   }
@@ -508,7 +537,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   greeted(connection: PeerConnection, hello: Hello): void {
     const { greeter: helloExchange, limits, counters } = this.#context;
     if (helloExchange === undefined) return;
-    if (hello.members !== undefined) this.#context.hearMembers(this, hello.members);
+    const isVouching = this.server !== undefined && hello.hasMoved !== true;
+    if (hello.members !== undefined) this.#context.hearMembers(this, hello.members, isVouching);
     if (this.#closed) return; // The new service file changed this peer's role.
     if (this.server === undefined) {
       const refusal = this.#clientRefusal(hello);
@@ -521,6 +551,18 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       if (hello.isServerClient) this.#context.serverClients?.add(this.endPoint);
       return;
     }
+    if (hello.isOutdated && hello.refusal !== undefined) {
+      // A process that may be outdated itself is not believed.
+      if (!connection.isMuted) helloExchange.onRefusedAsOutdated(this.server, hello.refusal);
+      this.#closeRefused(connection, `refuses this server, which ${hello.refusal}`);
+      return;
+    }
+    const order = helloExchange.historyOrder(this.server, hello);
+    if (this.#processes?.admit(connection, hello, order) === false) {
+      if (order === 'earlier') this.#rejectUnlessConnected('may have outdated data');
+      this.#transfers.resume();
+      return;
+    }
     const rejection = helloExchange.checkHello(this.server, hello);
     // A rejected server gets the hello too, so that it can make the same checks.
     connection.sendHello(helloExchange.helloFor(this, hello));
@@ -531,6 +573,40 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#transfers.end();
     counters.refused.otherParameters++;
     counters.droppedRefused += connection.reject(limits);
+  }
+
+  /** Checks the hellos that arrived before this server had opened its data, and drops the messages of a refused one. */
+  recheckHellos(): void {
+    const hellos = this.#processes?.hellos ?? [];
+    for (const [connection, hello] of hellos)
+      if (connection.isOpen) this.greeted(connection, hello);
+    if (hellos.length > 0) this.#discardUnlessConnected();
+  }
+
+  #discardUnlessConnected(): void {
+    if (!this.#hasAcceptedProcess) this.#context.inboxes.discardWhile(this.endPoint, () => true);
+  }
+
+  get #hasAcceptedProcess(): boolean {
+    return this.#connections.some((each) => each.isOpen && each.hasReceivedHello && !each.isMuted);
+  }
+
+  refuseProcess(connection: PeerConnection, reason: string): void {
+    const { greeter: helloExchange, counters } = this.#context;
+    if (helloExchange === undefined || this.server === undefined) return;
+    counters.refused.otherParameters++;
+    connection.sendHello(helloExchange.helloFor(this));
+    this.#closeRefused(connection, reason, helloExchange.refuseProcess(this.server, reason));
+  }
+
+  #closeRefused(connection: PeerConnection, reason: string, finalFrames?: readonly Uint8Array[]) {
+    connection.reject(this.#context.limits, finalFrames);
+    this.#rejectUnlessConnected(reason);
+  }
+
+  /** Another process of the server keeps its connections. */
+  #rejectUnlessConnected(reason: string): void {
+    if (!this.#hasAcceptedProcess) this.#setRejection(reason);
   }
 
   /** Returns and counts the reason for rejecting a client, if there is one. */
@@ -572,6 +648,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   closed(connection: PeerConnection, reason: string | undefined): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
+    this.#processes?.closed(connection);
+    // The sender of these messages can no longer be checked.
+    if (this.server && this.#context.greeter?.isOpening) this.#discardUnlessConnected();
     this.#context.reachChanged();
     if (reason !== undefined) this.#context.troubled(this, reason);
     this.#transfers.resume();
@@ -620,7 +699,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   /** Returns the newest writable connection. */
   #writableConnection(): PeerConnection | undefined {
-    for (const connection of this.#connections) if (connection.isOpen) return connection;
+    for (const connection of this.#connections)
+      if (connection.isOpen && !connection.isMuted) return connection;
     return undefined;
   }
 }

@@ -6,8 +6,9 @@
  * Those interfaces document the callbacks.
  *
  * The membership may change at run time; see `impl/identity/signedService.ts`. A new server is dialled, and the state
- * and connections that it had as a client are discarded. A removed server keeps its role while it stays connected, and
- * is an ordinary client afterwards. Every peer that sends a hello receives the newest service file, and later updates.
+ * and connections that it had as a client are discarded. A removed server is a peer until the host's log removes it, then
+ * while it stays connected, and is an ordinary client afterwards. Every peer that sends a hello receives the newest
+ * service file, and later updates.
  */
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -60,7 +61,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   /** The receiving host. */
   classifier: Pick<
     Host,
-    'priorityOf' | 'identityOf' | 'prefersLossToDelay' | 'seqnoOf' | 'abandon'
+    'priorityOf' | 'identityOf' | 'prefersLossToDelay' | 'seqnoOf' | 'abandon' | 'carriesRequest'
   > = {};
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
@@ -158,6 +159,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     if (this.greeter === undefined) return;
     this.greeter.stores = stores;
     this.#announce();
+    for (const peer of this.others()) peer.recheckHellos();
   }
 
   /** Sends all peers the request versions that this server supports and requires. */
@@ -200,9 +202,13 @@ export class PeerTable implements PeerContext, ListenerOwner {
     return this.#known.hasRemoved(this.#me);
   }
 
-  hearMembers(peer: Pick<TransportPeer, 'endPoint'>, file: string): void {
+  isLeaving(server: EndPoint): boolean {
+    return this.#known.isLeaving(server);
+  }
+
+  hearMembers(peer: Pick<TransportPeer, 'endPoint'>, file: string, isVouchedFor = false): void {
     if (this.#closed || this.greeter?.initiates !== true) return;
-    const problem = this.#known.receiveFile(file);
+    const problem = this.#known.receiveFile(file, isVouchedFor);
     if (problem === undefined) return;
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
   }

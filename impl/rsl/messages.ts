@@ -294,6 +294,7 @@ export function* marshalSupplyTrailer(metadata: SupplyMetadata): Generator<Uint8
 /** Offset of the low byte of a message's case number. */
 export const CASE_OFFSET = 7;
 
+export const FORWARDED_CASE = 14;
 export const READ_CASE = 16;
 
 /** Checks only the case number; the rest may be malformed. */

@@ -73,7 +73,13 @@ import type { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
 import { Links } from './links.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
-import { CASE_OFFSET, isBackgroundWrite, isRequest, READ_CASE } from './messages.ts';
+import {
+  CASE_OFFSET,
+  FORWARDED_CASE,
+  isBackgroundWrite,
+  isRequest,
+  READ_CASE,
+} from './messages.ts';
 import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
 import type { ReplicaPolicy } from './policy.ts';
@@ -314,6 +320,10 @@ export class Replica implements DurableHost, ReplicaState {
   /** Reads are for the leader only: a follower would treat one as a pending request for the log. */
   isForLeader(request: Uint8Array): boolean {
     return request[CASE_OFFSET] === READ_CASE;
+  }
+
+  carriesRequest(message: Uint8Array): boolean {
+    return isRequest(message) || message[CASE_OFFSET] === FORWARDED_CASE;
   }
 
   status(): ReplicaStatus {

@@ -47,6 +47,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     },
     tunable: settings.tunableOptions,
     messages: settings.messages,
+    isDurable: settings.data !== undefined,
     warn: log,
   };
   const { transport, listen } = Transport.prepare({

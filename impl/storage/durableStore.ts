@@ -27,6 +27,7 @@ import { type Disk, type DiskFile, type DiskSteps, runSteps, runStepsSync } from
 import { encodeEntry } from './entries.ts';
 import { firstLineOf, LogWriter, NEW_LOG } from './log.ts';
 import {
+  MAX_STARTS,
   type Manifest,
   requireSameIdentity,
   type SavedSnapshot,
@@ -75,9 +76,6 @@ const MAX_LOGS = new Limit(100, {
   small: [2, 3],
   goal: 'the logs of many starts are replaced by a snapshot',
 });
-
-/** How many starts the manifest lists. A client that has missed more assumes that the data is a copy. */
-const MAX_STARTS = 32;
 
 /** A snapshot that is being written. */
 interface PendingSnapshot {
@@ -184,9 +182,14 @@ export class DurableStore implements Storage {
     if (!this.isNew) host.restarted();
   }
 
+  /** The ids of the latest starts, oldest first. */
+  get starts(): readonly string[] {
+    return this.#manifest.starts ?? [];
+  }
+
   /** Adds the id of this start to the latest ones, and returns them. Call it before {@link recover}, which writes them. */
   addStart(id: string): readonly string[] {
-    const starts = [...(this.#manifest.starts ?? []), id].slice(-MAX_STARTS);
+    const starts = [...this.starts, id].slice(-MAX_STARTS);
     this.#manifest = { ...this.#manifest, starts };
     return starts;
   }

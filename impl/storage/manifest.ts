@@ -72,6 +72,9 @@ export const FORGETTING_FORMAT = 5;
 /** The first format that has the records of `impl/rsl/replayCheck.ts`. */
 export const CHECKSUMS_FORMAT = 6;
 
+/** How many starts the manifest lists. A client that has missed more assumes that the data is a copy. */
+export const MAX_STARTS = 32;
+
 const MANIFEST = 'manifest';
 
 /** Returns `undefined` if there is no manifest. Throws a {@link UsageError} if it is unusable. */

@@ -4,7 +4,6 @@
  * Runs beside the replica. It advances the store's time, negotiates the request version with the other servers, serves
  * watchers and authenticates users. The replica is unaware of it: every state change arrives as an ordinary request.
  */
-import { randomBytes } from 'node:crypto';
 import type { ServiceClass } from '../../apps/service.ts';
 import { StoreService, type StoreStateMachine } from '../../apps/store.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
@@ -74,7 +73,7 @@ function createExtension(
   return {
     opened(data) {
       upgrade.opened(data);
-      starts = data.addStart(randomBytes(4).toString('hex'));
+      starts = data.starts;
     },
     serves(host, print) {
       replica = host as Replica;

@@ -100,6 +100,27 @@ function describeProblems(hello: ServerHealth['told']): string {
   ].join('; ');
 }
 
+/** What other servers have against a server's data. */
+function refusalsOf({ friendlyName }: ServerHealth['server'], servers: readonly ServerHealth[]) {
+  return servers.flatMap(({ server, trouble: error, told: hello }) => {
+    const reasons = new Map(Object.entries((error === undefined && hello?.refused) || {}));
+    const reason = reasons.get(friendlyName);
+    return reason === undefined ? [] : [{ by: server.friendlyName, reason }];
+  });
+}
+
+const REFUSAL_ADVICE =
+  "Leave the refused process stopped. If no other has that server's latest data, replace the server";
+
+function describeRefusals(servers: readonly ServerHealth[]): readonly string[] {
+  const lines = servers.flatMap(({ server }) =>
+    refusalsOf(server, servers).map(({ by, reason }) =>
+      terminalLine(`${by} has refused ${server.friendlyName}: it ${reason}`),
+    ),
+  );
+  return lines.length === 0 ? [] : [...lines, REFUSAL_ADVICE];
+}
+
 export function describeStatus(
   { friendlyName, serviceType }: ServiceIdentity,
   servers: readonly ServerHealth[],
@@ -130,6 +151,7 @@ export function describeStatus(
   return [
     `${terminalLine(friendlyName)} (${serviceType}): ${count}`,
     ...rows.map((row) => `  ${row}`.trimEnd()),
+    ...describeRefusals(servers),
   ].join('\n');
 }
 
@@ -146,6 +168,7 @@ export const statusJson = (
       ...(error === undefined
         ? { release: hello?.version, ...hello?.health, unreachable: hello?.unreachable }
         : { error }),
+      ...(refusalsOf(server, servers).length > 0 && { refusals: refusalsOf(server, servers) }),
     })),
   });
 

@@ -1,0 +1,130 @@
+/**
+ * # The starts of peers
+ *
+ * A machine that is reverted to a snapshot has forgotten its later promises, and its marker is reverted with it. So
+ * servers remember each other's starts. Each start adds a random id to the manifest, and the server's hello lists the
+ * latest ids. Data that lacks the last start that a peer saw is an older copy.
+ *
+ * The file is written in the background, because a slow disk must not block a server whenever a peer restarts. It also
+ * records that this server's own data was found to be outdated, so that restarts give it no further chance to vote.
+ */
+import { UsageError } from '../commandLine/usageError.ts';
+import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
+import { type Disk, type DiskSteps, runSteps, runStepsSync } from './disk.ts';
+import { damaged, MAX_STARTS, REPLACEMENT_ADVICE } from './manifest.ts';
+
+export interface StartHistory {
+  /** The ids of the latest starts, oldest first. */
+  readonly starts: readonly string[];
+  /** The number of the last log after the latest start. Each start increases it. */
+  readonly lastLog: number;
+}
+
+/**
+ * How a history relates to the one seen before:
+ *
+ * - `continued`: it includes the last start that was seen, or none was seen;
+ * - `earlier`: it ends with a start before that one;
+ * - `forked`: it has other starts instead of that one;
+ * - `unknown`: it has so many new starts that the list no longer shows.
+ */
+export type HistoryOrder = 'continued' | 'earlier' | 'forked' | 'unknown';
+
+export function compareHistories(seen: StartHistory, now: StartHistory): HistoryOrder {
+  if (now.starts.includes(seen.starts.at(-1) ?? '')) return 'continued';
+  if (seen.starts.includes(now.starts.at(-1) ?? '')) return 'earlier';
+  const overlaps = now.starts.some((start) => seen.starts.includes(start));
+  const mayHaveScrolled =
+    now.starts.length >= MAX_STARTS && now.lastLog - seen.lastLog >= MAX_STARTS;
+  return mayHaveScrolled && !overlaps ? 'unknown' : 'forked';
+}
+
+const FILE = 'starts';
+
+interface StartsFile {
+  /** By the id of the peer's store. */
+  readonly histories: Readonly<Record<string, StartHistory>>;
+  /** Set if a peer has found this server's data outdated, during this start. */
+  readonly outdated?: { readonly start: string | undefined; readonly reason: string };
+}
+
+export class PeerStarts {
+  readonly #disk: Disk;
+  readonly #warn: (line: string) => void;
+  #state: StartsFile;
+  #pendingWrite: DiskSteps | undefined;
+
+  /** Throws a {@link UsageError} if the file is damaged, or if the data was found outdated during `lastStart`. */
+  constructor(disk: Disk, lastStart: string | undefined, warn: (line: string) => void) {
+    this.#disk = disk;
+    this.#warn = warn;
+    const file = readCheckedFile(disk, FILE);
+    if (file === 'damaged') throw damaged(`the checksum of its file ${FILE} is wrong`);
+    this.#state = file === undefined ? { histories: {} } : JSON.parse(file.content);
+    const { outdated } = this.#state;
+    if (outdated !== undefined && outdated.start === lastStart)
+      throw outdatedError(outdated.reason);
+  }
+
+  /** The latest history that a peer with this store has reported. */
+  historyOf(store: string): StartHistory | undefined {
+    const { histories } = this.#state;
+    return Object.hasOwn(histories, store) ? histories[store] : undefined;
+  }
+
+  /** Records the history of a peer that has been accepted. */
+  record(store: string, history: StartHistory): void {
+    if (this.historyOf(store)?.starts.at(-1) === history.starts.at(-1)) return;
+    this.#state = { ...this.#state, histories: { ...this.#state.histories, [store]: history } };
+    if (this.#pendingWrite === undefined) this.#writeInBackground();
+  }
+
+  /** Records why this server must not start again with this data. Returns the error to stop it with. */
+  markOutdated(start: string | undefined, reason: string): UsageError {
+    this.#state = { ...this.#state, outdated: { start, reason } };
+    this.#writeNow();
+    return outdatedError(reason);
+  }
+
+  /** Finishes a pending write. */
+  close(): void {
+    if (this.#pendingWrite !== undefined) this.#writeNow();
+  }
+
+  #writeInBackground(): void {
+    const state = this.#state;
+    const steps = replaceCheckedFile(this.#disk, FILE, state);
+    this.#pendingWrite = steps;
+    runSteps(steps, (error) => {
+      if (this.#pendingWrite !== steps) return;
+      this.#pendingWrite = undefined;
+      if (error !== undefined) this.#onWriteError(error);
+      if (this.#state !== state) this.#writeInBackground();
+    });
+  }
+
+  #writeNow(): void {
+    this.#pendingWrite?.return();
+    this.#pendingWrite = undefined;
+    try {
+      runStepsSync(replaceCheckedFile(this.#disk, FILE, this.#state));
+    } catch (error) {
+      this.#onWriteError(error);
+    }
+  }
+
+  #onWriteError(error: unknown): void {
+    this.#warn(
+      `WARNING - Could not record the starts of the servers (${error instanceof Error ? error.message : error}). `
+        + 'After a restart, this server may not notice that one of them was reverted',
+    );
+  }
+}
+
+const outdatedError = (reason: string): UsageError =>
+  new UsageError(
+    `The data of this server is outdated: ${reason}. With this data it would break what it promised to the others, `
+      + 'so it does not start again. If the latest data still exists, run only the server that has it. Otherwise '
+      + `leave this server stopped; ${REPLACEMENT_ADVICE}. To go back to copies of all servers, stop them all, and `
+      + `delete the file ${FILE} in each data folder`,
+  );
