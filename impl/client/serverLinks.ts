@@ -174,7 +174,7 @@ export class ServerLinks implements ClientNetwork {
     if (listener.membersChanged === undefined) return;
     const previousFile = this.#known.file;
     const previousMembership = this.servers.map((_, server) => this.isMember(server));
-    const problem = this.#known.receiveFile(members, !hasMoved);
+    const problem = this.#known.receiveFile(members, hasMoved ? 'moved' : 'vouching');
     if (problem !== undefined)
       log.line(`Ignored a service file received from a server: it ${problem}`);
     if (this.#known.file === previousFile) return;

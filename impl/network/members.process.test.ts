@@ -22,6 +22,7 @@ import { encodeFrame } from './frame.ts';
 import { createHandshake } from './handshake.ts';
 import { encodeHello, type Hello, HelloReader, isHello } from './hello.ts';
 import type { IdentifiedSocket } from './pendingConnection.ts';
+import { encodeRelayed } from './relayFrames.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
 
@@ -247,6 +248,90 @@ describe('servers', () => {
     );
     expect(one.meet(Buffer.from('{}'), true)).toBe(undefined);
     expect(warnings.join()).toContain('is not signed');
+  });
+});
+
+describe('a server that only the own log still lists', () => {
+  /** The second server has executed its removal. The first has only received the file. */
+  async function startBehind() {
+    const one = await start(0);
+    one.meet(new Uint8Array(0), true);
+    one.receiver = { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') };
+    const file = fileOf(2, [0]);
+    await connectWithHello(identity(4), { members: file.text });
+    await until(() => one.service.change !== undefined);
+    const two = await start(1);
+    await until(() => one.reached.size === 1 && two.reached.size === 1);
+    return { one, two, file };
+  }
+
+  test('is a peer until the log removes it', async () => {
+    const { one, file } = await startBehind();
+    expect(one.others).toEqual([]);
+    applyFile(one, file);
+    expect(one.reached.size).toBe(0);
+  });
+
+  test('takes part in the protocol, but submits no requests', async () => {
+    const { one, two } = await startBehind();
+    const onComparison = vi.fn();
+    one.onComparison = onComparison;
+    two.sendComparison(Buffer.from('checksum'));
+    const relayed = { client: endPoint(4), bytes: Buffer.from('relayed'), isReply: false };
+    two.send(endPoint(0), encodeRelayed([relayed]));
+    for (const text of ['a request', 'a vote']) sendText(two, endPoint(0), text);
+    expect(textOf(await nextPacket(one))).toBe('a vote');
+    expect([one.waiting, onComparison.mock.calls]).toEqual([0, []]);
+  });
+});
+
+test('a server that is refused as a client logs the reason', async () => {
+  const terms = { parameters: { compatible: false }, warn() {} };
+  await bench.start(0, { service: initial, terms, clientLimit: () => ({ clients: 0 }) });
+  await start(2, fileOf(1, [0, 2]).service);
+  await until(() => warnings.length > 0);
+  expect(warnings[0]).toMatch(
+    /takes this server for a client, and refuses it \(the limit of 0 clients/,
+  );
+});
+
+describe('a signed file with other addresses for all servers', () => {
+  /** The first server knows all others by other names than the signed file, which adds a third. */
+  async function startRenamed() {
+    const servers = initial.servers.map((server) => ({ ...server, host: 'localhost' }));
+    const file = fileOf(1, [0, 1, 2]);
+    const one = await bench.start(0, {
+      service: { ...initial, servers },
+      terms: { parameters: { compatible: false }, warn: (line) => warnings.push(line) },
+    });
+    applyFile(one, file);
+    return { one, file };
+  }
+
+  test('is not used for dialling, and only administrators get it', async () => {
+    const three = await bench.start(2); // It never dials.
+    const { one, file } = await startRenamed();
+    await until(() => bench.log.some((line) => line.includes('its address is unknown')));
+    expect(three.counters.connectionsOpened).toBe(0);
+    expect(one.service.servers.map(({ host }) => host)).not.toContain('127.0.0.1');
+    expect(warnings).toEqual([expect.stringContaining('uses only the given ones')]);
+    one.host = { status: () => ({}) };
+    const receivedMembers = vi.fn();
+    one.join('local', { receivedMembers });
+    // A client cannot vouch for it.
+    const client = await connectWithHello(identity(4), { members: file.text });
+    const administrator = await connectWithHello(identity(3), {});
+    await until(() => client.hellos.length > 0 && administrator.hellos.length > 0);
+    expect([client.hellos[0]?.members, receivedMembers.mock.calls]).toEqual([undefined, []]);
+    expect(administrator.hellos[0]).toMatchObject({ members: file.text, hasMoved: true });
+  });
+
+  test('is used once a server that has those addresses connects', async () => {
+    const { one, file } = await startRenamed();
+    const { hellos } = await connectWithHello(identity(4), {});
+    await start(2, file.service);
+    await until(() => hellos.at(-1)?.members === file.text);
+    expect(one.service.servers[2]).toEqual(file.service.servers[2]);
   });
 });
 

@@ -30,6 +30,7 @@ import type { Handshake } from './handshake.ts';
 import { encodeHello, type Hello } from './hello.ts';
 import type { HelloExchange } from './helloExchange.ts';
 import type { Inboxes, PeerRole } from './inboxes.ts';
+import type { FileSender } from './knownService.ts';
 import { PeerTransfers } from './peerTransfers.ts';
 import type { HandshakeFailure, IdentifiedSocket } from './pendingConnection.ts';
 import type { Relay } from './relay.ts';
@@ -69,7 +70,7 @@ export interface PeerContext {
    */
   dialFailed(failure: HandshakeFailure, isRepeat: boolean): void;
   /** The peer sent a service file, which may be newer than the local one. */
-  hearMembers(peer: TransportPeer, file: string, isVouchedFor?: boolean): void;
+  hearMembers(peer: TransportPeer, file: string, sender?: FileSender): void;
   /** True for a server that the newest service file has removed, and the host's log has not. */
   isLeaving?(server: EndPoint): boolean;
   /** The peer's last connection has closed. */
@@ -537,8 +538,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner, ProcessO
   greeted(connection: PeerConnection, hello: Hello): void {
     const { greeter: helloExchange, limits, counters } = this.#context;
     if (helloExchange === undefined) return;
-    const isVouching = this.server !== undefined && hello.hasMoved !== true;
-    if (hello.members !== undefined) this.#context.hearMembers(this, hello.members, isVouching);
+    const serverKind = hello.hasMoved ? 'moved' : 'vouching';
+    if (hello.members !== undefined)
+      this.#context.hearMembers(this, hello.members, this.server ? serverKind : 'other');
     if (this.#closed) return; // The new service file changed this peer's role.
     if (this.server === undefined) {
       const refusal = this.#clientRefusal(hello);

@@ -24,7 +24,7 @@ import type { Handshake, HandshakeRejection } from './handshake.ts';
 import { encodeHello } from './hello.ts';
 import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
-import type { KnownService } from './knownService.ts';
+import type { FileSender, KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
 import { type PeerContext, TransportPeer } from './peer.ts';
 import {
@@ -206,9 +206,13 @@ export class PeerTable implements PeerContext, ListenerOwner {
     return this.#known.isLeaving(server);
   }
 
-  hearMembers(peer: Pick<TransportPeer, 'endPoint'>, file: string, isVouchedFor = false): void {
+  hearMembers(
+    peer: Pick<TransportPeer, 'endPoint'>,
+    file: string,
+    sender: FileSender = 'other',
+  ): void {
     if (this.#closed || this.greeter?.initiates !== true) return;
-    const problem = this.#known.receiveFile(file, isVouchedFor);
+    const problem = this.#known.receiveFile(file, sender);
     if (problem === undefined) return;
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
   }

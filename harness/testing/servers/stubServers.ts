@@ -61,11 +61,12 @@ export class StubServers {
     return { ...service, servers, administrators: service.servers.slice(-1) };
   }
 
-  /** Announces membership change `number`, after which `members` are the members. */
-  reconfigure(number: number, members: readonly number[]): void {
+  /** Announces membership change `number`, after which `members` are the members. The file may have a `wrongPort` for the last. */
+  reconfigure(number: number, members: readonly number[], wrongPort?: number): void {
     const { service } = this;
     const all = this.#bench.service.servers.map((server, index) => ({ ...server, number: index }));
     const servers = all.filter((_, index) => members.includes(index));
+    if (wrongPort !== undefined) Object.assign(servers.at(-1) ?? {}, { port: wrongPort });
     const change = { number, first: fingerprint(service), founders: this.#founders };
     const administrator = this.#bench.identities.at(-1) as PrivateIdentity;
     const { text } = signService({ ...service, servers, change }, service, administrator);

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test, vi } from 'vitest';
 import { freePorts, type ServerProcess } from '../../../harness/testing/serverProcess.ts';
 import { TestService } from '../../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../../harness/testing/testFolder.ts';
+import { systemTimers } from '../../framework/timers.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { RslAdministrator } from './administrator.ts';
 import { prepareJoiningServer } from './joiningServer.ts';
@@ -21,6 +22,22 @@ test('a client without an administrator key can list the members, but not change
   expect([...(await reader.survey()).servers.keys()]).toEqual([0, 1, 2]);
   await expect(reader.change({ leaving: 0 })).rejects.toThrow('give a key');
   reader.close();
+});
+
+test('a silent server does not make the others seem to lag, and is polled again when it wakes', async () => {
+  const key = readCredentials(service.administratorFile(1));
+  const administrator = await RslAdministrator.connect(service.identity, { key });
+  const statusOfThird = async () => (await administrator.survey()).servers.get(2)?.status;
+  await expect.poll(statusOfThird, { timeout: 30_000 }).toBeDefined();
+  servers[2]?.pause();
+  expect(await statusOfThird()).toBeUndefined();
+  // With stopped timers, a poll that waits for the silent server never ends.
+  const after = vi.spyOn(systemTimers, 'after').mockReturnValue(() => {});
+  expect(await statusOfThird()).toBeUndefined();
+  after.mockRestore();
+  servers[2]?.resume();
+  await expect.poll(statusOfThird, { timeout: 30_000 }).toBeDefined();
+  administrator.close();
 });
 
 test('an administrator replaces a server, and a later session with the same key continues its request numbers', async () => {

@@ -99,3 +99,17 @@ test('the JSON output has all metrics', () => {
     ],
   });
 });
+
+test('it shows why a server was refused, as its peers report it', () => {
+  const refusing = [
+    { server: a, trouble: undefined, told: { refused: { c: 'is an older copy' } } },
+    { server: c, trouble: 'connect ECONNREFUSED', told: undefined },
+  ];
+  expect(describeStatus(service, refusing).split('\n').slice(-2)).toEqual([
+    'a has refused c: it is an older copy',
+    expect.stringContaining('replace the server'),
+  ]);
+  expect(JSON.parse(statusJson(service, refusing)).servers[1].refusals).toEqual([
+    { by: 'a', reason: 'is an older copy' },
+  ]);
+});
