@@ -24,6 +24,9 @@ export interface ServerHealth {
 /** How often to check whether all servers have replied. */
 const POLL_INTERVAL_MS = 10;
 
+/** Without TLS, a connection opens even if the server's process is frozen. */
+const NO_HELLO = 'it accepts connections, but does not respond';
+
 /** Stays connected to all servers, including any that join later. */
 export class HealthWatch {
   readonly #links: ServerLinks;
@@ -53,7 +56,7 @@ export class HealthWatch {
       const connectionError = links.trouble(server);
       if (connectionError !== undefined) return connectionError === STILL_CONNECTING;
       const hello = links.greeting(server);
-      return hello !== undefined && hello === this.#lastHellos.get(server);
+      return hello === undefined ? this.#expectsHellos : hello === this.#lastHellos.get(server);
     };
     const deadline = systemTimers.now() + timeout;
     while (this.#members.some(isPending) && systemTimers.now() < deadline) {
@@ -62,9 +65,10 @@ export class HealthWatch {
     return this.#members.map((server) => {
       const hello = links.greeting(server);
       this.#lastHellos.set(server, hello);
+      const isSilent = hello === undefined && this.#expectsHellos;
       return {
         server: links.servers[server] as ServerIdentity,
-        trouble: links.trouble(server),
+        trouble: links.trouble(server) ?? (isSilent ? NO_HELLO : undefined),
         told: hello,
       };
     });
@@ -72,6 +76,14 @@ export class HealthWatch {
 
   close(): void {
     this.#links.close();
+  }
+
+  /** False if servers may be the original's, which send no hello. */
+  get #expectsHellos(): boolean {
+    return this.#members.some((server) => {
+      const parameters = this.#links.greeting(server)?.parameters;
+      return parameters !== undefined && parameters['compatible'] !== true;
+    });
   }
 
   get #members(): readonly number[] {
