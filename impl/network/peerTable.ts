@@ -24,7 +24,7 @@ import type { Handshake, HandshakeRejection } from './handshake.ts';
 import { encodeHello } from './hello.ts';
 import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
-import type { FileSender, KnownService } from './knownService.ts';
+import type { KnownService } from './knownService.ts';
 import type { ListenerOwner } from './listener.ts';
 import { type PeerContext, TransportPeer } from './peer.ts';
 import {
@@ -37,6 +37,7 @@ import {
 import { ProgressReports } from './progressReports.ts';
 import { Relay } from './relay.ts';
 import { ReplyPacer } from './replyPacer.ts';
+import type { FileSender } from './serverAddresses.ts';
 import { ServerClients } from './serverClients.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
 
