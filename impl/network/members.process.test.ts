@@ -285,6 +285,24 @@ describe('a server that only the own log still lists', () => {
   });
 });
 
+test('a second process with the key of a server does not evict the first, however often it connects', async () => {
+  const terms = { parameters: { compatible: false }, warn() {} };
+  const one = await bench.start(0, { service: initial, terms });
+  const two = await bench.start(1, { service: initial, terms });
+  await until(() => one.reached.size === 1 && two.reached.size === 1);
+  const { connectionsClosed } = two.counters;
+  const hello = { parameters: { compatible: false }, process: 'clone', isOpening: true };
+  for (let count = 0; count < 2 * DEFAULT_LIMITS.connectionsPerPeer; count++) {
+    const { socket, hellos } = await connectWithHello(identity(1), hello);
+    socket.write(encodeFrame(Buffer.from('from the clone')));
+    await until(() => hellos.length > 0);
+    // After a round trip with the original, the clone's frames have been read.
+    sendText(two, endPoint(0), 'from the original');
+    expect(textOf(await nextPacket(one))).toBe('from the original');
+  }
+  expect(two.counters.connectionsClosed).toBe(connectionsClosed);
+});
+
 test('a server that is refused as a client logs the reason', async () => {
   const terms = { parameters: { compatible: false }, warn() {} };
   await bench.start(0, { service: initial, terms, clientLimit: () => ({ clients: 0 }) });

@@ -412,8 +412,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner, ProcessO
     this.#connections.unshift(connection);
     this.#wasConnected = true;
     this.#isGone = false;
-    const surplusConnection = this.#connections[limits.connectionsPerPeer];
-    surplusConnection?.retire(limits);
+    this.#surplusConnection()?.retire(limits);
     if (this.server && helloExchange?.initiates) connection.sendHello(helloExchange.helloFor(this));
     if (this.#rejection !== undefined) {
       this.#rejectionTimer ??= setTimeout(() => this.#setRejection(undefined), limits.greetingMs);
@@ -421,6 +420,13 @@ export class TransportPeer implements ConnectionListener, DiallerOwner, ProcessO
     this.flush();
     this.#transfers.resume();
     connection.start();
+  }
+
+  /** The connection to close if there are too many. A clone must not evict those of its original. */
+  #surplusConnection(): PeerConnection | undefined {
+    const oldest = this.#connections[this.#context.limits.connectionsPerPeer];
+    const muted = oldest && this.#connections.findLast(({ isMuted, isOpen }) => isMuted && isOpen);
+    return muted ?? oldest;
   }
 
   /** Connects to the peer, if it is a server of the service. */
