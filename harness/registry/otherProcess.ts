@@ -5,12 +5,13 @@
  * within one process, such as a random number that the module draws when it is loaded.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { removeTree } from '../../impl/storage/removePath.ts';
 import { otherTimeZone } from '../services/apps/userClass/environment.ts';
 import type { Sequence, Transcript } from '../services/apps/userClass/transcript.ts';
 
@@ -41,6 +42,6 @@ export function transcriptsInOtherProcess(
     const reason = error?.message ?? signal ?? `exit code ${status}`;
     throw new UsageError(`could not run ${module} in a second process: ${reason}`);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    removeTree(folder);
   }
 }

@@ -4,9 +4,10 @@
  * Besides its entry points, the package has every import path of earlier releases for which there is something to
  * import. After a build, this program writes a module for each; see `pathModules.ts`.
  */
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { removeTree } from '../../impl/storage/removePath.ts';
 import { readExportList } from './exportList.ts';
 import { memberModules } from './memberModules.ts';
 import { pathModules } from './pathModules.ts';
@@ -28,7 +29,7 @@ function write(folder: string, files: ReadonlyMap<string, string>): void {
 }
 
 for (const folder of ['dist/exports', 'dist/members']) {
-  rmSync(join(root, folder), { recursive: true, force: true });
+  removeTree(join(root, folder));
 }
 const members = table('members.json');
 write('dist', memberModules(root, members));

@@ -10,20 +10,13 @@
  */
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  closeSync,
-  constants,
-  openSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { LocalSockets, listenAt, type SocketProbeResult } from './folderSockets.ts';
+import { unlinkIfExists } from './removePath.ts';
 
 const SECRET_LENGTH = 16;
 const SECRET_TIMEOUT_MS = 5_000;
@@ -75,9 +68,8 @@ export class FolderPipes extends LocalSockets {
     this.#markers.delete(name);
     if (descriptor !== undefined) closeSync(descriptor);
     const secret = this.#readSecret(name);
-    retryWhileHeld(() => rmSync(join(this.#folder, name), { force: true }));
-    if (secret !== undefined)
-      retryWhileHeld(() => rmSync(this.#pathsOf(secret).marker, { force: true }));
+    retryWhileHeld(() => unlinkIfExists(join(this.#folder, name)));
+    if (secret !== undefined) retryWhileHeld(() => unlinkIfExists(this.#pathsOf(secret).marker));
   }
 
   #readSecret(name: string): Buffer | undefined {

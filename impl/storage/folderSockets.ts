@@ -1,8 +1,9 @@
 /** # Sockets that show whether the holder of a folder is running */
-import { closeSync, mkdtempSync, openSync, rmSync, symlinkSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, symlinkSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { removeTree, unlinkIfExists } from './removePath.ts';
 
 /** The longest socket path that works on every system. Longer ones are truncated. */
 const MAX_SOCKET_PATH_BYTES = 100;
@@ -92,7 +93,7 @@ export class FolderSockets extends LocalSockets {
   }
 
   remove(name: string): void {
-    rmSync(join(this.#folder, name), { force: true });
+    unlinkIfExists(join(this.#folder, name));
   }
 
   override close(): void {
@@ -120,5 +121,5 @@ function linkTo(folder: string): Shortcut {
   const parent = mkdtempSync(join(tmpdir(), 'ironfleet-'));
   const path = join(parent, 'data');
   symlinkSync(resolve(folder), path);
-  return { path, remove: () => rmSync(parent, { recursive: true }) };
+  return { path, remove: () => removeTree(parent) };
 }

@@ -10,20 +10,13 @@
  * and then checks that the file still exists. The other process first moves the file away and then checks that it was
  * not renewed. Hence they never both proceed.
  */
-import {
-  accessSync,
-  closeSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, closeSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { access, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { DiskError, modeOfFilesIn, withDiskError } from './nodeDisk.ts';
+import { unlinkIfExists } from './removePath.ts';
 
 export interface LeaseTimes {
   /** The time between two renewals. */
@@ -89,7 +82,7 @@ export class Lease {
   release(): void {
     this.onLost = () => {};
     clearInterval(this.#timer);
-    retryWhileHeld(() => rmSync(this.path, { force: true }));
+    retryWhileHeld(() => unlinkIfExists(this.path));
   }
 
   #renew(): void {
@@ -188,7 +181,7 @@ export function removeLease(path: string, lease: string): boolean {
   }
   const latest = readLease(movedPath);
   const isExpired = latest === undefined || latest === lease;
-  if (isExpired) retryWhileHeld(() => rmSync(movedPath, { force: true }));
+  if (isExpired) retryWhileHeld(() => unlinkIfExists(movedPath));
   else retryWhileHeld(() => renameSync(movedPath, path));
   return isExpired;
 }

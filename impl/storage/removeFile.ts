@@ -6,6 +6,7 @@
  */
 import * as fs from 'node:fs';
 import { Limit } from '../framework/probes.ts';
+import { unlinkIfExists } from './removePath.ts';
 
 /** Freeing this much delays a flush by about a millisecond. */
 const STEP_BYTES = new Limit(2 * 1024 * 1024, {
@@ -30,7 +31,7 @@ export function removeFile(path: string): void {
  */
 function removeWhenFree(path: string): void {
   try {
-    fs.rmSync(path, { force: true });
+    unlinkIfExists(path);
   } catch {
     setTimeout(removeWhenFree, RETRY_MS, path).unref();
   }

@@ -3,9 +3,10 @@
  *
  * Runs in rounds, each with a new service, to bound the amount of data to check.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { removeTree } from '../../../impl/storage/removePath.ts';
 import { Random } from '../../simulation/random.ts';
 import { openFolder } from '../local/folder.ts';
 import type { LocalService } from '../local/services.ts';
@@ -100,9 +101,9 @@ export async function runCrashes(
       return result;
     });
     if (failure !== undefined) return { ...tally, failure: { reason: failure, folder: path } };
-    rmSync(path, { recursive: true });
+    removeTree(path);
   }
-  rmSync(parent, { recursive: true });
+  removeTree(parent);
   return tally;
 }
 

@@ -6,12 +6,13 @@
  * their own series. Files are ordered by number. The time is only for people, because clocks can be changed.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { retryWhileHeld } from '../../../impl/commandLine/heldFile.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { Backup, type BackupHeader } from '../../../impl/storage/backup.ts';
 import type { Manifest } from '../../../impl/storage/manifest.ts';
+import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 
 const FILE_NAME = /^[\w.-]+\.(\w+)\.(\d{6,15})\.[\d-]+T\d{6}Z\.backup(?:\.\w+\.unfinished)?$/;
 
@@ -55,7 +56,7 @@ export class DatedBackup {
     let keptCount = 1;
     for (const file of this.#older) {
       if (file.endsWith('.unfinished') || (keptCount >= keep && backupOf(header, file))) {
-        retryWhileHeld(() => rmSync(file, { force: true }));
+        retryWhileHeld(() => unlinkIfExists(file));
         yield { file, outcome: 'deleted' };
       } else if (isIntact(backupOf(header, file))) keptCount++;
       // Another run may have deleted it meanwhile.

@@ -4,7 +4,7 @@
  * Holds everything that `ironfleet local` keeps: the service file, the keys, and each server's data and log. The key
  * files contain the addresses, so a service keeps its ports.
  */
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { retryWhileHeld } from '../../../impl/commandLine/heldFile.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
@@ -14,6 +14,7 @@ import {
   type ServerIdentity,
   serversByIndex,
 } from '../../../impl/identity/identity.ts';
+import { removeTree, unlinkIfExists } from '../../../impl/storage/removePath.ts';
 import { freePorts, HOST, portRange } from './ports.ts';
 import type { LocalService, UserFiles } from './services.ts';
 
@@ -74,8 +75,7 @@ const GENERATED_FILE = /^(?:Local\.[\w.-]+\.txt(?:\.data)?|server\d+\.(?:data|lo
 /** Removes what an earlier service has left in the folder, and nothing else. */
 export function clearFolder(path: string): void {
   for (const name of readdirSync(path)) {
-    if (GENERATED_FILE.test(name))
-      retryWhileHeld(() => rmSync(join(path, name), { recursive: true }));
+    if (GENERATED_FILE.test(name)) retryWhileHeld(() => removeTree(join(path, name)));
   }
 }
 
@@ -151,9 +151,8 @@ export const canReplace = ({ service, administrator }: ServiceFolder): boolean =
 
 /** Deletes a server's key and data. */
 export function deleteDisk({ privateKey, data }: ServerFiles): void {
-  for (const file of [privateKey, `${privateKey}.data`])
-    retryWhileHeld(() => rmSync(file, { force: true }));
-  retryWhileHeld(() => rmSync(data, { recursive: true, force: true }));
+  for (const file of [privateKey, `${privateKey}.data`]) retryWhileHeld(() => unlinkIfExists(file));
+  retryWhileHeld(() => removeTree(data));
 }
 
 /** Overwrites any keys that a killed run left behind: they are useless without a service file. */

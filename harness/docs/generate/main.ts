@@ -1,5 +1,5 @@
 /** # `npm run reference`: writes the generated pages, and removes those that are left over */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ROOT } from '../../testing/pages.ts';
 import { generatePages, STORED_PAGES } from './generators.ts';
@@ -13,7 +13,7 @@ for (const [path, text] of pages) {
 }
 for (const path of STORED_PAGES.keys()) {
   if (pages.has(path)) continue;
-  rmSync(join(ROOT, path));
+  unlinkSync(join(ROOT, path));
   console.log(`Removed ${path}`);
 }
 console.log(`${pages.size} generated pages are up to date.`);

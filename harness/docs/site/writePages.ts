@@ -3,8 +3,9 @@
  *
  * Each build regenerates them from the manual and the sources.
  */
-import { cpSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { removeTree } from '../../../impl/storage/removePath.ts';
 import { codeLinks } from './codeLinks.ts';
 import type { SiteData } from './config.ts';
 import { contents } from './contents.ts';
@@ -86,7 +87,7 @@ export async function writePages(folder: string, base: string): Promise<SiteData
     base,
     publicFolder,
   };
-  rmSync(folder, { recursive: true, force: true });
+  removeTree(folder);
   const write = (name: string, text: string): void => {
     const file = join(folder, name);
     mkdirSync(dirname(file), { recursive: true });

@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
+import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 
 /** True if only this account and root can modify the path or any of its parent folders. */
 function isPrivate(path: string, isParent = false): boolean {
@@ -44,7 +45,7 @@ export function storeInCache(name: string, bytes: Uint8Array): void {
     fs.renameSync(partial, join(folder, name));
   } catch {
     // A cache that is full or read-only costs only time.
-    if (fs.existsSync(partial)) fs.rmSync(partial);
+    if (fs.existsSync(partial)) fs.unlinkSync(partial);
   }
 }
 
@@ -59,5 +60,5 @@ export function trimCache(prefix: string, count: number): void {
     .filter((name) => name.startsWith(prefix))
     .map((name) => ({ path: join(folder, name), time: timeOf(join(folder, name)) }))
     .sort((a, b) => b.time - a.time);
-  for (const { path } of files.slice(count)) fs.rmSync(path, { force: true });
+  for (const { path } of files.slice(count)) unlinkIfExists(path);
 }

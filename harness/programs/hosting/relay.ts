@@ -6,12 +6,13 @@
  * forwards.
  */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { deserialize } from 'node:v8';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { removeTree } from '../../../impl/storage/removePath.ts';
 import { MACHINE, type ProgramStep, REPLY_COUNT, type WorldReply } from '../worldMessages.ts';
 import { entryUrlOf } from './entry.ts';
 import {
@@ -84,7 +85,7 @@ function diagnoseCrash(exitStatus: string, stderr: string): WorldFailure {
 
 function removeFolder(folder: string): void {
   try {
-    rmSync(folder, { recursive: true, force: true });
+    removeTree(folder);
   } catch {
     // The child is still writing to it. Removal is retried after the child exits.
   }

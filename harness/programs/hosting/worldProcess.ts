@@ -4,8 +4,8 @@
  * The main thread stays idle, so it notices when the CLI exits, whatever the programs are doing. The working directory
  * is the world's scratch folder.
  */
-import { rmSync } from 'node:fs';
 import { MessageChannel } from 'node:worker_threads';
+import { removeTree } from '../../../impl/storage/removePath.ts';
 import type { WorldRequest } from '../worldMessages.ts';
 import { createSharedMemory, REQUEST_COUNT } from './protocol.ts';
 import { supervise } from './supervisor.ts';
@@ -17,7 +17,7 @@ let folder = '';
 
 function cleanUpAndExit(): void {
   try {
-    rmSync(scratch, { recursive: true, force: true, maxRetries: 3 });
+    removeTree(scratch);
   } finally {
     // An orderly exit would wait for native code.
     process.kill(process.pid, 'SIGKILL');

@@ -4,10 +4,11 @@
  * A file's name ends with Z3's answer. The files `*.unsat.smt2` make up the proof.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
+import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 import type { Solver } from '../smt/solver.ts';
 
 const OWN_FILE = /\.[0-9a-f]{12}\.(?:unsat|sat|unknown)\.smt2$/;
@@ -17,7 +18,7 @@ const MAX_NAME_LENGTH = 150;
 export const prepareSmtFolder = (folder: string): void =>
   writingTo(folder, () => {
     makeFolder(folder);
-    for (const name of readdirSync(folder)) if (OWN_FILE.test(name)) rmSync(join(folder, name));
+    for (const name of readdirSync(folder)) if (OWN_FILE.test(name)) unlinkSync(join(folder, name));
   });
 
 /** Wraps a solver to write each query of the proof. The file exists even if the solver never answers. */
@@ -34,7 +35,7 @@ export const withSmtFiles = (solver: Solver, folder: string, title: string): Sol
     writingTo(folder, () => writeFileSync(`${stem}.unknown.smt2`, text));
     const answer = await solver.check(query);
     writingTo(folder, () => {
-      rmSync(`${stem}.unknown.smt2`, { force: true });
+      unlinkIfExists(`${stem}.unknown.smt2`);
       writeFileSync(`${stem}.${answer.status}.smt2`, text);
     });
     return answer;

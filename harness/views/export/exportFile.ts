@@ -3,8 +3,9 @@
  *
  * Writes a behaviour for other tools to read. The file extension selects the format.
  */
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, writeSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
 import { linesOfItf, toItf } from './itf.ts';
@@ -40,7 +41,7 @@ export function writeExport(path: string, record: BehaviourRecord, replay?: Camp
     for (const line of format(record, replay)) writeSync(fd, `${line}\n`);
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;
-    if (fd !== undefined) rmSync(path, { force: true }); // A full disk leaves a partial file.
+    if (fd !== undefined) unlinkIfExists(path); // A full disk leaves a partial file.
     throw new UsageError(`could not write ${path}: ${error.message}`);
   } finally {
     if (fd !== undefined) closeSync(fd);

@@ -7,7 +7,6 @@ import {
   existsSync,
   readdirSync,
   renameSync,
-  rmSync,
   type WriteStream,
 } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -23,6 +22,7 @@ import { manifestIn } from '../../../../impl/storage/dataFolder.ts';
 import { connectToHolder } from '../../../../impl/storage/folderLock.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { unlinkIfExists } from '../../../../impl/storage/removePath.ts';
 import { isFolder } from '../../../evidence/folders.ts';
 import { DatedBackup, type PrunedFile } from '../../data/backupSeries.ts';
 
@@ -58,7 +58,7 @@ function deleteUnfinished(target: string): void {
   try {
     for (const name of readdirSync(folder)) {
       const [, finalName] = /^(.*)\.[0-9a-f]{8}\.unfinished$/.exec(name) ?? [];
-      if (finalName === basename(target)) rmSync(join(folder, name), { force: true });
+      if (finalName === basename(target)) unlinkIfExists(join(folder, name));
     }
   } catch (error) {
     process.stderr.write(`WARNING - Could not delete an unfinished backup: ${reasonOf(error)}\n`);
@@ -157,7 +157,7 @@ async function writeAtomically(
     retryWhileHeld(() => renameSync(tempFile, file));
     flushDirectory(dirname(file));
   } finally {
-    rmSync(tempFile, { force: true });
+    unlinkIfExists(tempFile);
   }
 }
 

@@ -7,7 +7,6 @@ import {
   openSync,
   realpathSync,
   renameSync,
-  rmSync,
   statSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,6 +19,7 @@ import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { flushDirectory } from '../../../../impl/storage/nodeDisk.ts';
 import { prepareFile } from '../../../../impl/storage/outputFile.ts';
+import { unlinkIfExists } from '../../../../impl/storage/removePath.ts';
 import { BATCH_ITEMS, type Entry, inBatches } from '../../transfer/entry.ts';
 import { exportLines } from '../../transfer/jsonLines.ts';
 import { ScratchFile } from '../../transfer/scratchFile.ts';
@@ -153,6 +153,6 @@ async function save(chunks: Iterable<string>, file: string): Promise<void> {
     retryWhileHeld(() => renameSync(tempFile, path));
     flushDirectory(dirname(path));
   } finally {
-    rmSync(tempFile, { force: true });
+    unlinkIfExists(tempFile);
   }
 }

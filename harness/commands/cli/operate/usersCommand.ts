@@ -1,5 +1,5 @@
 /** # The command `ironfleet users` */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { requireAdministrator } from '../../../../impl/client/caller.ts';
 import { RequestRefusedError } from '../../../../impl/client/errors.ts';
@@ -109,7 +109,7 @@ async function add(
   const text = privateFileText({ ...key, host: '', port: 0 });
   await writeFiles(outputDir, [{ name: privateFileName(identityName), text, mode: 0o600 }]);
   await users.add(user, key.endPoint).catch((error) => {
-    if (error instanceof RequestRefusedError) rmSync(path);
+    if (error instanceof RequestRefusedError) unlinkSync(path);
     throw error;
   });
   printReport(

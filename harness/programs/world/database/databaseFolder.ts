@@ -2,6 +2,7 @@
 
 import fs from 'node:fs';
 import { join } from 'node:path';
+import { unlinkIfExists } from '../../../../impl/storage/removePath.ts';
 import type { PreparedDatabase } from '../../databases/definitions.ts';
 
 /** Yields `[relative path, isFolder]` for each entry, with folders before their contents. */
@@ -57,7 +58,7 @@ export class DatabaseFolder {
   }
 
   remove(name: string): void {
-    fs.rmSync(join(this.path, name), { force: true });
+    unlinkIfExists(join(this.path, name));
   }
 
   #chown(path: string): void {

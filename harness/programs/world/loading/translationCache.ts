@@ -6,6 +6,7 @@
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { unlinkIfExists } from '../../../../impl/storage/removePath.ts';
 import { builtIn } from '../core/seams.ts';
 
 /** Beyond this, the entries that were written first are removed. */
@@ -31,7 +32,7 @@ function trim(folder: string): void {
   let bytes = 0;
   for (const { path, size } of entries.sort((a, b) => b.time - a.time)) {
     bytes += size;
-    if (bytes > MAX_BYTES) fs.rmSync(path, { force: true });
+    if (bytes > MAX_BYTES) unlinkIfExists(path);
   }
 }
 

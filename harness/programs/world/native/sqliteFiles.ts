@@ -6,8 +6,9 @@
  * is not closed first: the next start recovers from the journal, as after a real crash.
  */
 
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { removeTree } from '../../../../impl/storage/removePath.ts';
 import { asSimulator } from '../core/caller.ts';
 import { FILE, type Inode } from '../core/inode.ts';
 import { requireChildProcess } from '../core/reply.ts';
@@ -38,7 +39,7 @@ export class SqliteFiles {
     program.onEnd.push(() => {
       this.writeBack();
       program.machine.disk.beforeLookup.clear();
-      asSimulator(() => rmSync(this.#folder, { recursive: true, force: true }));
+      asSimulator(() => removeTree(this.#folder));
     });
   }
 
