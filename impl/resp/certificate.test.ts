@@ -1,4 +1,5 @@
-import { appendFileSync, copyFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { generateKeyPairSync } from 'node:crypto';
+import { appendFileSync, copyFileSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
@@ -8,6 +9,7 @@ import { readCertificate, watchCertificate } from './certificate.ts';
 
 const folder = testFolder();
 const original = await selfSignedFile(folder);
+const expired = await selfSignedFile(testFolder(), -0.5);
 const files = { cert: join(folder, 'cert'), key: join(folder, 'key') };
 
 test('only a missing file is a transient error', async () => {
@@ -20,6 +22,41 @@ test('only a missing file is a transient error', async () => {
       ({ reason }) => reason.constructor === TransientUsageError,
     ),
   ).toEqual([true, false]);
+});
+
+const [CERT, KEY] = readFileSync(original, 'utf8').split(/(?=-----BEGIN)/);
+const PEM = { type: 'pkcs8', format: 'pem' };
+const EC_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export(PEM);
+
+function read(cert, key) {
+  writeFileSync(files.cert, cert);
+  writeFileSync(files.key, key);
+  return readCertificate(files);
+}
+
+test.each([
+  ['an empty certificate', '', KEY, `${files.cert} has no certificate`],
+  ['an empty key', CERT, '', `${files.key} has no private key`],
+  ['swapped files', KEY, CERT, `${files.cert} has no certificate`],
+  ['another key', CERT, readFileSync(expired), `the key in ${files.key} does not match`],
+  ['a key of another algorithm', CERT, EC_KEY, `the key in ${files.key} does not match`],
+])('the error names the file: %s', (_, cert, key, message) => {
+  expect(() => read(cert, key)).toThrow(message);
+});
+
+test('a file that is cut within a block is rejected, also in the rest of a chain', () => {
+  const cutsOf = (pem) =>
+    [1, 5, 8, 20, 30, 500, -30, -10, -2].map((length) => pem.slice(0, length));
+  for (const cut of cutsOf(CERT)) {
+    expect(() => read(cut, KEY)).toThrow(`${files.cert} is truncated`);
+    expect(() => read(CERT + cut, KEY)).toThrow(`${files.cert} is truncated`);
+  }
+  for (const cut of cutsOf(KEY)) expect(() => read(CERT, cut)).toThrow(`${files.key} is truncated`);
+});
+
+test('chains, comments, Windows line endings and a key before its certificate are accepted', () => {
+  for (const text of [CERT + CERT + KEY, KEY + CERT.trim(), `subject=a\n${CERT}${KEY}---\n`])
+    for (const pem of [text, text.replaceAll('\n', '\r\n')]) expect(read(pem, pem).cert).toBe(pem);
 });
 
 test('changed files are used or reported once, after they were stable for an interval', async () => {
@@ -44,6 +81,9 @@ test('changed files are used or reported once, after they were stable for an int
     [() => appendFileSync(files.key, '\n'), 'renewed New'],
     [() => utimesSync(files.key, 1, 1), ''],
     [() => writeFileSync(files.key, 'not PEM'), 'WARNING'],
+    [() => Object.values(files).map((file) => copyFileSync(expired, file)), 'WARNING'],
+    [() => read(CERT, KEY), 'renewed New'],
+    [() => writeFileSync(files.cert, ''), 'WARNING'],
   ]) {
     change();
     expect([await poll(), await poll(), await poll()]).toEqual(['', expected, '']);

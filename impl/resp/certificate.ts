@@ -4,6 +4,7 @@
  * Tools such as certbot and Kubernetes replace the certificate every few weeks. It is then reloaded for new
  * connections.
  */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
@@ -29,9 +30,11 @@ export interface Certificate {
 /** Throws a {@link UsageError} if the files cannot be used for TLS. */
 export function readCertificate(files: CertificateFiles): Certificate {
   try {
-    const [cert, key] = [files.cert, files.key].map((file) =>
-      readTextFile(file, MAX_FILE_BYTES),
-    ) as [string, string];
+    const cert = readPem(files.cert, 'certificate');
+    const key = readPem(files.key, 'private key');
+    // OpenSSL compares a key only with a certificate of the same algorithm.
+    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+      throw new Error(`the key in ${files.key} does not match the certificate in ${files.cert}`);
     createSecureContext({ cert, key });
     return { cert, key };
   } catch (error) {
@@ -40,6 +43,16 @@ export function readCertificate(files: CertificateFiles): Certificate {
     // The disk may be mounted later, or another program may not have created the files yet.
     throw code === 'ENOENT' ? new TransientUsageError(text) : new UsageError(text);
   }
+}
+
+/** Node ignores an empty certificate or key, and OpenSSL a chain's last certificate if its first line is cut. */
+function readPem(path: string, content: 'certificate' | 'private key'): string {
+  const text = readTextFile(path, MAX_FILE_BYTES);
+  const afterLastBlock = text.split(/-----END .*?-----/).at(-1) ?? '';
+  if (/-----BEGIN|^\s*-+[A-Z]*$/.test(afterLastBlock)) throw new Error(`${path} is truncated`);
+  if (!text.includes(`${content.toUpperCase()}-----`))
+    throw new Error(`${path} has no ${content} in PEM`);
+  return text;
 }
 
 export interface RenewalOptions {
@@ -68,6 +81,8 @@ export function watchCertificate(
     try {
       const certificate = readCertificate(files);
       if (certificate.cert === latest.cert && certificate.key === latest.key) return;
+      const { validTo } = new X509Certificate(certificate.cert);
+      if (Date.parse(validTo) < Date.now()) throw new Error(`${files.cert} expired on ${validTo}`);
       onRenewed(certificate);
       latest = certificate;
       warn(`New connections of Redis clients get the renewed certificate in ${files.cert}`);

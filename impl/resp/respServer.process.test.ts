@@ -403,7 +403,9 @@ describe('a certificate that is renewed', () => {
     const [old, renewed] = files.map((file) => new X509Certificate(readFileSync(file)).toString());
     relink('cert', files[1]);
     await until(() => warnings.length > 0);
-    expect(warnings).toEqual([expect.stringMatching(/^WARNING - .* old certificate.* mismatch/)]);
+    expect(warnings).toEqual([
+      expect.stringMatching(/^WARNING - .* old certificate.* does not match/),
+    ]);
     expect(await servedCertificate()).toBe(old);
     relink('key', files[1]);
     await until(() => warnings.length > 1);
