@@ -212,6 +212,8 @@ export interface Host {
   leave?(io: Io): string;
   /** A step after `leave`, when all packets are sent. No other follows, so it may block on the disk. */
   readonly lastStep?: (() => string) | undefined;
+  /** The names that its steps may return, so that their metrics can start at 0. */
+  readonly actionNames?: readonly string[];
   /** Counters other than action counts, by name, since the host started. */
   readonly counters?: Readonly<Record<string, number>>;
   /** Gauges of current sizes and progress, by name. */

@@ -48,6 +48,7 @@ export class LockHost implements DurableHost, LockState {
   held: boolean;
   epoch: number;
   offeredAt: number | undefined = undefined;
+  readonly actionNames = ['accept', 'answer', 'confirm', 'grant', 'idle', 'ignore', 'offer'];
   /** `malformed` counts packets that cannot be parsed. */
   readonly counters = {
     /** Packets that could not be parsed. */

@@ -169,6 +169,18 @@ class Counters implements Readonly<Record<string, number>> {
   requestsFailed = 0;
 }
 
+const ACTION_NAMES =
+  `adoptState announceChosen answerFromCache answerReads beginCheckpoint beginTruncation changeView
+  collectConfirmation collectPromise completeCheckpoint completeTruncation confirm decide dropRequests
+  execute expediteHeartbeat fillGap followPromise forwardPending giveUpReads handOver idle ignore
+  leadAnew learn learnAccepted nominate noteProgress onChosen onHeartbeat promise proposeBatch
+  proposeVoted receiveDecisions receivePassed receiveRead receiveRequest repeat1a repeat2a
+  repeatPromise repeatVotes requestDecisions requestSnapshot requestState requestVotes resetEpoch
+  sendHeartbeat startBatchTimer startEpoch startPhase1 startPhase2 startRound supplyDecisions
+  supplyState suspect suspectEarly takeCheckpoint takeOverReplies truncateLog vote withdrawSuspicion`.split(
+    /\s+/,
+  );
+
 export class Replica implements DurableHost, ReplicaState {
   readonly constants: Constants;
   readonly membership: Membership;
@@ -177,6 +189,7 @@ export class Replica implements DurableHost, ReplicaState {
   readonly longestMessage: number;
   readonly flow: FlowControl;
   readonly policy: ReplicaPolicy = {};
+  readonly actionNames: readonly string[] = ACTION_NAMES;
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;

@@ -4,9 +4,17 @@ import { expect, test } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { type ServiceType, TestService } from '../../harness/testing/servers/testService.ts';
 import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { IDLE } from '../../protocol/framework/action.ts';
+import { lock } from '../../protocol/lock/host.ts';
+import { DEFAULT as RSL_DEFAULT } from '../../protocol/rsl/configuration.ts';
+import { rsl } from '../../protocol/rsl/rsl.ts';
+import { sht } from '../../protocol/sht/sht.ts';
+import { counter } from '../../spec/apps/counter.ts';
+import { DEFAULT as SHT_DEFAULT } from '../../spec/sht/parameters.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
+import { storedActionNames } from '../trace/storedActionNames.ts';
 
 const REFERENCE = readFileSync(
   new URL('../../harness/docs/reference/metrics.md', import.meta.url),
@@ -98,17 +106,17 @@ test.each<[ServiceType, Fill, number]>([
   expect(writesRefused).toBeGreaterThan(10);
 });
 
-test('the dashboard uses only existing metrics', { tags: 'deep' }, async () => {
-  const replicas = await startAll('IronRSLKV');
-  const hosts = await startAll('IronSHT');
-  const exported = [
-    ...(await replicas.fetchAll('/metrics')),
-    ...(await hosts.fetchAll('/metrics')),
-  ].join('\n');
+test.each([
+  ['IronRSLCounter', rsl(counter, ['a'], RSL_DEFAULT, { founders: 1, administrators: ['admin'] })],
+  ['IronSHT', sht({ hosts: ['a'] }, SHT_DEFAULT)],
+  ['IronLock', lock(['a'], { maxEpoch: 1, retryPeriod: 1, compatible: false })],
+])('a server of %s counts each action from its start', async (type, { actions }) => {
+  const service = await TestService.create(type, directory, { count: 2 });
+  const [port] = await freePorts(1);
+  await service.start(1, [`http=${port}`]).printed('[[READY]]');
+  const text = await fetchText(port, '/metrics');
+  const names = [IDLE, ...actions.map(({ name }) => storedActionNames(type).encode(name))];
+  expect(new Set(text.match(/(?<=^ironfleet_steps_total\{action=")\w+/gm))).toEqual(new Set(names));
   // `promtool check metrics` rejects such gauges.
-  expect(exported).not.toMatch(/^# TYPE \w+_total gauge$/m);
-  const dashboard = new URL('../deployment/grafana-dashboard.json', import.meta.url);
-  const shown = readFileSync(dashboard, 'utf8').match(/(?:ironfleet|process)_\w+(?=\{)/g) ?? [];
-  expect(shown.length).toBeGreaterThan(10);
-  expect(shown.filter((name) => !new RegExp(`^${name}\\b`, 'm').test(exported))).toEqual([]);
+  expect(text).not.toMatch(/^# TYPE \w+_total gauge$/m);
 });

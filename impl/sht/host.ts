@@ -80,12 +80,17 @@ export const LONG_ANSWER_BYTES = 512 * 1024;
 /** A running host exceeds the budget for clients by one batch of packets at most. Recovery keeps this multiple of it. */
 const RECOVERED_BUDGETS = 1.5;
 
+const ACTION_NAMES =
+  `accept acceptAgain adopt decline delegate discard forgetClients get idle ignore onAck redirect
+  refuse resend sendBeginAfter sendSeqnos sendStatus serve set shard`.split(/\s+/);
+
 export class ShtHost implements DurableHost, ShtHostState {
   readonly constants: Constants;
   observer: ShtHostObserver;
   readonly links: HostLinks;
   /** Undefined if the host is not durable. */
   readonly storage: Storage | undefined;
+  readonly actionNames: readonly string[] = ACTION_NAMES;
   readonly counters = new Counters();
   delegationMap: DelegationMap;
   readonly table = new Table();
