@@ -1,4 +1,4 @@
-# Other people's machines: an ordinary user's, and Windows.
+# Other people's machines: an ordinary user's, Windows, and Kubernetes.
 
 # Runs a command in a copy of the built checkout: not as root, in an awkward path behind a link, with a temporary folder
 # like that of macOS, and in another time zone and locale.
@@ -42,4 +42,10 @@ prepare_windows() {
   printf 'LIBRARY bcryptprimitives\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n' > "$results/prng.def"
   ld -m i386pep --shared -e 0 "$results/prng.def" -o "$drive/windows/system32/bcryptprimitives.dll" &&
     WINEPREFIX=$TEST_WINEPREFIX wineserver --wait
+}
+
+# Installs Kubernetes and Docker Compose. Links keep the packages' other programs, such as openssl, out of `PATH`.
+prepare_kubernetes() {
+  micromamba create -qy -p "$results/conda" -c conda-forge kubernetes-{server,client}=1.34 etcd docker-compose &&
+    mkdir "$results/bin" && ln -s "$results"/conda/bin/{kube*,etcd,docker-compose} "$results/bin" && PATH=$results/bin:$PATH
 }

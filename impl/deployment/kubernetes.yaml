@@ -12,6 +12,10 @@
 # Keep the folder certs outside the cluster. A pod that loses its volume cannot start again: replace it with
 # `ironfleet rsl-admin replace` and the administrator's key. harness/docs/operate/replace.md has the steps.
 #
+# WARNING: a change to the pod template starts a rollout, which deletes a healthy pod even while another is down. The
+# service then stops, and the disruption budget does not prevent it. Turn rollouts off before you apply such a change:
+# harness/docs/operate/upgrade.md has the steps.
+#
 # Clients in the same namespace use the service file. In other namespaces, write the names as kv-0.kv.NAMESPACE.
 
 apiVersion: v1
