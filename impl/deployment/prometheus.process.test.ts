@@ -22,6 +22,8 @@ const DASHBOARD = JSON.parse(
 );
 const queriesOf = ({ targets }) => targets.map(({ expr }) => expr);
 const panel = (title) => queriesOf(DASHBOARD.panels.find((each) => each.title === title))[0];
+/** All other panels show something in a healthy cluster under light load. */
+const FAULT_PANELS = /changes|dropped|Waiting|rejected|stalled|Diverged/;
 
 const MANUAL_QUERIES = [...WRITTEN_PAGES.values()].flatMap(
   (page) => page.match(/(?<=`)(?:(?:\w+\()*ironfleet_|up [=<>])[^`]*(?=`)/g) ?? [],
@@ -108,12 +110,16 @@ test.skipIf(!isOnPath('prometheus'))('the queries show a full store and a failov
   const all = [...DASHBOARD.panels.flatMap(queriesOf), ...MANUAL_QUERIES].map((query) =>
     query.replace(COMPARISON, ' $1 bool '),
   );
-  const withoutSeries = async () => {
+  const underLoad = (queries, predicate) => async () => {
     await client.set('key', 'value');
     await tableClient.set(1, Uint8Array.of(1));
-    return filter(all, (_, values) => values.length === 0);
+    return filter(queries, predicate);
   };
+  const withoutSeries = underLoad(all, (_, values) => values.length === 0);
   await expect.poll(withoutSeries, PATIENT).toEqual([]);
+  const busy = DASHBOARD.panels.filter(({ title }) => !FAULT_PANELS.test(title)).flatMap(queriesOf);
+  const atZero = underLoad(busy, (query, values) => !showsEvent(query, values));
+  await expect.poll(atZero, PATIENT).toEqual([]);
 
   await expectToShow([panel('Writes rejected by a full store'), alert('budget')], async () => {
     for (let key = 0; key < 120; key++)
