@@ -10,7 +10,8 @@ COPY protocol protocol
 COPY impl impl
 COPY refinement refinement
 COPY harness harness
-RUN npm ci --workspaces=false && npm pack
+# `npm ci` builds the project, so `npm pack` need not.
+RUN npm ci --workspaces=false && npm pack --ignore-scripts
 
 FROM node:26-bookworm-slim
 COPY --from=build /build/ironfleet-*.tgz /tmp/
