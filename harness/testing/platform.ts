@@ -1,8 +1,12 @@
 /** # What differs between the machines that run the tests */
 import { spawnSync } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 
 const IS_WINDOWS = process.platform === 'win32';
+const IS_LINUX_ROOT = process.platform === 'linux' && process.getuid?.() === 0;
+
+const succeeds = (program: string, ...args: readonly string[]): boolean =>
+  spawnSync(program, args).status === 0;
 
 /** For `test.skipIf`. The gate counts a skipped test as failed. */
 export const LACKS = {
@@ -21,7 +25,18 @@ export const LACKS = {
   /** On Windows a file that is open cannot be replaced, and may keep its name after it was removed. */
   replacingOpenFiles: IS_WINDOWS,
   get git(): boolean {
-    return spawnSync('git', ['--version']).status !== 0;
+    return !succeeds('git', '--version');
+  },
+  get eatmydata(): boolean {
+    return !succeeds('eatmydata', 'true');
+  },
+  get loopDevices(): boolean {
+    return !(IS_LINUX_ROOT && existsSync('/dev/loop-control') && succeeds('losetup', '--find'));
+  },
+  /** The programs that build an image, and the right to create namespaces. */
+  get containers(): boolean {
+    const canBuild = succeeds('buildah', '--version') && succeeds('mmdebstrap', '--version');
+    return !(IS_LINUX_ROOT && canBuild && succeeds('unshare', '--mount', '--net', 'ip', 'link'));
   },
 };
 

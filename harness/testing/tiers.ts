@@ -56,7 +56,9 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/testing/mutants/livenessMutants.process.test.ts': { deep: 600 },
     'harness/testing/mutants/wrongProofs.process.test.ts': { deep: 150 },
     'harness/testing/published/large.long.test.ts': { deep: 120 },
+    'impl/deployment/image.process.test.ts': { deep: 300 },
     'impl/resp/redisClients.process.test.ts': { gate: 50 },
+    'impl/storage/powerCut.process.test.ts': { deep: 110 },
   };
 
 export const budgetOf = (file: string): number =>
