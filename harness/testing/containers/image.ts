@@ -24,7 +24,7 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1
 mmdebstrap --variant=essential --include=libatomic1,libstdc++6,passwd "$SUITE" base "$mirror"
 useradd --root "$PWD/base" --create-home --uid 1000 node
 npm install --global --prefix base/usr/local --ignore-scripts "$NODE_PACKAGE" npm@11 >&2
-cp "$NODE_EXTRA_CA_CERTS" base/etc/registry.pem
+cp /etc/ssl/certs/ca-certificates.crt base/etc/registry.pem
 
 base=$(buildah from scratch)
 buildah add "$base" base / >&2
@@ -46,7 +46,6 @@ export async function buildImage(folder: string): Promise<Image> {
     BASE: from[0],
     NODE_PACKAGE: `node-linux-${process.arch}@${from[1]}`,
     SUITE: from[2],
-    NODE_EXTRA_CA_CERTS: process.env['REGISTRY_CA_CERTS'] ?? '/etc/ssl/certs/ca-certificates.crt',
   };
   const options = { cwd: folder, env, maxBuffer: Number.POSITIVE_INFINITY };
   const { stdout } = await promisify(execFile)('sh', ['-ec', BUILD, DOCKERFILE, ROOT], options);
