@@ -76,13 +76,16 @@ describe('the file of starts', () => {
     expect(open(disk).historyOf('constructor')).toBeUndefined();
   });
 
-  test('only warns on a full disk', () => {
+  test('only warns on a full disk, and is written later', () => {
     const [disk, warn] = [new SimulatedDisk(), vi.fn()];
     disk.capacity = 0;
     const starts = new PeerStarts(disk, 'mine', warn);
     starts.record('store', first);
     expect(warn.mock.calls).toEqual([[expect.stringContaining('Could not record the starts')]]);
     expect(starts.historyOf('store')).toEqual(first);
+    disk.capacity = Infinity;
+    starts.record('store', first);
+    expect(open(disk).historyOf('store')).toEqual(first);
   });
 
   test('keeps outdated data from starting, but not a successor in the same folder', () => {

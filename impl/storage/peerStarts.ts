@@ -52,6 +52,8 @@ export class PeerStarts {
   readonly #disk: Disk;
   readonly #warn: (line: string) => void;
   #state: StartsFile;
+  /** Differs from `#state` during a write, and after a failed one. */
+  #written: StartsFile;
   #pendingWrite: DiskSteps | undefined;
 
   /** Throws a {@link UsageError} if the file is damaged, or if the data was found outdated during `lastStart`. */
@@ -61,6 +63,7 @@ export class PeerStarts {
     const file = readCheckedFile(disk, FILE);
     if (file === 'damaged') throw damaged(`the checksum of its file ${FILE} is wrong`);
     this.#state = file === undefined ? { histories: {} } : JSON.parse(file.content);
+    this.#written = this.#state;
     const { outdated } = this.#state;
     if (outdated !== undefined && outdated.start === lastStart)
       throw outdatedError(outdated.reason);
@@ -74,9 +77,10 @@ export class PeerStarts {
 
   /** Records the history of a peer that has been accepted. */
   record(store: string, history: StartHistory): void {
-    if (this.historyOf(store)?.starts.at(-1) === history.starts.at(-1)) return;
-    this.#state = { ...this.#state, histories: { ...this.#state.histories, [store]: history } };
-    if (this.#pendingWrite === undefined) this.#writeInBackground();
+    if (this.historyOf(store)?.starts.at(-1) !== history.starts.at(-1))
+      this.#state = { ...this.#state, histories: { ...this.#state.histories, [store]: history } };
+    if (this.#written !== this.#state && this.#pendingWrite === undefined)
+      this.#writeInBackground();
   }
 
   /** Records why this server must not start again with this data. Returns the error to stop it with. */
@@ -86,9 +90,9 @@ export class PeerStarts {
     return outdatedError(reason);
   }
 
-  /** Finishes a pending write. */
+  /** Finishes a pending write, or repeats a failed one. */
   close(): void {
-    if (this.#pendingWrite !== undefined) this.#writeNow();
+    if (this.#written !== this.#state) this.#writeNow();
   }
 
   #writeInBackground(): void {
@@ -98,7 +102,8 @@ export class PeerStarts {
     runSteps(steps, (error) => {
       if (this.#pendingWrite !== steps) return;
       this.#pendingWrite = undefined;
-      if (error !== undefined) this.#onWriteError(error);
+      if (error === undefined) this.#written = state;
+      else this.#onWriteError(error);
       if (this.#state !== state) this.#writeInBackground();
     });
   }
@@ -108,6 +113,7 @@ export class PeerStarts {
     this.#pendingWrite = undefined;
     try {
       runStepsSync(replaceCheckedFile(this.#disk, FILE, this.#state));
+      this.#written = this.#state;
     } catch (error) {
       this.#onWriteError(error);
     }

@@ -52,9 +52,10 @@ const NOT_LOWERED = {
     sht/client/requestQueue:MAX_HANG_UPS
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'a guarantee ends there': `
-    storage/durableStore:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
+    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
   'small already, or chosen by the scenario': `
     network/failureDetector:MAX_QUIET_CHECKS network/failureDetector:MAX_MISSED_HEARTBEATS
+    network/serverProcesses:MAX_SILENCES
     network/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING
     rsl/client/callMerging:MAX_LOST_REPLIES rsl/client/callMerging:MAX_SKIPPED_CALLS
     rsl/client/callMerging:MAX_OVERLAPPING_GROUPS store/client/mergedBatches:MAX_GROUP_OPERATIONS
