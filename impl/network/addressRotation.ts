@@ -9,9 +9,7 @@ import type { ServerIdentity } from '../identity/identity.ts';
 import type { Attempt, Handshake } from './handshake.ts';
 import type { KnownService } from './knownService.ts';
 import type { HandshakeListener } from './pendingConnection.ts';
-
-const UNKNOWN_ADDRESS =
-  'its address is unknown, because the servers have moved; use a service file that lists it at its new address';
+import { UNKNOWN_ADDRESS } from './serverAddresses.ts';
 
 /** Wraps a handshake so that each attempt dials the server's next address. */
 export function withAddressRotation(handshake: Handshake, known: KnownService): Handshake {
@@ -24,7 +22,8 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
       const attempt = attempts.get(endPoint) ?? 0;
       // A guessed address may lead to another server, which only such a listener expects.
       const guesses = listener.hearsStrangers ? known.vacatedAddressesFor(server) : [];
-      const addresses = [...known.addressesOf(server), ...guesses];
+      const listed = known.addressesOf(server);
+      const addresses = [...listed, ...guesses];
       if (addresses.length === 0) return failSoon(server, listener);
       const candidate = { ...server, ...addresses[attempt % addresses.length] };
       attempts.set(endPoint, attempt + 1);
@@ -40,7 +39,8 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
           }
           listener.opened(connection);
         },
-        failed: (failure) => listener.failed(failure),
+        failed: (failure) =>
+          listener.failed(listed.length > 0 ? failure : { ...failure, detail: UNKNOWN_ADDRESS }),
       });
     },
   };

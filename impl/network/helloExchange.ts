@@ -12,6 +12,7 @@ import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
 import { nonce } from '../framework/nonce.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
+import { REFUSED_PROCESS_ADVICE } from '../storage/manifest.ts';
 import {
   compareHistories,
   type HistoryOrder,
@@ -335,7 +336,7 @@ export class HelloExchange {
       this.#warnAbout(
         endPoint,
         `WARNING - Cannot tell whether ${describe(server)} has its latest data: it runs an earlier release, or has `
-          + 'restarted too often since it last connected. If its machine was reverted, stop it and replace it',
+          + 'restarted too often since it last connected. If its machine was reverted, stop it: its data is lost',
       );
     }
     const store = hello.stores?.[endPoint];
@@ -349,8 +350,7 @@ export class HelloExchange {
     this.#recordRefusal(server, reason);
     this.#warnAbout(
       server.endPoint,
-      `Refused ${describe(server)}: it ${reason}; leave that process stopped. If no other has the server's latest `
-        + 'data, replace the server',
+      `Refused ${describe(server)}: it ${reason}; ${REFUSED_PROCESS_ADVICE}`,
     );
     return encodeHello({ refusal: reason, isOutdated: true }, this.#limits.payloadBytes);
   }

@@ -9,10 +9,11 @@
  * a copy does.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { UsageError } from '../commandLine/usageError.ts';
 import type { ServerIdentity, ServiceIdentity } from '../identity/identity.ts';
 import type { SocketAddress } from './listenAddresses.ts';
 
-/** Stands for an address that is not known, even in a signed file. Names with this ending never resolve. */
+/** Stands for an address that is not known. Names with this ending never resolve. */
 const UNKNOWN_HOST = '.unknown.invalid';
 
 /** Who sent a file: a server that uses its addresses, one that does not, or another peer. */
@@ -80,6 +81,18 @@ export class ServerAddresses {
     if (listsServer(this.#given, server) || this.#sharesAddress(newest)) return [];
     const removed = this.#given.servers.filter(({ endPoint }) => !listsServer(newest, endPoint));
     return uniqueAddresses(removed);
+  }
+}
+
+/** Completes a sentence about a server without a usable address. */
+export const UNKNOWN_ADDRESS =
+  'its address is unknown, because the servers have moved; use the latest service file, with the new addresses';
+
+/** Throws a {@link UsageError} if a service file with these servers would lack an address. */
+export function requireAddresses(servers: Iterable<ServerIdentity>): void {
+  for (const { friendlyName, host } of servers) {
+    if (host.endsWith(UNKNOWN_HOST))
+      throw new UsageError(`A new service file must list ${friendlyName}, but ${UNKNOWN_ADDRESS}`);
   }
 }
 

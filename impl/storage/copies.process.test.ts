@@ -48,6 +48,10 @@ test('a server that is reverted with its marker is refused, even by a peer that 
   copy(1, 'latest');
   copy('snapshot', 1);
 
+  // Its marker now counts more starts than the latest data has.
+  const alone = start(1);
+  await alone.printed('[[READY]]');
+  await alone.stop();
   const reverted = start(1);
   await reverted.printed('[[READY]]');
   const third = start(3);
@@ -59,7 +63,7 @@ test('a server that is reverted with its marker is refused, even by a peer that 
   expect(again.stderr).toMatch(refusal);
   expect(again.stdout).not.toContain('[[READY]]');
 
-  copy('latest', 1);
+  copy('latest/data', '1/data');
   await start(1).printed('enough to serve');
   expect(await kv('get', 'key')).toBe('second');
   expect(await status()).not.toContain('refused ');

@@ -69,7 +69,7 @@ export class DataMarker {
   }
 
   /** Throws if the marker cannot be written. */
-  write(store: DurableStore, folder: string): void {
+  write(store: Pick<DurableStore, 'id' | 'lastLog'>, folder: string): void {
     const marker: MarkerContent = { id: store.id, folder, log: store.lastLog };
     const disk = new NodeDisk(dirname(this.#path));
     runStepsSync(replaceFile(disk, basename(this.#path), `${JSON.stringify(marker)}\n`));

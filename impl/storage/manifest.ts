@@ -155,6 +155,9 @@ export const damaged = (problem: string): DamagedStore =>
 export const REPLACEMENT_ADVICE =
   'in a replicated service with administrators, `ironfleet rsl-admin replace` replaces it with a new one';
 
+/** Advice for operators whose server has refused a process for its data. */
+export const REFUSED_PROCESS_ADVICE = `that process must stay stopped. If no other has the server's latest data, that data is lost; ${REPLACEMENT_ADVICE}`;
+
 const RECOVERY_ADVICE =
   'this server cannot be started again, because it would forget what it promised. The other servers '
   + 'continue without it as long as there are enough of them. Copy the folder back if it was changed while '

@@ -14,6 +14,7 @@ import {
 } from '../../identity/identity.ts';
 import { signService } from '../../identity/signService.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
+import { requireAddresses } from '../../network/serverAddresses.ts';
 import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';
 import { MemberLinks } from './memberLinks.ts';
@@ -154,6 +155,7 @@ export class RslAdministrator {
     if (joining?.number !== undefined) known.set(joining.number, joining);
     const isMember = (index: number) => voters.includes(index) || learners.includes(index);
     const members = new Map([...known].filter(([index]) => isMember(index)));
+    requireAddresses(members.values());
     const next = changedService(service, last.number + 1, members);
     const file = signService(next, service, this.key).text;
     const command = { after: last.number, voters, learners, file: Buffer.from(file) };

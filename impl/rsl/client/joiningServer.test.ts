@@ -27,3 +27,14 @@ test('members cannot change unless a server reports them', () => {
     requireMembers({ service, servers: new Map([[0, { server: servers[0] }]]) }),
   ).toThrow('s0 reports no members');
 });
+
+test('no service file is signed while the address of a member is unknown', async () => {
+  const moved = {
+    ...service,
+    servers: servers.with(1, { ...servers[1], host: 'x.unknown.invalid' }),
+  };
+  const options = { address: { host: 'a', port: 9 } };
+  await expect(prepareJoiningServer({ service: moved, key: {} }, cluster, options)).rejects.toThrow(
+    'must list s1, but its address is unknown',
+  );
+});

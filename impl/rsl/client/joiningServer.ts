@@ -9,6 +9,7 @@ import { UsageError } from '../../commandLine/usageError.ts';
 import { createServer } from '../../identity/createServer.ts';
 import { hostAndPort } from '../../identity/hostAddress.ts';
 import { type ServerIdentity, serversByIndex } from '../../identity/identity.ts';
+import { requireAddresses } from '../../network/serverAddresses.ts';
 import type { RslAdministrator } from './administrator.ts';
 import type { MemberSurvey, ReportedConfiguration } from './memberStatus.ts';
 import { nameOf } from './memberSteps.ts';
@@ -74,6 +75,7 @@ export async function prepareJoiningServer(
     );
   }
   if (key === undefined) throw new UsageError('Only an administrator can add a server: give a key');
+  requireAddresses(service.servers);
   const spec = { ...address, place: next, number: number + 1, administrator: key, outputDir };
   return (await createServer(service, spec, keyOptions)).server;
 }

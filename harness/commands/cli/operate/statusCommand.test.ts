@@ -107,7 +107,7 @@ test('it shows why a server was refused, as its peers report it', () => {
   ];
   expect(describeStatus(service, refusing).split('\n').slice(-2)).toEqual([
     'a has refused c: it is an older copy',
-    expect.stringContaining('replace the server'),
+    expect.stringContaining('must stay stopped'),
   ]);
   expect(JSON.parse(statusJson(service, refusing)).servers[1].refusals).toEqual([
     { by: 'a', reason: 'is an older copy' },

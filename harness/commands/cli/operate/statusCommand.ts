@@ -7,6 +7,7 @@ import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { RELEASE, VERSION } from '../../../../impl/commandLine/version.ts';
 import { hostAndPort } from '../../../../impl/identity/hostAddress.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../../impl/identity/identity.ts';
+import { REFUSED_PROCESS_ADVICE } from '../../../../impl/storage/manifest.ts';
 import { printReport } from '../output/printReport.ts';
 import { type ExitCode, useService } from './useService.ts';
 
@@ -109,16 +110,13 @@ function refusalsOf({ friendlyName }: ServerHealth['server'], servers: readonly 
   });
 }
 
-const REFUSAL_ADVICE =
-  "Leave the refused process stopped. If no other has that server's latest data, replace the server";
-
 function describeRefusals(servers: readonly ServerHealth[]): readonly string[] {
   const lines = servers.flatMap(({ server }) =>
     refusalsOf(server, servers).map(({ by, reason }) =>
       terminalLine(`${by} has refused ${server.friendlyName}: it ${reason}`),
     ),
   );
-  return lines.length === 0 ? [] : [...lines, REFUSAL_ADVICE];
+  return lines.length === 0 ? [] : [...lines, `What to do: ${REFUSED_PROCESS_ADVICE}`];
 }
 
 export function describeStatus(
