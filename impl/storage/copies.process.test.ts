@@ -31,13 +31,14 @@ async function startCluster(name: string) {
   await Promise.all(servers.map((server) => server.printed(CONNECTED)));
   await kv('set', 'key', 'first');
   const status = async () => (await ironfleet('status', service.serviceFile)).stdout;
-  return { servers, start, copy, kv, status };
+  const verify = (label: number) => ironfleet('data', 'verify', `${machine(label)}/data`);
+  return { servers, start, copy, kv, status, verify };
 }
 
 const CONNECTED = 'Connected to 2 of 2';
 
 test('a server that is reverted with its marker is refused, even by a peer that starts after it', async () => {
-  const { servers, start, copy, kv, status } = await startCluster('reverted');
+  const { servers, start, copy, kv, status, verify } = await startCluster('reverted');
   await servers[0].stop();
   copy(1, 'snapshot');
   const restarted = start(1);
@@ -59,6 +60,7 @@ test('a server that is reverted with its marker is refused, even by a peer that 
   expect(await reverted.ended).toMatchObject({ code: 2, stderr: expect.stringMatching(refusal) });
   expect(third.stderr).toMatch(/Refused .*server1.*: it lacks a later start/);
   expect(await status()).toMatch(/server3 has refused .*server1: it lacks a later start/);
+  expect((await verify(1)).stdout).toMatch(refusal);
   const again = await start(1).ended;
   expect(again.stderr).toMatch(refusal);
   expect(again.stdout).not.toContain('[[READY]]');

@@ -8,10 +8,9 @@
  * The file is written in the background, because a slow disk must not block a server whenever a peer restarts. It also
  * records that this server's own data was found to be outdated, so that restarts give it no further chance to vote.
  */
-import { UsageError } from '../commandLine/usageError.ts';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
 import { type Disk, type DiskSteps, runSteps, runStepsSync } from './disk.ts';
-import { damaged, MAX_STARTS, REPLACEMENT_ADVICE } from './manifest.ts';
+import { DamagedStore, damaged, MAX_STARTS, REPLACEMENT_ADVICE } from './manifest.ts';
 
 export interface StartHistory {
   /** The ids of the latest starts, oldest first. */
@@ -56,7 +55,7 @@ export class PeerStarts {
   #written: StartsFile;
   #pendingWrite: DiskSteps | undefined;
 
-  /** Throws a {@link UsageError} if the file is damaged, or if the data was found outdated during `lastStart`. */
+  /** Throws a {@link DamagedStore} if the file is damaged, or if the data was found outdated during `lastStart`. */
   constructor(disk: Disk, lastStart: string | undefined, warn: (line: string) => void) {
     this.#disk = disk;
     this.#warn = warn;
@@ -84,7 +83,7 @@ export class PeerStarts {
   }
 
   /** Records why this server must not start again with this data. Returns the error to stop it with. */
-  markOutdated(start: string | undefined, reason: string): UsageError {
+  markOutdated(start: string | undefined, reason: string): DamagedStore {
     this.#state = { ...this.#state, outdated: { start, reason } };
     this.#writeNow();
     return outdatedError(reason);
@@ -127,8 +126,8 @@ export class PeerStarts {
   }
 }
 
-const outdatedError = (reason: string): UsageError =>
-  new UsageError(
+const outdatedError = (reason: string): DamagedStore =>
+  new DamagedStore(
     `The data of this server is outdated: ${reason}. With this data it would break what it promised to the others, `
       + 'so it does not start again. If the latest data still exists, run only the server that has it. Otherwise '
       + `leave this server stopped; ${REPLACEMENT_ADVICE}. To go back to copies of all servers, stop them all, and `

@@ -10,6 +10,7 @@ import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { isLocked } from '../../../impl/storage/folderLock.ts';
 import { type Manifest, readManifest } from '../../../impl/storage/manifest.ts';
 import { DiskError, NodeDisk } from '../../../impl/storage/nodeDisk.ts';
+import { PeerStarts } from '../../../impl/storage/peerStarts.ts';
 import {
   openManifest,
   recoverHost,
@@ -136,6 +137,11 @@ export class DataFolderReader {
       ...(contents && { contents }),
       ...(progress && { progress }),
     };
+  }
+
+  /** Throws a {@link DamagedStore} if a peer has refused this data as outdated. */
+  requireNotOutdated(): void {
+    new PeerStarts(this.#disk, this.manifest.starts?.at(-1), () => {}).close();
   }
 
   stored(): StoredHost {
