@@ -15,6 +15,8 @@ import { UNKNOWN_ADDRESS } from './serverAddresses.ts';
 export function withAddressRotation(handshake: Handshake, known: KnownService): Handshake {
   /** Attempts per server since it was last reached. */
   const attempts = new Map<EndPoint, number>();
+  /** The latest error at a listed address. That of a guess would mislead. */
+  const errors = new Map<EndPoint, string>();
   return {
     accept: (socket, listener) => handshake.accept(socket, listener),
     dial(server, listener) {
@@ -26,6 +28,7 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
       const addresses = [...listed, ...guesses];
       if (addresses.length === 0) return failSoon(server, listener);
       const candidate = { ...server, ...addresses[attempt % addresses.length] };
+      const isGuess = attempt % addresses.length >= listed.length;
       attempts.set(endPoint, attempt + 1);
       return handshake.dial(candidate, {
         hearsStrangers: listener.hearsStrangers === true,
@@ -39,8 +42,10 @@ export function withAddressRotation(handshake: Handshake, known: KnownService): 
           }
           listener.opened(connection);
         },
-        failed: (failure) =>
-          listener.failed(listed.length > 0 ? failure : { ...failure, detail: UNKNOWN_ADDRESS }),
+        failed(failure) {
+          if (!isGuess) errors.set(endPoint, failure.detail);
+          listener.failed({ ...failure, detail: errors.get(endPoint) ?? UNKNOWN_ADDRESS });
+        },
       });
     },
   };

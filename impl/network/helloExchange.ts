@@ -350,7 +350,7 @@ export class HelloExchange {
     this.#recordRefusal(server, reason);
     this.#warnAbout(
       server.endPoint,
-      `Refused ${describe(server)}: it ${reason}; ${REFUSED_PROCESS_ADVICE}`,
+      `WARNING - Refused ${describe(server)}: it ${reason}; ${REFUSED_PROCESS_ADVICE}`,
     );
     return encodeHello({ refusal: reason, isOutdated: true }, this.#limits.payloadBytes);
   }

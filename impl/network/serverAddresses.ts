@@ -74,11 +74,11 @@ export class ServerAddresses {
   }
 
   /**
-   * For a program that knows the servers by other names than the newest file: its addresses of removed servers. A
-   * server that it does not know may have taken one over.
+   * The given addresses of removed servers, for a new server that has never been reached. It may have taken one over,
+   * and the program may know that address by another name than the signed file.
    */
   vacated(server: EndPoint, newest: ServiceIdentity): readonly SocketAddress[] {
-    if (listsServer(this.#given, server) || this.#sharesAddress(newest)) return [];
+    if (listsServer(this.#given, server) || this.#lastReached.has(server)) return [];
     const removed = this.#given.servers.filter(({ endPoint }) => !listsServer(newest, endPoint));
     return uniqueAddresses(removed);
   }

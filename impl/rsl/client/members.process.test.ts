@@ -68,21 +68,24 @@ test('a new server at the address of an old one leads a client to the members', 
   expect(await submit(client, 'who')).toBe('server 2 processed who');
 });
 
-test('a client that knows the servers by other names finds a replacement at its name for the old one', async () => {
-  servers = await StubServers.start(identities, true, {}, 2);
-  const { service } = servers;
-  await servers.restart(2);
-  const closedPort = servers.portOf(1);
-  await servers.stop(1);
-  // The client's address of the second server now leads to the third, whose signed address it cannot reach.
-  const ports = [servers.portOf(0), servers.portOf(2)];
-  const renamed = service.servers.map((server, index) => ({
-    ...server,
-    host: 'localhost',
-    port: ports[index] ?? 0,
-  }));
-  servers.reconfigure(2, [0, 2], closedPort);
-  servers.leader = 2;
-  const client = await connect({ ...service, servers: renamed });
-  expect(await submit(client, 'who')).toBe('server 2 processed who');
-});
+test.each(['localhost', '127.0.0.1'])(
+  'a client that knows the servers as %s finds a replacement at its address of the old one',
+  async (host) => {
+    servers = await StubServers.start(identities, true, {}, 2);
+    const { service } = servers;
+    await servers.restart(2);
+    const closedPort = servers.portOf(1);
+    await servers.stop(1);
+    // The client's address of the second server now leads to the third, whose signed address it cannot reach.
+    const ports = [servers.portOf(0), servers.portOf(2)];
+    const renamed = service.servers.map((server, index) => ({
+      ...server,
+      host,
+      port: ports[index] ?? 0,
+    }));
+    servers.reconfigure(2, [0, 2], closedPort);
+    servers.leader = 2;
+    const client = await connect({ ...service, servers: renamed });
+    expect(await submit(client, 'who')).toBe('server 2 processed who');
+  },
+);
