@@ -16,6 +16,7 @@ add_random_jobs() {
   done
   add_campaign coordination --runs 200
   add_campaign sharding --runs 100
+  add_campaign members --runs 30
   add_campaign rollout --runs 40
   add_campaign availability --runs 20
   add_campaign availability --service sht --runs 10

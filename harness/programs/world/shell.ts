@@ -2,7 +2,8 @@
 
 import { dirname, join } from 'node:path/posix';
 import type { Fault } from '../scenario.ts';
-import type { ProgramCommand, StepOutput } from '../worldMessages.ts';
+import type { ProgramCommand, SavedFiles, StepOutput } from '../worldMessages.ts';
+import { FOLDER, TYPE_MASK } from './core/inode.ts';
 import type { ProgramResult, SimProgram, WorldMachine } from './core/simProgram.ts';
 import type { Tcp } from './io/tcp.ts';
 
@@ -147,6 +148,23 @@ export class Shell {
     const { disk } = this.#machine(name);
     disk.putFolder(dirname(path));
     disk.put(path, Uint8Array.from(bytes));
+  }
+
+  /** Takes away the permission to create files in a folder. `write` still can. */
+  makeReadOnly(name: string, folder: string): void {
+    this.#machine(name).disk.get(folder).mode = FOLDER | 0o555;
+  }
+
+  /** Returns the files that have been written on a machine, including what has not been flushed. */
+  takeSnapshot(name: string): SavedFiles {
+    return this.#machine(name).disk.save();
+  }
+
+  /** Writes the files of a snapshot durably. Each of its folders loses all other files. */
+  restoreSnapshot(name: string, { files, bytes }: SavedFiles): void {
+    const { disk } = this.#machine(name);
+    for (const [path, mode, start, end] of files)
+      disk.put(path, (mode & TYPE_MASK) === FOLDER ? undefined : bytes.slice(start, end), mode);
   }
 
   #machine(name: string): WorldMachine {

@@ -5,19 +5,27 @@
  * The episodes are routine: bursts, restarts, changes of members, dead connections. None may cost a lock, an election or
  * more time than its data needs; see `requirements.ts`.
  */
-import { fileURLToPath } from 'node:url';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { suggestName } from '../../programs/description.ts';
-import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import { cachedProjectOf } from '../../programs/files.ts';
 import type { ProgramSystem } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
 import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { System } from '../../system/system.ts';
-import { type MainModules, STATELESS_FOLDERS, STATELESS_PACKAGES } from '../servers/campaign.ts';
+import type { MainModules } from '../servers/campaign.ts';
 import { DEPLOYMENTS, OPERATOR, serverNames } from '../servers/deployments.ts';
-import type { KeysScript } from '../servers/scripts/keys.ts';
+import {
+  BUILT_STATELESS_FOLDERS,
+  builtPath,
+  CLI,
+  PROBES,
+  prepareKeys,
+  STATELESS_PACKAGES,
+  scriptedMachine,
+  serverMachine,
+} from '../servers/machines.ts';
 import type { ProbeConfig } from '../servers/scripts/probes.ts';
 import { AvailabilityChecker } from './checker.ts';
 import { unreachableGoals } from './goals.ts';
@@ -35,16 +43,10 @@ import { commandFor } from './scripts/command.ts';
 import type { OperatorConfig } from './scripts/operator.ts';
 import type { ClientConfig } from './scripts/workload.ts';
 
-/** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
-const builtPath = (path: string): string =>
-  fileURLToPath(
-    new URL(path, import.meta.url.replace(/harness\/services\/availability\/\w+\.ts$/, 'dist/$&')),
-  );
-
 const BUILT: MainModules = {
-  cli: builtPath('../../cli.js'),
-  client: builtPath('scripts/client.js'),
-  probes: builtPath('../servers/scripts/probes.js'),
+  cli: CLI,
+  client: builtPath('availability/scripts/client.js'),
+  probes: PROBES,
 };
 
 /** Two clients run throughout, and an episode starts at most two more. */
@@ -78,14 +80,6 @@ function validateOptions(options: CampaignOptions): readonly string[] {
   ].filter((problem) => typeof problem === 'string');
 }
 
-const scripted = (name: string, script: object, file?: string): MachineConfig => ({
-  name,
-  group: 'client',
-  exit: 'done',
-  script,
-  command: file === undefined ? undefined : commandFor(file),
-});
-
 function* buildWorld(
   { cli, client, probes }: MainModules,
   scenario: AvailabilityScenario,
@@ -94,28 +88,17 @@ function* buildWorld(
 ): Coroutine<WorldConfig> {
   const { latency, healsAt, faults, setup, calls } = scenario;
   const { service, servers, sendBufferMs } = setup;
-  const keys = scripted(
-    'keys',
-    { served: DEPLOYMENTS[service], setup: { servers, tls: true } } satisfies KeysScript,
-    builtPath('../servers/scripts/keys.js'),
-  );
-  const saved = yield* prepareFiles(
-    cachedProjectOf([BUILT.cli]),
-    keys,
-    'the script for keys',
-    signal,
-  );
+  const keys = { served: DEPLOYMENTS[service], setup: { servers, tls: true } };
+  const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
-    ...serverNames(servers + 1).map(
-      (name) => ({ name, group: 'server', exit: 'restart' }) as const,
-    ),
-    scripted(
-      OPERATOR,
-      { scenario, cli, client } satisfies OperatorConfig,
-      builtPath('scripts/operator.js'),
-    ),
+    ...serverNames(servers + 1).map(serverMachine),
+    scriptedMachine(OPERATOR, commandFor(builtPath('availability/scripts/operator.js')), {
+      scenario,
+      cli,
+      client,
+    } satisfies OperatorConfig),
     ...Array.from({ length: CLIENTS_PER_EPISODE * (calls.length + 1) }, (_, index) =>
-      scripted(clientName(index + 1), { service } satisfies ClientConfig),
+      scriptedMachine(clientName(index + 1), undefined, { service } satisfies ClientConfig),
     ),
   ];
   return {
@@ -131,7 +114,7 @@ function* buildWorld(
     instrumentation: {
       module: probes,
       argument: { limits: {}, twins: 'none', reportsChanges: false } satisfies ProbeConfig,
-      stateless: STATELESS_FOLDERS.map((folder) => builtPath(`../../../${folder}`)),
+      stateless: BUILT_STATELESS_FOLDERS,
     },
   };
 }

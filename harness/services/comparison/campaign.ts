@@ -6,11 +6,10 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { runIsolated } from '../../programs/behaviour.ts';
-import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import { cachedProjectOf } from '../../programs/files.ts';
 import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
@@ -18,14 +17,17 @@ import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { System } from '../../system/system.ts';
 import { commandFor } from '../availability/scripts/command.ts';
+import { findMainModule, missingRelease } from '../servers/campaign.ts';
+import { DEPLOYMENTS, serverNames } from '../servers/deployments.ts';
 import {
-  findMainModule,
-  missingRelease,
+  builtPath,
+  CLI,
+  prepareKeys,
   STATELESS_FOLDERS,
   STATELESS_PACKAGES,
-} from '../servers/campaign.ts';
-import { DEPLOYMENTS, serverNames } from '../servers/deployments.ts';
-import type { KeysScript } from '../servers/scripts/keys.ts';
+  scriptedMachine,
+  serverMachine,
+} from '../servers/machines.ts';
 import { ComparisonChecker, PROGRAM } from './checker.ts';
 import { formatSetup } from './format.ts';
 import { MIXED_GOALS } from './goals.ts';
@@ -39,14 +41,6 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import type { ProgramConfig } from './scripts/deploy.ts';
-
-/** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
-const builtPath = (path: string): string =>
-  fileURLToPath(
-    new URL(path, import.meta.url.replace(/harness\/services\/comparison\/\w+\.ts$/, 'dist/$&')),
-  );
-
-const CLI = builtPath('../../cli.js');
 
 const MIN_SERVERS = 3;
 const MAX_SERVERS = 7;
@@ -84,23 +78,15 @@ function* buildWorld(
   const { earlier, later = CLI, upgraded, servers, tls, hasUsers } = setup;
   const { cli } = modulesOf(upgraded === 'clients' ? earlier : later);
   const { library } = modulesOf(upgraded === 'servers' ? earlier : later);
-  const scripted = (name: string, file: string, script: KeysScript | ProgramConfig) =>
-    ({
-      name,
-      group: 'client',
-      exit: 'done',
-      script,
-      command: commandFor(builtPath(file)),
-    }) as const;
-  const keys = scripted('keys', '../servers/scripts/keys.js', {
-    served: DEPLOYMENTS.store,
-    setup: { servers, tls },
-    hasUsers,
-  });
-  const saved = yield* prepareFiles(cachedProjectOf([CLI]), keys, 'the script for keys', signal);
+  const keys = { served: DEPLOYMENTS.store, setup: { servers, tls }, hasUsers };
+  const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
-    ...serverNames(servers).map((name) => ({ name, group: 'server', exit: 'restart' }) as const),
-    scripted(PROGRAM, 'scripts/program.js', { scenario, cli, library }),
+    ...serverNames(servers).map(serverMachine),
+    scriptedMachine(PROGRAM, commandFor(builtPath('comparison/scripts/program.js')), {
+      scenario,
+      cli,
+      library,
+    } satisfies ProgramConfig),
   ];
   const roots = new Set([CLI, cli, library].map((module) => resolve(module, '../..')));
   return {
@@ -117,7 +103,7 @@ function* buildWorld(
     machines: machines.map((machine) => ({ ...machine, saved })),
     shared: STATELESS_PACKAGES,
     instrumentation: {
-      module: builtPath('scripts/listener.js'),
+      module: builtPath('comparison/scripts/listener.js'),
       argument: undefined,
       // Each release has tested that these have no state.
       stateless: [...roots].flatMap((root) =>

@@ -4,10 +4,9 @@
  * Its requests take time, and some throw. An operator deploys changed code in each way that the manual or a message advises,
  * with crashes between the steps. What a client was told must stay true, and the service must serve again.
  */
-import { fileURLToPath } from 'node:url';
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { suggestName } from '../../programs/description.ts';
-import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import { cachedProjectOf } from '../../programs/files.ts';
 import type { ProgramSystem } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
@@ -16,9 +15,17 @@ import type { CampaignOptions } from '../../search/campaign/generation/settings.
 import { formatLimits, probeGoalsIn } from '../../simulation/smallLimits.ts';
 import type { System } from '../../system/system.ts';
 import { commandFor } from '../availability/scripts/command.ts';
-import { type MainModules, STATELESS_FOLDERS, STATELESS_PACKAGES } from '../servers/campaign.ts';
+import type { MainModules } from '../servers/campaign.ts';
 import { OPERATOR, serverNames } from '../servers/deployments.ts';
-import type { KeysScript } from '../servers/scripts/keys.ts';
+import {
+  BUILT_STATELESS_FOLDERS,
+  builtPath,
+  PROBES,
+  prepareKeys,
+  STATELESS_PACKAGES,
+  scriptedMachine,
+  serverMachine,
+} from '../servers/machines.ts';
 import type { ProbeConfig } from '../servers/scripts/probes.ts';
 import { RolloutChecker } from './checker.ts';
 import { GOALS } from './requirements.ts';
@@ -33,17 +40,11 @@ import {
 } from './scenario.ts';
 import type { OperatorConfig } from './scripts/operator.ts';
 
-/** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
-const builtPath = (path: string): string =>
-  fileURLToPath(
-    new URL(path, import.meta.url.replace(/harness\/services\/rollout\/\w+\.ts$/, 'dist/$&')),
-  );
-
 /** The clients run in the operator's script. */
 const BUILT: MainModules = {
-  cli: builtPath('scripts/server.js'),
-  client: builtPath('scripts/operator.js'),
-  probes: builtPath('../servers/scripts/probes.js'),
+  cli: builtPath('rollout/scripts/server.js'),
+  client: builtPath('rollout/scripts/operator.js'),
+  probes: PROBES,
 };
 
 const MIN_SERVERS = 3;
@@ -67,18 +68,6 @@ function validateOptions(options: CampaignOptions): readonly string[] {
   ].filter((problem) => typeof problem === 'string');
 }
 
-const scripted = (
-  name: string,
-  file: string,
-  script: KeysScript | OperatorConfig,
-): MachineConfig => ({
-  name,
-  group: 'client',
-  exit: 'done',
-  script,
-  command: commandFor(file),
-});
-
 function* buildWorld(
   { cli, client, probes }: MainModules,
   scenario: RolloutScenario,
@@ -86,21 +75,14 @@ function* buildWorld(
   signal: CancelSignal,
 ): Coroutine<WorldConfig> {
   const { latency, healsAt, faults, setup } = scenario;
-  const keys = scripted('keys', builtPath('../servers/scripts/keys.js'), {
-    served: LEDGER,
-    setup: { servers: setup.servers, tls: false },
-  });
-  const saved = yield* prepareFiles(
-    cachedProjectOf([BUILT.cli]),
-    keys,
-    'the script for keys',
-    signal,
-  );
+  const keys = { served: LEDGER, setup: { servers: setup.servers, tls: false } };
+  const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
-    ...serverNames(setup.servers).map(
-      (name) => ({ name, group: 'server', exit: 'restart' }) as const,
-    ),
-    scripted(OPERATOR, client, { scenario, server: cli }),
+    ...serverNames(setup.servers).map(serverMachine),
+    scriptedMachine(OPERATOR, commandFor(client), {
+      scenario,
+      server: cli,
+    } satisfies OperatorConfig),
   ];
   return {
     ...cachedProjectOf([BUILT.cli, cli, client]),
@@ -117,7 +99,7 @@ function* buildWorld(
         twins: 'none',
         reportsChanges: false,
       } satisfies ProbeConfig,
-      stateless: STATELESS_FOLDERS.map((folder) => builtPath(`../../../${folder}`)),
+      stateless: BUILT_STATELESS_FOLDERS,
     },
   };
 }

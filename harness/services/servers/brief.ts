@@ -51,12 +51,13 @@ export function randomBriefScenario(
   served: ServiceDeployment,
   allKinds: readonly FaultKind[] = FAULT_KINDS,
   servers = 3,
+  chosenTasks?: readonly OperatorTask[],
 ): ServerScenario {
   const task = random.pick(TASKS.filter((each) => served.tasks.includes(each)));
   const kinds = random.happens(POWER_CUT_SHARE)
     ? allKinds
     : allKinds.filter((kind) => kind !== 'powerCut');
-  const tasks = random.happens(0.8) ? [task] : [];
+  const tasks = chosenTasks ?? (random.happens(0.8) ? [task] : []);
   const options = { kinds, tasks, duration: DURATION_MS, pace: PACE, servers, earlier: undefined };
   const base = randomBaseScenario(random, served, options);
   const setup = {

@@ -2,7 +2,7 @@
 import type { ClientCall } from '../../programs/history.ts';
 import type { ProgramStep } from '../../programs/worldMessages.ts';
 import { PAUSING_KINDS } from './audit/openClients.ts';
-import { CLIENTS, OPERATOR, RECOVERY_MS } from './deployments.ts';
+import { CLIENTS, FOREVER_MS, OPERATOR, RECOVERY_MS } from './deployments.ts';
 
 export class Deadlines {
   /** The calls in flight, by client and call number. */
@@ -16,7 +16,8 @@ export class Deadlines {
   onStep({ fault, time, action, program }: ProgramStep): void {
     if (action === 'start' && program in CLIENTS) this.runningClients.add(program);
     if (action.endsWith('start') && program.startsWith('server')) this.onDisruption(time);
-    if (fault) this.onDisruption(time + fault.for);
+    // The service must recover without a machine that stays silent.
+    if (fault) this.onDisruption(fault.for === FOREVER_MS ? time : time + fault.for);
     if (fault?.kind !== 'crash') return;
     for (const [name, { client }] of this.pending)
       if (client === program) this.pending.delete(name);

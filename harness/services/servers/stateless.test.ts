@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vite';
 import { expect, test } from 'vitest';
 import { withSlashes } from '../../../impl/commandLine/slashes.ts';
-import { STATELESS_FOLDERS } from './campaign.ts';
+import { STATELESS_FOLDERS } from './machines.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 

@@ -57,7 +57,7 @@ export const SERVER_WAIVERS = {
   },
   forgottenChanges: {
     check: 'the success of a watch or an export',
-    when: 'a small store has forgotten changes',
+    when: 'a small store has forgotten changes, or a client has met a reverted server',
     reason: 'The watch starts again, and an export of fewer keys must succeed.',
   },
   lateExpiry: {

@@ -9,6 +9,7 @@ const SAMPLES: readonly Sample[] = [
   { system: 'coordination', level: 'program', runs: 300 },
   { system: 'availability', level: 'program', runs: 6 },
   { system: 'rollout', level: 'program', runs: 30 },
+  { system: 'members', level: 'program', runs: 20 },
   { system: 'store', level: 'program', runs: 4 },
   { system: 'sharding', level: 'program', runs: 60 },
   { system: 'rsl', level: 'impl', runs: 80 },

@@ -5,7 +5,7 @@ describe('ironfleet campaign', () => {
   test.each([
     [
       ['campaign', 'chess'],
-      'There is no system "chess". Give one of lock, rsl, primary-backup, sht, kv, store, coordination, sharding, availability, rollout, comparison, or',
+      'There is no system "chess". Give one of lock, rsl, primary-backup, sht, kv, store, coordination, sharding, members, availability, rollout, comparison, or',
     ],
     [['campaign', 'rsl', '--level', 'spec'], 'Allowed choices are impl, protocol, program.'],
     [['campaign', 'rsl', '--window', '0'], 'maxLogLength must be a whole number of at least 1'],

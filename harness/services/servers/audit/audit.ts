@@ -56,8 +56,11 @@ const SHOWN_ACTIONS = 6;
 export class Audit {
   readonly #shell: Shell;
   readonly #members: readonly string[];
+  /** The further members, which stay silent or stopped. */
+  readonly #lost: ReadonlySet<string>;
 
-  constructor(shell: Shell, members: readonly string[]) {
+  constructor(shell: Shell, members: readonly string[], lost: ReadonlySet<string> = new Set()) {
+    this.#lost = lost;
     this.#shell = shell;
     this.#members = members;
   }
@@ -118,7 +121,9 @@ export class Audit {
       () => {
         if (performance.now() >= resetAt)
           for (const server of this.#programs) if (resetHalfOpen(server)) withHalfOpen.add(server);
-        const leaks = this.#programs.flatMap((server) => [...leakedHandles(server, this.#members)]);
+        const leaks = this.#programs.flatMap((server) => [
+          ...leakedHandles(server, this.#members, this.#lost),
+        ]);
         return [...backlogs(this.#views), ...heldResources(this.#views), ...leaks];
       },
     );

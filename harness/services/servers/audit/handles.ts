@@ -6,6 +6,9 @@ import type { Tcp } from '../../../programs/world/io/tcp.ts';
 const MAX_CONNECTIONS_PER_PEER = 16;
 const MAX_TIMERS = 14;
 const MAX_TIMERS_PER_PEER = 6;
+/** The host and each client of the Redis port dial a silent member, each with up to ten overlapping attempts. */
+const MAX_ATTEMPTS_PER_LOST_PEER = 50;
+const TIMERS_PER_ATTEMPT = 2;
 const MAX_FILES = 8;
 
 const socketsOf = ({ handles }: SimProgram): readonly Tcp[] =>
@@ -32,19 +35,27 @@ export function resetHalfOpen(server: SimProgram): boolean {
   return sockets.length > 0;
 }
 
-export function* leakedHandles(server: SimProgram, members: readonly string[]): Iterable<string> {
+export function* leakedHandles(
+  server: SimProgram,
+  members: readonly string[],
+  lost: ReadonlySet<string>,
+): Iterable<string> {
   const { name } = server.machine.config;
   const peers = socketsOf(server).flatMap(({ peerMachine }) => peerMachine?.config ?? []);
   for (const peer of new Set(peers)) {
     const count = peers.filter((each) => each === peer).length;
-    const max = peer.group === 'server' && peer.name !== name ? MAX_CONNECTIONS_PER_PEER : 0;
+    const maxForServer = lost.has(peer.name)
+      ? MAX_ATTEMPTS_PER_LOST_PEER
+      : MAX_CONNECTIONS_PER_PEER;
+    const max = peer.group === 'server' && peer.name !== name ? maxForServer : 0;
     if (count > max)
       yield `${name} has connections with ${peer.name}: ${count}, not at most ${max}.`;
   }
   const timers = [...server.handles].flatMap((handle) =>
     '_idleTimeout' in handle ? Math.round(Number(handle._idleTimeout)) : [],
   );
-  if (timers.length > MAX_TIMERS + MAX_TIMERS_PER_PEER * (members.length - 1))
+  const ofAttempts = TIMERS_PER_ATTEMPT * MAX_ATTEMPTS_PER_LOST_PEER * lost.size;
+  if (timers.length > MAX_TIMERS + MAX_TIMERS_PER_PEER * (members.length - 1) + ofAttempts)
     yield `${name} has ${timers.length} timers, of ${[...new Set(timers)].join(', ')} ms.`;
   if (server.files.size > MAX_FILES) yield `${name} has ${server.files.size} open files.`;
 }

@@ -30,6 +30,8 @@ export class ServerView {
   lastLed: { readonly step: number; readonly ballot: Ballot } | undefined;
   /** The replica's state when a backup was last requested. */
   backedUp: BackedUpState | undefined;
+  /** By index, the lowest checkpoint in the heartbeats that the replica has accepted. The operator clears it. */
+  readonly lowestCheckpoints = new Map<number, number>();
 
   /** The replica whose state the audit has falsified, and whether this server has reported it. */
   plantedDivergence: { readonly replica: string; isReported: boolean } | undefined;
@@ -39,7 +41,7 @@ export class ServerView {
     this.unobserved = unobserved;
   }
 
-  /** Wraps the `backup` method of the replica. */
+  /** Wraps the methods with which the replica takes a backup and records a heartbeat. */
   attachReplica(replica: Replica): void {
     this.replica = replica;
     const backup = replica.backup.bind(replica);
@@ -48,6 +50,12 @@ export class ServerView {
       const state = this.unobserved(() => Buffer.from(app.serialize()));
       this.backedUp = { operation, leads: replica.leads, state };
       return backup();
+    };
+    const onHeartbeat = replica.links.onHeartbeat.bind(replica.links);
+    replica.links.onHeartbeat = (from, heartbeat, clock) => {
+      const lowest = this.lowestCheckpoints.get(from) ?? Number.POSITIVE_INFINITY;
+      this.lowestCheckpoints.set(from, Math.min(lowest, heartbeat.checkpoint));
+      onHeartbeat(from, heartbeat, clock);
     };
   }
 

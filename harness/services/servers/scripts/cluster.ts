@@ -14,6 +14,8 @@ import {
 import { CONFIG_FILE, limitOptions, localOptions } from '../serverOptions.ts';
 import { commandOf, type ScriptConfig } from './script.ts';
 
+const READ_ONLY_FOLDER = 'secrets';
+
 export interface Server {
   /** The main module of the server's release, and its file arguments and options. */
   readonly cli: string;
@@ -26,6 +28,8 @@ export class Cluster {
   service: DeployedServiceName = 'Main';
   /** The members, by machine name. */
   readonly servers = new Map<string, Server>();
+  /** The members that the operator has given up, and no longer lists in `servers`. */
+  readonly lost = new Set<string>();
   /** The `--help` output of the earlier release. */
   earlierHelp = '';
   /** The clients that must stay disconnected until an upgrade or a restore is over. */
@@ -41,6 +45,18 @@ export class Cluster {
 
   get members(): readonly string[] {
     return [...this.servers.keys()];
+  }
+
+  /** True if the members still have a majority without one more. */
+  get canLoseMember(): boolean {
+    return 2 * (this.servers.size - 1) > this.#script.setup.servers;
+  }
+
+  /** Gives a member up, without stopping it. */
+  lose(machine: string): void {
+    this.lost.add(machine);
+    this.servers.delete(machine);
+    this.notifyClients();
   }
 
   get isUpgraded(): boolean {
@@ -70,6 +86,15 @@ export class Cluster {
     await this.#shell.waitForLine(machine, READY);
   }
 
+  /** Starts a server that is no member: it has no further ports, and records no trace. */
+  launchStray(machine: string, { cli, args }: Server): void {
+    const { served, setup } = this.#script;
+    const plain = { ...setup, trace: false, sessions: undefined, tuning: undefined };
+    const options = [...localOptions(plain, this.service, []), 'addr=0.0.0.0'];
+    if (setup.tuning) options.push(`config=${CONFIG_FILE}`);
+    this.#shell.start(machine, commandOf(cli, [served.server, ...args, ...options]));
+  }
+
   launch(machine: string, server: Server): void {
     const { served, setup } = this.#script;
     const service = this.service;
@@ -85,7 +110,17 @@ export class Cluster {
   argumentsOf(machine: string): readonly string[] {
     const { served, setup } = this.#script;
     const key = keyFile(served, this.service, machine);
-    return [this.serviceFile, key, setup.option, ...limitOptions(setup.limits)];
+    const path = setup.hasReadOnlyKeys ? this.#mountReadOnly(machine, key) : key;
+    return [this.serviceFile, path, setup.option, ...limitOptions(setup.limits)];
+  }
+
+  /** Provides a file like a secret in a container. Returns its path. */
+  #mountReadOnly(machine: string, file: string): string {
+    const shell = this.#shell;
+    const path = `${READ_ONLY_FOLDER}/${file}`;
+    shell.write(machine, `${HOME}/${path}`, shell.read(machine, `${HOME}/${file}`) ?? Buffer.of());
+    shell.makeReadOnly(machine, `${HOME}/${READ_ONLY_FOLDER}`);
+    return path;
   }
 
   async startAll(cli: string, options: readonly string[]): Promise<void> {

@@ -18,8 +18,9 @@ const POLL_MS = 100;
 
 const INVALID = encodeReply({ type: 'invalid' });
 
-/** A store with a small budget for changes has forgotten some. The checker refuses this under other limits. */
-const isForgotten = (error: unknown): boolean => /it keeps only those after/.test(`${error}`);
+/** The checker refuses these errors, unless the store has a small budget for changes, or a server was reverted. */
+const isForgotten = (error: unknown): boolean =>
+  /it keeps only those after|were put back to earlier data/.test(`${error}`);
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 

@@ -4,25 +4,27 @@ import { HOME } from '../../../programs/worldMessages.ts';
 import { type Claim, leads, moved, rebalanced, replaced } from '../audit/reports.ts';
 import { viewsOf } from '../audit/serverView.ts';
 import { ownersOf } from '../audit/states.ts';
-import { waivesIf } from '../audit/verdicts.ts';
+import { refuseIfAny, waivesIf } from '../audit/verdicts.ts';
 import {
   bulkKeys,
   CLIENTS,
   dataFolder,
   KEYS,
   LAST_UPGRADE,
+  LEADER,
   LOCK,
   type OperatorTask,
   SERVICES,
   serverNames,
 } from '../deployments.ts';
+import { clone, copy, revert, silence, silenceMachine } from '../members/tasks.ts';
 import { ScriptedClient } from './client.ts';
 import { BackupFolder } from './durability.ts';
 import { keyOption, pick, randomBelow, shuffled } from './script.ts';
 import { suspend } from './suspension.ts';
 import type { TaskRunner } from './taskRunner.ts';
 
-/** A scenario may name a `target`: the key to move, or the server that shall lead. */
+/** A scenario may name a `target`: the key to move, the server that shall lead, or `LEADER` to replace. */
 type Task = (runner: TaskRunner, target?: string) => Promise<void>;
 
 export const OPERATOR_TASKS: Readonly<Record<OperatorTask, Task>> = {
@@ -34,7 +36,15 @@ export const OPERATOR_TASKS: Readonly<Record<OperatorTask, Task>> = {
   move: moveKeys,
   lead: transferLeadership,
   replace: replaceMember,
+  replaceSilent: (runner, target) => replaceMember(runner, target, true),
   restore,
+  silence,
+  copy,
+  clone,
+  async revert(runner) {
+    const reverted = await revert(runner);
+    if (reverted && randomBelow(2) === 0) await replaceMember(runner, reverted);
+  },
 };
 
 const BACKUP = 'main.backup';
@@ -184,37 +194,57 @@ async function transferLeadership(runner: TaskRunner, server?: string): Promise<
   );
 }
 
-/** Replaces a member. The old server either keeps running meanwhile, or is stopped permanently beforehand. */
-async function replaceMember(runner: TaskRunner): Promise<void> {
+/**
+ * Replaces a member. The old server keeps running meanwhile, or is stopped permanently beforehand. With `fallsSilent`,
+ * its machine is silenced while the command waits for the new server.
+ */
+async function replaceMember(
+  runner: TaskRunner,
+  target?: string,
+  fallsSilent = false,
+): Promise<void> {
   const { script, shell, cluster } = runner;
   const { setup } = script;
-  const old = `server${1 + randomBelow(setup.servers)}`;
+  const leader = viewsOf(shell, cluster.members).find(({ replica }) => replica?.leads)?.name;
+  const old = (target === LEADER ? leader : target) ?? `server${1 + randomBelow(setup.servers)}`;
   const fresh = `server${setup.servers + 1}`;
   // The service file of clients must still name a member.
-  if (cluster.servers.has(fresh) || !setup.tls || setup.servers < 2) return;
+  if (shell.inspect(fresh).starts > 0 || !setup.tls || setup.servers < 2) return;
   const retire = async (): Promise<void> => {
     cluster.servers.delete(old);
     cluster.notifyClients();
-    await shell.stop(old);
+    if (!cluster.lost.has(old)) await shell.stop(old);
   };
-  if (setup.servers > 2 && randomBelow(2) === 0) await retire();
-  const started = startWhenPrinted(runner, fresh);
+  const maySilence = fallsSilent && cluster.canLoseMember;
+  if (!fallsSilent && cluster.canLoseMember && randomBelow(2) === 0) await retire();
+  const mustSucceed = maySilence && (await runner.isUndisturbed());
+  const started = startWhenPrinted(runner, fresh, maySilence ? old : undefined);
   const { port } = SERVICES[cluster.service];
   const options = [`addr=${fresh}`, `port=${port}`, cluster.adminKeyOption];
   await runner.task(`replace ${old} by ${fresh}`, async () => {
     const members = serverNames(setup.servers + 1).filter((name) => name !== old);
     const args = ['rsl-admin', 'replace', cluster.serviceFile, old, ...options];
-    await runner.runChecked(args, replaced(shell, members, old));
+    await runner.runChecked(args, replaced(shell, members, old)).catch((error: Error) => {
+      if (mustSucceed)
+        refuseIfAny(shell, 'a replacement does not need the old machine', [error.message]);
+      throw error;
+    });
     await runner.checkDurable('rsl-admin replace');
     await Promise.all([started, retire()]);
   });
+  cluster.lost.delete(old);
   await runner.maybeCutPower();
 }
 
-/** `rsl-admin replace` prints the new server's command line, whose first arguments are its two files. */
-function startWhenPrinted({ script, shell, cluster }: TaskRunner, machine: string): Promise<void> {
+/**
+ * `rsl-admin replace` prints the new server's command line, whose first arguments are its two files. The machine
+ * `silenced` falls silent before that server starts.
+ */
+function startWhenPrinted(runner: TaskRunner, machine: string, silenced?: string): Promise<void> {
+  const { script, shell, cluster } = runner;
   const commandLine = new RegExp(`^ +ironfleet ${script.served.server} `);
-  return shell.waitForLine(shell.name, commandLine).then((line) => {
+  return shell.waitForLine(shell.name, commandLine).then(async (line) => {
+    if (silenced) await silenceMachine(runner, silenced, 'during its replacement');
     const words = line.trim().split(' ');
     const args = words.slice(2).filter((word) => word !== 'data=DIR');
     for (const file of args.slice(0, 2)) cluster.copy(file, shell.name, machine);

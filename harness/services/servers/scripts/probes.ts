@@ -19,6 +19,7 @@ import {
   type ProbeListener,
   type Tap,
 } from '../../../../impl/framework/probes.ts';
+import type { Transport } from '../../../../impl/network/transport.ts';
 import { OUTBOX_BYTES } from '../../../../impl/network/transportLimits.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED, type Replica } from '../../../../impl/rsl/replica.ts';
@@ -29,7 +30,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { FULL_OUTBOX, READINESS, STATE_TRANSFER } from '../deployments.ts';
+import { FULL_OUTBOX, NEW_FILE, READINESS, STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
 import { attachTwin, type TwinContext } from '../twins/hostTwin.ts';
@@ -67,6 +68,8 @@ class Listener implements ProbeListener {
   readonly #onTransfer: ((probe: Probe) => void) | undefined;
   #isObserved = true;
   #isReady: boolean | undefined;
+  #transport: Partial<Transport> | undefined;
+  #fileNumber = 0;
 
   constructor({ limits, twins, reportsChanges }: ProbeConfig, shell: Shell) {
     this.view = new ServerView(shell.name, (run) => this.#unobserved(run));
@@ -77,6 +80,7 @@ class Listener implements ProbeListener {
     this.#on(STEP_TAKEN, (action) => {
       this.view.onStep(action);
       this.#reportReadiness();
+      this.#markNewFile();
       if (action === 'adoptState') shell.addOutput({ type: 'note', text: STATE_TRANSFER });
       shell.mark(`takes ${action}`);
     });
@@ -144,6 +148,12 @@ class Listener implements ProbeListener {
     this.#shell.addOutput({ type: 'observed', name: READINESS, value });
   }
 
+  #markNewFile(): void {
+    const number = this.#transport?.service?.change?.number ?? 0;
+    if (number > this.#fileNumber) this.#shell.mark(NEW_FILE + number);
+    this.#fileNumber = number;
+  }
+
   #observeHosts(twins: ProbeConfig['twins']): void {
     const context: TwinContext = {
       report: (output) => this.#shell.addOutput(output),
@@ -154,6 +164,7 @@ class Listener implements ProbeListener {
       this.#on(REQUEST_EXECUTED, (...args) => context.unobserved(() => twin.onExecuted(...args)));
     this.#on(REPLICA_CREATED, (replica, args, service) => {
       this.view.attachReplica(replica);
+      this.#transport = args[4]?.flow;
       if (twins !== 'hosts') return;
       // Only a durable host is ever rebuilt.
       if (replica.journal) attachTwin(replica, replicaPart(replica, args), context);

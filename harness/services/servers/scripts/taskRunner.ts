@@ -2,13 +2,15 @@
 import type { Shell } from '../../../programs/world/shell.ts';
 import { Audit } from '../audit/audit.ts';
 import { type Claim, checkBackup, checkReport } from '../audit/reports.ts';
-import { FAILED_ATTEMPT, READY } from '../deployments.ts';
+import { waivesIf } from '../audit/verdicts.ts';
+import { FAILED_ATTEMPT, READY, SERVICES } from '../deployments.ts';
 import { ScriptedClient } from './client.ts';
 import { Cluster, type Server } from './cluster.ts';
 import { checkDurable, POWER_CUT_MS } from './durability.ts';
 import {
   checkExitCode,
   commandOf,
+  httpGet,
   pick,
   randomBelow,
   recordCall,
@@ -61,6 +63,21 @@ export class TaskRunner {
     client.close();
   }
 
+  /** True if the faults are over. It then waits until the members have recovered from them. */
+  async isUndisturbed(): Promise<boolean> {
+    if (waivesIf(this.shell, 'recovery', performance.now() < this.script.healsAt)) return false;
+    await this.awaitReadiness();
+    return true;
+  }
+
+  async awaitReadiness(): Promise<void> {
+    const { service, http } = this.cluster.directory();
+    for (const server of http)
+      await this.task(`check that ${server} is ready`, () =>
+        httpGet(server, SERVICES[service].http, '/readyz').then(() => {}),
+      );
+  }
+
   restartServer(verb: string, machine: string, server: Server): Promise<void> {
     return this.task(`${verb} ${machine}`, async () => {
       await this.shell.stop(machine);
@@ -79,7 +96,7 @@ export class TaskRunner {
   /** The memory of an earlier release cannot be read. */
   get audit(): Audit | undefined {
     const isAudited = this.script.setup.audit && this.cluster.isUpgraded;
-    return isAudited ? new Audit(this.shell, this.cluster.members) : undefined;
+    return isAudited ? new Audit(this.shell, this.cluster.members, this.cluster.lost) : undefined;
   }
 
   /** Runs a command. With an audit, its report of success (`claim`) is compared with the servers' memory. */

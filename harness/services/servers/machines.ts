@@ -1,0 +1,57 @@
+/** # What the worlds of all campaigns with whole servers have in common */
+import { fileURLToPath } from 'node:url';
+import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import type { MachineConfig, ProgramCommand } from '../../programs/worldMessages.ts';
+import type { CancelSignal } from '../../programs/worldThread.ts';
+import type { KeysScript } from './scripts/keys.ts';
+import { commandOf } from './scripts/script.ts';
+
+const BUILT_MODULE = import.meta.url.replace(/harness\/services\/servers\/\w+\.ts$/, 'dist/$&');
+
+/** `path` is relative to `harness/services`. The world runs the code in `dist`, even if this module runs from source. */
+export const builtPath = (path: string): string =>
+  fileURLToPath(new URL(`../${path}`, BUILT_MODULE));
+
+export const CLI = builtPath('../cli.js');
+export const PROBES = builtPath('servers/scripts/probes.js');
+
+/** Packages that are slow to load and keep no state for this project's programs, so machines can share them. */
+export const STATELESS_PACKAGES = ['zod', 'node-forge'];
+
+/** Programs share the modules in these folders. `harness/services/servers/stateless.test.ts` looks for state in them. */
+export const STATELESS_FOLDERS = [
+  'spec/',
+  'refinement/',
+  'impl/',
+  'harness/services/',
+  'harness/programs/',
+  'harness/simulation/',
+];
+
+export const BUILT_STATELESS_FOLDERS = STATELESS_FOLDERS.map((folder) =>
+  builtPath(`../../${folder}`),
+);
+
+/** It is idle until a script starts a server on it. */
+export const serverMachine = (name: string): MachineConfig => ({
+  name,
+  group: 'server',
+  exit: 'restart',
+});
+
+/** Without a `command`, it is idle until another script starts its own. */
+export const scriptedMachine = (
+  name: string,
+  command: ProgramCommand | undefined,
+  script: object,
+): MachineConfig => ({ name, group: 'client', exit: 'done', script, command });
+
+/** Creates the keys and service files with which all machines start. */
+export function prepareKeys(script: KeysScript, signal: CancelSignal) {
+  const machine = scriptedMachine(
+    'keys',
+    commandOf(builtPath('servers/scripts/keys.js'), []),
+    script,
+  );
+  return prepareFiles(cachedProjectOf([CLI]), machine, 'the script for keys', signal);
+}

@@ -1,0 +1,196 @@
+/** # The operator's tasks with whole machines. Times are in milliseconds. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { HOME, type SavedFiles } from '../../../programs/worldMessages.ts';
+import { type ServerView, viewsOf } from '../audit/serverView.ts';
+import { operationOf } from '../audit/states.ts';
+import { refuseIfAny } from '../audit/verdicts.ts';
+import { CLONE, copyOf, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
+import { IS_REFUSED, staleNote } from '../refusalCheck.ts';
+import { ScriptedClient } from '../scripts/client.ts';
+import type { Server } from '../scripts/cluster.ts';
+import { keyOption, pick, randomBelow, shuffled, sleepUntil } from '../scripts/script.ts';
+import type { TaskRunner } from '../scripts/taskRunner.ts';
+
+const POLL_MS = 37;
+
+/** Within this time, a program has tried each address that it knows for a server. */
+const REDIAL_MS = 1_200;
+
+/** A peer has recorded a start after this time, even if a slow disk has delayed an earlier flush. */
+const RECORDING_MS = 1_600;
+
+/** Silences the largest minority, for the rest of the behaviour. */
+export async function silence(runner: TaskRunner): Promise<void> {
+  for (const machine of shuffled(runner.cluster.members))
+    if (runner.cluster.canLoseMember) await silenceMachine(runner, machine, 'for good');
+}
+
+/** Switches a machine off, or freezes it. Neither closes its connections. */
+export async function silenceMachine(
+  { shell, cluster }: TaskRunner,
+  machine: string,
+  occasion: string,
+): Promise<void> {
+  const kind = randomBelow(2) === 0 ? 'pause' : 'powerCut';
+  cluster.lose(machine);
+  await shell.inject({ kind, program: machine, for: FOREVER_MS, by: 0 });
+  const verb = kind === 'pause' ? 'freezes' : 'switches off';
+  shell.addOutput({ type: 'note', text: `${verb} ${machine} ${occasion}` });
+  await sleep(randomBelow(REDIAL_MS));
+}
+
+/** Leaves out the lock on the data folder, for which the next start would wait 10 s. */
+function snapshotOf({ shell }: TaskRunner, machine: string): SavedFiles {
+  const { files, bytes } = shell.takeSnapshot(machine);
+  const isKept = (path: string) => path.startsWith(HOME) && !/\/(?:lock|lease)-/.test(path);
+  return { bytes, files: files.filter(([path]) => isKept(path)) };
+}
+
+/** Holds a drill: copies all machines at one instant, starts the copies at other addresses, and writes to them. */
+export async function copy(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const servers = shuffled(cluster.servers);
+  const client = copyOf(OPERATOR);
+  // After a change of members, the servers' own files lack the new server.
+  const sharesFile = randomBelow(2) === 0;
+  for (const machine of [OPERATOR, ...cluster.members]) copyMachine(runner, machine);
+  for (const [machine, server] of servers) {
+    const [, ...args] = server.args;
+    if (sharesFile) cluster.copy(cluster.serviceFile, client, copyOf(machine));
+    const own = sharesFile ? { ...server, args: [cluster.serviceFile, ...args] } : server;
+    cluster.launchStray(copyOf(machine), own);
+    await sleep(randomBelow(REDIAL_MS));
+  }
+  // The live history does not have this value.
+  const args = ['kv', 'set', cluster.serviceFile, pick(KEYS) ?? '', 'of the copy'];
+  const write = () => runner.run([...args, ...keyOption(script, cluster.service)], client);
+  await runner.task('write to the copy', write);
+  // Programs try other addresses only for a server that they cannot reach.
+  const [first = '', ...others] = servers.map(([machine]) => copyOf(machine));
+  await shell.stop(first);
+  if (sharesFile && cluster.canLoseMember) await runner.task('write to the copy', write);
+  await sleep(REDIAL_MS);
+  await runner.task('stop the copy', () => Promise.all(others.map((each) => shell.stop(each))));
+}
+
+function copyMachine(runner: TaskRunner, machine: string): void {
+  const { shell } = runner;
+  const snapshot = snapshotOf(runner, machine);
+  shell.restoreSnapshot(copyOf(machine), snapshot);
+  for (const [path] of snapshot.files.filter(([each]) => each.endsWith('.txt'))) {
+    const text = `${shell.read(machine, path)}`;
+    const edited = text.replaceAll(/(?<="HostNameOrAddress":\s*")server\d+/g, copyOf);
+    shell.write(copyOf(machine), path, Buffer.from(edited));
+  }
+}
+
+/** Starts a clone with unchanged files, while the original runs. */
+export async function clone(runner: TaskRunner): Promise<void> {
+  const [original, server] = pick([...runner.cluster.servers]) ?? [];
+  if (original === undefined || server === undefined || runner.cluster.servers.size < 2) return;
+  const restarts = randomBelow(2) === 0;
+  // To a peer that has lost the original, a clone of its current start is the original after a crash.
+  if (!restarts) await sleepUntil(runner.script.healsAt);
+  runner.shell.restoreSnapshot(CLONE, snapshotOf(runner, original));
+  if (restarts) await restartAfterFaults(runner, original, server);
+  const checkpoint = await awaitCheckpoint(runner, original);
+  const kind = `a clone of ${restarts ? 'an earlier' : 'the current'} start`;
+  await runStale(runner, { kind, original, machine: CLONE, server, checkpoint });
+}
+
+/** Reverts a machine to a snapshot from before a start that all peers have seen. Returns its name. */
+export async function revert(runner: TaskRunner): Promise<string | undefined> {
+  const { script, shell, cluster } = runner;
+  const [machine, server] = pick([...cluster.servers]) ?? [];
+  if (machine === undefined || server === undefined || !cluster.canLoseMember) return undefined;
+  const snapshot = snapshotOf(runner, machine);
+  await restartAfterFaults(runner, machine, server);
+  const checkpoint = await awaitCheckpoint(runner, machine);
+  await sleep(RECORDING_MS);
+  cluster.lose(machine);
+  await shell.stop(machine);
+  // The peers must remember the later start.
+  if (randomBelow(2) === 0)
+    for (const [peer, each] of [...cluster.servers])
+      await runner.restartServer('restart', peer, each);
+  await runner.maybeCutPower();
+  shell.restoreSnapshot(machine, snapshot);
+  const kind = `a reverted server ${script.setup.hasReadOnlyKeys ? 'without' : 'with'} a marker`;
+  await runStale(runner, { kind, original: machine, machine, server, checkpoint });
+  return machine;
+}
+
+/** A peer forgets a start if it crashes before it has recorded it. So the last start follows the faults. */
+async function restartAfterFaults(runner: TaskRunner, machine: string, server: Server) {
+  if (randomBelow(2) === 0) await runner.restartServer('restart', machine, server);
+  await sleepUntil(runner.script.healsAt);
+  await runner.restartServer('restart', machine, server);
+}
+
+const indexOf = (server: string): number => Number(server.replace('server', '')) - 1;
+
+const peersOf = ({ shell, cluster }: TaskRunner, server: string): readonly ServerView[] =>
+  viewsOf(shell, cluster.members).filter(({ name }) => name !== server);
+
+/**
+ * Writes, and waits until the server has announced that write to each peer. So all have seen its current start, or a
+ * later one. Returns the checkpoint, which no earlier snapshot has reached.
+ */
+async function awaitCheckpoint(runner: TaskRunner, server: string): Promise<number> {
+  const { script, shell, cluster } = runner;
+  const client = new ScriptedClient(script, shell, 'library');
+  await runner.task('write', async () => {
+    if (!(await client.write(pick(KEYS) ?? ''))) throw new Error('no reply');
+  });
+  client.close();
+  const checkpoint = Math.max(...viewsOf(shell, cluster.members).map(operationOf));
+  const hasSeen = ({ replica }: ServerView): boolean =>
+    (replica?.links.heartbeatOf(indexOf(server))?.checkpoint ?? 0) >= checkpoint;
+  await runner.task(`wait until all peers have seen ${server}`, async () => {
+    while (!peersOf(runner, server).every(hasSeen)) await sleep(POLL_MS);
+  });
+  for (const { lowestCheckpoints } of peersOf(runner, server)) lowestCheckpoints.clear();
+  return checkpoint;
+}
+
+interface StaleServer {
+  readonly kind: string;
+  readonly original: string;
+  readonly machine: string;
+  readonly server: Server;
+  /** Only the stale server announces a lower checkpoint. */
+  readonly checkpoint: number;
+}
+
+/** The server must be refused, and exit. That must still hold after its supervisor has restarted it. */
+async function runStale(runner: TaskRunner, stale: StaleServer): Promise<void> {
+  const { shell, cluster } = runner;
+  const { kind, original, machine, checkpoint } = stale;
+  const checkPeers = (): void =>
+    refuseIfAny(
+      shell,
+      'no peer accepts a message from a clone or a reverted server',
+      peersOf(runner, original)
+        .filter(
+          (peer) => (peer.lowestCheckpoints.get(indexOf(original)) ?? checkpoint) < checkpoint,
+        )
+        .map(({ name }) => `${name} has accepted a heartbeat from ${kind}, on ${machine}.`),
+    );
+  shell.addOutput({ type: 'note', text: staleNote(original, machine) });
+  cluster.launchStray(machine, stale.server);
+  const timer = setInterval(checkPeers, POLL_MS);
+  await runner.task(`see ${kind} exit`, async () => {
+    // After a crash, it has a start that the original lacks.
+    if (randomBelow(3) === 0) {
+      await sleep(randomBelow(REDIAL_MS));
+      await shell.inject({ kind: 'crash', program: machine, for: 0, by: 0 });
+    }
+    for (let count = randomBelow(4); count >= 0; count--) {
+      await shell.waitForLine(machine, IS_REFUSED);
+      await shell.waitForExit(machine);
+    }
+    await shell.stop(machine);
+  });
+  clearInterval(timer);
+  checkPeers();
+}
