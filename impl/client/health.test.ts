@@ -32,15 +32,12 @@ test('a poll waits for a new hello from each connected member, until its timeout
 test.each([
   [false, 'it accepts connections, but does not respond'],
   [true, undefined],
-])(
-  'with compatible=%s, a server without a hello has the trouble: %s',
-  async (compatible, trouble) => {
-    const [first, silent] = memoryServers();
-    [first.hello, silent.hello] = [{ parameters: { compatible } }, undefined];
-    const watch = await HealthWatch.connect({ ...SERVICE, useSsl: false });
-    const result = watch.poll(500);
-    await vi.advanceTimersByTimeAsync(1_000);
-    expect((await result)[1]?.trouble).toBe(trouble);
-    watch.close();
-  },
-);
+])('with compatible=%s, a server without a hello has the error: %s', async (compatible, error) => {
+  const [first, silent] = memoryServers();
+  [first.hello, silent.hello] = [{ parameters: { compatible } }, undefined];
+  const watch = await HealthWatch.connect({ ...SERVICE, useSsl: false });
+  const result = watch.poll(500);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect((await result)[1]?.trouble).toBe(error);
+  watch.close();
+});

@@ -480,7 +480,7 @@ export class UnexpectedServer {
   constructor(
     opened: IdentifiedSocket,
     timers: Timers,
-    onServiceFile: LinkContext['told'],
+    onServiceFile: (members: string, hasMoved?: boolean) => void,
     failed: (failure: HandshakeFailure) => void,
   ) {
     this.#opened = opened;

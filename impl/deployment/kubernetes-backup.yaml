@@ -7,7 +7,7 @@
 # The job contacts the server over a socket in its data folder, so it runs on the same node and mounts the same volume.
 # ReadWriteOnce allows that; ReadWriteOncePod does not, nor do sandboxes that give each pod its own kernel.
 # On nodes that enforce SELinux, kv-0 must already run with the level that the job has: first upgrade the pods to
-# kubernetes.yaml, as its header says. Otherwise the job relabels the volume, and kv-0 is denied its own data.
+# kubernetes.yaml, as in its header. Otherwise the job relabels the volume, and kv-0 is denied its own data.
 # While kv-0 is down, jobs fail. To back up another server as well:
 #
 #   sed s/kv-0/kv-1/g kubernetes-backup.yaml | kubectl apply -f -

@@ -65,7 +65,7 @@ export interface KnownStarts {
   onOutdated(reason: string): void;
 }
 
-/** How long clients are told that a second process was refused, while the first one is connected. */
+/** How long the refusal of a second process is reported to clients, while the first one is connected. */
 const REFUSAL_REPORT_MS = 600_000;
 
 /** How long the health figures in the hello for clients are cached. */

@@ -12,7 +12,7 @@ const STALE_NOTE = new RegExp(`^${staleNote('(\\S+)', '(\\S+)')}$`);
 
 /** The line of a server that refuses a peer after its hello. Advice follows the reason. */
 const REFUSES = /Refused \S*(server\d+)\b.*: it .*; /;
-/** These reasons say nothing about the peer's data. */
+/** These reasons do not concern the peer's data. */
 const OTHER_REASONS = /could not be recorded|upgrade the earlier one/;
 
 /** The line of a server that has learnt that its data is not the latest. */
@@ -29,7 +29,7 @@ export class RefusalCheck {
     return [...this.#stale].some(([machine, server]) => machine === server);
   }
 
-  /** Takes each output. Returns true if it says that a healthy server is refused. */
+  /** Takes each output. Returns true if it shows that a healthy server is refused. */
   isAboutHealthyServer(machine: string, output: StepOutput): boolean {
     const [, server, on] = (output.type === 'note' && STALE_NOTE.exec(output.text)) || [];
     if (server && on) this.#stale.set(on, server);

@@ -101,10 +101,7 @@ test('the JSON output has all metrics', () => {
 });
 
 test('it shows why a server was refused, as its peers report it', () => {
-  const refusing = [
-    { server: a, trouble: undefined, told: { refused: { c: 'is an older copy' } } },
-    { server: c, trouble: 'connect ECONNREFUSED', told: undefined },
-  ];
+  const refusing = [{ server: a, told: { refused: { c: 'is an older copy' } } }, statuses[2]];
   expect(describeStatus(service, refusing).split('\n').slice(-2)).toEqual([
     'a has refused c: it is an older copy',
     expect.stringContaining('must stay stopped'),
