@@ -16,7 +16,7 @@ import { REFUSED_PROCESS_ADVICE } from '../storage/manifest.ts';
 import {
   compareHistories,
   type HistoryOrder,
-  type PeerStarts,
+  type KnownStarts,
   type StartHistory,
 } from '../storage/peerStarts.ts';
 import type { PeerStores, StoreIds } from '../storage/peerStores.ts';
@@ -55,14 +55,6 @@ export interface RequestVersions {
   /** See {@link Hello.allowsRequests} and {@link Hello.executesRequests}. */
   readonly allowed?: number;
   readonly executed?: number;
-}
-
-/** What a durable server knows of its own starts, and those of its peers. */
-export interface KnownStarts {
-  readonly own: StartHistory;
-  readonly peers: Pick<PeerStarts, 'historyOf' | 'record'>;
-  /** Called when a peer has found this server's data outdated. */
-  onOutdated(reason: string): void;
 }
 
 /** How long the refusal of a second process is reported to clients, while the first one is connected. */

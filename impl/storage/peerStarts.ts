@@ -38,6 +38,14 @@ export function compareHistories(seen: StartHistory, now: StartHistory): History
   return mayHaveScrolled && !overlaps ? 'unknown' : 'forked';
 }
 
+/** What a durable server knows of its own starts, and those of its peers. */
+export interface KnownStarts {
+  readonly own: StartHistory;
+  readonly peers: Pick<PeerStarts, 'historyOf' | 'record'>;
+  /** Called when a peer has found this server's data outdated. */
+  onOutdated(reason: string): void;
+}
+
 const FILE = 'starts';
 
 interface StartsFile {
