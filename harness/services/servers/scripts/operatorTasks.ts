@@ -17,9 +17,9 @@ import {
   SERVICES,
   serverNames,
 } from '../deployments.ts';
-import { clone, copy, revert, silence, silenceMachine } from '../members/tasks.ts';
 import { ScriptedClient } from './client.ts';
 import { BackupFolder } from './durability.ts';
+import { clone, copy, revert, silence, silenceMachine } from './machineTasks.ts';
 import { keyOption, pick, randomBelow, shuffled } from './script.ts';
 import { suspend } from './suspension.ts';
 import type { TaskRunner } from './taskRunner.ts';

@@ -6,10 +6,10 @@ import { operationOf } from '../audit/states.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
 import { CLONE, copyOf, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
 import { IS_REFUSED, staleNote } from '../refusalCheck.ts';
-import { ScriptedClient } from '../scripts/client.ts';
-import type { Server } from '../scripts/cluster.ts';
-import { keyOption, pick, randomBelow, shuffled, sleepUntil } from '../scripts/script.ts';
-import type { TaskRunner } from '../scripts/taskRunner.ts';
+import { ScriptedClient } from './client.ts';
+import type { Server } from './cluster.ts';
+import { keyOption, pick, randomBelow, shuffled, sleepUntil } from './script.ts';
+import type { TaskRunner } from './taskRunner.ts';
 
 const POLL_MS = 37;
 
