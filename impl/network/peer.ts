@@ -36,7 +36,7 @@ import type { Relay } from './relay.ts';
 import { type MessageClassifier, SendQueue } from './sendQueue.ts';
 import type { FileSender } from './serverAddresses.ts';
 import type { ServerClients } from './serverClients.ts';
-import { type ProcessOwner, ServerProcesses } from './serverProcesses.ts';
+import { ServerProcesses } from './serverProcesses.ts';
 import type { SocketWriter } from './socketWriter.ts';
 import {
   FRAME_OVERHEAD,
@@ -107,7 +107,7 @@ interface PendingMessage {
   tries: number;
 }
 
-export class TransportPeer implements ConnectionListener, DiallerOwner, ProcessOwner {
+export class TransportPeer implements ConnectionListener, DiallerOwner {
   readonly endPoint: EndPoint;
   /** The server to dial, or `undefined` for a client. */
   readonly server: ServerIdentity | undefined;

@@ -27,7 +27,7 @@ const MAX_SILENCES = 2;
 const REVERTED = 'lacks a later start that was seen before, so it was reverted or is an older copy';
 const CLONED = 'was started a second time, with a copy of its key, while the first process runs';
 
-export interface ProcessOwner {
+interface ProcessOwner {
   /** Tells the process on this connection that it is outdated, and closes the connection. */
   refuseProcess(connection: PeerConnection, reason: string): void;
 }
