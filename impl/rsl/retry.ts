@@ -261,9 +261,10 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   );
   // A snapshot of a higher version would end the way back from a rollout.
   const versionOf = (replica: EndPoint): number => r.policy?.versionOf?.(replica) ?? 1;
-  const earlier = ahead.filter(
-    (other) => versionOf(other) < versionOf(r.constants.me) && state.tries <= SUPPLIER_TRIES,
-  );
+  const isEarlier = (other: EndPoint): boolean =>
+    versionOf(other) < versionOf(r.constants.me) && state.tries <= SUPPLIER_TRIES;
+  // A replica may have executed more than its last checkpoint shows.
+  const earlier = (ahead.some(isEarlier) ? ahead : reachable).filter(isEarlier);
   const candidates =
     [earlier, supplier, ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
