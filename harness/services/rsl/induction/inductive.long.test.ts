@@ -70,7 +70,7 @@ describe('the invariants of the replicated service', () => {
   ])('are not inductive without %s: %s is then broken by %s', (missing, broken, action) => {
     const others = (all: readonly string[]) => all.filter((other) => other !== missing);
     const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
-    const options = { seed: 1, states: 2_000, enough: 1, strange: 0 };
+    const options = { seed: 3, states: 5_000, enough: 1, strange: 0 };
     const [found] = search(MODELS, claim, options).counterexamples;
     expect([found?.counterexample.law, found?.counterexample.event.action]).toEqual([
       broken,
