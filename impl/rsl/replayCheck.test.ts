@@ -99,6 +99,17 @@ describe('after a crash', () => {
     expect(bank.start(STRICT, { acceptFrom: 1 })).toEqual(warns(950, 'has no effect', UNCLEAN));
   });
 
+  test('if the value for an operation is used up, the message names one that works once', () => {
+    const bank = withDeposits();
+    bank.start({}, { acceptFrom: 3 });
+    bank.deposit(900);
+    expect(() => bank.start(STRICT, { acceptFrom: 3 })).toThrow(/operation 3 .*acceptreplay=4$/);
+    expect(bank.start(STRICT, { acceptFrom: 4 })).toEqual(warns(1050, 'operation 3 on are now'));
+    bank.deposit(400);
+    expect(() => bank.start({ limit: 10 }, { acceptFrom: 4 })).toThrow(/acceptreplay=5$/);
+    expect(bank.start({ limit: 10 }, { acceptFrom: 5 }).balance).toBe(1050);
+  });
+
   test('a reply after the last checkpoint is named as not confirmed', () => {
     const bank = deploy();
     bank.send(900);

@@ -92,6 +92,8 @@ export class ReplayCheck {
   readonly #options: ReplayOptions;
   /** Cleared when the log shows that an earlier start has used it. */
   #acceptFrom: number | undefined;
+  /** The values of `acceptreplay=` that earlier starts have used. */
+  readonly #usedValues = new Set<number>();
   /** The operation of the latest state on disk. */
   #savedAt = 0;
   /** The operation of the latest snapshot from another replica. */
@@ -123,6 +125,17 @@ export class ReplayCheck {
   /** True if a snapshot from another replica has replaced some of the replay that `acceptreplay=` accepts. */
   get isAcceptancePartial(): boolean {
     return this.#acceptsBefore(this.#adoptedAt);
+  }
+
+  /** The option that accepts the results from this operation on. A value that is used up is replaced by the next one. */
+  optionToAccept(operation: number): string {
+    return `acceptreplay=${this.#unusedValueFor(operation)}`;
+  }
+
+  #unusedValueFor(operation: number): number {
+    let value = operation;
+    while (this.#usedValues.has(value)) value++;
+    return value;
   }
 
   /** Valid between the recovery and the first step. */
@@ -196,15 +209,19 @@ export class ReplayCheck {
       `The service ${service.serviceName} now replies differently in ${formatRange({ from, to })} of its log, `
         + `so starting would change results that clients have received${this.#exception ?? ''}`,
       `${CLEAN_STOP_ADVICE}. If it is unchanged, the service is not deterministic, or its snapshot lacks some state: `
-        + `\`ironfleet campaign\` with its file finds out which. To accept the new results, start once with acceptreplay=${from}`,
+        + `\`ironfleet campaign\` with its file finds out which. To accept the new results, start once with ${this.optionToAccept(from)}`,
     );
   }
 
   /** Call after replaying up to a saved state. Loads it, unless the replayed state is valid, and equal or accepted. */
   onSavedState(record: SavedState): void {
     const { operation, correctedAt, accepted, chunks } = record;
+    const { acceptFrom: value } = this.#options;
+    for (const used of accepted) this.#usedValues.add(used);
     // If the run that saved this state had the same `acceptreplay=`, the option is used up.
-    if (accepted[0] === this.#acceptFrom) this.#acceptFrom = undefined;
+    if (accepted[0] === value) this.#acceptFrom = undefined;
+    if (this.#acceptFrom !== undefined && value === this.#unusedValueFor(operation))
+      this.#acceptFrom = Math.min(this.#acceptFrom, operation);
     this.checkReplies(record);
     // If that run had made all corrections so far, it has also warned of the discarded operations.
     if (correctedAt >= this.correctedAt) this.#discarded = undefined;
@@ -245,7 +262,8 @@ export class ReplayCheck {
       this.#options.warn(`The state is not saved, ${reason}`);
       return 'idle';
     }
-    const accepted = this.#acceptFrom === undefined ? [] : [this.#acceptFrom];
+    const { acceptFrom: value } = this.#options;
+    const accepted = this.hasUnsavedAcceptance && value !== undefined ? [value] : [];
     const chunks = this.#capture();
     const state = { operation, ballot, correctedAt: this.correctedAt, accepted };
     journal?.writeSavedState(state, chunks, acceptor.maxBallot);
@@ -316,7 +334,7 @@ export class ReplayCheck {
     if (this.#discarded !== undefined) {
       yield `The service continues from its saved state, because replaying ${formatRange(this.#discarded)} has another `
         + 'result. This is expected after a change of its rules, and needs no action. Any field that its snapshot lacks has '
-        + `been reset. Only to recover such a field: acceptreplay=${this.#discarded.from} would use the replay instead, `
+        + `been reset. Only to recover such a field: ${this.optionToAccept(this.#discarded.from)} would use the replay instead, `
         + 'and a changed rule would then change results that clients have received';
     }
     if (this.#unchecked !== undefined) {

@@ -386,9 +386,8 @@ export class CodeChange {
   }
 
   #advice(): string {
-    return (
-      `${CLEAN_STOP_ADVICE}. To accept the results of this code instead, start once with `
-      + `acceptreplay=${stableCheckpoint(this.#replica)}`
-    );
+    const from = stableCheckpoint(this.#replica);
+    const option = this.#replica.replayCheck?.optionToAccept(from) ?? `acceptreplay=${from}`;
+    return `${CLEAN_STOP_ADVICE}. To accept the results of this code instead, start once with ${option}`;
   }
 }

@@ -183,7 +183,7 @@ class Fragile {
   static initialize() { return new Fragile(); }
   static deserialize() { return new Fragile(); }
   serialize() { return new Uint8Array(0); }
-  handleRequest(request) { throw new Error('it has ' + request.length + ' bytes'); }
+  handleRequest(request) { console.error('it has ' + request.length + ' bytes'); process.exit(1); }
 }
 await defineServer(Fragile);
 `;
