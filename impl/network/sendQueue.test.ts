@@ -167,6 +167,27 @@ test('on a long link, one late round trip leaves the window open, and two do not
   expect(sizeAfter(400)).toBeLessThan(open);
 });
 
+test('after a pause, bytes that no ping has followed neither delay a message nor widen the window', () => {
+  const link = new Link(100_000, 2);
+  const connection = link.connect();
+  const { queue, received } = connection;
+  queue.push(bulk(20));
+  link.run();
+  queue.ping();
+  link.run();
+  queue.push([message(ORDERED, 20, 120_000)]);
+  link.run(2_000);
+  expect(queue.window.unpinged).toBe(120_000);
+
+  const [sentAt, bytesBefore] = [link.now, connection.bytes];
+  queue.push([message(ORDERED, 21, 7_000)]);
+  queue.push([message(ORDERED, 22, 500_000)]);
+  expect(connection.bytes - bytesBefore).toBeLessThan(42_000);
+  link.run();
+  expect(received.at(-2).at - sentAt).toBeLessThan(link.roundTripMs);
+  expect(queue.window.free).toBeLessThanOrEqual(queue.window.size);
+});
+
 test('a window that a fast link has opened starts again after a pause', () => {
   const link = new Link(100_000, 1);
   const { queue } = link.connect();

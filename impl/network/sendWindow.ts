@@ -56,6 +56,8 @@ export class SendWindow {
   #acknowledged = 0;
   /** The bytes written before the latest ping. */
   #pinged = 0;
+  /** The bytes that no ping had followed when the window started again. They do not fill it. */
+  #staleBytes = 0;
   readonly #pings = new Fifo<Ping>();
   #minRoundTripMs = Number.POSITIVE_INFINITY;
   #measuredAt = Number.NEGATIVE_INFINITY;
@@ -79,7 +81,7 @@ export class SendWindow {
 
   /** How many more bytes may be written. Negative if the last frame exceeded the window. */
   get free(): number {
-    return this.#size - (this.#written - this.#acknowledged);
+    return this.#size - (this.#written - this.#acknowledged - this.#staleBytes);
   }
 
   get isFull(): boolean {
@@ -103,6 +105,7 @@ export class SendWindow {
   /** Resets an idle window to its minimum. Call it before reading the size. */
   restartIfIdle(now: number): void {
     if (now - this.#usedAt <= IDLE_MS) return;
+    if (this.#size > MIN_WINDOW_BYTES.value) this.#staleBytes = this.unpinged;
     this.#size = MIN_WINDOW_BYTES.value;
     this.#isStarting = true;
   }
@@ -123,6 +126,7 @@ export class SendWindow {
     while ((this.#pings.first?.written ?? Infinity) <= value) ping = this.#pings.shift();
     if (ping === undefined) return false;
     this.#acknowledged = ping.written;
+    this.#staleBytes = 0;
     if (ping.inFlight >= this.pingInterval) this.#usedAt = now;
     this.#measure(ping, now);
     this.#adapt(ping, now);
