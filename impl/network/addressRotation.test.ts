@@ -1,9 +1,10 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { ServerIdentity } from '../identity/identity.ts';
 import { withAddressRotation } from './addressRotation.ts';
 import type { Handshake } from './handshake.ts';
 import { KnownService } from './knownService.ts';
 import type { HandshakeListener, IdentifiedSocket } from './pendingConnection.ts';
+import { UNKNOWN_ADDRESS } from './serverAddresses.ts';
 
 const serverAt = (host: string): ServerIdentity => ({
   friendlyName: 'server1',
@@ -53,4 +54,23 @@ test('dials each address until one presents the right key, then prefers that add
     'signed',
     'signed',
   ]);
+});
+
+test('a server without a known address is not dialled, and the attempt fails with the reason', async () => {
+  const known = new KnownService({
+    friendlyName: 'S',
+    serviceType: 'T',
+    servers: [serverAt('given')],
+    useSsl: true,
+  });
+  const newcomer = { ...serverAt('server4.invalid'), friendlyName: 'server4', endPoint: 'new key' };
+  vi.spyOn(known, 'addressesOf').mockReturnValue([]);
+  const [dial, failed] = [vi.fn(), vi.fn()];
+  withAddressRotation({ dial, accept() {} }, known).dial(newcomer, { opened() {}, failed });
+  expect(failed).not.toHaveBeenCalled(); // The caller must have the attempt first.
+  await Promise.resolve();
+  expect(failed.mock.calls).toEqual([
+    [{ reason: 'unreachable', detail: UNKNOWN_ADDRESS, address: 'server4' }],
+  ]);
+  expect(dial).not.toHaveBeenCalled();
 });
