@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { allocateAround, allocatePadded, LONG_BYTES } from '../framework/allocate.ts';
 import { type ChunkFrame, decodeChunk, encodeChunk } from '../framework/chunkedTransfer.ts';
 import { Inboxes } from './inboxes.ts';
@@ -116,6 +116,41 @@ test('a message does not wait for unused bodies, such as those of retried reques
   }
   await pair.deliver(30);
   expect(delivered).toEqual([1, 2]);
+});
+
+test.for([
+  ['unused', 1],
+  ['used soon', 2],
+] as const)(
+  'a message waits only briefly behind a body that was in flight and is %s',
+  async ([use, count]) => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const pair = new Pair();
+    const request = bytesOf(LONG_BYTES.value, 3);
+    pair.sender.sendAhead(request, () => {});
+    pair.sender.send(bytesOf(LONG_BYTES.value, 5));
+    await pair.deliver(20);
+    vi.advanceTimersByTime(30);
+    if (use === 'used soon') pair.sender.send(allocateAround(request, 100, 50));
+    vi.advanceTimersByTime(20);
+    let received = 0;
+    for (let round = 0; round < 3; round++) {
+      await pair.deliver(20);
+      if (pair.inboxes.receive() !== undefined) received++;
+    }
+    expect(received).toBe(count);
+    expect(pair.bytesWritten).toBeLessThan(2.1 * LONG_BYTES.value);
+  },
+);
+
+test('a queued body counts against the limit only once it has a message', () => {
+  const { sender } = new Pair();
+  const requests = [1, 2, 3].map((seed) => bytesOf(LONG_BYTES.value, seed));
+  for (const request of requests) sender.sendAhead(request, () => {});
+  expect(sender.queuedBytes).toBe(0);
+  sender.send(allocateAround(requests[1] as Uint8Array, 100, 50));
+  expect(sender.queuedBytes).toBe(LONG_BYTES.value);
 });
 
 test('unused bodies do not time out one after another', async () => {

@@ -44,6 +44,9 @@ const FRAME_PAYLOAD_BYTES = new Limit(16 * 1024 - 32, {
   goal: 'a long message has several chunks',
 });
 
+/** How long a delivered body may block a message. That is enough for the host to send the body's own message. */
+const MAX_BLOCKING_MS = 50;
+
 /** A transfer whose body is known now, and whose enclosing message may be supplied later. */
 class LongMessage implements Transfer {
   readonly body: Uint8Array;
@@ -147,9 +150,10 @@ export class LongSender {
     return this.#messages.length > 0;
   }
 
-  /** Bytes queued behind the message in flight. */
+  /** Bytes of the messages behind the one in flight. Bodies do not count, so that they displace no message. */
   get queuedBytes(): number {
-    return this.#messages.slice(1).reduce((sum, { body }) => sum + body.length, 0);
+    const queued = this.#messages.slice(1).filter(({ isComplete }) => isComplete);
+    return queued.reduce((sum, { body }) => sum + body.length, 0);
   }
 
   hasBodyOf(message: Uint8Array): boolean {
@@ -172,7 +176,10 @@ export class LongSender {
    * discards the body unless a message has used it.
    */
   sendAhead(bytes: Uint8Array, onDelivered: () => void): () => void {
-    const message = this.#add(bytes, onDelivered);
+    const message = this.#add(bytes, () => {
+      this.#cancelIfInTheWay(message);
+      onDelivered();
+    });
     return () => {
       if (message.isComplete || !this.#messages.includes(message)) return;
       // The next bodies may be retries too, and each would block the connection as long.
@@ -202,6 +209,16 @@ export class LongSender {
     this.#messages.push(message);
     if (this.#messages.length === 1) this.#sender.begin(message);
     return message;
+  }
+
+  /** Call when a body is delivered. Messages that were queued behind it meanwhile wait only briefly for its own. */
+  #cancelIfInTheWay(body: LongMessage): void {
+    const isInTheWay = (): boolean =>
+      this.#messages[0] === body && body.isIdle && this.#messages[1]?.isComplete === true;
+    if (!isInTheWay()) return;
+    setTimeout(() => {
+      if (isInTheWay()) this.#sender.cancel();
+    }, MAX_BLOCKING_MS).unref();
   }
 
   /** Removes and returns the queued transfers that have no message yet. */

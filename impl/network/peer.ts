@@ -305,7 +305,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   #sendLong(bytes: Uint8Array): boolean {
     const queued =
       this.#transfers.queuedBytes + (this.#newestConnection?.flow.queue?.longBytes ?? 0);
-    if (queued >= this.#limit) {
+    if (OUTBOX_BYTES.hitIf(queued >= this.#limit)) {
       this.#context.counters.droppedQueueFull++;
       return false;
     }
