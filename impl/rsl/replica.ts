@@ -370,9 +370,14 @@ export class Replica implements DurableHost, ReplicaState {
     return isSupply(bytes) ? prepareState(this, bytes) : undefined;
   }
 
-  /** A leader will send a client's request on to the other members, in a proposal. */
-  destinations({ bytes }: ReceivedPacket): readonly EndPoint[] {
-    return this.proposer.phase === 2 && isRequest(bytes) ? this.membership.others : [];
+  /** A leader will send a client's request on to the other members, in a proposal, unless it is a read or a retry. */
+  destinations({ src, bytes }: ReceivedPacket): readonly EndPoint[] {
+    const msg =
+      this.proposer.phase === 2 && isRequest(bytes) ? parsePacket(this, bytes) : undefined;
+    if (msg?.type !== 'request' || msg.isRead) return [];
+    const queued = this.proposer.highestRequested.get(src) ?? -1;
+    const executed = this.executor.replyCache.get(src)?.seqno ?? -1;
+    return msg.seqno > Math.max(queued, executed) ? this.membership.others : [];
   }
 
   readonly priorityOf = priorityOf;
