@@ -74,7 +74,7 @@ export function expectAuditPasses(
     )(healed);
   };
   // Client libraries may still be busy. Their audit ends with this check.
-  const idle = config.clientLibrary ? [] : [expectHostsIdle(states, [newcomer])];
+  const idle = config.clientLibrary ? [] : [expectHostsIdle(states, () => [newcomer])];
   const audit = inStages<Message>(moves.begin, requests, ...idle);
   return { silent: moves.silent, begin: untilExhausted(config, states, [newcomer], audit) };
 }
@@ -144,9 +144,9 @@ const writeAtOwners = (config: ShtConfig, auditor: Auditor, states: readonly Hos
     ];
   });
 
-/** Expects that hosts stop working, and keep no answers for `clients`. */
+/** Expects that hosts stop working, and keep no answers for the clients that `clientsOf` names. */
 export const expectHostsIdle =
-  (states: readonly Host[], clients: readonly EndPoint[]): Stage<never> =>
+  (states: readonly Host[], clientsOf: (h: Host) => readonly EndPoint[]): Stage<never> =>
   (healed) => {
     // Moves to a host that could not be relieved are retried for ever.
     if (states.some(isOverBudget)) return { ...PASSED, waived: () => [SHT_WAIVERS.turnedAway] };
@@ -161,7 +161,7 @@ export const expectHostsIdle =
       backlog: () =>
         states
           .flatMap((h, index) => [
-            ...unackedBy(h, [...hosts, ...clients]),
+            ...unackedBy(h, [...hosts, ...clientsOf(h)]),
             ...(healed.backlogOf?.(index) ?? []).map((item) => `${h.constants.me}'s ${item}`),
           ])
           .slice(0, 1),

@@ -54,7 +54,7 @@ export function withCallerAudit(
   const newCalls = inStages<never>(
     expectOwnersServe(callers, states),
     librariesIdle,
-    (healed) => expectHostsIdle(states, [names.newcomer, ...acknowledging(callers)])(healed),
+    expectHostsIdle(states, (h) => [names.newcomer, ...acknowledging(callers, h)]),
     ...(availability ? [(healed: HealedConditions) => availability.begin(states, healed)] : []),
   );
   const clients = [names.newcomer, ...all.map(({ name }) => name)];
@@ -71,9 +71,14 @@ export function withCallerAudit(
   });
 }
 
-/** The clients that must acknowledge all answers. */
-const acknowledging = ({ all }: AuditedCallers): readonly EndPoint[] =>
-  all.filter(({ isActive }) => isActive).map(({ name }) => name);
+/**
+ * The clients that must acknowledge all answers of a host. They have called only owners since the network works. Another
+ * host may have lost its last acknowledgement: unlike TCP, this network loses packets without breaking the connection.
+ */
+const acknowledging = ({ config, all }: AuditedCallers, h: Host): readonly EndPoint[] =>
+  ownedKeys(config, h).length === 0
+    ? []
+    : all.filter(({ isActive }) => isActive).map(({ name }) => name);
 
 /** Skips the rest of `stage` once a host has no capacity for an open client, and cannot forget another to admit it. */
 function untilTurnedAway(
