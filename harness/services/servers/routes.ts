@@ -129,10 +129,17 @@ export class Routes {
     return route.calledAt < from + (isShort ? from : REDIAL_MS);
   }
 
-  /** A client may take a follower for the leader after an election, and after it has had to repeat a request. */
+  /**
+   * A client may take a follower for the leader after an election, and after it has had to repeat a request. An idle
+   * client learns of an election only by its next call.
+   */
   maySearch(route: Route): boolean {
-    const from = Math.max(this.#disruptions.electedAt, this.#lateAt.get(keyOf(route)) ?? NEVER);
-    return this.#hasLeader && !route.isDirect && route.calledAt < from + SEARCH_MS;
+    if (!this.#hasLeader || route.isDirect) return false;
+    const { electedAt } = this.#disruptions;
+    const lateAt = this.#lateAt.get(keyOf(route)) ?? NEVER;
+    const used = route.server === undefined ? this.#usedAt : this.#workedAt;
+    const wasIdle = Math.max(lateAt, used.get(keyOf(route)) ?? NEVER) < electedAt;
+    return wasIdle || route.calledAt < Math.max(electedAt, lateAt) + SEARCH_MS;
   }
 
   /** True if the call may wait for a message between servers that must be repeated. */

@@ -34,11 +34,16 @@ function verdictOn(events, call = {}) {
   const scenario = { latency: 1, setup: { servers: 3, limits } };
   const check = new SuccessCheck(DEPLOYMENTS[service], scenario, log);
   const [first, last] = [step(client, at), step(client, at + tookMs)];
-  const steps = [...START, ...HEARTBEATS, ...events, first, last];
+  const previous = call.usedAt === undefined ? [] : [step(client, call.usedAt)];
+  const steps = [...START, ...HEARTBEATS, ...events, ...previous, first, last];
   if (call.earlier)
     check.onStart(START[0], 0, { client: 'admin', text: '', request: call.earlier });
   for (const each of steps.sort((a, b) => a.time - b.time)) {
     check.routes.onStep(each);
+    if (previous.includes(each)) {
+      check.onStart(each, 0, { client, text, request });
+      check.onEnd(each, { call: 0, type: 'reply', value: undefined }, () => false);
+    }
     if (each === first) check.onStart(each, 1, { client, text, request });
     if (each === last) break;
   }
@@ -124,6 +129,8 @@ describe('a call that succeeds', () => {
   test('may take longer for a while after an election, but not without a bound', () => {
     expect(verdictOn([election], { end, tookMs: 1_000 })).toMatch(/looking for the leader/);
     expect(verdictOn([election], { end, tookMs: 6_000 })).toMatch(/^a call takes/);
-    expect(verdictOn([election], { end, tookMs: 1_000, at: 14_000 })).toMatch(/^a call takes/);
+    const late = { end, tookMs: 1_000, at: 14_000 };
+    expect(verdictOn([election], { ...late, usedAt: 3_000 })).toMatch(/^a call takes/);
+    expect(verdictOn([election], { ...late, usedAt: 1_000 })).toMatch(/looking for the leader/);
   });
 });

@@ -41,7 +41,7 @@ export const SERVER_WAIVERS = {
     check: 'that a call takes a few round trips and flushes',
     when: 'its client may still be redialling, or looking for the leader',
     reason:
-      'That may last for 1.5 s after a disruption, and for 11 s with a leader. The call may take 5 s longer.',
+      'That may last for 1.5 s after a disruption, and for 11 s with a leader, or until an idle client’s next call. The call may take 5 s longer.',
     options: ['earlier'],
   },
   slowData: {
