@@ -252,9 +252,8 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const { indices, newcomers } = membership;
   const others = [...membership.others, ...newcomersAhead(r)];
   const indexOf = (other: EndPoint): number => newcomers.get(other) ?? indices.get(other) ?? -1;
-  const reachable = others.filter(
-    (other) => state.isAlive(indexOf(other), now) && links.works(indexOf(other)),
-  );
+  const linked = others.filter((other) => links.works(indexOf(other)));
+  const reachable = linked.filter((other) => state.isAlive(indexOf(other), now));
   const ahead = reachable.filter((other) => isAhead(r, indexOf(other)));
   const supplier = ahead.filter(
     (other) => indexOf(other) === r.catchUp.supplier && state.tries <= SUPPLIER_TRIES,
@@ -263,8 +262,9 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const versionOf = (replica: EndPoint): number => r.policy?.versionOf?.(replica) ?? 1;
   const isEarlier = (other: EndPoint): boolean =>
     versionOf(other) < versionOf(r.constants.me) && state.tries <= SUPPLIER_TRIES;
-  // A replica may have executed more than its last checkpoint shows.
-  const earlier = (ahead.some(isEarlier) ? ahead : reachable).filter(isEarlier);
+  // A replica may have executed more than its last checkpoint shows, and its first heartbeat may be still to come.
+  const earlier =
+    [ahead, reachable, linked].find((all) => all.some(isEarlier))?.filter(isEarlier) ?? [];
   const candidates =
     [earlier, supplier, ahead, reachable].find(({ length }) => length > 0) ?? others;
   const source = state.nextStateSource(now, candidates, leader);
