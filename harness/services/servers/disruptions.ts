@@ -21,6 +21,9 @@ const NEVER = Number.NEGATIVE_INFINITY;
 /** The packet delays in which both ends notice that a connection has broken, and replace it. */
 const RECONNECT_PACKETS = 12;
 
+/** After this line, a server only finishes its pending commands. Other checks judge whether it had a reason. */
+const STOPPING = 'ERROR - The server stops';
+
 const SILENT_KINDS: readonly FaultKind[] = ['halfOpen', 'powerCut', 'cut', 'partition'];
 
 const { isServer, leaderLine } = SERVER_ROLES;
@@ -114,7 +117,8 @@ export class Disruptions {
   }
 
   #onServerOutput(server: string, output: StepOutput): void {
-    if (output.type === 'exit') this.#unready.add(server);
+    const isStopping = output.type === 'line' && output.text.startsWith(STOPPING);
+    if (output.type === 'exit' || isStopping) this.#unready.add(server);
     if (output.type === 'line' && output.text === leaderLine) this.#onElection(server);
     if (output.type === 'line' && READY.test(output.text)) this.#onReady(server);
     if (output.type !== 'observed' || output.name !== READINESS) return;

@@ -97,6 +97,11 @@ describe('a call that fails', () => {
     ['TCP has yet to retransmit', [fault('cut', 'library1', 3_500, 1_000)]],
     ['its Redis connection is half open', [fault('halfOpen', 'server3', 100, 0)], AT_SERVER3],
     ['its Redis port is paused', [pause('server3')], AT_SERVER3],
+    [
+      'its Redis port is stopping',
+      [line('server3', 4_000, 'ERROR - The server stops: x')],
+      AT_SERVER3,
+    ],
     ['the leader is not ready again', [fault('crash', 'server1', 100, 0)]],
     [
       'a fault has left the leader unready',
