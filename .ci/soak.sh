@@ -48,7 +48,7 @@ add_fixed_jobs() {
     "$cli explore rsl --jobs 1"
     "$cli explore sht --jobs 1"
     "$covering rsl --runs 1000"
-    "$covering sht --runs 600"
+    "$covering sht --runs 2000"
     "$mutants --ordinary protocol/rsl --every 10"
     "$mutants --ordinary protocol/sht --every 10"
     "env TEST_TIER=soak $vitest --maxWorkers 1"
