@@ -21,6 +21,7 @@ import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';
 import { announceChosen, type VoteRouting } from './proposal.ts';
 import { fillGap, proposeBatch, proposeVoted, startBatchTimer } from './proposer.ts';
+import { dropQueued } from './proposerState.ts';
 import type { Replica } from './replica.ts';
 
 const BALLOT = ballot(4, 1);
@@ -286,4 +287,10 @@ test('every clause of phase 2 has a row in which it fails', () => {
   ].map(([because]) => because);
   const [, phase2 = ''] = SOURCE.split('const mayPropose =');
   expect(untestedClauses(clausesIn(phase2), rows)).toEqual([]);
+});
+
+test('a leader that drops the requests of a client keeps its later ones', () => {
+  const queued = requests(3);
+  const proposer = { ...replica().proposer, phase: 2, requestQueue: queued };
+  expect(dropQueued(proposer, queued[1]).requestQueue).toEqual([queued[2]]);
 });

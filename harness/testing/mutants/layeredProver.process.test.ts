@@ -88,7 +88,7 @@ const IN_APPROXIMATIONS: Readonly<Record<string, Mistake<CornerName>>> = {
     '',
   ],
   'an unknown is the same for all elements': [
-    'objects that are compared for each element',
+    'a loop that exits elsewhere for each element',
     'symbolic/unknowns',
     'apply({ name, sort }, context.region.variables)',
     'apply({ name, sort })',

@@ -157,6 +157,9 @@ export const CORNERS = {
   'the least and the greatest': { source: '({ xs }) => [Math.min(...xs), Math.max(...xs)]' },
   'equal objects that are not the same': { source: '({ rows }) => rows[0] === rows[2]' },
   'an object that is read twice': { source: '({ rows }) => rows[0] === rows[0]' },
+  'a loop that exits elsewhere for each element': {
+    source: '({ xs }) => xs.map((x) => { for (const y of xs) if (y === x) return y; return 0; })',
+  },
   'objects that are compared for each element': {
     source: '({ rows }) => rows.map((row) => row === rows[0])',
   },

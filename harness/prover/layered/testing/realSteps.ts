@@ -32,7 +32,8 @@ export interface RealStep {
 
 export const HOSTS: readonly EndPoint[] = ['a', 'b', 'c'];
 
-const MAX_BEHAVIOURS = 200;
+/** The rarest action, `fillGap`, is enabled in about one of 300 behaviours. */
+const MAX_BEHAVIOURS = 1_000;
 const LENGTH = 1_500;
 const PHASE_LENGTH = 150;
 
