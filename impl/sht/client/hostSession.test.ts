@@ -359,19 +359,6 @@ describe('with a host that supports batches, a session', () => {
     expect(session.counters).toMatchObject({ answers: 7, strays: 6 });
   });
 
-  test('repeats the gets that a host may have forgotten, unless a set follows them', () => {
-    const { reconnect, sent, session, submitAll, answerAll, outcomes } = setUp();
-    submitAll(get(4n));
-    reconnect();
-    sent();
-    session.received(marshal({ type: 'beginAfter', seqno: 1, last: 100 }));
-    expect(outcomes).toEqual(['lost', 'lost']);
-    submitAll();
-    expect(sent()).toEqual(['101: get get (100)']);
-    answerAll(101, replyTo(3n), replyTo(4n));
-    expect(outcomes).toEqual(['lost', 'lost', 'reply', 'reply']);
-  });
-
   test('survives a downgrade and an upgrade of the host', () => {
     const { reconnect, sent, answer, answerAll, outcomes } = setUp();
     answerAll(1, replyTo(1n));

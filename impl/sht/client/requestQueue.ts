@@ -199,13 +199,6 @@ export class ShtRequestQueue {
     return kindOf(this.contentOf(seqno)) === KIND.shard;
   }
 
-  /** The lowest sequence number from which all requests in flight below `end` are gets. */
-  trailingGetsFrom(end: number): number {
-    let from = Math.min(end, this.next);
-    while (from > this.oldest && kindOf(this.contentOf(from - 1)) === KIND.get) from--;
-    return from;
-  }
-
   add(request: QueuedRequest): void {
     this.#waiting.add(request);
   }
