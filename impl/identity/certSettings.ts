@@ -16,6 +16,7 @@ import {
 import { typedPath } from '../commandLine/typedPath.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { hostAddress } from './hostAddress.ts';
+import { KEY_KINDS, type KeyKind } from './keyKinds.ts';
 
 export interface CertSettings {
   readonly name: string;
@@ -27,6 +28,7 @@ export interface CertSettings {
   readonly administrators: number;
   /** The names of the initial users. If empty, the service accepts every client. */
   readonly clients: readonly string[];
+  readonly keys: KeyKind;
   readonly useSsl: boolean;
   readonly verbose: boolean;
   readonly overwrite: boolean;
@@ -51,7 +53,7 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     port: required(options[`port${index + 1}`], `port${index + 1}`),
   }));
   requireDistinct(addresses);
-  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = options;
+  const { name = 'MyIronfleetService', outputdir = '.', clients = [], keys = 'rsa' } = options;
   const hasUsers = clients.length > 0;
   const { type = hasUsers ? TYPE_WITH_USERS : 'IronRSLKV' } = options;
   requireShort(serverName({ name, type }, count));
@@ -68,6 +70,7 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     addresses,
     administrators: admins,
     clients,
+    keys,
     useSsl: usessl,
     verbose,
     overwrite,
@@ -123,12 +126,18 @@ const userNames: ValueKind<readonly string[]> = {
   },
 };
 
+const keyKind: ValueKind<KeyKind> = {
+  mustBe: `must be ${KEY_KINDS.join(' or ')}`,
+  read: (value) => KEY_KINDS.find((kind) => kind === value.toLowerCase()),
+};
+
 const PLAIN_KINDS = {
   name: labels,
   type: labels,
   outputdir: typedPath,
   admins: wholeNumber(0, MAX_ADMINISTRATORS),
   clients: userNames,
+  keys: keyKind,
   usessl: flag,
   verbose: flag,
   overwrite: flag,

@@ -165,7 +165,7 @@ export const perClient = (bytes: number, { clients }: TransportLimits): number =
 interface PeerRejections {
   /** The peer presented no certificate. */
   noCertificate: number;
-  /** The peer's key is not an RSA key. */
+  /** The peer's key is not an RSA or Ed25519 key. */
   notRsa: number;
   /** A dialled server's key differs from the service file. */
   wrongKey: number;

@@ -5,6 +5,7 @@
  * The episodes are routine: bursts, restarts, changes of members, dead connections. None may cost a lock, an election or
  * more time than its data needs; see `requirements.ts`.
  */
+
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { suggestName } from '../../programs/description.ts';
 import { cachedProjectOf } from '../../programs/files.ts';
@@ -26,6 +27,7 @@ import {
   scriptedMachine,
   serverMachine,
 } from '../servers/machines.ts';
+import { withRandomKeys } from '../servers/randomKeys.ts';
 import type { ProbeConfig } from '../servers/scripts/probes.ts';
 import { AvailabilityChecker } from './checker.ts';
 import { unreachableGoals } from './goals.ts';
@@ -88,7 +90,7 @@ function* buildWorld(
 ): Coroutine<WorldConfig> {
   const { latency, healsAt, faults, setup, calls } = scenario;
   const { service, servers, sendBufferMs } = setup;
-  const keys = { served: DEPLOYMENTS[service], setup: { servers, tls: true } };
+  const keys = { served: DEPLOYMENTS[service], setup: { servers, tls: true, keys: setup.keys } };
   const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
     ...serverNames(servers + 1).map(serverMachine),
@@ -135,7 +137,8 @@ export const availabilityPrograms = (modules = BUILT): ProgramSystem<Availabilit
   runs: { perCampaign: 50, perBatch: 2 },
   shrinkBudget: { runs: 8, events: 200_000 },
   validateOptions,
-  generateScenario: (random, _, options) => randomScenario(random, scenarioOptions(options)),
+  generateScenario: (random, _, options) =>
+    withRandomKeys(random, randomScenario(random, scenarioOptions(options))),
   unreachableGoals: (_, options) => unreachableGoals(scenarioOptions(options)),
   worldConfig: (scenario, seed, signal) => buildWorld(modules, scenario, seed, signal),
   createChecker: (scenario) => new AvailabilityChecker(scenario),

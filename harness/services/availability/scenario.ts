@@ -4,10 +4,12 @@
  * A scenario is a deployment and a sequence of episodes. An episode names servers by their roles, since only the run
  * shows which one leads. So the operator injects the faults, and the episodes are the scenario's calls.
  */
+
 import { z } from '../../../impl/zod.ts';
 import { ANY_SCENARIO } from '../../programs/scenario.ts';
 import type { Random } from '../../simulation/random.ts';
 import { OPERATOR } from '../servers/deployments.ts';
+import { keysField } from '../servers/randomKeys.ts';
 import { withSteadyDelays } from '../servers/steadyDelays.ts';
 
 const MIB = 1024 * 1024;
@@ -67,6 +69,7 @@ export const SERVICE_NAMES = ['store', 'sht'] as const;
 const setup = z.strictObject({
   service: z.enum(SERVICE_NAMES),
   servers: z.int().min(3).max(7),
+  keys: keysField,
   /** The bandwidth of each server's link. */
   megabits: z.number().min(1),
   sendBufferMs: z.number().min(0),

@@ -26,12 +26,14 @@ export const SHARED = '../../servers/scripts';
 const served = DEPLOYMENTS.store;
 
 /** Creates the files with which all machines start. */
-export const keysMachine = ({ setup: { servers, tls, sessions } }: ServerScenario): Machine => ({
+export const keysMachine = ({
+  setup: { servers, tls, keys, sessions },
+}: ServerScenario): Machine => ({
   name: 'keys',
   script: `${SHARED}/keys`,
   config: {
     served,
-    setup: { servers, tls },
+    setup: { servers, tls, keys },
     hasUsers: sessions?.login === 'users',
   } satisfies KeysScript,
 });

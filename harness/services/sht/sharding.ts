@@ -1,10 +1,12 @@
 /** # A fast campaign of the hash table's servers, clients and moves. It has only brief scenarios. */
+
 import type { ProgramSystem } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { System } from '../../system/system.ts';
 import { randomBriefScenario } from '../servers/brief.ts';
 import { serverPrograms } from '../servers/campaign.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
+import { withRandomKeys } from '../servers/randomKeys.ts';
 import type { ServerScenario } from '../servers/scenario.ts';
 import { checkers } from './hostSystem.ts';
 
@@ -14,7 +16,7 @@ export const shardingPrograms = (): ProgramSystem<ServerScenario> => ({
   settings: {},
   runs: { perCampaign: 1_000, perBatch: 10 },
   generateScenario: (random, kinds, { hosts }) =>
-    randomBriefScenario(random, DEPLOYMENTS.sht, kinds, hosts),
+    withRandomKeys(random, randomBriefScenario(random, DEPLOYMENTS.sht, kinds, hosts)),
 });
 
 export const system: System = {

@@ -1,4 +1,5 @@
 /** # A campaign of the store whose machines fall silent, or are copied, cloned or reverted */
+
 import type { ProgramSystem } from '../../../programs/programSystem.ts';
 import { campaignOf } from '../../../programs/programs.ts';
 import { FAULT_KINDS } from '../../../programs/scenario.ts';
@@ -8,6 +9,7 @@ import { REPLICA_STORES } from '../../rsl/stores.ts';
 import { REPLICA_TRACES } from '../../rsl/trace.ts';
 import { type MainModules, parseTasks, serverPrograms } from '../campaign.ts';
 import { DEPLOYMENTS, type OperatorTask } from '../deployments.ts';
+import { withRandomKeys } from '../randomKeys.ts';
 import type { ServerScenario } from '../scenario.ts';
 import { ServerChecker } from '../serverChecker.ts';
 import { FILE_ARRIVAL, randomMembersScenario } from './scenario.ts';
@@ -50,7 +52,10 @@ export function membersPrograms(modules?: MainModules): ProgramSystem<ServerScen
     settings: setting ? { tasks: setting } : {},
     runs: { perCampaign: 200, perBatch: 4 },
     generateScenario: (random, kinds = FAULT_KINDS, { hosts, settings = {} }) =>
-      randomMembersScenario(random, kinds, hosts, parseTasks(settings['tasks'])),
+      withRandomKeys(
+        random,
+        randomMembersScenario(random, kinds, hosts, parseTasks(settings['tasks'])),
+      ),
     unreachableGoals(kinds = FAULT_KINDS, { settings = {} }) {
       const tasks: readonly OperatorTask[] =
         parseTasks(settings['tasks']) ?? DEPLOYMENTS.members.tasks;

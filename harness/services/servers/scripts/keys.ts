@@ -1,7 +1,7 @@
 /**
  * # Creates the keys and service files with which all machines start
  *
- * The files match those of `create-certs`, but use client keys, which are shorter and faster to load. The spare server
+ * The files match those of `create-certs`, but use client keys, which are faster to make and to load. The spare server
  * gets a key too: `rsl-admin replace` reuses an existing one.
  */
 
@@ -24,7 +24,7 @@ import { RESP_FILES, USERS } from '../sessions/history.ts';
 
 export interface KeysScript {
   readonly served: ServiceDeployment;
-  readonly setup: Pick<ServerSetup, 'servers' | 'tls'>;
+  readonly setup: Pick<ServerSetup, 'servers' | 'tls' | 'keys'>;
   readonly hasUsers?: boolean;
   readonly hasRespTls?: boolean;
 }
@@ -35,7 +35,7 @@ export async function main({ served, setup, hasUsers, hasRespTls }: KeysScript):
   for (const service of Object.keys(SERVICES) as DeployedServiceName[]) {
     const createIdentity = async (host: string) => {
       const friendlyName = `${service}.${served.type}.${host}`;
-      const key = await createClientCredentials(new Date(), friendlyName);
+      const key = await createClientCredentials(new Date(), friendlyName, setup.keys);
       const identity = { ...key, host, port: SERVICES[service].port };
       writeFileSync(keyFile(served, service, host), privateFileText(identity), { mode: 0o600 });
       return identity;

@@ -103,6 +103,7 @@ async function restart(runner: TaskRunner): Promise<void> {
 async function createCerts(runner: TaskRunner): Promise<void> {
   const folder = `${HOME}/certs/new`;
   const args = ['name=New', `type=${runner.script.served.type}`, 'addr1=server1', 'port1=4003'];
+  if (runner.script.setup.keys) args.push(`keys=${runner.script.setup.keys}`);
   await runner.task('create keys', async () => {
     await runner.run(['create-certs', ...args, `outputdir=${folder}`]);
     await runner.checkDurable('create-certs', undefined, folder);

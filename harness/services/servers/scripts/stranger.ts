@@ -1,7 +1,10 @@
 /** # Invalid input from strangers. None of it is a request that a service could execute. */
+
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
+import { createClientCredentials } from '../../../../impl/identity/certificate.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
+import { KEY_KINDS } from '../../../../impl/identity/keyKinds.ts';
 import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { Transport } from '../../../../impl/network/transport.ts';
 import { HELD_BYTES } from '../../../../impl/network/transportLimits.ts';
@@ -55,10 +58,16 @@ function sendAndDisconnect(host: string, port: number, prefix: string, rest: Buf
   setTimeout(() => socket.destroyed || socket[closeMethod](), pick([1, 100, 20_000])).unref();
 }
 
-/** Connects as a client, and sends complete or truncated messages of small integers, resembling those of servers. */
+/**
+ * Connects as a client with a key of either kind. Sends complete or truncated messages of small integers, resembling
+ * those of servers.
+ */
 async function sendForgedMessages(file: string): Promise<void> {
   const service = readServiceIdentity(file);
-  const transport = Transport.connect({ service, me: await transientIdentity(service) });
+  const me = service.useSsl
+    ? await createClientCredentials(new Date(), 'stranger', pick(KEY_KINDS))
+    : await transientIdentity(service);
+  const transport = Transport.connect({ service, me });
   for (let count = 0; count < 10; count++) {
     const bytes = Buffer.alloc(8 * (1 + randomBelow(6)));
     for (let offset = 7; offset < bytes.length; offset += 8)

@@ -1,0 +1,21 @@
+/** # The kind of keys in a scenario */
+import { KEY_KINDS, type KeyKind } from '../../../impl/identity/keyKinds.ts';
+import { z } from '../../../impl/zod.ts';
+import type { Random } from '../../simulation/random.ts';
+
+/** A field of a setup. Without it, the keys are RSA. */
+export const keysField = z.enum(KEY_KINDS).optional();
+
+interface KeySetup {
+  readonly keys?: KeyKind | undefined;
+  readonly earlier?: string | undefined;
+}
+
+/** Gives half of the scenarios Ed25519 keys, but none that begins with an earlier release, which may not read them. */
+export const withRandomKeys = <Scenario extends { readonly setup: KeySetup }>(
+  random: Random,
+  scenario: Scenario,
+): Scenario =>
+  scenario.setup.earlier === undefined && random.happens(0.5)
+    ? { ...scenario, setup: { ...scenario.setup, keys: 'ed25519' } }
+    : scenario;
