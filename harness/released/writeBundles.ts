@@ -1,7 +1,7 @@
 /**
  * # Build script: bundles two packages
  *
- * Each is re-exported by one module of `impl/`, whose compiled file this replaces by a bundle.
+ * They are re-exported by modules of `impl/`, whose compiled files this replaces by bundles.
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -32,6 +32,15 @@ const importCrypto: Plugin = {
   },
 };
 
+/** A client writes its certificate with ASN.1, which is a tenth of node-forge. */
+const asn1Only: Plugin = {
+  name: 'ASN.1 only',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /node-forge.lib.index\.js$/ }, () => ({
+      contents: "module.exports = { asn1: require('./asn1') };",
+    })),
+};
+
 async function bundle(name: string, module: string, plugin: Plugin): Promise<void> {
   const manifest = import.meta.resolve(`${name}/package.json`);
   const licence = readFileSync(new URL('LICENSE', manifest), 'utf8');
@@ -51,3 +60,4 @@ async function bundle(name: string, module: string, plugin: Plugin): Promise<voi
 
 await bundle('zod', 'impl/zod', englishOnly);
 await bundle('node-forge', 'impl/identity/forge', importCrypto);
+await bundle('node-forge', 'impl/identity/forgeAsn1', asn1Only);

@@ -68,7 +68,7 @@ export class ServerClient {
     const accepting = new Set<number>();
     const listener: NetworkListener = {
       connected: onChange,
-      refused: onChange,
+      failed: onChange,
       drained() {},
       greeted: (server) => {
         if (this.#network.greeting(server)?.refusal === undefined) accepting.add(server);

@@ -4,15 +4,16 @@
  * The few constructors needed for certificates and key files. They wrap node-forge, which stores bytes in strings, and
  * use byte arrays instead.
  */
-import { forge } from './forge.ts';
+import type { forge } from './forge.ts';
+import { asn1 } from './forgeAsn1.ts';
 
 export type Asn1 = forge.asn1.Asn1;
 
-const { Class, Type, create } = forge.asn1;
+const { Class, Type, create } = asn1;
 
-export const toDer = (value: Asn1): Uint8Array => fromBinary(forge.asn1.toDer(value).getBytes());
+export const toDer = (value: Asn1): Uint8Array => fromBinary(asn1.toDer(value).getBytes());
 
-export const fromDer = (der: Uint8Array): Asn1 => forge.asn1.fromDer(toBinary(der));
+export const fromDer = (der: Uint8Array): Asn1 => asn1.fromDer(toBinary(der));
 
 export const sequence = (...items: readonly Asn1[]): Asn1 =>
   create(Class.UNIVERSAL, Type.SEQUENCE, true, [...items]);
@@ -28,11 +29,10 @@ export const explicit = (tag: number, value: Asn1): Asn1 =>
 export const implicitOctets = (tag: number, bytes: Uint8Array): Asn1 =>
   create(Class.CONTEXT_SPECIFIC, tag, false, toBinary(bytes));
 
-export const oid = (dotted: string): Asn1 =>
-  primitive(Type.OID, forge.asn1.oidToDer(dotted).getBytes());
+export const oid = (dotted: string): Asn1 => primitive(Type.OID, asn1.oidToDer(dotted).getBytes());
 
 export const integer = (value: number): Asn1 =>
-  primitive(Type.INTEGER, forge.asn1.integerToDer(value).getBytes());
+  primitive(Type.INTEGER, asn1.integerToDer(value).getBytes());
 
 /** An integer from its bytes, which must be in minimal two's complement form. */
 export const integerOfBytes = (bytes: Uint8Array): Asn1 => primitive(Type.INTEGER, toBinary(bytes));
@@ -51,10 +51,18 @@ export const directoryString = (text: string): Asn1 =>
 /** A UTCTime or a GeneralizedTime, whichever X.509 requires for the date. */
 export const time = (date: Date): Asn1 =>
   date.getUTCFullYear() < 2050
-    ? primitive(Type.UTCTIME, forge.asn1.dateToUtcTime(date))
-    : primitive(Type.GENERALIZEDTIME, forge.asn1.dateToGeneralizedTime(date));
+    ? primitive(Type.UTCTIME, asn1.dateToUtcTime(date))
+    : primitive(Type.GENERALIZEDTIME, asn1.dateToGeneralizedTime(date));
 
 export const NULL: Asn1 = create(Class.UNIVERSAL, Type.NULL, false, '');
+
+/** Returns the bytes of a nested primitive value. `path` has its index at each level. Throws if there is none. */
+export function contentAt(root: Asn1, ...path: readonly number[]): Buffer {
+  let { value }: { value: Asn1['value'] | undefined } = root;
+  for (const index of path) value = Array.isArray(value) ? value[index]?.value : undefined;
+  if (typeof value !== 'string') throw new Error('the ASN.1 value has another structure');
+  return Buffer.from(value, 'latin1');
+}
 
 export const toBinary = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 

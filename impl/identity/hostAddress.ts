@@ -18,8 +18,8 @@ export const hostAddress: ValueKind<string> = {
 
 /** URLs put brackets around IPv6 addresses, but sockets do not accept them. */
 export function withoutBrackets(address: string): string {
-  const inner = /^\[(.*)\]$/.exec(address)?.[1] ?? '';
-  return isIP(inner) === 6 ? inner : address;
+  const inner = /^\[(.*)\]$/.exec(address)?.[1];
+  return inner !== undefined && isIP(inner) === 6 ? inner : address;
 }
 
 /** Formats an address and port as in URLs: `[::1]:4001`, because `::1:4001` is a different address. */

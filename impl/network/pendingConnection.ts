@@ -79,7 +79,7 @@ function isConnectionRefused(error: Error): boolean {
 }
 
 export class PendingConnection {
-  readonly #socket: Socket;
+  #socket: Socket;
   readonly #limits: TransportLimits;
   readonly #address: string;
   readonly #listener: HandshakeListener;
@@ -117,10 +117,14 @@ export class PendingConnection {
         this.#isFinished = true;
       });
     }
-    socket.on('error', this.#onError);
-    // The cause of a failed TLS handshake is reported only through this internal event.
-    socket.on('_tlsError', this.#onError);
-    socket.once('close', this.#onClose);
+    this.#addListeners();
+  }
+
+  /** Continues with the TLS socket that wraps an accepted one. */
+  upgrade(socket: Socket): void {
+    this.#removeListeners();
+    this.#socket = socket;
+    this.#addListeners();
   }
 
   /** True once TCP has connected. */
@@ -178,10 +182,21 @@ export class PendingConnection {
     if (this.#settled) return false;
     this.#settled = true;
     clearTimeout(this.#timer);
+    this.#removeListeners();
+    return true;
+  }
+
+  #addListeners(): void {
+    this.#socket.on('error', this.#onError);
+    // The cause of a failed TLS handshake is reported only through this internal event.
+    this.#socket.on('_tlsError', this.#onError);
+    this.#socket.once('close', this.#onClose);
+  }
+
+  #removeListeners(): void {
     this.#socket.off('error', this.#onError);
     this.#socket.off('_tlsError', this.#onError);
     this.#socket.off('close', this.#onClose);
-    return true;
   }
 
   readonly #onError = (error: Error): void => {

@@ -27,6 +27,9 @@ export interface Certificate {
   readonly key: string;
 }
 
+/** No client presents a certificate, and without `ca` Node parses all public roots. */
+export const tlsOptionsOf = (certificate: Certificate) => ({ ...certificate, ca: [] });
+
 /** Throws a {@link UsageError} if the files cannot be used for TLS. */
 export function readCertificate(files: CertificateFiles): Certificate {
   try {
@@ -35,7 +38,7 @@ export function readCertificate(files: CertificateFiles): Certificate {
     // OpenSSL compares a key only with a certificate of the same algorithm.
     if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
       throw new Error(`the key in ${files.key} does not match the certificate in ${files.cert}`);
-    createSecureContext({ cert, key });
+    createSecureContext(tlsOptionsOf({ cert, key }));
     return { cert, key };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;

@@ -11,6 +11,7 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
 import { GAUGES, Limit } from '../framework/probes.ts';
 import { listenAt } from '../network/extraPort.ts';
+import { queueHandshake } from '../network/handshakeQueue.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import { RespAdmission } from './admission.ts';
@@ -20,6 +21,7 @@ import {
   type CertificateFiles,
   type RenewalOptions,
   readCertificate,
+  tlsOptionsOf,
   watchCertificate,
 } from './certificate.ts';
 import { type ConnectionOwner, RespConnection } from './connection.ts';
@@ -235,10 +237,19 @@ function createListener(
   if (files === undefined) return createServer(options, accept);
   const initial = readCertificate(files);
   const { handshakeMs: handshakeTimeout } = LIMITS;
-  const server = createTlsServer({ ...options, ...initial, handshakeTimeout }, accept);
+  const server = createTlsServer({ ...tlsOptionsOf(initial), handshakeTimeout }, accept);
   // Node reports a handshake that times out, but leaves its socket open.
   server.on('tlsClientError', (_, socket) => socket.destroy());
-  const onRenewed = (certificate: Certificate): void => server.setSecureContext(certificate);
-  server.once('close', watchCertificate(files, initial, onRenewed, renewals));
-  return server;
+  const onRenewed = (certificate: Certificate): void =>
+    server.setSecureContext(tlsOptionsOf(certificate));
+  const listener = createServer(options, (socket) => {
+    const destroy = (): void => void socket.destroy();
+    const timer = setTimeout(destroy, handshakeTimeout);
+    socket.on('error', destroy).once('close', () => clearTimeout(timer));
+    queueHandshake(socket, () => {
+      clearTimeout(timer);
+      server.emit('connection', socket);
+    });
+  });
+  return listener.once('close', watchCertificate(files, initial, onRenewed, renewals));
 }

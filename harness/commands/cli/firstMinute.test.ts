@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { LACKS } from '../../testing/platform.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
-import { newProgram } from './runCommand.ts';
+import { newProgram } from './allCommands.ts';
 
 const tooWide = (text: string) => text.split('\n').filter((line) => line.length > 80);
 

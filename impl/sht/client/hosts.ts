@@ -47,7 +47,7 @@ export class ShtHosts {
         this.#firstConnections.notifyChange();
       },
       greeted: (host) => this.conversations[host]?.greeted(),
-      refused: () => this.#firstConnections.notifyChange(),
+      failed: () => this.#firstConnections.notifyChange(),
       disconnected: (host, isReplaced) => this.conversations[host]?.disconnected(isReplaced),
       drained: (host) => this.conversations[host]?.drained(),
       received: (host, message) => this.conversations[host]?.received(message),

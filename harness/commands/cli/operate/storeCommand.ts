@@ -16,12 +16,8 @@ import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../../impl/network/frame.ts';
-import { CounterClient } from '../../../../impl/rsl/client/counterClient.ts';
-import { type ListOptions, StoreClient } from '../../../../impl/store/client/storeClient.ts';
-import {
-  ChangesForgottenError,
-  type WatchOptions,
-} from '../../../../impl/store/client/storeWatch.ts';
+import type { ListOptions, StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import type { WatchOptions } from '../../../../impl/store/client/storeWatch.ts';
 import { printReport } from '../output/printReport.ts';
 import { patternWarning } from './prefixes.ts';
 import {
@@ -155,6 +151,7 @@ export const watch = (
   json: boolean,
 ): Promise<ExitCode> =>
   useStore(target, undefined, async (store, options) => {
+    const { ChangesForgottenError } = await import('../../../../impl/store/client/storeWatch.ts');
     warnOfPattern(watchOptions);
     await store.ready(options);
     try {
@@ -201,11 +198,11 @@ export const useStore = (
   work: (store: StoreClient, options: SubmitOptions) => Promise<ExitCode>,
 ): Promise<ExitCode> =>
   useService({
-    connect: (signal) =>
-      StoreClient.connect(requireOrderedStore(target.service), {
-        ...connectOptions(target),
-        signal,
-      }),
+    async connect(signal) {
+      const service = requireOrderedStore(target.service);
+      const { StoreClient } = await import('../../../../impl/store/client/storeClient.ts');
+      return StoreClient.connect(service, { ...connectOptions(target), signal });
+    },
     work: (store, signal) => work(store, { ...timeouts(target.timeout), signal }),
     ...(whenInterrupted !== undefined && { whenInterrupted }),
     expected: EXPECTED_ERRORS,
@@ -231,11 +228,11 @@ function runRequest(
 /** Increments a counter, and prints the count. */
 export const count = (service: string, timeout: number, json: boolean): Promise<ExitCode> =>
   useService({
-    connect: (signal) =>
-      CounterClient.connect(serviceOfType(service, 'IronRSLCounter'), {
-        ...timeouts(timeout),
-        signal,
-      }),
+    async connect(signal) {
+      const identity = serviceOfType(service, 'IronRSLCounter');
+      const { CounterClient } = await import('../../../../impl/rsl/client/counterClient.ts');
+      return CounterClient.connect(identity, { ...timeouts(timeout), signal });
+    },
     work: async (counter, signal) => {
       const value = `${await counter.increment({ signal })}`;
       printReport(json ? JSON.stringify({ count: value }) : value);

@@ -2,7 +2,7 @@
  * # A common client interface for the `kv` and `sht` commands
  *
  * Keys are command-line arguments, and values are bytes. The service file determines which of the two types of
- * key-value store is used.
+ * key-value store is used. Only its client is loaded.
  */
 import { isUtf8 } from 'node:buffer';
 import type { ClientOptions, ConnectionOptions } from '../../../../impl/client/caller.ts';
@@ -12,10 +12,7 @@ import {
   requireServiceType,
   type ServiceIdentity,
 } from '../../../../impl/identity/identity.ts';
-import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
-import { ShtClient } from '../../../../impl/sht/client/client.ts';
-import { KEY_INF } from '../../../../impl/sht/client/messages.ts';
-import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import { KEY_INF } from '../../../../impl/sht/messages.ts';
 
 export interface StoreAdapter {
   get(key: string): Promise<Uint8Array | undefined>;
@@ -40,6 +37,7 @@ const textStore: StoreKind = {
     );
   },
   async connect(service, options) {
+    const { KvClient } = await import('../../../../impl/rsl/client/keyValueClient.ts');
     const client = await KvClient.connect(service, options);
     return {
       async get(key) {
@@ -56,6 +54,7 @@ const textStore: StoreKind = {
 const byteStore: StoreKind = {
   check: () => {},
   async connect(service, options) {
+    const { StoreClient } = await import('../../../../impl/store/client/storeClient.ts');
     const client = await StoreClient.connect(service, options);
     return {
       get: (key) => client.get(key, options),
@@ -69,6 +68,7 @@ const byteStore: StoreKind = {
 const sht: StoreKind = {
   check: (key) => void requireKeyNumber(key),
   async connect(service, options) {
+    const { ShtClient } = await import('../../../../impl/sht/client/client.ts');
     const client = await ShtClient.connect(service, options);
     return {
       get: (key) => client.get(requireKeyNumber(key), options),

@@ -1,8 +1,8 @@
 /** # The reference of commands, from the command line's own definitions */
 import type { Command } from 'commander';
 import { UNITS_HELP } from '../../../../impl/commandLine/quantity.ts';
+import { newProgram } from '../../../commands/cli/allCommands.ts';
 import { optionsFor, systemCommands } from '../../../commands/cli/check/systemCommand.ts';
-import { newProgram } from '../../../commands/cli/runCommand.ts';
 import { NAMED_SYSTEMS } from '../../../registry/registry.ts';
 import { blocks, code, fence, section, table } from '../markdown.ts';
 import { headerOf } from '../source/modules.ts';
