@@ -16,16 +16,8 @@ import type { BenchTarget } from './storeLoad.ts';
 
 const PROGRAM = fileURLToPath(import.meta.url);
 
-/**
- * Starts the server. `frameBytes` defaults to the lengths of the hash table's messages. `prefix` is a wrapper command,
- * such as `taskset`.
- */
-export async function startEcho(
-  useTls: boolean,
-  frameBytes?: number,
-  prefix: readonly string[] = [],
-): Promise<BenchTarget> {
-  const server = new ServerProcess([PROGRAM, `${useTls}`], {}, prefix);
+export async function startEcho(useTls: boolean, frameBytes: number): Promise<BenchTarget> {
+  const server = new ServerProcess([PROGRAM, `${useTls}`]);
   await server.printed('\n');
   return { type: 'echo', port: Number(server.stdout), useTls, frameBytes, pids: [server.pid] };
 }

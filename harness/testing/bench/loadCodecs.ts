@@ -8,11 +8,8 @@
 import { u64 } from '../../../impl/framework/marshal.ts';
 import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
 import { isHello } from '../../../impl/network/hello.ts';
-import {
-  getRequest as keyValueGet,
-  setRequest as keyValueSet,
-} from '../../../impl/rsl/client/keyValueMessages.ts';
-import { requestMessage, toReadMessage } from '../../../impl/rsl/client/messages.ts';
+import { setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
+import { requestMessage } from '../../../impl/rsl/client/messages.ts';
 import {
   type Content,
   type Message,
@@ -59,7 +56,7 @@ const SEQNO_OFFSET = 16;
 
 /**
  * The codec for the key-value store. The replica must be the leader, as the first one of a fresh service is. All
- * requests use the same key. Sequence numbers start at 1.
+ * requests set the same key. Sequence numbers start at 1.
  */
 export class KvCodec extends LoadCodec {
   /** The sequence number of the latest reply. */
@@ -67,12 +64,8 @@ export class KvCodec extends LoadCodec {
   #sent = 0;
   readonly #frames = new FrameReader();
 
-  prepare({ operation, valueBytes }: RequestSpec): void {
-    // The client library's workload checks that values of this key begin with AAAA.
-    const message =
-      operation === 'get'
-        ? toReadMessage(requestMessage(keyValueGet('aaa')))
-        : requestMessage(keyValueSet('aaa', Buffer.alloc(valueBytes, 'A')));
+  prepare({ valueBytes }: RequestSpec): void {
+    const message = requestMessage(setRequest('aaa', Buffer.alloc(valueBytes, 'A')));
     this.request = Buffer.from(encodeFrame(message));
   }
 
@@ -250,18 +243,16 @@ export class RedisCodec extends FixedReplyCodec {
  * those of the hash table's messages for a single request.
  */
 export class EchoCodec extends FixedReplyCodec {
-  readonly #frameBytes: number | undefined;
+  readonly #frameBytes: number;
 
-  constructor(frameBytes?: number) {
+  constructor(frameBytes: number) {
     super();
     this.#frameBytes = frameBytes;
   }
 
-  prepare(spec: RequestSpec): void {
-    const request = frameOf({ type: 'ask', seqno: 0, arrived: 0, requests: [shtRequest(spec)] });
-    const reply = frameOf({ type: 'answer', seqno: 0, contents: [shtAnswer(spec)] });
-    this.request = Buffer.alloc(this.#frameBytes ?? request.length);
-    this.reply = Buffer.alloc(this.#frameBytes ?? reply.length);
+  prepare(): void {
+    this.request = Buffer.alloc(this.#frameBytes);
+    this.reply = Buffer.alloc(this.#frameBytes);
     this.request.writeUInt32BE(this.request.length, 0);
     this.request.writeUInt32BE(this.reply.length, 4);
   }

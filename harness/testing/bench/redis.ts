@@ -8,35 +8,26 @@ import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { freePorts } from '../serverProcess.ts';
-import { selfSignedFile } from '../servers/selfSigned.ts';
 import type { RequestSpec } from './loadCodecs.ts';
 import { newFolder } from './machine.ts';
 import { LOAD_PROCESSOR, pinPrefix, SERVER_PROCESSOR, watchProcessors } from './processors.ts';
 import type { Throughput } from './stats.ts';
 import type { BenchTarget } from './storeLoad.ts';
 
-interface RedisOptions {
-  readonly useTls?: boolean;
-  /** Whether every request is on disk before it is answered. */
-  readonly isDurable?: boolean;
-}
-
 type RedisTarget = Extract<BenchTarget, { readonly type: 'redis' }>;
 
-/** Starts a server and waits until it listens. */
+/** Starts a server and waits until it listens. A durable one flushes each request before it answers. */
 export async function startRedis({
-  useTls = false,
-  isDurable = false,
-}: RedisOptions): Promise<RedisTarget> {
-  const directory = newFolder();
+  isDurable,
+}: {
+  readonly isDurable: boolean;
+}): Promise<RedisTarget> {
   const [port = 0] = await freePorts(1);
-  const file = useTls ? await selfSignedFile(directory) : undefined;
-  const tls = file === undefined ? undefined : { file, keyFile: file, isMutual: false };
-  const args = redisArguments(directory, port, isDurable, tls);
+  const args = redisArguments(newFolder(), port, isDurable);
   const [command = '', ...rest] = [...pinPrefix(SERVER_PROCESSOR), 'redis-server', ...args];
   const { stdout, pid = 0 } = spawn(command, rest, { stdio: ['ignore', 'pipe', 'ignore'] });
   for await (const line of createInterface(stdout)) {
-    if (line.includes('Ready to accept')) return { type: 'redis', port, useTls, pids: [pid] };
+    if (line.includes('Ready to accept')) return { type: 'redis', port, pids: [pid] };
   }
   throw new Error('redis-server exited before it was ready');
 }
@@ -45,7 +36,7 @@ export function redisArguments(
   directory: string,
   port: number,
   isDurable: boolean,
-  tls?: { readonly file: string; readonly keyFile: string; readonly isMutual: boolean },
+  tls?: { readonly file: string; readonly keyFile: string },
 ): readonly string[] {
   const options = {
     port: tls ? 0 : port,
@@ -59,7 +50,7 @@ export function redisArguments(
       'tls-cert-file': tls.file,
       'tls-key-file': tls.keyFile,
       'tls-ca-cert-file': tls.file,
-      'tls-auth-clients': tls.isMutual ? 'yes' : 'no',
+      'tls-auth-clients': 'yes',
     }),
   };
   return Object.entries(options).flatMap(([key, value]) => [`--${key}`, `${value}`]);
@@ -75,7 +66,7 @@ interface RedisBenchmarkOptions extends RequestSpec {
 
 /** Runs `redis-benchmark`. The CPU shares are those of the server, then of the load generator. */
 export async function benchmarkRedis(
-  { pids, port, useTls }: RedisTarget,
+  { pids, port }: RedisTarget,
   { operation, valueBytes, clients, inFlight, keys, requests }: RedisBenchmarkOptions,
 ): Promise<Throughput> {
   const numbers = { p: port, c: clients, P: inFlight, r: keys, d: valueBytes, n: requests };
@@ -83,7 +74,6 @@ export async function benchmarkRedis(
     ...pinPrefix(LOAD_PROCESSOR),
     ...['redis-benchmark', '-h', '127.0.0.1', '--csv', '-t', operation],
     ...Object.entries(numbers).flatMap(([name, number]) => [`-${name}`, `${number}`]),
-    ...(useTls ? ['--tls', '--insecure'] : []),
   ];
   const running = promisify(execFile)(command, args);
   const stopWatching = watchProcessors([...pids, running.child.pid ?? 0]);

@@ -73,7 +73,7 @@ export const REDIS_PORT: Benchmark = {
       optionsOf: (number) => [`resp=${ports[number - 1]}`],
     });
     const [port = 0] = ports;
-    const redis = { type: 'redis', port, useTls: false, pids: target.pids } as const;
+    const redis = { type: 'redis', port, pids: target.pids } as const;
 
     const load = await startSets(target, CLIENTS, options);
     const rows: Row[] = [];

@@ -22,20 +22,18 @@ const PROGRAM = fileURLToPath(new URL('./storeLoadProcess.js', import.meta.url))
 
 /** The servers to load, and the pids whose CPU time is measured. */
 export type BenchTarget = { readonly pids: readonly number[] } & (
-  | { readonly type: 'redis'; readonly port: number; readonly useTls: boolean }
+  | { readonly type: 'redis'; readonly port: number }
   | {
       readonly type: 'echo';
       readonly port: number;
       readonly useTls: boolean;
-      /** The size of requests and replies. Defaults to those of the hash table. */
-      readonly frameBytes: number | undefined;
+      /** The size of requests and replies. */
+      readonly frameBytes: number;
     }
   | {
       /** A hash table's keys are spread over all its hosts. Store requests go to the first server, the leader. */
-      readonly type: 'sht' | 'kv' | 'kvLibrary';
+      readonly type: 'sht' | 'kv';
       readonly serviceFile: string;
-      /** If set, each store client instead uses one relaying server, chosen from all servers or from the followers. */
-      readonly relayedBy?: 'all' | 'others';
     }
 );
 

@@ -117,7 +117,7 @@ export const deployRedis: Deploy = async ({ milliseconds }) => {
   const { file, keyFile, tls } = createCertificate();
   const folder = newFolder();
   const [port = 0] = await freePorts(1);
-  const args = redisArguments(folder, port, true, { file, keyFile, isMutual: true });
+  const args = redisArguments(folder, port, true, { file, keyFile });
   const tryConnect = async (): Promise<Redis | undefined> => {
     const redis = new Redis(port, HOST, {
       tls,
