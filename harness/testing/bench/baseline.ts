@@ -9,7 +9,7 @@ import { cpSync, existsSync, readdirSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { ROOT } from '../pages.ts';
-import type { Cell, Outcome, Row, Table } from './benchmark.ts';
+import { BASELINE, type Cell, type Outcome, type Row, type Table } from './benchmark.ts';
 import { newFolder } from './machine.ts';
 
 const BENCH_FOLDER = 'dist/harness/testing/bench';
@@ -55,7 +55,7 @@ export function compareTables(current: Table, baseline: Table): Table {
   const columns = current.columns.flatMap((heading, index) => {
     if (heading === 'ratio' || heading !== baseline.columns[index]) return [];
     const isSame = current.rows.every((row, line) => row[index] === baseline.rows[line]?.[index]);
-    return [{ index, headings: isSame ? [heading] : [heading, 'baseline', 'ratio'] }];
+    return [{ index, headings: isSame ? [heading] : [heading, BASELINE, 'ratio'] }];
   });
   return {
     caption: current.caption,

@@ -15,6 +15,9 @@ export interface Table {
   readonly failures?: readonly string[];
 }
 
+/** The heading of the figures of `--baseline`. Their ratios follow in the next column. */
+export const BASELINE = 'baseline';
+
 export const ratio = (ours: Stats, peer: Stats): Cell => ({ ratio: ours.median / peer.median });
 
 /** Returns the cells of a figure, followed by each peer and the ratio to it. */
@@ -66,6 +69,16 @@ export interface BenchOptions extends Effort {
   readonly baselineFolder?: string | undefined;
 }
 
+/** A row whose first ratio, which compares the store with etcd, is in the summary of the page. */
+export interface Headline {
+  readonly title: string;
+  /** Selects the table. Defaults to the first. */
+  readonly caption?: string;
+  /** The row's first cell. */
+  readonly row: string;
+  readonly better: 'higher' | 'lower';
+}
+
 export interface Benchmark {
   readonly name: string;
   /** The names of its optional arguments, such as `KEYS,RUNS`. */
@@ -75,6 +88,7 @@ export interface Benchmark {
   /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */
   readonly method: string;
   readonly peers?: readonly Peer[];
+  readonly headlines?: readonly Headline[];
   /** If true, it needs none of its peers with {@link BenchOptions.skipsPeer}. */
   readonly canRunAlone?: boolean;
   /** If true, it measures a baseline itself, and is not run again. */
@@ -96,7 +110,14 @@ export interface BenchRun {
   /** By the name of the benchmark. */
   readonly outcomes: Record<string, Outcome>;
   /** The arguments of the benchmarks that were selected by name. */
-  readonly numbers?: Readonly<Record<string, readonly number[]>>;
+  readonly numbers: Readonly<Record<string, readonly number[]>>;
+}
+
+export interface Section {
+  readonly heading: string;
+  /** The method that its benchmarks share. */
+  readonly introduction?: string;
+  readonly benchmarks: readonly Benchmark[];
 }
 
 /** A generated page of the manual. */
@@ -104,8 +125,7 @@ export interface Page {
   readonly file: string;
   readonly title: string;
   readonly introduction: string;
-  /** By heading. */
-  readonly sections: Readonly<Record<string, readonly Benchmark[]>>;
-  /** Benchmarks that the page only lists. */
-  readonly others: readonly Benchmark[];
+  /** How to read the figures. It follows the summary. */
+  readonly method: string;
+  readonly sections: readonly Section[];
 }

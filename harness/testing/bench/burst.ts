@@ -13,7 +13,7 @@ import { compareTrials, countOf, NETWORK_TOOLS, type TrialSettings } from './sha
 import { summariseField } from './stats.ts';
 import { SteadyWrites } from './steadyWrites.ts';
 
-const MEGABITS = [8, 16, 100];
+const MEGABITS = [8, 100];
 const VALUES = 30;
 const VALUE_BYTES = 200_000;
 const IN_FLIGHT = 8;
@@ -75,16 +75,9 @@ export const BURST: Benchmark = {
   parameters: 'RUNS,MBIT/S,…',
   title: 'A burst of large writes',
   method: `
-    Three servers run in network namespaces of their own, which needs root or unprivileged user namespaces. \`tc tbf\`
-    limits what each sends to the two others together, with a queue of ${QUEUE_MS} ms. The links to clients are unlimited.
-    The store runs as [deployed](../operate/deploy.md): with TLS, \`admins=1\`, data on disk and default options. etcd
-    uses plain TCP, and its clients are connected to the leader. Each repetition has a fresh cluster. A write that
-    fails is repeated, which counts towards its latency.
-
-    One client writes ${VALUES} values of ${VALUE_BYTES / 1_000} kB, ${IN_FLIGHT} at a time, for at most ${LIMIT_MS / 1_000} s.
-    Another writes a small value every ${WRITE_INTERVAL_MS} ms, and holds a lock (in etcd, a lease) with a time to live of
-    ${LOCK_TTL_MS / 1_000} s. Bytes include packet headers, and count until both followers have caught up, so they are at
-    least twice the data. Lower is better.`,
+    \`tc tbf\` limits what each server sends to the others, with a queue of ${QUEUE_MS} ms. One client writes ${VALUES} values of
+    ${VALUE_BYTES / 1_000} kB, ${IN_FLIGHT} at a time. Another writes a small value every ${WRITE_INTERVAL_MS} ms, and holds a lock (in etcd, a
+    lease) with a time to live of ${LOCK_TTL_MS / 1_000} s.`,
   peers: ['etcd', ...NETWORK_TOOLS],
   async measure(options) {
     const [runs = options.runs, ...rates] = options.numbers;

@@ -62,13 +62,12 @@ export const COMPARED_STATE: Benchmark = {
   parameters: 'MEGABYTES',
   title: 'Comparing a large state',
   method: `
-    Three durable servers run a class whose \`serialize\` writes customers with \`JSON.stringify\`, and which has no method
-    \`snapshot\`. One client sends a request every ${CALL_INTERVAL_MS} ms until all have compared their states. Each row
-    is one run. The limit is the slowest server's call of \`serialize\`; the servers share the machine's cores.`,
+    Three durable servers run a class that has no method \`snapshot\`, and whose \`serialize\` calls \`JSON.stringify\`. One
+    client sends requests until all have compared their states. Each row is one run.`,
   async measure({ quick, runs, numbers: [megabytes = quick ? 1 : 100] }) {
     const rows: Row[] = [];
     for (let run = 0; run < runs; run++) rows.push(await measurePause(megabytes));
     const columns = ['state, MB', 'longest call', 'serialize', 'ratio', 'elections'];
-    return [{ caption: 'The pause in milliseconds (lower is better)', columns, rows }];
+    return [{ caption: 'The pause in milliseconds', columns, rows }];
   },
 };

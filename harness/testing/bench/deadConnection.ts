@@ -64,12 +64,9 @@ export const DEAD_CONNECTION: Benchmark = {
   parameters: 'RUNS',
   title: 'A connection that dies silently',
   method: `
-    The servers are those of the burst, at ${MEGABITS} Mbit/s. One client writes every ${WRITE_INTERVAL_MS} ms and holds a lock.
-    A \`tc\` filter then drops all packets of its connection to the leader, as a firewall does that has lost its state. New
-    connections work. Latency is normal from the first of ${NORMAL_WRITES} writes in a row that take at most
-    ${TOLERANCE_MS} ms longer than the median before. The measurement ends after at most ${LIMIT_MS / 1_000} s.
-
-    There is no figure for etcd, because recovery is the work of a client library, and these benchmarks do not use etcd's.`,
+    At ${MEGABITS} Mbit/s, one client writes every ${WRITE_INTERVAL_MS} ms and holds a lock. A filter then drops all packets of its connection to the
+    leader. Latency is normal once ${NORMAL_WRITES} writes in a row take at most ${TOLERANCE_MS} ms longer than before. etcd is not
+    measured, because recovery is the work of its client library.`,
   peers: NETWORK_TOOLS,
   async measure({ quick, runs, numbers: [times = runs] }) {
     const settings = {

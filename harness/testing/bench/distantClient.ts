@@ -10,6 +10,7 @@ const ROUND_TRIP_MS = 100;
 const IN_FLIGHT = 200;
 const GAP_MS = 10;
 const DURATION_MS = 2_000;
+const OVERLAPPING_SETS = `a set every ${GAP_MS} ms: p50, ms`;
 
 type Call = () => Promise<unknown>;
 
@@ -37,7 +38,7 @@ const FIGURES: Readonly<
   [`${IN_FLIGHT} sets at a time, per second`]: ({ setOnce }, ms) =>
     highestRate(setOnce, IN_FLIGHT, ms),
   'one set at a time, per second': ({ setOnce }, ms) => highestRate(setOnce, 1, ms),
-  [`a set every ${GAP_MS} ms: p50, ms`]: ({ setOnce }, ms) => medianLatency(setOnce, ms),
+  [OVERLAPPING_SETS]: ({ setOnce }, ms) => medianLatency(setOnce, ms),
   [`a get every ${GAP_MS} ms: p50, ms`]: ({ get }, ms) => medianLatency(get, ms),
 };
 
@@ -46,8 +47,15 @@ export const DISTANT_CLIENT: Benchmark = {
   title: 'One shared client, with servers in three regions',
   method: `
     Three servers have data on disk, and no TLS. Proxies give their links a round trip of ${ROUND_TRIP_MS} ms. One client
-    runs beside the leader, and uses one key. Runs last ${DURATION_MS / 1_000} s, after a warm-up of that length.`,
+    runs beside the leader, and uses one key.`,
   peers: ['etcd'],
+  headlines: [
+    {
+      title: 'latency of overlapping sets between regions',
+      row: OVERLAPPING_SETS,
+      better: 'lower',
+    },
+  ],
   async measure({ quick, runs }) {
     const durationMs = quick ? 2 * ROUND_TRIP_MS : DURATION_MS;
     const ours = await startWiredStore(SERVERS);

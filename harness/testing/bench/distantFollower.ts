@@ -13,10 +13,11 @@ const ROUND_TRIP_MS = 150;
 const VALUES = 500;
 const VALUE_BYTES = 100_000;
 const IN_FLIGHT = 10;
-const WRITE_MEGABYTES = [0, 2];
+const WRITE_MEGABYTES = [2];
 /** Lets the running servers measure the new round trip. */
 const SETTLE_MS = 2_000;
 const LIMIT_MS = 70_000;
+const READY_LABEL = 'until ready, s';
 
 /** Not every kernel has `netem`, so proxies on loopback delay the links. */
 export const LOOPBACK_HOSTS = Array.from({ length: SERVERS }, () => ({
@@ -59,10 +60,7 @@ async function compareUnder(megabytes: number, runs: number, quick: boolean): Pr
     caption: megabytes === 0 ? 'Without writes' : `Under writes of ${megabytes} MB/s`,
     columns: ['figure', 'store', 'etcd', 'ratio'],
     rows: [
-      [
-        'until ready, s',
-        ...beside(summariseField(store, 'seconds'), summariseField(etcd, 'seconds')),
-      ],
+      [READY_LABEL, ...beside(summariseField(store, 'seconds'), summariseField(etcd, 'seconds'))],
       ['snapshots', summariseField(store, 'snapshots'), summariseField(etcd, 'snapshots')],
       ['completed in time', countOf(store, 'isComplete'), countOf(etcd, 'isComplete')],
     ],
@@ -74,11 +72,12 @@ export const DISTANT_FOLLOWER: Benchmark = {
   parameters: 'RUNS,MB/S,…',
   title: 'A snapshot over distance',
   method: `
-    The servers are those of the rolling restart. A follower is stopped while ${(VALUES * VALUE_BYTES) / 1e6} MB are stored.
-    Proxies then give all links between servers a round trip of ${ROUND_TRIP_MS} ms. They limit no bandwidth and hide
-    the delay from TCP, which spares etcd its slow start. The time runs from the start of the follower's process until it has
-    caught up and is ready, for at most ${LIMIT_MS / 1_000} s. Lower is better.`,
+    A stopped follower misses ${(VALUES * VALUE_BYTES) / 1e6} MB, and starts again. Proxies give all links a round trip of
+    ${ROUND_TRIP_MS} ms. They limit no bandwidth and hide the delay from TCP, which spares etcd its slow start. "1 of 1" marks a single run.`,
   peers: ['etcd', ...NETWORK_TOOLS],
+  headlines: [
+    { title: 'time to fetch a snapshot over distance', row: READY_LABEL, better: 'lower' },
+  ],
   async measure(options) {
     const [runs = options.runs, ...rates] = options.numbers;
     const tables: Table[] = [];

@@ -14,7 +14,7 @@ import {
   lockModel,
 } from '../../services/lock/explorer/model.ts';
 import { CLI } from '../serverProcess.ts';
-import { type Benchmark, type BenchOptions, beside, type Table } from './benchmark.ts';
+import { type Benchmark, type BenchOptions, beside, ratio, type Table } from './benchmark.ts';
 import { spinVerifier } from './spin.ts';
 import { alternate, type Stats } from './stats.ts';
 
@@ -56,8 +56,11 @@ export async function exploreBesideLock(
   );
   return {
     caption: `Distinct states per second, in a search of at most ${showCount(maxStates)} states`,
-    columns: ['system', 'explorer', 'built-in lock', 'ratio'],
-    rows: Object.entries<Stats>(others).map(([label, rate]) => [label, ...beside(rate, lock)]),
+    columns: ['system', 'explorer', 'ratio to the lock'],
+    rows: [
+      ['built-in lock', lock],
+      ...Object.entries<Stats>(others).map(([label, rate]) => [label, rate, ratio(rate, lock)]),
+    ],
   };
 }
 
@@ -113,11 +116,9 @@ export const EXPLORER: Benchmark = {
   name: 'explorer',
   title: 'States checked by the explorer',
   method: `
-    The model checker runs on one thread, and is measured in elapsed time. It checks every invariant in each state,
-    and the boundaries B3 and B4 in each step. Spin searches a Promela model of the same lock, compiled with \`-O2\`,
-    for assertion failures only and without partial-order reduction; its compilation is not counted. The unoptimised
-    search is the explorer on a textbook model of the system. The searches are short, so they include
-    time in which V8 compiles the code and the caches fill.`,
+    The model checker runs on one thread. It checks every invariant in each state, and the boundaries B3 and B4 in each
+    step. Spin checks only assertions, in a Promela model of the same lock, without partial-order reduction. The unoptimised
+    search is the explorer on a textbook model.`,
   peers: ['Spin', 'cc'],
   measure: async (options) => [
     await exploreLock(options),

@@ -42,6 +42,8 @@ export async function measureIsolated(
   const args = [await moduleOf(benchmark), benchmark.name, JSON.stringify(options)];
   const child = fork(join(folder, 'benchmarkProcess.js'), args, {
     detached: true,
+    // Node would parse these certificates at the start of every measured process.
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined },
     stdio: ['ignore', process.stderr, 'pipe', 'ipc'],
     timeout: timeoutMs,
     killSignal: 'SIGKILL',

@@ -13,11 +13,14 @@ const CLIENTS = 20;
 const LOAD_MS = 1_000;
 const ETCD_RETRY_MS = 50;
 
-const SIGNALS = {
-  'shuts down gracefully': 'SIGTERM',
-  'is killed': 'SIGKILL',
-  'falls silent': 'SIGSTOP',
-} as const;
+const FAILURES = {
+  SIGTERM: 'shuts down gracefully',
+  SIGKILL: 'is killed',
+  SIGSTOP: 'falls silent',
+};
+const SIGNALS = ['SIGTERM', 'SIGKILL', 'SIGSTOP'] as const;
+
+const labelOf = (signal: keyof typeof FAILURES): string => `${FAILURES[signal]} (${signal})`;
 
 /** Returns the maximum latency, in milliseconds, of the requests that end after the leader gets the signal. */
 async function maxLatency(
@@ -96,23 +99,22 @@ export const FAILOVER: Benchmark = {
   parameters: 'RUNS',
   title: 'Clients while the leader is lost',
   method: `
-    ${CLIENTS} clients write continuously to a fresh cluster of three servers, with data on disk and default timeouts,
-    while the leader gets a signal. A leader that shuts down hands over first. When it is killed, the kernel closes
-    its connections, which the store's other replicas notice at once. A silent leader keeps its connections open, as
-    when its machine loses power or its network, so the others have to wait for a timeout (\`viewtimeout=\`).
-
-    The store's clients use the client library. Those of etcd are connected to the followers and repeat an unanswered
-    request every ${ETCD_RETRY_MS} ms, so they need not find another server. Lower is better.`,
+    ${CLIENTS} clients write continuously to three servers with disks and default timeouts. A silent leader keeps its
+    connections open, as when its machine loses power. etcd's clients are connected to the followers, and repeat an
+    unanswered request every ${ETCD_RETRY_MS} ms.`,
   peers: ['etcd'],
+  headlines: [
+    { title: 'pause when the leader falls silent', row: labelOf('SIGSTOP'), better: 'lower' },
+  ],
   async measure(options) {
     const [runs = options.runs] = options.numbers;
     const rows: Row[] = [];
-    for (const [label, signal] of Object.entries(SIGNALS)) {
+    for (const signal of SIGNALS) {
       const { store, etcd } = await alternate(
         { store: () => storeFailover(signal), etcd: () => etcdFailover(signal) },
         runs,
       );
-      rows.push([`${label} (${signal})`, ...beside(store, etcd)]);
+      rows.push([labelOf(signal), ...beside(store, etcd)]);
     }
     const columns = ['the leader', 'store', 'etcd', 'ratio'];
     return [{ caption: 'The longest wait of any client, in milliseconds', columns, rows }];

@@ -239,8 +239,7 @@ export class RedisCodec extends FixedReplyCodec {
 }
 
 /**
- * The codec for the bare echo. A request contains only its own length and that of its reply. The lengths default to
- * those of the hash table's messages for a single request.
+ * The codec for the bare echo. A request contains only its own length and that of its reply.
  */
 export class EchoCodec extends FixedReplyCodec {
   readonly #frameBytes: number;

@@ -7,7 +7,7 @@ import { startEcho } from './echo.ts';
 import { newFolder } from './machine.ts';
 import { alternate } from './stats.ts';
 import { SETS, startLoad } from './storeLoad.ts';
-import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
+import { warmUntilSteady } from './warmUp.ts';
 
 /** The size of a frame with one lock message. */
 const FRAME_BYTES = 24;
@@ -55,11 +55,8 @@ export const LOCK: Benchmark = {
   name: 'lock',
   title: 'Passing the lock between servers',
   method: `
-    Three servers each pass the lock on as soon as they have it. A pass has one message on its critical path, so the
-    limit is half a round trip of a bare Node echo between two processes. Both depend on whether a message has to wake
-    a sleeping core, which takes longer than the message itself.
-
-    ${WARM_UP_METHOD}`,
+    Three servers pass the lock on as soon as they have it. A pass takes one message, so the limit is half a round trip
+    of a bare Node echo.`,
   async measure(options) {
     const { runs, times } = options;
     const start = async (useSsl: boolean) => {
@@ -90,7 +87,7 @@ export const LOCK: Benchmark = {
     const rows = [
       ['plain TCP', ...beside(rates.plain, rates.plainEcho)],
       ['mutual TLS', ...beside(rates.tls, rates.tlsEcho)],
-      ['mutual TLS, recording a trace', ...beside(rates.traced, rates.tlsEcho)],
+      ['mutual TLS, recording a trace', rates.traced],
     ];
     return [
       {

@@ -1,6 +1,6 @@
 /** # `npm run bench` */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { exitCodeOf } from '../../../impl/server/stopSignals.ts';
@@ -12,8 +12,8 @@ import { measureIsolated } from './isolated.ts';
 import { deleteFoldersOf, describeMachine } from './machine.ts';
 import { findPeers, formatMissing, type Peer } from './peers.ts';
 import { renderComparisons, renderPage, renderResults } from './render.ts';
+import { RESULTS_FILE, readResults, resultOf, saveResult } from './results.ts';
 
-const SAVED_RUN = 'dist/harness/testing/bench/run.json';
 /** For each benchmark of the page. One that is selected by name has no limit. */
 const TIMEOUT_MINUTES = 10;
 
@@ -27,17 +27,16 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
 
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
-Without a name, measures for over an hour and writes ${RESULT_PAGE.file}. With names, only prints the results. Use an idle Linux machine.
+Without a name, measures the benchmarks of the page, and writes ${RESULT_PAGE.file}. With names, only prints the results. Use an idle Linux machine.
 The exit code is 1 if a benchmark could not be measured. Servers run on the same Node as this command.
 
   --quick   only try that the benchmarks work, and write no file
   --json    print the raw figures
-  --render  write the page from the saved run, ${SAVED_RUN}
-  --resume  measure what the saved run lacks, and write the page
-  --write   with names: replace their sections of the page, and keep the others
-  --alone   measure "rates", "deployed" and "sht-deployed" without their peers
+  --write   with names: save their figures in ${RESULTS_FILE}, and write the page
+  --render  only write the page, from the saved figures
+  --alone   measure the deployed services without their peers
 
-  --baseline COMMIT|FOLDER  run each benchmark again on a commit or a built clone, and print the ratios
+  --baseline COMMIT|FOLDER  also measure a commit or a built clone, and print the ratios
 
 On the page:
 ${listOf(ON_PAGE)}
@@ -48,9 +47,9 @@ ${listOf(BENCHMARKS.filter((each) => !ON_PAGE.includes(each)))}
 
 const log = (line: string) => process.stderr.write(`${line}\n`);
 
-function write(file: string, text: string): void {
-  mkdirSync(dirname(join(ROOT, file)), { recursive: true });
-  writeFileSync(join(ROOT, file), text);
+function writePage(): void {
+  writeFileSync(join(ROOT, RESULT_PAGE.file), renderPage(RESULT_PAGE, readResults()));
+  log(`Wrote ${RESULT_PAGE.file}`);
 }
 
 function parseSelection(text: string): readonly [Benchmark, readonly number[]] {
@@ -63,24 +62,10 @@ function parseSelection(text: string): readonly [Benchmark, readonly number[]] {
   return [benchmark, numbers];
 }
 
-function readSavedRun(): BenchRun {
-  const path = join(ROOT, SAVED_RUN);
-  if (!existsSync(path)) throw new UsageError(`there is no saved run in ${SAVED_RUN}`);
-  return JSON.parse(readFileSync(path, 'utf8'));
-}
-
 const isComplete = (outcome: Outcome | undefined): boolean =>
   outcome !== undefined
   && 'tables' in outcome
   && outcome.tables.every(({ failures = [] }) => failures.length === 0);
-
-function writeSection(benchmark: Benchmark, outcome: Outcome, run: BenchRun): void {
-  const { file } = RESULT_PAGE;
-  const previous = readFileSync(join(ROOT, file), 'utf8');
-  const outcomes = { [benchmark.name]: outcome };
-  write(file, renderPage(RESULT_PAGE, { ...run, outcomes }, previous));
-  log(`Wrote ${benchmark.name} to ${file}`);
-}
 
 const FLAG = { type: 'boolean', default: false } as const;
 const OPTIONS = {
@@ -88,7 +73,6 @@ const OPTIONS = {
   json: FLAG,
   quick: FLAG,
   render: FLAG,
-  resume: FLAG,
   write: FLAG,
   alone: FLAG,
   baseline: { type: 'string' },
@@ -97,8 +81,7 @@ const OPTIONS = {
 interface BenchRequest {
   /** The benchmarks that were selected by name, with their arguments. */
   readonly named: ReadonlyMap<Benchmark, readonly number[]>;
-  readonly writesPage: boolean;
-  readonly writesSections: boolean;
+  readonly saves: boolean;
   readonly alone: boolean;
   readonly baseline: string | undefined;
   readonly baselineFolder: string | undefined;
@@ -111,16 +94,18 @@ const requiredPeers = ({ peers = [], canRunAlone }: Benchmark, alone: boolean): 
 /** Adds each result to `run` or `comparisons` at once, so that an interrupted command can print it. */
 async function measureAll(
   pending: readonly Benchmark[],
-  { named, writesPage, writesSections, alone, baseline, baselineFolder, missing }: BenchRequest,
+  { named, saves, alone, baseline, baselineFolder, missing }: BenchRequest,
   run: BenchRun,
   comparisons: BenchRun['outcomes'],
 ): Promise<void> {
   for (const [index, benchmark] of pending.entries()) {
-    const { name, timeoutMinutes = TIMEOUT_MINUTES } = benchmark;
+    const {
+      name,
+      timeoutMinutes = TIMEOUT_MINUTES,
+      alternatesWithBaseline: alternates,
+    } = benchmark;
     log(`[${index + 1}/${pending.length}, ${Math.round(process.uptime())} s] measuring ${name} …`);
     const absent = requiredPeers(benchmark, alone).filter((peer) => missing.includes(peer));
-    // A benchmark that measures the baseline itself adds columns, which do not belong on the page.
-    const alternates = benchmark.alternatesWithBaseline && !writesPage && !writesSections;
     const options = {
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
@@ -134,9 +119,11 @@ async function measureAll(
         : await measureIsolated(benchmark, options, timeoutMs);
     if ('failure' in outcome) log(`ERROR - ${name}: ${outcome.failure}`);
     run.outcomes[name] = outcome;
-    if (writesPage) write(SAVED_RUN, JSON.stringify(run, undefined, 2));
     if ('failure' in outcome) continue;
-    if (writesSections && isComplete(outcome)) writeSection(benchmark, outcome, run);
+    if (saves && isComplete(outcome)) {
+      saveResult(resultOf(benchmark, outcome.tables, run));
+      writePage();
+    }
     if (baselineFolder === undefined || alternates) continue;
     log(`measuring ${name} on ${baseline} …`);
     const other = await measureIsolated(
@@ -151,21 +138,21 @@ async function measureAll(
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: OPTIONS, allowPositionals: true });
-  const { help, json, quick, render, resume, write: writesSections, alone, baseline } = values;
+  const { help, json, quick, render, write, alone, baseline } = values;
   if (help) {
     process.stdout.write(HELP);
     return 0;
   }
   const named = new Map(positionals.map(parseSelection));
   const selected = named.size > 0 ? [...named.keys()] : ON_PAGE;
-  const writesPage = named.size === 0 && !quick;
-  if ((render || resume) && !writesPage) {
-    throw new UsageError('--render and --resume take neither a name nor --quick');
+  if (render) {
+    if (named.size > 0) throw new UsageError('--render takes no name');
+    writePage();
+    return 0;
   }
-  if (writesSections && (quick || alone || !selected.every((each) => ON_PAGE.includes(each)))) {
-    throw new UsageError(
-      '--write takes only benchmarks of the page, and neither --quick nor --alone',
-    );
+  const saves = write || (named.size === 0 && !quick);
+  if (saves && (quick || alone || !selected.every((each) => ON_PAGE.includes(each)))) {
+    throw new UsageError('the page takes only its own benchmarks, and neither --quick nor --alone');
   }
   process.once('exit', () => deleteFoldersOf(process.pid));
   if (baseline !== undefined) log(`preparing ${baseline} …`);
@@ -173,16 +160,18 @@ async function main(): Promise<number> {
   const comparisons: BenchRun['outcomes'] = {};
   const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
   const { versions, missing } = await findPeers(
-    render ? [] : selected.flatMap((benchmark) => requiredPeers(benchmark, alone)),
+    selected.flatMap((benchmark) => requiredPeers(benchmark, alone)),
   );
   if (missing.length > 0) log(`WARNING - ${formatMissing(missing)}`);
   const date = new Date().toISOString().slice(0, 10);
-  // `--render` keeps the peers' saved versions, and `--resume` replaces them with the installed ones.
-  const run: BenchRun =
-    render || resume
-      ? { ...readSavedRun(), ...(!render && { versions }) }
-      : { date, machine: describeMachine(), versions, quick, numbers, outcomes: {} };
-  const unmeasured = () => selected.filter(({ name }) => !isComplete(run.outcomes[name]));
+  const run: BenchRun = {
+    date,
+    machine: describeMachine(),
+    versions,
+    quick,
+    numbers,
+    outcomes: {},
+  };
   const report = (): string => {
     if (json) return `${JSON.stringify({ ...run, comparisons })}\n`;
     const attempted = selected.filter(({ name }) => name in run.outcomes);
@@ -196,17 +185,14 @@ async function main(): Promise<number> {
       process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
     });
   }
-  const request = { named, writesPage, writesSections, alone, baseline, baselineFolder, missing };
-  await measureAll(render ? [] : unmeasured(), request, run, comparisons);
-  if (json || !render) process.stdout.write(report());
-  if (writesPage) {
-    write(RESULT_PAGE.file, renderPage(RESULT_PAGE, run));
-    log(`Wrote ${RESULT_PAGE.file}`);
-  }
-  const failed = unmeasured()
+  const request = { named, saves, alone, baseline, baselineFolder, missing };
+  await measureAll(selected, request, run, comparisons);
+  process.stdout.write(report());
+  const failed = selected
     .map(({ name }) => name)
-    .join(', ');
-  if (failed) log(`ERROR - not measured: ${failed}${writesPage ? '; retry with --resume' : ''}`);
+    .filter((name) => !isComplete(run.outcomes[name]))
+    .join(' ');
+  if (failed) log(`ERROR - not measured: ${failed}${saves ? '; retry them with --write' : ''}`);
   const isCompared = Object.values(comparisons).every(isComplete);
   if (!isCompared) log(`ERROR - not all figures of ${baseline} were measured`);
   return failed || !isCompared ? 1 : 0;

@@ -88,9 +88,7 @@ export const OVERLOAD: Benchmark = {
   title: 'A peak of load',
   method: `
     Three durable servers run a class whose requests block for a fixed time, which gives its capacity. Clients offer
-    ${LOAD.peak} times that for ${FULL_PHASES_MS.peak / 1_000} s, and then ${LOAD.normal} times. The service has recovered
-    with the first call from which on ${100 * RECOVERED_SHARE} % succeed; the measurement ends after
-    ${FULL_PHASES_MS.after / 1_000} s. A call counts for the phase in which it begins.`,
+    ${LOAD.peak} times that for ${FULL_PHASES_MS.peak / 1_000} s, and then ${LOAD.normal} times. The service has recovered once ${100 * RECOVERED_SHARE} % of calls succeed.`,
   async measure({ quick, runs, numbers: [clients = quick ? 2 : 16, costMs = 5, timeout = 2_000] }) {
     const results = [];
     for (let run = 0; run < runs; run++)

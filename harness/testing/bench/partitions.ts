@@ -142,16 +142,11 @@ async function needlessEvents(seconds: number, faults: number): Promise<readonly
 export const PARTITIONS: Benchmark = {
   name: 'partitions',
   parameters: 'SECONDS',
-  title: 'Clients while the network half works',
+  title: 'Partial partitions',
   method: `
-    Servers have data on disk and default timeouts, and reach each other through proxies. A cut link holds data back and
-    closes nothing. One client reaches all servers and writes every ${WRITE_INTERVAL_MS} ms; that of etcd sends each write to all
-    members, and repeats it until one succeeds. A pause counts as at most ${MAX_PAUSE_MS / 1_000} s.
-
-    At quorum loss, ${SERVERS} servers lose all links but those to one follower. The ${FAULTS} faults in a row take turns
-    among quorum loss, the same with an isolated leader, one cut link of the leader, and one or two silent servers
-    including the leader. They are measured once. Saturation is ${SATURATING.clients} clients with ${SATURATING.inFlight} writes in flight each.
-    Lower is better.`,
+    Proxies cut links without closing them. One client writes every ${WRITE_INTERVAL_MS} ms; etcd's sends each write to all
+    members. At quorum loss, ${SERVERS} servers lose all links but those to one follower. The ${FAULTS} faults in a row, measured
+    once, also cut the leader's links and silence servers. Saturation is ${SATURATING.clients} clients with ${SATURATING.inFlight} writes in flight each.`,
   peers: ['etcd'],
   async measure({ quick, runs, numbers: [seconds = quick ? 1 : 20] }) {
     const faults = quick ? 1 : FAULTS;

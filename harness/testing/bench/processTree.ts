@@ -25,9 +25,8 @@ export function processTree(pid = String(process.pid)): readonly string[] {
   return [pid, ...children.flatMap((child) => processTree(child))];
 }
 
-/** Sums these fields over a process and its descendants. */
-function sumStatFields(numbers: readonly number[], root?: string): number {
-  return processTree(root)
+function sumStatFields(numbers: readonly number[], pids = processTree()): number {
+  return pids
     .flatMap((pid) =>
       unlessExited(() => {
         const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
@@ -42,8 +41,13 @@ function sumStatFields(numbers: readonly number[], root?: string): number {
 export const treeCpuSeconds = (): number =>
   sumStatFields([STAT.utime, STAT.stime, STAT.cutime, STAT.cstime]) / TICKS_PER_SECOND;
 
+/** Counts only the children of this process that have exited. */
+export function exitedChildrenCpuSeconds(): number {
+  return sumStatFields([STAT.cutime, STAT.cstime], [String(process.pid)]) / TICKS_PER_SECOND;
+}
+
 export const treeResidentBytes = (root?: string): number =>
-  sumStatFields([STAT.rss], root) * PAGE_BYTES;
+  sumStatFields([STAT.rss], processTree(root)) * PAGE_BYTES;
 
 /** The sum of the peak resident sizes of a process and its live descendants. */
 export const treePeakBytes = (root: string): number =>

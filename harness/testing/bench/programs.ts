@@ -76,9 +76,8 @@ export const PROGRAMS: Benchmark = {
   name: 'programs',
   title: 'Node programs in the simulator',
   method: `
-    The same program runs in the simulator, and as a process with real sockets. An event is the arrival of a packet,
-    and its processor time includes the work of the program and of Node. The simulator is warm, as in a campaign,
-    whereas each real process starts afresh. A restart is measured in elapsed time. Lower is better.`,
+    The same program runs in the warm simulator, and as a new process with real sockets. An event is the arrival of a
+    packet, and is measured in processor time. A restart is measured in elapsed time.`,
   async measure({ quick, runs }) {
     const rounds = quick ? 50 : 2_000;
     const rows: Row[] = [];

@@ -12,7 +12,7 @@ import { benchmarkRedis, startRedis } from './redis.ts';
 import { startService } from './services.ts';
 import { alternate } from './stats.ts';
 import { SETS, startSets } from './storeLoad.ts';
-import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
+import { warmUntilSteady } from './warmUp.ts';
 
 const CLIENTS = 50;
 const PIPELINE_ROUNDS = 40;
@@ -58,14 +58,9 @@ export const REDIS_PORT: Benchmark = {
   name: 'resp',
   title: 'Redis port',
   method: `
-    \`redis-benchmark\` sets values through the \`resp=\` port of the leader of three replicas in memory. The same
-    servers then get the same load in the store's own protocol. Concurrent Redis commands are batched into one request
-    to the service, so additional ones cost little.
-
-    Then one connection of \`ioredis\` sends pipelines of ${PIPELINE_ROUNDS} times SET, GET, and a MULTI with two writes, as Keyv does.
-    Here the replicas have disks, and the peer is a single Redis server with \`appendfsync always\`.
-
-    ${WARM_UP_METHOD}`,
+    \`redis-benchmark\` sets values through the \`resp=\` port of three replicas in memory, beside the same load in the store's
+    own protocol. Then \`ioredis\` sends pipelines of ${PIPELINE_ROUNDS} times SET, GET, and a MULTI with two writes. Here the replicas
+    have disks, and the peer is a single Redis server with \`appendfsync always\`.`,
   peers: ['redis-benchmark', 'Redis'],
   async measure(options) {
     const ports = await freePorts(3);

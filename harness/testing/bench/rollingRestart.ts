@@ -1,9 +1,7 @@
 /** # A rolling restart in which one server has to fetch a snapshot over a slow link */
 import { randomBytes } from 'node:crypto';
-import { showCount } from '../../../impl/commandLine/counts.ts';
 import { type Benchmark, beside } from './benchmark.ts';
 import { completesWithin, type ShapedCluster, untilCaughtUp, untilTrue } from './shapedCluster.ts';
-import { SNAPSHOT_COUNT } from './shapedEtcd.ts';
 import type { ShapedNetwork } from './shapedNetwork.ts';
 import { compareTrials, countOf, NETWORK_TOOLS, type TrialSettings } from './shapedTrials.ts';
 import { summariseField } from './stats.ts';
@@ -62,13 +60,9 @@ export const ROLLING_RESTART: Benchmark = {
   parameters: 'RUNS,MBIT/S',
   title: 'A rolling restart with a snapshot to fetch',
   method: `
-    The servers and links are those of the burst. A follower is stopped while ${(VALUES * VALUE_BYTES) / 1e6} MB are stored,
-    and misses so many further writes that it needs a snapshot. For that, etcd has a \`--snapshot-count\` of
-    ${showCount(SNAPSHOT_COUNT)}. The links are then limited, and the follower starts. The leader and the third server
-    restart in turn, each as soon as the previous server passes \`/readyz\` (in etcd, \`/health\`).
-
-    One client writes every ${WRITE_INTERVAL_MS} ms and holds a lock, until all servers have caught up, or for at most
-    ${LIMIT_MS / 1_000} s. That of etcd sends each request to all members, and repeats it until one succeeds. Lower is better.`,
+    A stopped follower misses ${(VALUES * VALUE_BYTES) / 1e6} MB, and needs a snapshot. It starts on limited links, and the others
+    restart in turn, each as soon as the previous one is ready. One client writes every ${WRITE_INTERVAL_MS} ms and holds a lock, until all
+    have caught up.`,
   peers: ['etcd', ...NETWORK_TOOLS],
   async measure(options) {
     const { quick, numbers } = options;

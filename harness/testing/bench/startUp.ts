@@ -31,14 +31,9 @@ function createProject(): (command: string) => number {
   mkdirSync(join(cwd, 'node_modules'));
   symlinkSync(ROOT, join(cwd, 'node_modules/ironfleet'));
   writeFileSync(join(cwd, 'model.ts'), MODEL);
-  // Node would read these certificates at every start.
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
   return (command) => {
     const startedAt = busySeconds();
-    execFileSync(process.execPath, [CLI, ...command.split(' ')], {
-      cwd,
-      env,
-    });
+    execFileSync(process.execPath, [CLI, ...command.split(' ')], { cwd });
     return (busySeconds() - startedAt) * 1_000;
   };
 }

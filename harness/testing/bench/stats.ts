@@ -65,3 +65,17 @@ export const summariseField = <Name extends string>(
   runs: readonly Readonly<Record<NoInfer<Name>, number>>[],
   name: Name,
 ): Stats => summarise(runs.map((run) => run[name]));
+
+export function percentileOf(samples: readonly number[], percentile: number): number {
+  const sorted = Float64Array.from(samples).sort();
+  return sorted[Math.ceil((percentile * sorted.length) / 100) - 1] ?? Number.NaN;
+}
+
+/** Returns the percentile of all samples together in place of a median, with the range of the windows' percentiles. */
+export const pooledPercentile = (
+  windows: readonly (readonly number[])[],
+  percentile: number,
+): Stats => ({
+  ...summarise(windows.map((window) => percentileOf(window, percentile))),
+  median: percentileOf(windows.flat(), percentile),
+});

@@ -55,7 +55,6 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
 
 const clients: BenchClient[] = [];
 const watchControllers: AbortController[] = [];
-let changes = 0;
 /** Set by `notify` while it measures. */
 let recordDelay = (): void => {};
 
@@ -83,26 +82,19 @@ const COMMANDS = {
 
   /** Spreads `watchers` watchers over the clients. Each watches `prefix`, with `#` replaced by its number. */
   async watch(prefix: string, watchers: number): Promise<void> {
-    changes = 0;
-    const count = (): void => {
-      changes++;
-      recordDelay();
-    };
     for (let number = 0; number < watchers; number++) {
       const controller = new AbortController();
       watchControllers.push(controller);
       await clients[number % clients.length]?.watch(
         prefix.replace('#', `${number}`),
-        count,
+        () => recordDelay(),
         controller.signal,
       );
     }
   },
 
-  /** Returns the total number of changes that the watchers received. */
-  stopWatching(): number {
+  stopWatching(): void {
     for (const controller of watchControllers.splice(0)) controller.abort();
-    return changes;
   },
 
   /** Sets a watched key ten times. Returns the milliseconds until half, and all, of the watchers were notified. */

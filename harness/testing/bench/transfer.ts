@@ -8,7 +8,6 @@ import { newFolder } from './machine.ts';
 import { startService } from './services.ts';
 
 const KEYS = 2_000_000;
-const LIMIT_MIB = 200;
 const LINES_PER_WRITE = 10_000;
 const FIRST_NUMBER = 10_000_000;
 
@@ -32,8 +31,7 @@ async function measureCommand(verb: string, keys: number, args: readonly string[
   const peakKib = /^peak (\d+)$/m.exec(stderr)?.[1];
   if (code !== 0 || !`${stdout}${stderr}`.includes(`ported ${showCount(keys)} key`) || !peakKib)
     throw new Error(`kv ${verb} exited with ${code}: ${stdout}${stderr}`);
-  const peak = Number(peakKib) / 1024;
-  return [`kv ${verb}`, keys, peak, LIMIT_MIB, { ratio: peak / LIMIT_MIB }];
+  return [`kv ${verb}`, keys, Number(peakKib) / 1024];
 }
 
 export const TRANSFER: Benchmark = {
@@ -41,9 +39,7 @@ export const TRANSFER: Benchmark = {
   parameters: 'KEYS',
   title: 'Memory of exports and imports',
   method: `
-    One server in memory imports a file, and exports it again. A key and its value have 31 bytes. The figure is the peak
-    resident size of the command, with Node's default heap, from a single run. The limit is a fixed budget. The export
-    of the empty store shows what Node and the program's code take.`,
+    One server imports a file and exports it again, once. A key and its value have 31 bytes.`,
   async measure({ quick, numbers: [keys = quick ? LINES_PER_WRITE : KEYS] }) {
     const { service, stop } = await startService('IronRSLStore', {
       count: 1,
@@ -58,7 +54,7 @@ export const TRANSFER: Benchmark = {
       await measureCommand('export', keys, argsFor('export.jsonl')),
     ];
     await stop('SIGKILL');
-    const columns = ['command', 'keys', 'peak', 'limit', 'ratio'];
-    return [{ caption: 'Peak memory in MiB (lower is better)', columns, rows }];
+    const columns = ['command', 'keys', 'MiB'];
+    return [{ caption: 'Peak memory of the command', columns, rows }];
   },
 };

@@ -7,9 +7,9 @@ import { type Benchmark, type BenchOptions, beside } from './benchmark.ts';
 import { startEtcdCluster } from './etcd.ts';
 import { IN_MEMORY, newFolder } from './machine.ts';
 import { startService } from './services.ts';
-import { summarise, summariseField } from './stats.ts';
+import { alternate, summariseField } from './stats.ts';
 import { startClients } from './storeClients.ts';
-import { WARM_UP_METHOD, warmUntilSteady } from './warmUp.ts';
+import { warmUntilSteady } from './warmUp.ts';
 
 const WATCHERS = 1000;
 const WRITERS = 50;
@@ -25,10 +25,10 @@ const PREFIXES = {
   'one of the 1,000 keys': 'key/#/',
   'all keys': 'key/',
 };
-/** The cases in which writers set watched keys. */
-const CASES_WITH_CHANGES = ['one of the 1,000 keys', 'all keys'];
 
-/** Connects clients and warms up. Each `run` measures all cases once; the other functions summarise the runs. */
+type Delays = Readonly<Record<'median' | 'last', number>>;
+
+/** Connects clients and warms up. Returns the two measurements. */
 async function prepare(
   servers: ClientTarget,
   connections: number,
@@ -42,12 +42,10 @@ async function prepare(
   ) => {
     if (prefix !== undefined) await watchers.command('watch', prefix, WATCHERS);
     await sleep(SETTLE_MS);
-    const startedAt = performance.now();
     const result = await measure();
-    const changes = prefix === undefined ? 0 : await watchers.command('stopWatching');
-    const delivered = (1000 * changes) / (performance.now() - startedAt);
+    if (prefix !== undefined) await watchers.command('stopWatching');
     await sleep(SETTLE_MS);
-    return { ...result, delivered };
+    return result;
   };
   const notify = () => withWatchers('news', () => watchers.command('notify', 'news', WATCHERS));
   const write = (prefix?: string) =>
@@ -55,21 +53,7 @@ async function prepare(
   await withWatchers(PREFIXES['one of the 1,000 keys'], () =>
     warmUntilSteady(({ measuredMs }) => writers.load('set', measuredMs), { windowMs }),
   );
-  const delays: Awaited<ReturnType<typeof notify>>[] = [];
-  const cases = Object.entries(PREFIXES).map(([label, prefix]) => {
-    return { label, prefix, runs: [] as Awaited<ReturnType<typeof write>>[] };
-  });
-  const run = async (): Promise<void> => {
-    delays.push(await notify());
-    for (const { prefix, runs } of cases) runs.push(await write(prefix));
-  };
-  const runsOf = (label: string) => cases.find((each) => each.label === label)?.runs ?? [];
-  return {
-    run,
-    delay: (name: 'median' | 'last') => summariseField(delays, name),
-    sets: (label: string) => summarise(runsOf(label)),
-    delivered: (label: string) => summariseField(runsOf(label), 'delivered'),
-  };
+  return { notify, write };
 }
 
 export const WATCHES: Benchmark = {
@@ -77,16 +61,8 @@ export const WATCHES: Benchmark = {
   parameters: 'CONNECTIONS,RUNS',
   title: 'Watches',
   method: `
-    ${showCount(WATCHERS)} watchers use the leader of three replicas in memory, while ${WRITERS} clients set random
-    keys. Some watchers share a connection, because a server by default admits ${showCount(DEFAULT_LIMITS.clients)} clients. All
-    run in one process, on the same cores as the servers. The store's clients use the library; etcd's use Node's
-    HTTP/2, and only count events.
-
-    A change that is delivered alone costs a write to a socket, which is the largest cost of a set, too.
-    Watchers of all keys fall behind if they receive fewer than ${showCount(WATCHERS)}
-    changes for each set.
-
-    ${WARM_UP_METHOD}`,
+    ${showCount(WATCHERS)} watchers in one process use three replicas in memory. The store's use the library; etcd's use Node's
+    HTTP/2, and only count events. Sets are measured only for the store, because that generator would limit etcd.`,
   peers: ['etcd'],
   async measure(options) {
     const [connections = options.quick ? 50 : CONNECTIONS, runs = options.runs] = options.numbers;
@@ -96,30 +72,30 @@ export const WATCHES: Benchmark = {
       connections,
       options,
     );
-    for (let round = 0; round < runs; round++) for (const { run } of [store, etcd]) await run();
-    const compared = ['store', 'etcd', 'ratio'];
-    const labels = Object.keys(PREFIXES);
+    const ours: Delays[] = [];
+    const theirs: Delays[] = [];
+    while (ours.length < runs) {
+      ours.push(await store.notify());
+      theirs.push(await etcd.notify());
+    }
+    const compare = (name: keyof Delays) =>
+      beside(summariseField(ours, name), summariseField(theirs, name));
+    const writes = Object.entries(PREFIXES).map(
+      ([label, prefix]) => [label, () => store.write(prefix)] as const,
+    );
     return [
       {
-        caption: `Milliseconds from a single set until watchers on ${connections} connections have the change (lower is better)`,
-        columns: ['watchers', ...compared],
+        caption: `Milliseconds from a single set until watchers on ${connections} connections have the change`,
+        columns: ['watchers', 'store', 'etcd', 'ratio'],
         rows: [
-          ['half of them', ...beside(store.delay('median'), etcd.delay('median'))],
-          ['all', ...beside(store.delay('last'), etcd.delay('last'))],
+          ['half of them', ...compare('median')],
+          ['all', ...compare('last')],
         ],
       },
       {
-        caption: 'Sets per second',
-        columns: ['each watches', ...compared],
-        rows: labels.map((label) => [label, ...beside(store.sets(label), etcd.sets(label))]),
-      },
-      {
-        caption: 'Changes delivered per second, to all watchers together',
-        columns: ['each watches', ...compared],
-        rows: CASES_WITH_CHANGES.map((label) => [
-          label,
-          ...beside(store.delivered(label), etcd.delivered(label)),
-        ]),
+        caption: `Sets per second of ${WRITERS} clients`,
+        columns: ['each watches', 'store'],
+        rows: Object.entries(await alternate(Object.fromEntries(writes), runs)),
       },
     ];
   },

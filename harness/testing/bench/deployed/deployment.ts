@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 
 export const TIMEOUT_MS = 180_000;
 const POLL_MS = 25;
@@ -15,12 +16,20 @@ export interface Client {
   close(): void;
 }
 
-/** The period at a fixed rate in which a snapshot is to be written. */
-export interface SnapshotPeriod {
-  readonly milliseconds: number;
-  readonly sets: number;
-  readonly valueBytes: number;
-  readonly unusedKey: number;
+/** How another process reaches a system. */
+export type Target =
+  | { readonly type: 'service'; readonly serviceFile: string }
+  | {
+      readonly type: 'etcd';
+      readonly certificate: Certificate;
+      readonly leaderPort: number;
+      readonly followerPorts: readonly number[];
+    };
+
+/** The files of a peer's certificate, which all its servers and clients share. */
+export interface Certificate {
+  readonly file: string;
+  readonly keyFile: string;
 }
 
 export interface Deployment {
@@ -31,13 +40,19 @@ export interface Deployment {
   kill(): Promise<unknown>;
   /** Waits until the servers accept a client. */
   connect(): Promise<Client>;
-  /** Makes a snapshot due in the period that begins now, in this folder. */
-  scheduleSnapshot?(folder: string, client: Client): Promise<void>;
-  /** Returns a number that rises by one with each completed snapshot. */
-  countSnapshots(folder: string): number;
 }
 
-export type Deploy = (period: SnapshotPeriod) => Promise<Deployment>;
+/** A deployment that also has clients in other processes. */
+export interface StoreDeployment extends Deployment {
+  /** The module that runs such clients, from the same build as the servers. */
+  readonly clientProgram: string;
+  target(): Promise<Target>;
+  /** Returns the command line that prints a key's value. */
+  getCommand(key: number): readonly string[];
+}
+
+/** See `newClients.ts`. */
+export const CLIENT_PROGRAM = fileURLToPath(new URL('./newClientsProcess.js', import.meta.url));
 
 const GOLDEN_RATIO_32 = 0x9e37_79b1;
 

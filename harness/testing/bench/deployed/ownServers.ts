@@ -1,134 +1,111 @@
-/** # The store and the hash table with TLS and disks, as the benchmarks of deployed services start and use them */
-import { readdirSync, statSync } from 'node:fs';
+/** # The store and the hash table, deployed as the manual describes */
 import { join } from 'node:path';
-import type { ConnectionOptions } from '../../../../impl/client/caller.ts';
 import { ShtClient, StoreClient } from '../../../../impl/client.ts';
-import type { Credentials } from '../../../../impl/identity/certificate.ts';
-import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
-import { snapshotFile } from '../../../../impl/storage/recovery.ts';
-import type { ServerProcess } from '../../serverProcess.ts';
-import type { ServiceType } from '../../servers/testService.ts';
-import { startService } from '../services.ts';
+import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { createCerts } from '../../../../impl/identity/createCerts.ts';
+import { CLI, freePorts, ServerProcess } from '../../serverProcess.ts';
+import { newFolder } from '../machine.ts';
 import {
-  type Client,
+  CLIENT_PROGRAM,
   type Deployment,
   keyName,
-  type SnapshotPeriod,
+  type StoreDeployment,
   scramble,
   TIMEOUT_MS,
   waitFor,
 } from './deployment.ts';
 
 const CLIENT_OPTIONS = { timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS };
-/** A measurement starts its servers once, and restarts them twice. */
-const STARTS = 3;
-const PADDING_BYTES = 100_000;
-const MAX_LOG_BYTES = 1e9;
-const MAX_ATTEMPTS = 3;
-const SIZE_TOLERANCE = 0.05;
+const NAME = 'Bench';
+const STORE = { type: 'IronRSLStore', command: 'rsl-kv-server', count: 3 };
+const HASH_TABLE = { type: 'IronSHT', command: 'sht-server', count: 1 };
 
-/** A folder has two snapshots while the newer one is being written. */
-const snapshotsIn = (folder: string): readonly number[] =>
-  readdirSync(folder).flatMap((name) => {
-    const number = Number(/\d+/.exec(name));
-    return name === snapshotFile(number) ? [number] : [];
-  });
-
-/**
- * Extends the log until a snapshot is almost due, so that one falls into the measured period. Servers have no command
- * for that. So this counts the large writes from one snapshot to the next, and repeats all but the last few.
- * A snapshot is due when the log is longer than both a fixed minimum and the last snapshot.
- */
-async function padLog(folder: string, client: Client, period: SnapshotPeriod): Promise<void> {
-  const padding = Buffer.alloc(PADDING_BYTES, 'a');
-  const pad = () => client.set(period.unusedKey, padding);
-  const latest = () => Math.max(0, ...snapshotsIn(folder));
-  const sizeOf = (number: number): number =>
-    statSync(join(folder, snapshotFile(number)), { throwIfNoEntry: false })?.size ?? 0;
-  /** Writes until a snapshot begins, and waits for it. Predicts how many bytes of log will cause the next one. */
-  const padUntilSnapshot = async (): Promise<number> => {
-    let logBytes = 0;
-    let previousBytes = 0;
-    for (const previous = latest(); latest() === previous; logBytes += PADDING_BYTES) {
-      if (logBytes > MAX_LOG_BYTES) throw new Error('a long log caused no snapshot');
-      previousBytes = sizeOf(previous);
-      await pad();
-    }
-    await waitFor('a snapshot to complete', () => snapshotsIn(folder).length === 1);
-    // If the previous snapshot's size limited this log, the new one's limits the next. Sizes vary with stored votes.
-    const isLimitedBySize = Math.abs(logBytes - previousBytes) < SIZE_TOLERANCE * logBytes;
-    return logBytes + (isLimitedBySize ? sizeOf(latest()) - previousBytes : 0);
-  };
-  // Padding stops short by at least half of the period's sets, so that the measured load causes the snapshot.
-  const halfPeriodBytes = (period.sets / 2) * (keyName(1).length + period.valueBytes);
-  await padUntilSnapshot(); // Begins a new log, so that the next count is complete.
-  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
-    // A snapshot's file can appear one write late.
-    const marginBytes = attempt * (halfPeriodBytes + PADDING_BYTES);
-    let writes = Math.floor(((await padUntilSnapshot()) - marginBytes) / PADDING_BYTES);
-    const previous = latest();
-    while (writes-- > 0 && latest() === previous) await pad();
-    if (latest() === previous) return;
-  }
-  throw new Error('each snapshot began earlier than predicted');
+interface Settings {
+  readonly keys?: 'ed25519' | 'rsa';
+  /** Further options of each server. */
+  readonly options?: readonly string[];
 }
 
-type Connect = (serviceFile: string, options: ConnectionOptions) => Promise<Client>;
+/** A baseline that rejects `keys=` gets its default keys. */
+async function createKeys(args: readonly string[], keys: string): Promise<void> {
+  const context = { now: new Date(), print() {} };
+  try {
+    await createCerts([...args, `keys=${keys}`], context);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    console.log(`${CLI} rejects keys=${keys}, and gets its default keys`);
+    await createCerts(args, context);
+  }
+}
 
-const deployService =
-  (type: ServiceType, count: number, connect: Connect) =>
-  async (period: SnapshotPeriod, options: readonly string[] = []): Promise<Deployment> => {
-    const settings = { count, started: 0, useSsl: true, administrators: 1 };
-    const { service, dataOf } = await startService(type, settings);
-    const folders = Array.from({ length: count }, (_, index) => dataOf(index + 1));
-    let servers: readonly ServerProcess[] = [];
-    // The first client after each start is timed. Its key is generated in advance, as with etcd and Redis.
-    const identities = await Promise.all(
-      Array.from({ length: STARTS }, () => transientIdentity(settings)),
-    );
-    let identity: Credentials | undefined;
-    const isMajorityReady = (): boolean => {
-      const exited = servers.find(({ hasExited }) => hasExited);
-      if (exited !== undefined) throw new Error(`a server exited: ${exited.stderr}`);
-      return servers.filter(({ stdout }) => stdout.includes('[[READY]]')).length > count / 2;
-    };
-    return {
-      folders,
-      start() {
-        identity = identities.pop();
-        servers = folders.map((folder, index) =>
-          service.start(index + 1, [`data=${folder}`, ...options]),
-        );
-        return servers.map(({ pid }) => pid);
-      },
-      kill: () => Promise.all(servers.map((server) => server.stop('SIGKILL'))),
-      async connect() {
-        // Connecting earlier would add the client's back-off to a restart.
-        await waitFor('the servers to start', isMajorityReady);
-        const client = await connect(service.serviceFile, { ...CLIENT_OPTIONS, identity });
-        identity = undefined;
-        return client;
-      },
-      scheduleSnapshot: (folder, client) => padLog(folder, client, period),
-      // Snapshots are numbered consecutively. Of two, the newer may be incomplete.
-      countSnapshots: (folder) => Math.min(...snapshotsIn(folder)),
-    };
+async function deployService(
+  { type, command, count }: typeof STORE,
+  { keys = 'ed25519', options = [] }: Settings,
+) {
+  const directory = newFolder();
+  const ports = await freePorts(count);
+  const addresses = ports.flatMap((port, index) => [
+    `addr${index + 1}=127.0.0.1`,
+    `port${index + 1}=${port}`,
+  ]);
+  const service = [`name=${NAME}`, `type=${type}`, 'admins=1', `outputdir=${directory}`];
+  await createKeys([...service, ...addresses], keys);
+  const fileOf = (name: string): string => join(directory, `${NAME}.${type}.${name}.txt`);
+  const serviceFile = fileOf('service');
+  const folders = ports.map((_, index) => join(directory, `data${index + 1}`));
+  let servers: readonly ServerProcess[] = [];
+  const isMajorityReady = (): boolean => {
+    const exited = servers.find(({ hasExited }) => hasExited);
+    if (exited !== undefined) throw new Error(`a server exited: ${exited.stderr}`);
+    return servers.filter(({ stdout }) => stdout.includes('[[READY]]')).length > count / 2;
   };
-
-export const deployStore = deployService('IronRSLStore', 3, async (serviceFile, options) => {
-  const store = await StoreClient.connect(serviceFile, options);
   return {
-    get: (key) => store.get(keyName(key)),
-    set: (key, value) => store.set(keyName(key), value),
-    close: () => store.close(),
+    serviceFile,
+    folders,
+    start() {
+      servers = folders.map((folder, index) => {
+        const files = [serviceFile, fileOf(`server${index + 1}.private`)];
+        return new ServerProcess([CLI, command, ...files, `data=${folder}`, ...options]);
+      });
+      return servers.map(({ pid }) => pid);
+    },
+    kill: () => Promise.all(servers.map((server) => server.stop('SIGKILL'))),
+    /** Connecting earlier would add the client's back-off to a restart. */
+    untilReady: () => waitFor('the servers to start', isMajorityReady),
   };
-});
+}
 
-export const deployHashTable = deployService('IronSHT', 1, async (serviceFile, options) => {
-  const table = await ShtClient.connect(serviceFile, options);
+export async function deployStore(settings: Settings = {}): Promise<StoreDeployment> {
+  const { serviceFile, untilReady, ...servers } = await deployService(STORE, settings);
   return {
-    get: (key) => table.get(scramble(key)),
-    set: (key, value) => table.set(scramble(key), value),
-    close: () => table.close(),
+    ...servers,
+    async connect() {
+      await untilReady();
+      const store = await StoreClient.connect(serviceFile, CLIENT_OPTIONS);
+      return {
+        get: (key) => store.get(keyName(key)),
+        set: (key, value) => store.set(keyName(key), value),
+        close: () => store.close(),
+      };
+    },
+    clientProgram: CLIENT_PROGRAM,
+    target: async () => ({ type: 'service', serviceFile }),
+    getCommand: (key) => [process.execPath, CLI, 'kv', 'get', serviceFile, keyName(key)],
   };
-});
+}
+
+export async function deployHashTable(): Promise<Deployment> {
+  const { serviceFile, untilReady, ...servers } = await deployService(HASH_TABLE, {});
+  return {
+    ...servers,
+    async connect() {
+      await untilReady();
+      const table = await ShtClient.connect(serviceFile, CLIENT_OPTIONS);
+      return {
+        get: (key) => table.get(scramble(key)),
+        set: (key, value) => table.set(scramble(key), value),
+        close: () => table.close(),
+      };
+    },
+  };
+}

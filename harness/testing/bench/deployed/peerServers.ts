@@ -1,9 +1,9 @@
 /** # etcd and Redis, deployed with mutual TLS */
 import { execFileSync, spawn } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ConnectionOptions, connect } from 'node:tls';
+import { type ConnectionOptions, connect, createSecureContext } from 'node:tls';
 import { Redis } from 'ioredis';
 import { freePorts } from '../../serverProcess.ts';
 import { configureEtcd } from '../etcd.ts';
@@ -11,12 +11,14 @@ import { field, readField } from '../etcdClient.ts';
 import { newFolder } from '../machine.ts';
 import { redisArguments } from '../redis.ts';
 import {
+  type Certificate,
+  CLIENT_PROGRAM,
   type Client,
-  type Deploy,
+  type Deployment,
   keyName,
   peerProcesses,
+  type StoreDeployment,
   scramble,
-  TIMEOUT_MS,
   waitFor,
 } from './deployment.ts';
 import { GrpcConnection } from './grpcConnection.ts';
@@ -31,40 +33,40 @@ const RANGE = { key: 1, entries: 2, entryValue: 5 };
 const TRANSACTION = { success: 2, put: 2 };
 const STATUS = { header: 1, memberId: 2, leader: 4 };
 
-/** All parties share one certificate, which is its own authority. etcd requires the address in it. */
-function createCertificate() {
+/** The certificate is its own authority, and has the store's kind of key. etcd requires the address in it. */
+function createCertificate(): Certificate {
   const file = join(newFolder(), 'peer.pem');
-  const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=peer -addext subjectAltName=IP:${HOST}`;
+  const request = `req -x509 -newkey ed25519 -nodes -subj /CN=peer -addext subjectAltName=IP:${HOST}`;
   const keyFile = `${file}.key`;
   execFileSync('openssl', [...request.split(' '), '-keyout', keyFile, '-out', file], {
     stdio: 'pipe',
   });
+  return { file, keyFile };
+}
+
+export function tlsOptionsOf({ file, keyFile }: Certificate): ConnectionOptions {
   const cert = readFileSync(file);
-  return { file, keyFile, tls: { host: HOST, cert, ca: cert, key: readFileSync(keyFile) } };
+  const secureContext = createSecureContext({ cert, ca: cert, key: readFileSync(keyFile) });
+  return { host: HOST, secureContext };
 }
 
-/** Counts the files with this suffix that have been seen in a subfolder, including those that were deleted since. */
-function fileCounter(subfolder: string, suffix: string): (folder: string) => number {
-  const seen = new Set<string>();
-  return (folder) => {
-    for (const name of readdirSync(join(folder, subfolder)))
-      if (name.endsWith(suffix)) seen.add(name);
-    return seen.size;
-  };
+function dialEtcd(options: ConnectionOptions): GrpcConnection {
+  return new GrpcConnection(connect({ ...options, ALPNProtocols: ['h2'] }));
 }
 
-function dialEtcd(options: ConnectionOptions, timeoutMs: number): GrpcConnection {
-  const socket = connect({ ...options, ALPNProtocols: ['h2'] });
-  return new GrpcConnection(socket.setTimeout(timeoutMs, () => socket.destroy()));
-}
+const requestStatus = (connection: GrpcConnection): Promise<Buffer> =>
+  connection.call('/etcdserverpb.Maintenance/Status', []);
 
-async function requireLeader(member: ConnectionOptions): Promise<ConnectionOptions> {
-  const connection = dialEtcd(member, STATUS_TIMEOUT_MS);
-  const status = await connection
-    .call('/etcdserverpb.Maintenance/Status', [])
-    .finally(() => connection.close());
+/** Returns the port if its member is the leader. */
+async function requireLeader(tls: ConnectionOptions, port: number): Promise<number> {
+  const connection = dialEtcd({ ...tls, port });
+  const timer = setTimeout(() => connection.close(), STATUS_TIMEOUT_MS);
+  const status = await requestStatus(connection).finally(() => {
+    clearTimeout(timer);
+    connection.close();
+  });
   const id = readField(readField(status, STATUS.header), STATUS.memberId);
-  if (id !== undefined && readField(status, STATUS.leader)?.equals(id)) return member;
+  if (id !== undefined && readField(status, STATUS.leader)?.equals(id)) return port;
   // Frequent handshakes would slow down the recovery.
   await sleep(STATUS_PERIOD_MS);
   throw new Error('the member is not the leader');
@@ -89,35 +91,69 @@ function etcdClient(connection: GrpcConnection): Client {
   };
 }
 
-export const deployEtcd: Deploy = async ({ sets }) => {
-  const { file, keyFile, tls } = createCertificate();
+/** Connects to all members, as etcd's own library does. Requests go to the leader. */
+export async function connectToAllMembers(
+  tls: ConnectionOptions,
+  leaderPort: number,
+  followerPorts: readonly number[],
+): Promise<Client> {
+  const leader = dialEtcd({ ...tls, port: leaderPort });
+  const connections = [leader, ...followerPorts.map((port) => dialEtcd({ ...tls, port }))];
+  await Promise.all(connections.map(requestStatus));
+  return {
+    ...etcdClient(leader),
+    close() {
+      for (const connection of connections) connection.close();
+    },
+  };
+}
+
+export async function deployEtcd(): Promise<StoreDeployment> {
+  const certificate = createCertificate();
+  const { file, keyFile } = certificate;
+  const tls = tlsOptionsOf(certificate);
   const tlsFlags = [
     `cert-file=${file}`,
     `key-file=${keyFile}`,
     `trusted-ca-file=${file}`,
     'client-cert-auth',
   ];
-  const flags = [
-    ...tlsFlags.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]),
-    `--snapshot-count=${Math.ceil(sets)}`,
-  ];
+  const flags = tlsFlags.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]);
   const members = await configureEtcd(newFolder(), { scheme: 'https', flags });
-  const addresses = members.map(({ url }) => ({ ...tls, port: Number(new URL(url).port) }));
-  const findLeader = () => Promise.any(addresses.map(requireLeader)).catch(() => undefined);
+  const urls = members.map(({ url }) => url);
+  const ports = urls.map((url) => Number(new URL(url).port));
+  const findLeader = () =>
+    waitFor("etcd's leader", () =>
+      Promise.any(ports.map((port) => requireLeader(tls, port))).catch(() => undefined),
+    );
   return {
     ...peerProcesses(members.map(({ start }) => start)),
     folders: members.map(({ data }) => data),
-    connect: async () =>
-      etcdClient(dialEtcd(await waitFor("etcd's leader", findLeader), TIMEOUT_MS)),
-    countSnapshots: fileCounter('member/snap', '.snap'),
+    connect: async () => etcdClient(dialEtcd({ ...tls, port: await findLeader() })),
+    clientProgram: CLIENT_PROGRAM,
+    async target() {
+      const leaderPort = await findLeader();
+      const followerPorts = ports.filter((port) => port !== leaderPort);
+      return { type: 'etcd', certificate, leaderPort, followerPorts };
+    },
+    getCommand: (key) => [
+      'etcdctl',
+      `--endpoints=${urls}`,
+      `--cacert=${file}`,
+      `--cert=${file}`,
+      `--key=${keyFile}`,
+      'get',
+      keyName(key),
+    ],
   };
-};
+}
 
-export const deployRedis: Deploy = async ({ milliseconds }) => {
-  const { file, keyFile, tls } = createCertificate();
+export async function deployRedis(): Promise<Deployment> {
+  const certificate = createCertificate();
+  const tls = tlsOptionsOf(certificate);
   const folder = newFolder();
   const [port = 0] = await freePorts(1);
-  const args = redisArguments(folder, port, true, { file, keyFile });
+  const args = redisArguments(folder, port, true, certificate);
   const tryConnect = async (): Promise<Redis | undefined> => {
     const redis = new Redis(port, HOST, {
       tls,
@@ -144,11 +180,5 @@ export const deployRedis: Deploy = async ({ milliseconds }) => {
         close: () => redis.disconnect(),
       };
     },
-    async scheduleSnapshot() {
-      const redis = await waitFor('Redis', tryConnect);
-      // This fails if a rewrite is in progress, which then counts instead.
-      setTimeout(() => redis.bgrewriteaof(() => redis.disconnect()), milliseconds / 2);
-    },
-    countSnapshots: fileCounter('appendonlydir', '.base.rdb'),
   };
-};
+}

@@ -15,7 +15,6 @@ async function filled(hasTransactions = false) {
     client.setAll = async (entries) => entries.map((entry) => data.set(...entry));
   const workload = new Workload(40);
   workload.clients.push(client);
-  await workload.fill(KEYS / 10);
   await workload.fill(KEYS);
   return { data, workload };
 }
@@ -52,9 +51,9 @@ test('a load fails if its gets find nothing', async () => {
 
 test('a pause of the generator counts for each request that it delays', async () => {
   const { workload } = await filled();
-  const { set } = await workload.pace('sets', (elapsedMs) => {
+  const latencies = await workload.pace('sets', (elapsedMs) => {
     if (elapsedMs === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
     return elapsedMs === 20;
   });
-  expect(set.filter((latency) => latency >= 30)).toHaveLength(20);
+  expect(latencies.filter((latency) => latency >= 30)).toHaveLength(20);
 });

@@ -35,11 +35,6 @@ export function zipfian(keys: number): (uniform: number) => number {
   };
 }
 
-export function percentileOf(latencies: readonly number[], percentile: number): number {
-  const sorted = Float64Array.from(latencies).sort();
-  return sorted[Math.ceil((percentile * sorted.length) / 100) - 1] ?? Number.NaN;
-}
-
 export class Workload {
   readonly clients: Client[] = [];
   readonly #template: Buffer;
@@ -61,28 +56,29 @@ export class Workload {
     return this.client(key).set(key, this.#valueOf(key, version));
   }
 
-  /** Adds keys until there are `keys`. Returns the seconds taken. */
-  async fill(keys: number): Promise<number> {
-    const first = this.#keys;
+  async fill(keys: number): Promise<void> {
     this.#keys = keys;
     this.#chooseKey = zipfian(keys);
-    const startedAt = performance.now();
-    if (this.client(0).setAll) await this.#fillByTransactions(first);
-    else await forEachConcurrently(keys - first, IN_FLIGHT, (index) => this.set(first + index));
-    return (performance.now() - startedAt) / 1_000;
+    if (this.client(0).setAll) await this.#fillByTransactions();
+    else await forEachConcurrently(keys, IN_FLIGHT, (key) => this.set(key));
   }
 
-  #fillByTransactions(first: number): Promise<void> {
+  #fillByTransactions(): Promise<void> {
     const { maxKeys, maxValueBytes, inFlight } = TRANSACTION;
     const size = Math.min(maxKeys, Math.ceil(maxValueBytes / this.#template.length));
-    return forEachConcurrently(Math.ceil((this.#keys - first) / size), inFlight, async (index) => {
-      const start = first + index * size;
+    return forEachConcurrently(Math.ceil(this.#keys / size), inFlight, async (index) => {
+      const start = index * size;
       const keys = Array.from(
         { length: Math.min(size, this.#keys - start) },
         (_, offset) => start + offset,
       );
       await this.client(index).setAll?.(keys.map((key) => [key, this.#valueOf(key)]));
     });
+  }
+
+  /** Sends this many requests at the highest rate. */
+  send(mix: Mix, requests: number): Promise<void> {
+    return forEachConcurrently(requests, IN_FLIGHT, (index) => this.#request(mix, index));
   }
 
   /** Keeps requests in flight, on the first `clients`. Returns the replies per second. */
@@ -105,8 +101,8 @@ export class Workload {
    * Sends requests at the fixed rate without waiting for replies. Returns their latencies in milliseconds. They count
    * from when a request was due, so that a pause shows in all requests that it delays.
    */
-  async pace(mix: Mix, isDone: (elapsedMs: number) => boolean) {
-    const latencies: Record<'get' | 'set', number[]> = { get: [], set: [] };
+  async pace(mix: Mix, isDone: (elapsedMs: number) => boolean): Promise<readonly number[]> {
+    const latencies: number[] = [];
     const requests: Promise<unknown>[] = [];
     const errors: unknown[] = [];
     const startedAt = performance.now();
@@ -115,7 +111,7 @@ export class Workload {
       while (performance.now() < dueAt) await sleep(1);
       requests.push(
         this.#request(mix, requests.length).then(
-          (operation) => latencies[operation].push(performance.now() - dueAt),
+          () => latencies.push(performance.now() - dueAt),
           (error) => errors.push(error),
         ),
       );
@@ -141,15 +137,14 @@ export class Workload {
       });
   }
 
-  async #request(mix: Mix, index: number): Promise<'get' | 'set'> {
+  async #request(mix: Mix, index: number): Promise<void> {
     const key = this.#chooseKey(randomFraction());
     if (randomFraction() < MIXES[mix]) {
       await this.client(index).set(key, this.#valueOf(key));
-      return 'set';
+      return;
     }
     const value = await this.client(index).get(key);
     if (value?.length !== this.#template.length) throw new Error(`the value of key ${key} is lost`);
-    return 'get';
   }
 
   #valueOf(key: number, version = 0): Buffer {

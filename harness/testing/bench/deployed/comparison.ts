@@ -1,0 +1,106 @@
+/** # Deployed systems that are measured in alternating runs, with a column each */
+import { join } from 'node:path';
+import { BASELINE, type BenchOptions, type Row, ratio, type Table } from '../benchmark.ts';
+import type { Stats } from '../stats.ts';
+import { Cluster, type DataSet } from './cluster.ts';
+import type { Deployment, StoreDeployment } from './deployment.ts';
+import * as ownServers from './ownServers.ts';
+import { deployEtcd, deployRedis } from './peerServers.ts';
+
+export interface System<Kind extends Deployment = Deployment> {
+  readonly name: string;
+  deploy(): Promise<Kind>;
+  /** A variant of the first system has no column of ratios. */
+  readonly isVariant?: boolean;
+}
+
+/** What all benchmarks with a {@link Comparison} of these systems have in common. */
+export const COMPARED = { alternatesWithBaseline: true, canRunAlone: true, timeoutMinutes: 30 };
+
+/** Returns our system, then the others that the options select. */
+async function select<Kind extends Deployment>(
+  name: string,
+  deploy: (servers: typeof ownServers) => Promise<Kind>,
+  peer: System<Kind>,
+  { skipsPeer, baselineFolder }: BenchOptions,
+): Promise<readonly System<Kind>[]> {
+  const systems = [{ name, deploy: () => deploy(ownServers) }, ...(skipsPeer ? [] : [peer])];
+  if (baselineFolder === undefined) return systems;
+  const baseline: typeof ownServers = await import(join(baselineFolder, 'deployed/ownServers.js'));
+  return [...systems, { name: BASELINE, deploy: () => deploy(baseline) }];
+}
+
+export const stores = (options: BenchOptions): Promise<readonly System<StoreDeployment>[]> =>
+  select('store', (own) => own.deployStore(), { name: 'etcd', deploy: deployEtcd }, options);
+
+export const hashTables = (options: BenchOptions): Promise<readonly System[]> =>
+  select(
+    'hash table',
+    (own) => own.deployHashTable(),
+    { name: 'Redis', deploy: deployRedis },
+    options,
+  );
+
+/** Lists of results have one entry for each system, in their order. */
+export class Comparison<Kind extends Deployment = Deployment> {
+  readonly clusters: readonly Cluster<Kind>[];
+  readonly #systems: readonly System<Kind>[];
+
+  private constructor(systems: readonly System<Kind>[], clusters: readonly Cluster<Kind>[]) {
+    this.#systems = systems;
+    this.clusters = clusters;
+  }
+
+  /** Starts and fills one system after the other. */
+  static async start<Kind extends Deployment>(
+    systems: readonly System<Kind>[],
+    data: DataSet,
+  ): Promise<Comparison<Kind>> {
+    const clusters: Cluster<Kind>[] = [];
+    for (const { name, deploy } of systems) {
+      console.log(`  [${Math.round(process.uptime())} s] filling ${name}`);
+      clusters.push(await Cluster.fill(await deploy(), data));
+    }
+    return new Comparison(systems, clusters);
+  }
+
+  async warmUp(windowMs: number): Promise<void> {
+    for (const cluster of this.clusters) await cluster.warmUp(windowMs);
+  }
+
+  /** Measures the systems round-robin. Returns the runs of each. */
+  async alternate<Result>(
+    runs: number,
+    measure: (cluster: Cluster<Kind>) => Promise<Result>,
+  ): Promise<readonly (readonly Result[])[]> {
+    const results = this.clusters.map((): Result[] => []);
+    for (let run = 0; run < runs; run++) {
+      for (const [index, cluster] of this.clusters.entries())
+        results[index]?.push(await measure(cluster));
+    }
+    return results;
+  }
+
+  /** A ratio is omitted unless both its figures are comparable. */
+  row(label: string, figures: readonly Stats[], isComparable = (_: Stats) => true): Row {
+    console.log(`  [${Math.round(process.uptime())} s] measured ${label}`);
+    const [ours, ...others] = figures;
+    if (ours === undefined) throw new Error(`${label} has no figure`);
+    const cells = others.flatMap((other, index): Row => {
+      if (this.#systems[index + 1]?.isVariant) return [other];
+      return [other, [ours, other].every(isComparable) ? ratio(ours, other) : ''];
+    });
+    return [label, ours, ...cells];
+  }
+
+  table(caption: string, rows: readonly Row[]): Table {
+    const headings = this.#systems.flatMap(({ name, isVariant }, index) =>
+      index === 0 || isVariant ? [name] : [name, 'ratio'],
+    );
+    return { caption, columns: ['figure', ...headings], rows };
+  }
+
+  async remove(): Promise<void> {
+    for (const cluster of this.clusters) await cluster.remove();
+  }
+}
