@@ -16,8 +16,8 @@ export interface Result extends Pick<BenchRun, 'date' | 'machine' | 'versions'> 
 /** Two systems count as about equal up to this factor. */
 const MAX_EQUAL_FACTOR = 1.1;
 const NOT_MEASURED = 'not measured';
-/** An empty cell, or a figure with its range. */
-const FIGURE = /^[\d.,–() ]*$/;
+/** A figure, with or without its range. */
+const FIGURE = /^[\d.,–() ]+$/;
 
 /** As many words as fit into 120 columns, or one longer word. */
 const LINE = /(?=\S)(?:.{1,120}|\S+)(?= |$)/g;
@@ -50,7 +50,7 @@ export function formatCell(cell: Cell): string {
 function formatTable({ caption, columns, rows }: Table): string {
   const formatted = columns.map((heading, index) => {
     const cells = rows.map(({ [index]: cell = '' }) => formatCell(cell).replaceAll('|', '\\|'));
-    const isText = !cells.every((cell) => FIGURE.test(cell));
+    const isText = !cells.some((cell) => FIGURE.test(cell));
     const texts = [heading, ...cells];
     const width = Math.max(3, ...texts.map(({ length }) => length));
     const padded = texts.map((text) => (isText ? text.padEnd(width) : text.padStart(width)));

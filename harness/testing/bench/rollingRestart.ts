@@ -1,7 +1,9 @@
 /** # A rolling restart in which one server has to fetch a snapshot over a slow link */
 import { randomBytes } from 'node:crypto';
+import { showCount } from '../../../impl/commandLine/counts.ts';
 import { type Benchmark, beside } from './benchmark.ts';
 import { completesWithin, type ShapedCluster, untilCaughtUp, untilTrue } from './shapedCluster.ts';
+import { SNAPSHOT_COUNT } from './shapedEtcd.ts';
 import type { ShapedNetwork } from './shapedNetwork.ts';
 import { compareTrials, countOf, NETWORK_TOOLS, type TrialSettings } from './shapedTrials.ts';
 import { summariseField } from './stats.ts';
@@ -60,7 +62,8 @@ export const ROLLING_RESTART: Benchmark = {
   parameters: 'RUNS,MBIT/S',
   title: 'A rolling restart with a snapshot to fetch',
   method: `
-    A stopped follower misses ${(VALUES * VALUE_BYTES) / 1e6} MB, and needs a snapshot. It starts on limited links, and the others
+    A stopped follower misses ${(VALUES * VALUE_BYTES) / 1e6} MB, and needs a snapshot (etcd's \`--snapshot-count\` is
+    ${showCount(SNAPSHOT_COUNT)}). It starts on limited links, and the others
     restart in turn, each as soon as the previous one is ready. One client writes every ${WRITE_INTERVAL_MS} ms and holds a lock, until all
     have caught up.`,
   peers: ['etcd', ...NETWORK_TOOLS],
