@@ -1,5 +1,10 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { memoryServers, SERVICE } from '../../harness/testing/servers/memoryServers.ts';
+import { RslAdministrator } from '../rsl/client/administrator.ts';
+import { RslClient } from '../rsl/client/client.ts';
+import { ShtClient } from '../sht/client/client.ts';
 import { FirstConnections } from './firstConnections.ts';
+import { ServerClient } from './serverClient.ts';
 
 afterEach(() => vi.useRealTimers());
 
@@ -33,3 +38,35 @@ test.for([
     expect(await outcome).toBe(expected);
   },
 );
+
+const CLIENTS = {
+  RslClient: (service) => RslClient.connect(service),
+  RslAdministrator: (service) => RslAdministrator.connect(service),
+  ShtClient: (service) => ShtClient.connect({ ...service, serviceType: 'IronSHT' }),
+  ServerClient: (service) => ServerClient.open(service, () => true),
+};
+
+describe.each(Object.entries(CLIENTS))('%s', (_, connect) => {
+  async function start(prepare) {
+    vi.useFakeTimers();
+    const [, , third] = memoryServers();
+    prepare(third);
+    const connected = vi.fn((client) => client.close());
+    void connect({ ...SERVICE, useSsl: false }).then(connected);
+    await vi.advanceTimersByTimeAsync(0);
+    return { third, connected };
+  }
+
+  test('does not wait for a server that has refused the connection', async () => {
+    const { connected } = await start((server) => server.stop());
+    expect(connected).toHaveBeenCalled();
+  });
+
+  test('stops waiting when the last attempt fails', async () => {
+    const { third, connected } = await start((server) => server.sendHello(undefined));
+    expect(connected).not.toHaveBeenCalled();
+    third.stop();
+    await vi.advanceTimersByTimeAsync(0);
+    expect(connected).toHaveBeenCalled();
+  });
+});

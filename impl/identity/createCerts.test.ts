@@ -24,6 +24,8 @@ import {
   readServiceIdentity,
 } from './identity.ts';
 import { serviceFileText } from './identityText.ts';
+import { decodePublicKey } from './keyKinds.ts';
+import { transientIdentity } from './transientIdentity.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -153,6 +155,26 @@ describe('create-certs', () => {
     ownServer(service, readPrivateIdentity(inDirectory(DEFAULT_PRIVATE)));
   });
 
+  test.for([
+    [[], 'rsa'],
+    [['keys=rsa'], 'rsa'],
+    [['keys=Ed25519'], 'ed25519'],
+  ])('with %j gives servers, administrators, users and clients %s keys', async ([args, kind]) => {
+    await create([outputDirArg(), 'name=My', 'clients=ann', ...TWO_SERVERS, ...args]);
+    const service = readServiceIdentity(inDirectory('My.IronRSLStore.service.txt'));
+    ownServer(service, readPrivateIdentity(inDirectory('My.IronRSLStore.server2.private.txt')));
+    const { servers, administrators, clients } = service;
+    const keys = [...servers, ...administrators, ...clients, await transientIdentity(service)];
+    const kinds = keys.map(({ publicKey }) => decodePublicKey(publicKey).asymmetricKeyType);
+    expect(kinds).toEqual(Array(5).fill(kind));
+  });
+
+  test('rejects another kind of key', async () => {
+    await expect(create([outputDirArg(), ...TWO_SERVERS, 'keys=p256'])).rejects.toThrow(
+      'keys must be rsa or ed25519',
+    );
+  });
+
   test('flushes the directory, so that the files survive a power cut', async () => {
     const names = vi.spyOn(NodeDisk.prototype, 'names', 'get');
     await create([outputDirArg(), 'addr1=h', 'port1=1']);
@@ -194,6 +216,7 @@ describe('the settings', () => {
       addresses: [{ host: 'h', port: 65_535 }],
       administrators: 0,
       clients: [],
+      keys: 'rsa',
       useSsl: true,
       verbose: false,
       overwrite: false,

@@ -202,12 +202,12 @@ describe('a service file', () => {
     [
       'an invalid key',
       () => ({ server0: { PublicKey: 'AAAA' } }),
-      'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER)',
+      'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER) or an Ed25519 public key (32 bytes)',
     ],
     [
       'a key with a trailing byte',
       () => ({ server0: { PublicKey: base64(Buffer.concat([alice.publicKey, Buffer.of(0)])) } }),
-      'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER)',
+      'Servers[0].PublicKey must be an RSA public key (PKCS#1 in DER) or an Ed25519 public key (32 bytes)',
     ],
     [
       'a duplicate key',
@@ -273,12 +273,12 @@ describe('a private key file', () => {
     ['no name', () => ({ FriendlyName: undefined }), 'FriendlyName must be a string'],
     ['no port', () => ({ Port: undefined }), 'Port must be a whole number'],
     ['no key', () => ({ Pkcs12: undefined }), 'Pkcs12 must be base64'],
-    ['an empty key', () => ({ Pkcs12: '' }), 'Pkcs12 must be an RSA key'],
-    ['garbage for a key', () => ({ Pkcs12: 'AAAAAAAA' }), 'Pkcs12 must be an RSA key'],
+    ['an empty key', () => ({ Pkcs12: '' }), 'Pkcs12 must be an RSA or Ed25519 key'],
+    ['garbage for a key', () => ({ Pkcs12: 'AAAAAAAA' }), 'Pkcs12 must be an RSA or Ed25519 key'],
     [
       'a truncated key',
       () => ({ Pkcs12: base64(alice.pkcs12.subarray(1)) }),
-      'Pkcs12 must be an RSA key',
+      'Pkcs12 must be an RSA or Ed25519 key',
     ],
     [
       'a tampered key',
@@ -287,7 +287,7 @@ describe('a private key file', () => {
         tampered[400] = (tampered[400] ?? 0) ^ 1;
         return { Pkcs12: base64(tampered) };
       },
-      'Pkcs12 must be an RSA key',
+      'Pkcs12 must be an RSA or Ed25519 key',
     ],
   ])('with %s is rejected', (_, change, message) => {
     const path = changedPrivate(change());

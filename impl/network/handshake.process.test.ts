@@ -1,5 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { KIND_PAIRS } from '../../harness/testing/servers/testKeys.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -18,13 +19,6 @@ let identities: PrivateIdentity[];
 let impostor: PrivateIdentity;
 let bench: TransportFixture;
 
-beforeAll(async () => {
-  const allIdentities = await makeIdentities(3);
-  identities = allIdentities.slice(0, 2);
-  const [, second, third] = allIdentities as [PrivateIdentity, PrivateIdentity, PrivateIdentity];
-  impostor = { ...third, friendlyName: second.friendlyName };
-});
-
 afterEach(async () => {
   await bench.close();
 });
@@ -39,7 +33,13 @@ async function expectUndisturbed(first: Transport, second: Transport): Promise<v
   expect(textOf(await nextPacket(first))).toBe('pong');
 }
 
-describe('over TLS', () => {
+describe.each(KIND_PAIRS)('over TLS with %s keys, and a stranger with %s', (kind, otherKind) => {
+  beforeAll(async () => {
+    identities = await makeIdentities(2, kind);
+    const [stranger] = await makeIdentities(1, otherKind);
+    impostor = { ...stranger, friendlyName: identities[1].friendlyName };
+  });
+
   test('a server with the wrong key is rejected, and nothing is sent to it', async () => {
     bench = new TransportFixture(identities, true);
     const server = await bench.start(0, { limits: { redialMs: [1, 2] } });
@@ -107,6 +107,10 @@ describe('over TLS', () => {
 });
 
 describe('without TLS', () => {
+  beforeAll(async () => {
+    identities = await makeIdentities(2);
+  });
+
   test('a peer that uses TLS is rejected, because its first bytes read as an oversized key', async () => {
     bench = new TransportFixture(identities, false);
     const server = await bench.start(0);

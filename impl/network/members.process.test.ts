@@ -32,19 +32,6 @@ let bench: TransportFixture;
 let initial: ServiceIdentity;
 const warnings: string[] = [];
 
-beforeAll(async () => {
-  identities = await makeIdentities(5);
-});
-
-/** The service begins with the first two servers. */
-beforeEach(async () => {
-  warnings.length = 0;
-  bench = new TransportFixture(identities, true);
-  for (const index of [0, 1, 2]) await bench.assignFreePort(index);
-  const { servers } = bench.service;
-  initial = { ...bench.service, servers: servers.slice(0, 2), administrators: servers.slice(3, 4) };
-});
-
 afterEach(() => bench.close());
 
 const identity = (index: number): PrivateIdentity => identities[index] as PrivateIdentity;
@@ -99,348 +86,378 @@ async function connectWithHello(me: PrivateIdentity, hello: Hello) {
   return { socket, hellos, sendHello };
 }
 
-test('a client whose queue is full learns of a change of members once it has drained', async () => {
-  const [one, two] = [await start(0), await start(1)];
-  const { hellos } = await connectWithHello(identity(4), { takesNews: true });
-  await until(() => hellos.length > 0 && two.reached.size === 1);
-  while (one.hasCapacityFor(endPoint(4))) one.send(endPoint(4), new Uint8Array(1_000));
-  const file = fileOf(1, [0, 1, 2]);
-  applyFile(one, file);
-  await until(() => two.service.change !== undefined);
-  expect(hellos.at(-1)?.members).toBeUndefined();
-  one.flush();
-  await until(() => hellos.at(-1)?.members === file.text);
-});
-
-test('an in-process client learns of a change of members, even of an earlier one', async () => {
-  const [one, file, receivedMembers] = [await start(0), fileOf(1, [0, 1, 2]), vi.fn()];
-  one.join('early', { receivedMembers });
-  applyFile(one, file);
-  one.join('late', { receivedMembers });
-  await Promise.resolve();
-  expect(receivedMembers.mock.calls).toEqual([[file.text], [file.text]]);
-});
-
-describe('a server that has missed changes', () => {
-  test('trusts a new member that reaches it, even at its limit of clients', async () => {
-    const terms = { parameters: { compatible: false }, warn() {} };
-    const one = await bench.start(0, {
-      service: initial,
-      terms,
-      clientLimit: () => ({ clients: 0 }),
-    });
-    const file = fileOf(2, [0, 2]);
-    const three = await start(2, file.service);
-    applyFile(three, file);
-    await until(() => one.reached.has(endPoint(2)));
-    expect(one.laterMemberIndex(endPoint(2), 0)).toBe(2);
-    expect(one.laterMemberIndex(endPoint(4), 0)).toBeUndefined();
-  });
-
-  const forged = () => ({
-    text: fileOf(2, [0, 2]).text.replace('"Founders"', '"Other":1,"Founders"'),
-  });
-
-  test.each([
-    ['whose change may not be decided', () => [fileOf(1, [0, 1, 2])]],
-    ['that was only prepared to join', () => [fileOf(3, [0, 1, 2], bench.service, 2)]],
-    ['that a newer file omits', () => [fileOf(2, [0, 2]), fileOf(3, [0]), fileOf(2, [0, 2])]],
-    ['whose file has a wrong signature', () => [forged()]],
-  ])('does not trust a server %s', async (_, files) => {
-    const one = await start(0);
-    for (const { text } of files()) {
-      const { hellos } = await connectWithHello(identity(4), { members: text });
-      await until(() => hellos.length > 0);
-    }
-    expect(one.laterMemberIndex(endPoint(2), 0)).toBeUndefined();
-  });
-});
-
-describe('servers', () => {
-  test('learn of a new one from each other, and connect with it', async () => {
-    const [one, two] = [await start(0), await start(1)];
-    await until(() => one.reached.size === 1 && two.reached.size === 1);
-    const file = fileOf(1, [0, 1, 2]);
-    const three = await start(2, file.service);
-    // The others treat it as a client until they get the new file.
-    await until(() => three.reached.size === 2);
-    expect(one.reached.size).toBe(1);
-    expect(applyFile(one, file)).toEqual(
-      new Map([0, 1, 2].map((index) => [index, endPoint(index)])),
-    );
-    await until(() => one.reached.size === 2 && two.reached.size === 2 && three.reached.size === 2);
-    expect(two.service).toEqual(file.service);
-    sendText(two, endPoint(2), 'welcome');
-    expect(textOf(await nextPacket(three))).toBe('welcome');
-    sendText(three, endPoint(0), 'thanks');
-    expect(textOf(await nextPacket(one))).toBe('thanks');
-    expect(warnings).toEqual([]);
-  });
-
-  test('stay connected to a removed server, but no longer dial it', async () => {
-    const [one, two] = [await start(0), await start(1)];
-    await until(() => one.reached.size === 1 && two.reached.size === 1);
-    applyFile(one, fileOf(1, [0]));
-    expect(one.reached.size).toBe(0);
-    await until(() => two.service.change !== undefined);
-    sendText(two, endPoint(0), 'farewell');
-    expect(textOf(await nextPacket(one))).toBe('farewell');
-    sendText(one, endPoint(1), 'thanks');
-    expect(textOf(await nextPacket(two))).toBe('thanks');
-    // The removed server gets no more replies, and must not redial because of that.
-    const { connectionsOpened } = two.counters;
-    for (let count = 0; count < 10; count++) {
-      sendText(two, endPoint(0), 'ping');
-      await nextPacket(one);
-      await new Promise((resolve) => setTimeout(resolve, 30));
-    }
-    expect(two.counters.connectionsOpened).toBe(connectionsOpened);
-    await two.close();
-    const { dialsFailed } = one.counters;
-    sendText(one, endPoint(1), 'are you there');
-    await until(() => one.counters.droppedUnroutable === 1);
-    expect(one.counters.dialsFailed).toBe(dialsFailed);
-  });
-
-  test('that missed several changes find the current members', async () => {
-    const [one, three] = [await start(0), await start(2, fileOf(1, [0, 1, 2]).service)];
-    applyFile(one, fileOf(1, [0, 1, 2]));
-    applyFile(one, fileOf(2, [0, 1, 2]));
-    const latest = fileOf(3, [1, 2]);
-    applyFile(one, latest);
-    await until(() => three.service.change?.number === 3);
-    await one.close();
-    const two = await start(1);
-    await until(() => two.reached.size === 1 && three.reached.size === 1);
-    expect(two.service).toEqual(latest.service);
-  });
-
-  test.each(['signed', 'given'])(
-    'are reached if only the %s file has the right address',
-    async (right) => {
-      const closedPort = bench.service.servers[2]?.port ?? 0; // No process listens there.
-      const moved = (service: ServiceIdentity): ServiceIdentity => ({
-        ...service,
-        servers: service.servers.map((server, index) =>
-          index === 1 ? { ...server, port: closedPort } : server,
-        ),
-      });
-      const one = await start(0, right === 'given' ? initial : moved(initial));
-      applyFile(one, fileOf(1, [0, 1], right === 'signed' ? bench.service : moved(bench.service)));
-      const two = await bench.start(1); // It never dials.
-      await until(() => one.counters.connectionsOpened === 1);
-      sendText(one, endPoint(1), 'found');
-      expect(textOf(await nextPacket(two))).toBe('found');
-      expect(one.service.servers[1]?.port).toBe(two.port);
-    },
-  );
-
-  test('use the newest file, and the decided one if two have the same number', async () => {
-    const one = await start(0);
-    const [older, newer, other] = [fileOf(1, [0]), fileOf(2, [0, 2]), fileOf(2, [0, 1])];
-    applyFile(one, newer);
-    expect(applyFile(one, older)).toEqual(new Map([[0, endPoint(0)]]));
-    expect(one.service).toEqual(newer.service);
-    applyFile(one, other);
-    expect(one.service).toEqual(other.service);
-    expect(one.meet(new Uint8Array(0), true)).toEqual(
-      new Map([0, 1].map((index) => [index, endPoint(index)])),
-    );
-    expect(one.meet(Buffer.from('{}'), true)).toBe(undefined);
-    expect(warnings.join()).toContain('is not signed');
-  });
-});
-
-describe('a server that only the own log still lists', () => {
-  /** The second server has executed its removal. The first has only received the file. */
-  async function startBehind() {
-    const one = await start(0);
-    one.meet(new Uint8Array(0), true);
-    one.receiver = { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') };
-    const file = fileOf(2, [0]);
-    await connectWithHello(identity(4), { members: file.text });
-    await until(() => one.service.change !== undefined);
-    const two = await start(1);
-    await until(() => one.reached.size === 1 && two.reached.size === 1);
-    return { one, two, file };
-  }
-
-  test('is a peer until the log removes it', async () => {
-    const { one, file } = await startBehind();
-    expect(one.others).toEqual([]);
-    applyFile(one, file);
-    expect(one.reached.size).toBe(0);
-  });
-
-  test('takes part in the protocol, but submits no requests', async () => {
-    const { one, two } = await startBehind();
-    const onComparison = vi.fn();
-    one.onComparison = onComparison;
-    two.sendComparison(Buffer.from('checksum'));
-    const relayed = { client: endPoint(4), bytes: Buffer.from('relayed'), isReply: false };
-    two.send(endPoint(0), encodeRelayed([relayed]));
-    for (const text of ['a request', 'a vote']) sendText(two, endPoint(0), text);
-    expect(textOf(await nextPacket(one))).toBe('a vote');
-    expect([one.waiting, onComparison.mock.calls]).toEqual([0, []]);
-  });
-});
-
-test('a second process with the key of a server does not evict the first, however often it connects', async () => {
-  const terms = { parameters: { compatible: false }, warn() {} };
-  const one = await bench.start(0, { service: initial, terms });
-  const two = await bench.start(1, { service: initial, terms });
-  await until(() => one.reached.size === 1 && two.reached.size === 1);
-  const { connectionsClosed } = two.counters;
-  const hello = { parameters: { compatible: false }, process: 'clone', isOpening: true };
-  for (let count = 0; count < 2 * DEFAULT_LIMITS.connectionsPerPeer; count++) {
-    const { socket, hellos } = await connectWithHello(identity(1), hello);
-    socket.write(encodeFrame(Buffer.from('from the clone')));
-    await until(() => hellos.length > 0);
-    // After a round trip with the original, the clone's frames have been read.
-    sendText(two, endPoint(0), 'from the original');
-    expect(textOf(await nextPacket(one))).toBe('from the original');
-  }
-  expect(two.counters.connectionsClosed).toBe(connectionsClosed);
-});
-
-test('a server that is refused as a client logs the reason', async () => {
-  const terms = { parameters: { compatible: false }, warn() {} };
-  await bench.start(0, { service: initial, terms, clientLimit: () => ({ clients: 0 }) });
-  await start(2, fileOf(1, [0, 2]).service);
-  await until(() => warnings.length > 0);
-  expect(warnings[0]).toMatch(
-    /takes this server for a client, and refuses it \(the limit of 0 clients/,
-  );
-});
-
-describe('a signed file with other addresses for all servers', () => {
-  /** The first server knows all others by other names than the signed file, which adds a third. */
-  async function startRenamed() {
-    const servers = initial.servers.map((server) => ({ ...server, host: 'localhost' }));
-    const file = fileOf(1, [0, 1, 2]);
-    const one = await bench.start(0, {
-      service: { ...initial, servers },
-      terms: { parameters: { compatible: false }, warn: (line) => warnings.push(line) },
-    });
-    applyFile(one, file);
-    return { one, file };
-  }
-
-  test('is not used for dialling, and only administrators get it', async () => {
-    const three = await bench.start(2); // It never dials.
-    const { one, file } = await startRenamed();
-    await until(() => bench.log.some((line) => line.includes('its address is unknown')));
-    expect(three.counters.connectionsOpened).toBe(0);
-    expect(one.service.servers.map(({ host }) => host)).not.toContain('127.0.0.1');
-    expect(warnings).toEqual([expect.stringContaining('uses only the given ones')]);
-    one.host = { status: () => ({}) };
-    const receivedMembers = vi.fn();
-    one.join('local', { receivedMembers });
-    // A client cannot vouch for it.
-    const client = await connectWithHello(identity(4), { members: file.text });
-    const administrator = await connectWithHello(identity(3), {});
-    await until(() => client.hellos.length > 0 && administrator.hellos.length > 0);
-    expect([client.hellos[0]?.members, receivedMembers.mock.calls]).toEqual([undefined, []]);
-    expect(administrator.hellos[0]).toMatchObject({ members: file.text, hasMoved: true });
-  });
-
-  test('is used once a server that has those addresses connects', async () => {
-    const { one, file } = await startRenamed();
-    const { hellos } = await connectWithHello(identity(4), {});
-    await start(2, file.service);
-    await until(() => hellos.at(-1)?.members === file.text);
-    expect(one.service.servers[2]).toEqual(file.service.servers[2]);
-  });
-});
-
-describe('a peer that has sent a hello', () => {
-  test('receives the newest file, and later updates', async () => {
-    const one = await start(0);
-    const { hellos } = await connectWithHello(identity(4), {});
-    await until(() => hellos.length === 1);
-    expect(hellos[0]?.members).toBe(undefined);
-    const files = [1, 2, 3].map((number) => fileOf(number, [0, 1]).text);
-    for (const text of files) applyFile(one, { text });
-    await until(() => hellos.at(-1)?.members === files[2]);
-    expect(hellos).toHaveLength(2);
-  });
-
-  test('receives no updates if it is a server that does not support them', async () => {
-    const one = await start(0);
-    const [old, later] = [
-      await connectWithHello(identity(1), { parameters: { compatible: false } }),
-      await connectWithHello(identity(1), { parameters: { compatible: false }, takesNews: true }),
+describe.each([
+  ['rsa', 'ed25519'],
+  ['ed25519', 'rsa'],
+])('with %s keys, and a client with %s', (kind, otherKind) => {
+  beforeAll(async () => {
+    identities = [
+      ...(await makeIdentities(4, kind)),
+      ...(await makeIdentities(5, otherKind)).slice(4),
     ];
-    await until(() => old.hellos.length === 1 && later.hellos.length === 1);
-    applyFile(one, fileOf(1, [0, 1]));
-    await until(() => later.hellos.length === 2);
-    expect(old.hellos).toHaveLength(1);
   });
 
-  test('is ignored if its service file is forged', async () => {
-    const one = await start(0);
-    const { sendHello } = await connectWithHello(identity(4), {});
-    sendHello({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
-    const forged = /Ignored a service file from .*: it does not match the signature of /;
-    await until(() => bench.log.some((line) => forged.test(line)));
-    expect(one.service).toEqual(initial);
-    sendHello({ members: fileOf(1, [0, 2]).text });
-    await until(() => one.service !== initial);
+  /** The service begins with the first two servers. */
+  beforeEach(async () => {
+    warnings.length = 0;
+    bench = new TransportFixture(identities, true);
+    for (const index of [0, 1, 2]) await bench.assignFreePort(index);
+    const { servers } = bench.service;
+    initial = {
+      ...bench.service,
+      servers: servers.slice(0, 2),
+      administrators: servers.slice(3, 4),
+    };
   });
 
-  test('is exempt from the client limit if it is an administrator', async () => {
-    const limits = { clients: 1 };
-    const terms = { parameters: { compatible: false }, warn: () => {} };
-    await bench.start(0, { service: initial, limits, terms });
-    const refusals = [];
-    for (const index of [4, 2, 3]) {
-      const { hellos } = await connectWithHello(identity(index), {});
-      await until(() => hellos.length === 1);
-      refusals.push(hellos[0]?.refusal);
+  test('a client whose queue is full learns of a change of members once it has drained', async () => {
+    const [one, two] = [await start(0), await start(1)];
+    const { hellos } = await connectWithHello(identity(4), { takesNews: true });
+    await until(() => hellos.length > 0 && two.reached.size === 1);
+    while (one.hasCapacityFor(endPoint(4))) one.send(endPoint(4), new Uint8Array(1_000));
+    const file = fileOf(1, [0, 1, 2]);
+    applyFile(one, file);
+    await until(() => two.service.change !== undefined);
+    expect(hellos.at(-1)?.members).toBeUndefined();
+    one.flush();
+    await until(() => hellos.at(-1)?.members === file.text);
+  });
+
+  test('an in-process client learns of a change of members, even of an earlier one', async () => {
+    const [one, file, receivedMembers] = [await start(0), fileOf(1, [0, 1, 2]), vi.fn()];
+    one.join('early', { receivedMembers });
+    applyFile(one, file);
+    one.join('late', { receivedMembers });
+    await Promise.resolve();
+    expect(receivedMembers.mock.calls).toEqual([[file.text], [file.text]]);
+  });
+
+  describe('a server that has missed changes', () => {
+    test('trusts a new member that reaches it, even at its limit of clients', async () => {
+      const terms = { parameters: { compatible: false }, warn() {} };
+      const one = await bench.start(0, {
+        service: initial,
+        terms,
+        clientLimit: () => ({ clients: 0 }),
+      });
+      const file = fileOf(2, [0, 2]);
+      const three = await start(2, file.service);
+      applyFile(three, file);
+      await until(() => one.reached.has(endPoint(2)));
+      expect(one.laterMemberIndex(endPoint(2), 0)).toBe(2);
+      expect(one.laterMemberIndex(endPoint(4), 0)).toBeUndefined();
+    });
+
+    const forged = () => ({
+      text: fileOf(2, [0, 2]).text.replace('"Founders"', '"Other":1,"Founders"'),
+    });
+
+    test.each([
+      ['whose change may not be decided', () => [fileOf(1, [0, 1, 2])]],
+      ['that was only prepared to join', () => [fileOf(3, [0, 1, 2], bench.service, 2)]],
+      ['that a newer file omits', () => [fileOf(2, [0, 2]), fileOf(3, [0]), fileOf(2, [0, 2])]],
+      ['whose file has a wrong signature', () => [forged()]],
+    ])('does not trust a server %s', async (_, files) => {
+      const one = await start(0);
+      for (const { text } of files()) {
+        const { hellos } = await connectWithHello(identity(4), { members: text });
+        await until(() => hellos.length > 0);
+      }
+      expect(one.laterMemberIndex(endPoint(2), 0)).toBeUndefined();
+    });
+  });
+
+  describe('servers', () => {
+    test('learn of a new one from each other, and connect with it', async () => {
+      const [one, two] = [await start(0), await start(1)];
+      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      const file = fileOf(1, [0, 1, 2]);
+      const three = await start(2, file.service);
+      // The others treat it as a client until they get the new file.
+      await until(() => three.reached.size === 2);
+      expect(one.reached.size).toBe(1);
+      expect(applyFile(one, file)).toEqual(
+        new Map([0, 1, 2].map((index) => [index, endPoint(index)])),
+      );
+      await until(
+        () => one.reached.size === 2 && two.reached.size === 2 && three.reached.size === 2,
+      );
+      expect(two.service).toEqual(file.service);
+      sendText(two, endPoint(2), 'welcome');
+      expect(textOf(await nextPacket(three))).toBe('welcome');
+      sendText(three, endPoint(0), 'thanks');
+      expect(textOf(await nextPacket(one))).toBe('thanks');
+      expect(warnings).toEqual([]);
+    });
+
+    test('stay connected to a removed server, but no longer dial it', async () => {
+      const [one, two] = [await start(0), await start(1)];
+      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      applyFile(one, fileOf(1, [0]));
+      expect(one.reached.size).toBe(0);
+      await until(() => two.service.change !== undefined);
+      sendText(two, endPoint(0), 'farewell');
+      expect(textOf(await nextPacket(one))).toBe('farewell');
+      sendText(one, endPoint(1), 'thanks');
+      expect(textOf(await nextPacket(two))).toBe('thanks');
+      // The removed server gets no more replies, and must not redial because of that.
+      const { connectionsOpened } = two.counters;
+      for (let count = 0; count < 10; count++) {
+        sendText(two, endPoint(0), 'ping');
+        await nextPacket(one);
+        await new Promise((resolve) => setTimeout(resolve, 30));
+      }
+      expect(two.counters.connectionsOpened).toBe(connectionsOpened);
+      await two.close();
+      const { dialsFailed } = one.counters;
+      sendText(one, endPoint(1), 'are you there');
+      await until(() => one.counters.droppedUnroutable === 1);
+      expect(one.counters.dialsFailed).toBe(dialsFailed);
+    });
+
+    test('that missed several changes find the current members', async () => {
+      const [one, three] = [await start(0), await start(2, fileOf(1, [0, 1, 2]).service)];
+      applyFile(one, fileOf(1, [0, 1, 2]));
+      applyFile(one, fileOf(2, [0, 1, 2]));
+      const latest = fileOf(3, [1, 2]);
+      applyFile(one, latest);
+      await until(() => three.service.change?.number === 3);
+      await one.close();
+      const two = await start(1);
+      await until(() => two.reached.size === 1 && three.reached.size === 1);
+      expect(two.service).toEqual(latest.service);
+    });
+
+    test.each(['signed', 'given'])(
+      'are reached if only the %s file has the right address',
+      async (right) => {
+        const closedPort = bench.service.servers[2]?.port ?? 0; // No process listens there.
+        const moved = (service: ServiceIdentity): ServiceIdentity => ({
+          ...service,
+          servers: service.servers.map((server, index) =>
+            index === 1 ? { ...server, port: closedPort } : server,
+          ),
+        });
+        const one = await start(0, right === 'given' ? initial : moved(initial));
+        applyFile(
+          one,
+          fileOf(1, [0, 1], right === 'signed' ? bench.service : moved(bench.service)),
+        );
+        const two = await bench.start(1); // It never dials.
+        await until(() => one.counters.connectionsOpened === 1);
+        sendText(one, endPoint(1), 'found');
+        expect(textOf(await nextPacket(two))).toBe('found');
+        expect(one.service.servers[1]?.port).toBe(two.port);
+      },
+    );
+
+    test('use the newest file, and the decided one if two have the same number', async () => {
+      const one = await start(0);
+      const [older, newer, other] = [fileOf(1, [0]), fileOf(2, [0, 2]), fileOf(2, [0, 1])];
+      applyFile(one, newer);
+      expect(applyFile(one, older)).toEqual(new Map([[0, endPoint(0)]]));
+      expect(one.service).toEqual(newer.service);
+      applyFile(one, other);
+      expect(one.service).toEqual(other.service);
+      expect(one.meet(new Uint8Array(0), true)).toEqual(
+        new Map([0, 1].map((index) => [index, endPoint(index)])),
+      );
+      expect(one.meet(Buffer.from('{}'), true)).toBe(undefined);
+      expect(warnings.join()).toContain('is not signed');
+    });
+  });
+
+  describe('a server that only the own log still lists', () => {
+    /** The second server has executed its removal. The first has only received the file. */
+    async function startBehind() {
+      const one = await start(0);
+      one.meet(new Uint8Array(0), true);
+      one.receiver = { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') };
+      const file = fileOf(2, [0]);
+      await connectWithHello(identity(4), { members: file.text });
+      await until(() => one.service.change !== undefined);
+      const two = await start(1);
+      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      return { one, two, file };
     }
-    expect(refusals).toEqual([
-      undefined,
-      'the limit of 1 clients is reached (maxclients=)',
-      undefined,
-    ]);
+
+    test('is a peer until the log removes it', async () => {
+      const { one, file } = await startBehind();
+      expect(one.others).toEqual([]);
+      applyFile(one, file);
+      expect(one.reached.size).toBe(0);
+    });
+
+    test('takes part in the protocol, but submits no requests', async () => {
+      const { one, two } = await startBehind();
+      const onComparison = vi.fn();
+      one.onComparison = onComparison;
+      two.sendComparison(Buffer.from('checksum'));
+      const relayed = { client: endPoint(4), bytes: Buffer.from('relayed'), isReply: false };
+      two.send(endPoint(0), encodeRelayed([relayed]));
+      for (const text of ['a request', 'a vote']) sendText(two, endPoint(0), text);
+      expect(textOf(await nextPacket(one))).toBe('a vote');
+      expect([one.waiting, onComparison.mock.calls]).toEqual([0, []]);
+    });
   });
 
-  test('receives the health as soon as the server has a host', async () => {
-    // A stopped clock keeps the hello for clients in its cache.
-    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
-    onTestFinished(() => clock.mockRestore());
-    const one = await start(0);
-    one.host = { health: () => ({ leads: 1 }) };
-    const { hellos } = await connectWithHello(identity(4), {});
-    await until(() => hellos.length === 1);
-    expect(hellos[0]?.health).toEqual({ leads: 1 });
+  test('a second process with the key of a server does not evict the first, however often it connects', async () => {
+    const terms = { parameters: { compatible: false }, warn() {} };
+    const one = await bench.start(0, { service: initial, terms });
+    const two = await bench.start(1, { service: initial, terms });
+    await until(() => one.reached.size === 1 && two.reached.size === 1);
+    const { connectionsClosed } = two.counters;
+    const hello = { parameters: { compatible: false }, process: 'clone', isOpening: true };
+    for (let count = 0; count < 2 * DEFAULT_LIMITS.connectionsPerPeer; count++) {
+      const { socket, hellos } = await connectWithHello(identity(1), hello);
+      socket.write(encodeFrame(Buffer.from('from the clone')));
+      await until(() => hellos.length > 0);
+      // After a round trip with the original, the clone's frames have been read.
+      sendText(two, endPoint(0), 'from the original');
+      expect(textOf(await nextPacket(one))).toBe('from the original');
+    }
+    expect(two.counters.connectionsClosed).toBe(connectionsClosed);
   });
 
-  test('receives the host status for each hello if it is an administrator', async () => {
-    const one = await start(0);
-    let statusCalls = 0;
-    one.host = { status: () => ({ members: { voters: [statusCalls++] } }) };
-    const client = await connectWithHello(identity(4), {});
-    const administrator = await connectWithHello(identity(3), {});
-    await until(() => administrator.hellos.length === 1 && client.hellos.length === 1);
-    administrator.sendHello({});
-    await until(() => administrator.hellos.length === 2);
-    expect(administrator.hellos.map((hello) => hello?.status)).toEqual([
-      { members: { voters: [0] } },
-      { members: { voters: [1] } },
-    ]);
-    expect(client.hellos[0]).not.toHaveProperty('status');
+  test('a server that is refused as a client logs the reason', async () => {
+    const terms = { parameters: { compatible: false }, warn() {} };
+    await bench.start(0, { service: initial, terms, clientLimit: () => ({ clients: 0 }) });
+    await start(2, fileOf(1, [0, 2]).service);
+    await until(() => warnings.length > 0);
+    expect(warnings[0]).toMatch(
+      /takes this server for a client, and refuses it \(the limit of 0 clients/,
+    );
   });
-});
 
-test("a client's capacity shrinks if more clients are allowed", async () => {
-  const limits = { clients: 10 * DEFAULT_LIMITS.clients };
-  const terms = { parameters: { compatible: false }, warn: () => {} };
-  const one = await bench.start(0, { service: initial, limits, terms });
-  const { hellos } = await connectWithHello(identity(4), { takesNews: true });
-  await until(() => hellos.length > 0);
-  expect(one.hasCapacityFor(endPoint(4))).toBe(true);
-  for (let sent = 0; sent < DEFAULT_LIMITS.clientOutboxBytes / 8; sent += 1_000)
-    one.send(endPoint(4), new Uint8Array(1_000));
-  expect(one.hasCapacityFor(endPoint(4))).toBe(false);
+  describe('a signed file with other addresses for all servers', () => {
+    /** The first server knows all others by other names than the signed file, which adds a third. */
+    async function startRenamed() {
+      const servers = initial.servers.map((server) => ({ ...server, host: 'localhost' }));
+      const file = fileOf(1, [0, 1, 2]);
+      const one = await bench.start(0, {
+        service: { ...initial, servers },
+        terms: { parameters: { compatible: false }, warn: (line) => warnings.push(line) },
+      });
+      applyFile(one, file);
+      return { one, file };
+    }
+
+    test('is not used for dialling, and only administrators get it', async () => {
+      const three = await bench.start(2); // It never dials.
+      const { one, file } = await startRenamed();
+      await until(() => bench.log.some((line) => line.includes('its address is unknown')));
+      expect(three.counters.connectionsOpened).toBe(0);
+      expect(one.service.servers.map(({ host }) => host)).not.toContain('127.0.0.1');
+      expect(warnings).toEqual([expect.stringContaining('uses only the given ones')]);
+      one.host = { status: () => ({}) };
+      const receivedMembers = vi.fn();
+      one.join('local', { receivedMembers });
+      // A client cannot vouch for it.
+      const client = await connectWithHello(identity(4), { members: file.text });
+      const administrator = await connectWithHello(identity(3), {});
+      await until(() => client.hellos.length > 0 && administrator.hellos.length > 0);
+      expect([client.hellos[0]?.members, receivedMembers.mock.calls]).toEqual([undefined, []]);
+      expect(administrator.hellos[0]).toMatchObject({ members: file.text, hasMoved: true });
+    });
+
+    test('is used once a server that has those addresses connects', async () => {
+      const { one, file } = await startRenamed();
+      const { hellos } = await connectWithHello(identity(4), {});
+      await start(2, file.service);
+      await until(() => hellos.at(-1)?.members === file.text);
+      expect(one.service.servers[2]).toEqual(file.service.servers[2]);
+    });
+  });
+
+  describe('a peer that has sent a hello', () => {
+    test('receives the newest file, and later updates', async () => {
+      const one = await start(0);
+      const { hellos } = await connectWithHello(identity(4), {});
+      await until(() => hellos.length === 1);
+      expect(hellos[0]?.members).toBe(undefined);
+      const files = [1, 2, 3].map((number) => fileOf(number, [0, 1]).text);
+      for (const text of files) applyFile(one, { text });
+      await until(() => hellos.at(-1)?.members === files[2]);
+      expect(hellos).toHaveLength(2);
+    });
+
+    test('receives no updates if it is a server that does not support them', async () => {
+      const one = await start(0);
+      const [old, later] = [
+        await connectWithHello(identity(1), { parameters: { compatible: false } }),
+        await connectWithHello(identity(1), { parameters: { compatible: false }, takesNews: true }),
+      ];
+      await until(() => old.hellos.length === 1 && later.hellos.length === 1);
+      applyFile(one, fileOf(1, [0, 1]));
+      await until(() => later.hellos.length === 2);
+      expect(old.hellos).toHaveLength(1);
+    });
+
+    test('is ignored if its service file is forged', async () => {
+      const one = await start(0);
+      const { sendHello } = await connectWithHello(identity(4), {});
+      sendHello({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
+      const forged = /Ignored a service file from .*: it does not match the signature of /;
+      await until(() => bench.log.some((line) => forged.test(line)));
+      expect(one.service).toEqual(initial);
+      sendHello({ members: fileOf(1, [0, 2]).text });
+      await until(() => one.service !== initial);
+    });
+
+    test('is exempt from the client limit if it is an administrator', async () => {
+      const limits = { clients: 1 };
+      const terms = { parameters: { compatible: false }, warn: () => {} };
+      await bench.start(0, { service: initial, limits, terms });
+      const refusals = [];
+      for (const index of [4, 2, 3]) {
+        const { hellos } = await connectWithHello(identity(index), {});
+        await until(() => hellos.length === 1);
+        refusals.push(hellos[0]?.refusal);
+      }
+      expect(refusals).toEqual([
+        undefined,
+        'the limit of 1 clients is reached (maxclients=)',
+        undefined,
+      ]);
+    });
+
+    test('receives the health as soon as the server has a host', async () => {
+      // A stopped clock keeps the hello for clients in its cache.
+      const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+      onTestFinished(() => clock.mockRestore());
+      const one = await start(0);
+      one.host = { health: () => ({ leads: 1 }) };
+      const { hellos } = await connectWithHello(identity(4), {});
+      await until(() => hellos.length === 1);
+      expect(hellos[0]?.health).toEqual({ leads: 1 });
+    });
+
+    test('receives the host status for each hello if it is an administrator', async () => {
+      const one = await start(0);
+      let statusCalls = 0;
+      one.host = { status: () => ({ members: { voters: [statusCalls++] } }) };
+      const client = await connectWithHello(identity(4), {});
+      const administrator = await connectWithHello(identity(3), {});
+      await until(() => administrator.hellos.length === 1 && client.hellos.length === 1);
+      administrator.sendHello({});
+      await until(() => administrator.hellos.length === 2);
+      expect(administrator.hellos.map((hello) => hello?.status)).toEqual([
+        { members: { voters: [0] } },
+        { members: { voters: [1] } },
+      ]);
+      expect(client.hellos[0]).not.toHaveProperty('status');
+    });
+  });
+
+  test("a client's capacity shrinks if more clients are allowed", async () => {
+    const limits = { clients: 10 * DEFAULT_LIMITS.clients };
+    const terms = { parameters: { compatible: false }, warn: () => {} };
+    const one = await bench.start(0, { service: initial, limits, terms });
+    const { hellos } = await connectWithHello(identity(4), { takesNews: true });
+    await until(() => hellos.length > 0);
+    expect(one.hasCapacityFor(endPoint(4))).toBe(true);
+    for (let sent = 0; sent < DEFAULT_LIMITS.clientOutboxBytes / 8; sent += 1_000)
+      one.send(endPoint(4), new Uint8Array(1_000));
+    expect(one.hasCapacityFor(endPoint(4))).toBe(false);
+  });
 });

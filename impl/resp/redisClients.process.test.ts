@@ -12,6 +12,7 @@ import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
 import { type ServiceType, TestService } from '../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { byTier } from '../../harness/testing/tiers.ts';
+import { KEY_KINDS } from '../identity/keyKinds.ts';
 import { KvClient } from '../rsl/client/keyValueClient.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 import { StoreUsers } from '../store/users.ts';
@@ -139,30 +140,33 @@ describe('the store', () => {
     expect(await notification).toEqual(['__keyevent@0__:expired', 'brief']);
   });
 
-  test('authenticates users by password and enforces their rights', async () => {
-    const options = { count: 1, administrators: 1, users: ['ann'] };
-    const service = await TestService.create(
-      'IronRSLStore',
-      mkdtempSync(join(directory, 'users')),
-      options,
-    );
-    const [port] = await freePorts(1);
-    await service.startAll([`resp=${port}`]);
-    const store = await StoreClient.connect(service.identity, {
-      key: service.administratorFile(1),
-    });
-    const users = new StoreUsers(store.client);
-    await store.ready();
-    await vi.waitFor(() => users.setPassword('ann', 'right'), 20_000);
-    await users.grant('ann', 'secret/', 'none');
-    store.close();
-    const stranger = connect(port).on('error', () => {});
-    await expect(stranger.get('a')).rejects.toThrow(/^NOAUTH/);
-    stranger.disconnect();
-    const ann = connect(port, { username: 'ann', password: 'right' });
-    expect(await ann.set('a', 1)).toBe('OK');
-    await expect(ann.get('secret/a')).rejects.toThrow(/^NOPERM/);
-  });
+  test.for(KEY_KINDS)(
+    'authenticates users by password and enforces their rights, with %s keys',
+    async (keys) => {
+      const options = { count: 1, administrators: 1, users: ['ann'], keys };
+      const service = await TestService.create(
+        'IronRSLStore',
+        mkdtempSync(join(directory, 'users')),
+        options,
+      );
+      const [port] = await freePorts(1);
+      await service.startAll([`resp=${port}`]);
+      const store = await StoreClient.connect(service.identity, {
+        key: service.administratorFile(1),
+      });
+      const users = new StoreUsers(store.client);
+      await store.ready();
+      await vi.waitFor(() => users.setPassword('ann', 'right'), 20_000);
+      await users.grant('ann', 'secret/', 'none');
+      store.close();
+      const stranger = connect(port).on('error', () => {});
+      await expect(stranger.get('a')).rejects.toThrow(/^NOAUTH/);
+      stranger.disconnect();
+      const ann = connect(port, { username: 'ann', password: 'right' });
+      expect(await ann.set('a', 1)).toBe('OK');
+      await expect(ann.get('secret/a')).rejects.toThrow(/^NOPERM/);
+    },
+  );
 
   test('supports SCAN, large requests and large replies', { tags: 'deep' }, async () => {
     const { ports } = await serve('IronRSLStore');

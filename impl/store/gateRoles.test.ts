@@ -1,5 +1,5 @@
-import { expect, test, vi } from 'vitest';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { KIND_PAIRS, testCredentials } from '../../harness/testing/servers/testKeys.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
 import { StoreService } from '../apps/store.ts';
@@ -10,125 +10,129 @@ import { pollFrame } from '../rsl/pollFrames.ts';
 import { StoreGate } from './gate.ts';
 import { NO_OP } from './localRequests.ts';
 
-const keys = {};
-for (const name of ['server', 'administrator', 'user', 'stranger'])
-  keys[name] = await testCredentials(name);
-const SERVICE = {
-  friendlyName: 'My',
-  serviceType: 'IronRSLStore',
-  servers: [keys.server],
-  administrators: [keys.administrator],
-};
-const GET = { type: 'get', key: 'k' };
-const managing = (request) => Buffer.from(encodeManagement(request), 'latin1');
-const REQUESTS = {
-  get: encodeRequest(GET),
-  as: encodeRequest({ type: 'as', user: keys.user.endPoint, request: GET }),
-  users: managing({ type: 'users', name: '' }),
-  tick: managing(NO_OP),
-};
-
-async function connect(name, { hasUsers = true, provedFor = 'client' } = {}) {
-  const service = { ...SERVICE, clients: hasUsers ? [] : undefined };
-  const [refuse, add, beforeWrite] = [vi.fn(), vi.fn(), vi.fn()];
-  const users = { byKey: new Set([keys.user.endPoint]) };
-  const gate = new StoreGate({ service, refuse }, () => ({ users }), { add }, beforeWrite);
-  const proof = keys[name] && (await createProof(keys[name], provedFor, service));
-  return {
-    gate,
-    refuse,
-    add,
-    beforeWrite,
-    users,
-    proof,
-    rejection: gate.objectionTo('client', { proof }),
+describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherKind) => {
+  const keys = {};
+  for (const name of ['server', 'administrator']) keys[name] = await testCredentials(name, kind);
+  for (const name of ['user', 'stranger']) keys[name] = await testCredentials(name, otherKind);
+  const SERVICE = {
+    friendlyName: 'My',
+    serviceType: 'IronRSLStore',
+    servers: [keys.server],
+    administrators: [keys.administrator],
   };
-}
+  const GET = { type: 'get', key: 'k' };
+  const managing = (request) => Buffer.from(encodeManagement(request), 'latin1');
+  const REQUESTS = {
+    get: encodeRequest(GET),
+    as: encodeRequest({ type: 'as', user: keys.user.endPoint, request: GET }),
+    users: managing({ type: 'users', name: '' }),
+    tick: managing(NO_OP),
+  };
 
-/** Names the request in a message; `-` is any other. */
-const nameOf = (message) =>
-  Object.keys(REQUESTS).find(
-    (name) => Buffer.compare(REQUESTS[name], message.subarray(HEADER_BYTES)) === 0,
-  ) ?? '-';
-
-test.for([
-  ['server', {}, 'get as users tick'],
-  ['administrator', {}, 'get - users -'],
-  ['user', {}, 'as - - -'],
-  ['stranger', { hasUsers: false }, 'get - - -'],
-  ['no user', { isInProcess: true }, 'get as users tick'],
-  ['no user', { client: keys.administrator.endPoint }, 'get - users -'],
-  ['no user', {}, ''],
-])('the key of %s with %j submits: %s', async ([name, options, expected]) => {
-  const { gate, rejection, refuse } = await connect(name, options);
-  const passed = gate.pass(
-    options.client ?? 'client',
-    Object.values(REQUESTS).map(requestMessage),
-    options.isInProcess,
-  );
-  expect([rejection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
-  expect(refuse).toHaveBeenCalledTimes(expected === '' ? 1 : 0);
-});
-
-test('a new connection needs its own proof of a current key', async () => {
-  expect((await connect('stranger')).rejection).toContain('no user');
-  expect((await connect('user', { provedFor: 'another' })).rejection).toContain('no user');
-  const { gate, users, proof } = await connect('user');
-  users.byKey.clear();
-  expect(gate.objectionTo('client', { proof })).toBeUndefined();
-  gate.noteGone('client');
-  expect(gate.objectionTo('client', { proof })).toContain('no user');
-});
-
-test('a poll has the rights of its user, and only a write refreshes the time', async () => {
-  const { gate, add, beforeWrite } = await connect('user');
-  const write = new Uint8Array(requestMessage(REQUESTS.get));
-  expect(
-    gate.pass('client', [pollFrame(7, Buffer.of(1), true), toReadMessage(write)], false),
-  ).toHaveLength(1);
-  expect(add.mock.calls).toEqual([['client', 7, Buffer.of(1), keys.user.endPoint, true]]);
-  expect(beforeWrite).not.toHaveBeenCalled();
-  gate.pass('client', [write], false);
-  expect(beforeWrite).toHaveBeenCalledOnce();
-});
-
-test('a request that would exceed the size limit together with its user becomes invalid', async () => {
-  const { gate } = await connect('user');
-  const message = requestMessage(new Uint8Array(MAX_REQUEST_BYTES));
-  expect(gate.pass('client', [message], false).map(({ length }) => length)).toEqual([HEADER_BYTES]);
-});
-
-test("a removed server's client is rejected even while the users are unknown", async () => {
-  const service = { ...SERVICE, clients: [] };
-  const gate = new StoreGate({ service }, () => undefined);
-  const rejectionOf = async (name) =>
-    gate.objectionTo(name, {
-      proof: await createProof(keys[name], name, service),
-      isServerClient: true,
-    });
-  expect(await rejectionOf('stranger')).toContain('not a member');
-  expect(await rejectionOf('server')).toBeUndefined();
-});
-
-test.for([
-  ['administrator', {}],
-  ['user', {}],
-  ['stranger', { hasUsers: false }],
-])(
-  'the parts of an each get the replies that the %s gets for them alone',
-  async ([name, options]) => {
-    const { gate } = await connect(name, options);
-    const store = Object.assign(StoreService.initialize(), { version: 5 });
-    const replyTo = (request) => {
-      const [message] = gate.pass('client', [requestMessage(request)], false);
-      return Buffer.from(store.handleRequest(message.subarray(HEADER_BYTES)));
+  async function connect(name, { hasUsers = true, provedFor = 'client' } = {}) {
+    const service = { ...SERVICE, clients: hasUsers ? [] : undefined };
+    const [refuse, add, beforeWrite] = [vi.fn(), vi.fn(), vi.fn()];
+    const users = { byKey: new Set([keys.user.endPoint]) };
+    const gate = new StoreGate({ service, refuse }, () => ({ users }), { add }, beforeWrite);
+    const proof = keys[name] && (await createProof(keys[name], provedFor, service));
+    return {
+      gate,
+      refuse,
+      add,
+      beforeWrite,
+      users,
+      proof,
+      rejection: gate.objectionTo('client', { proof }),
     };
-    const each = (requests) =>
-      encodeRequest({ type: 'each', readOnly: false, maxReplyBytes: 999, requests });
-    const requests = Object.values(REQUESTS);
-    const { replies } = decodeReply(replyTo(each([...requests, each(requests)])));
-    expect(replies.map((reply) => Buffer.from(reply))).toEqual(
-      [...requests, Buffer.of()].map(replyTo),
+  }
+
+  /** Names the request in a message; `-` is any other. */
+  const nameOf = (message) =>
+    Object.keys(REQUESTS).find(
+      (name) => Buffer.compare(REQUESTS[name], message.subarray(HEADER_BYTES)) === 0,
+    ) ?? '-';
+
+  test.for([
+    ['server', {}, 'get as users tick'],
+    ['administrator', {}, 'get - users -'],
+    ['user', {}, 'as - - -'],
+    ['stranger', { hasUsers: false }, 'get - - -'],
+    ['no user', { isInProcess: true }, 'get as users tick'],
+    ['no user', { client: keys.administrator.endPoint }, 'get - users -'],
+    ['no user', {}, ''],
+  ])('the key of %s with %j submits: %s', async ([name, options, expected]) => {
+    const { gate, rejection, refuse } = await connect(name, options);
+    const passed = gate.pass(
+      options.client ?? 'client',
+      Object.values(REQUESTS).map(requestMessage),
+      options.isInProcess,
     );
-  },
-);
+    expect([rejection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
+    expect(refuse).toHaveBeenCalledTimes(expected === '' ? 1 : 0);
+  });
+
+  test('a new connection needs its own proof of a current key', async () => {
+    expect((await connect('stranger')).rejection).toContain('no user');
+    expect((await connect('user', { provedFor: 'another' })).rejection).toContain('no user');
+    const { gate, users, proof } = await connect('user');
+    users.byKey.clear();
+    expect(gate.objectionTo('client', { proof })).toBeUndefined();
+    gate.noteGone('client');
+    expect(gate.objectionTo('client', { proof })).toContain('no user');
+  });
+
+  test('a poll has the rights of its user, and only a write refreshes the time', async () => {
+    const { gate, add, beforeWrite } = await connect('user');
+    const write = new Uint8Array(requestMessage(REQUESTS.get));
+    expect(
+      gate.pass('client', [pollFrame(7, Buffer.of(1), true), toReadMessage(write)], false),
+    ).toHaveLength(1);
+    expect(add.mock.calls).toEqual([['client', 7, Buffer.of(1), keys.user.endPoint, true]]);
+    expect(beforeWrite).not.toHaveBeenCalled();
+    gate.pass('client', [write], false);
+    expect(beforeWrite).toHaveBeenCalledOnce();
+  });
+
+  test('a request that would exceed the size limit together with its user becomes invalid', async () => {
+    const { gate } = await connect('user');
+    const message = requestMessage(new Uint8Array(MAX_REQUEST_BYTES));
+    expect(gate.pass('client', [message], false).map(({ length }) => length)).toEqual([
+      HEADER_BYTES,
+    ]);
+  });
+
+  test("a removed server's client is rejected even while the users are unknown", async () => {
+    const service = { ...SERVICE, clients: [] };
+    const gate = new StoreGate({ service }, () => undefined);
+    const rejectionOf = async (name) =>
+      gate.objectionTo(name, {
+        proof: await createProof(keys[name], name, service),
+        isServerClient: true,
+      });
+    expect(await rejectionOf('stranger')).toContain('not a member');
+    expect(await rejectionOf('server')).toBeUndefined();
+  });
+
+  test.for([
+    ['administrator', {}],
+    ['user', {}],
+    ['stranger', { hasUsers: false }],
+  ])(
+    'the parts of an each get the replies that the %s gets for them alone',
+    async ([name, options]) => {
+      const { gate } = await connect(name, options);
+      const store = Object.assign(StoreService.initialize(), { version: 5 });
+      const replyTo = (request) => {
+        const [message] = gate.pass('client', [requestMessage(request)], false);
+        return Buffer.from(store.handleRequest(message.subarray(HEADER_BYTES)));
+      };
+      const each = (requests) =>
+        encodeRequest({ type: 'each', readOnly: false, maxReplyBytes: 999, requests });
+      const requests = Object.values(REQUESTS);
+      const { replies } = decodeReply(replyTo(each([...requests, each(requests)])));
+      expect(replies.map((reply) => Buffer.from(reply))).toEqual(
+        [...requests, Buffer.of()].map(replyTo),
+      );
+    },
+  );
+});

@@ -22,8 +22,8 @@ afterEach(() => {
 
 const create = (name: string, options) =>
   TestService.create('IronRSLStore', join(directory, name), { count: 1, ...options });
-const withUsers = (name: string, count: number, users: string[]) =>
-  create(name, { count, administrators: 1, users });
+const withUsers = (name: string, count: number, users: string[], keys?) =>
+  create(name, { count, administrators: 1, users, keys });
 
 const dataOf = (service, number = 1) => join(service.directory, `${number}.data`);
 /** The data folder, and the marker file beside the private key. */
@@ -62,16 +62,21 @@ const failureOf = (result) =>
     (error) => error.failure ?? error,
   );
 
-describe('a backup with users', () => {
+describe.each([
+  ['rsa', 'rsa'],
+  ['rsa', 'ed25519'],
+  ['ed25519', 'ed25519'],
+])('a backup with users, from %s keys to %s', (from, to) => {
+  const named = (name: string) => `${name}-${from}-${to}`;
   let [lost, backup, lostToken] = [];
   beforeAll(async () => {
-    lost = await withUsers('lost', 1, ['shop', 'kept']);
+    lost = await withUsers(named('lost'), 1, ['shop', 'kept'], from);
     await start(lost);
     const store = await connect(lost, lost.administratorFile(1));
     await store.set('colour', 'blue');
     await new StoreUsers(store.client).setPassword('shop', 'secret');
     await store.lock('held', { ttl: 600_000, value: 'lost holder' });
-    backup = await backUp(lost, 'users');
+    backup = await backUp(lost, named('users'));
     await store.set('colour', 'red');
     lostToken = (await store.lock('report')).token;
     store.close();
@@ -79,7 +84,7 @@ describe('a backup with users', () => {
   });
 
   test('serves new keys and denies replaced ones, for clients that connect before a quorum forms without the first leader', async () => {
-    const service = await withUsers('restored', 3, ['shop', 'added']);
+    const service = await withUsers(named('restored'), 3, ['shop', 'added'], to);
     const [port] = await freePorts(1);
     const restore = `restore=${backup}`;
     await start(service, 2, [restore, `resp=127.0.0.1:${port}`], clockAhead(-3_600_000));
@@ -110,7 +115,7 @@ describe('a backup with users', () => {
   });
 
   test('serves everyone in a service without users', async () => {
-    const service = await create('opened', { useSsl: false });
+    const service = await create(named('opened'), { useSsl: false });
     await start(service, 1, [`restore=${backup}`]);
     expect((await (await connect(service)).lock('report')).token).toBeGreaterThan(lostToken);
   });

@@ -5,12 +5,13 @@ import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { ironfleet } from '../../harness/testing/servers/commandLine.ts';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { KIND_PAIRS, testCredentials } from '../../harness/testing/servers/testKeys.ts';
 import { TestService } from '../../harness/testing/servers/testService.ts';
 import { testFolder } from '../../harness/testing/testFolder.ts';
 import { encodeManagement, encodeRequest, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { decodeReply } from '../apps/storeMessages.ts';
 import { readCredentials } from '../identity/identity.ts';
+import { keyKindOf } from '../identity/keyKinds.ts';
 import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
 
 const directory = testFolder();
@@ -186,109 +187,131 @@ test('newer request types are rejected until all servers have been seen', async 
   await store.set('new', '', { ttl: 60_000 });
 });
 
-describe('a store with users', () => {
-  let service: TestService;
-  let users: StoreUsers;
-  const admin = (...[command, ...operands]) =>
-    ironfleet(
-      'users',
-      command,
-      service.serviceFile,
-      ...operands,
-      '--key',
-      service.administratorFile(1),
-    );
-  beforeAll(async () => {
-    const options = { count: 1, administrators: 1, users: ['ann', 'bob'] };
-    service = await TestService.create('IronRSLStore', join(directory, 'closed'), options);
-    await service.startAll();
-    users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
-  });
-
-  test('rejects clients that are not users', async () => {
-    await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow('has users');
-    await expect(connect(service, await testCredentials())).rejects.toThrow('that of no user');
-    const { publicKey } = readCredentials(service.userFile('ann'));
-    await expect(connect(service, { ...(await testCredentials()), publicKey })).rejects.toThrow(
-      'that of no user',
-    );
-    const keyless = await connect(service, undefined, RslClient);
-    const set = Buffer.from(encodeRequest({ type: 'set', key: 'stranger', value: '' }), 'latin1');
-    await expect(keyless.submit(set, { timeout: 300 })).rejects.toThrow();
-    expect(await (await connect(service, service.userFile('ann'))).get('stranger')).toBeUndefined();
-  });
-
-  test('rejects ticks from an administrator, and user management from a user', async () => {
-    const [administrator, ann] = await Promise.all(
-      [service.administratorFile(1), service.userFile('ann')].map((key) => connect(service, key)),
-    );
-    expect(await replyTo(administrator.client, TICK)).toBe('invalid');
-    await expect(new StoreUsers(ann.client).remove('bob')).rejects.toThrow('Only an administrator');
-  });
-
-  test('applies changed rights and removal to a user who is connected and watching', async () => {
-    const bob = await connect(service, service.userFile('bob'));
-    const watching = expect(bob.watch({ prefix: 'a' }).next()).rejects.toMatchObject({
-      failure: 'denied',
-    });
-    expect((await admin('grant', 'bob', 'read', 'a')).stdout).toBe(
-      'bob\n  write  all keys\n  read   a*, overriding write for all keys\n',
-    );
-    await expect(bob.set('a', '')).rejects.toMatchObject({ failure: 'denied' });
-    await bob.set('b', '');
-    expect((await admin('remove', 'bob')).code).toBe(0);
-    await expect(bob.get('b')).rejects.toThrow('has been removed');
-    await (await connect(service, service.userFile('ann'))).set('a', 'secret');
-    await watching;
-    expect(await admin('remove', 'bob')).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('no such user'),
-    });
-    expect([(await admin('add', 'bob')).code, existsSync(service.userFile('bob'))]).toEqual([
-      2,
-      true,
-    ]);
-  });
-
-  test('lets a user wait for a lock whose name is a prefix of unreadable keys', async () => {
-    const ann = await connect(service, service.userFile('ann'));
-    await users.grant('ann', 'jobs-private/', 'none');
-    const first = await ann.lock('jobs', { ttl: 60_000 });
-    const [second, third] = [1, 2].map(() => ann.lock('jobs', { ttl: 60_000 }));
-    await expect(ann.lock('jobs', { signal: AbortSignal.timeout(300) })).rejects.toThrow(/abort/i);
-    await first.release();
-    expect((await Promise.race([second, third])).token).toBeGreaterThan(first.token);
-    await users.grant('ann', 'jobs', 'none');
-    await expect(Promise.all([second, third])).rejects.toMatchObject({ failure: 'denied' });
-  });
-
-  test('accepts a trailing star in a right, as `list` prints it, and warns about literal stars', async () => {
-    const ann = await connect(service, service.userFile('ann'));
-    await users.grant('ann', 'secret/*', 'none');
-    expect((await admin('list')).stderr).toContain("'secret/*' is a prefix, not a pattern");
-    expect(await ann.get('secret/card')).toBeUndefined();
-    expect((await admin('grant', 'ann', 'none', 'secret/*')).code).toBe(0);
-    await expect(ann.get('secret/card')).rejects.toMatchObject({ failure: 'denied' });
-    expect((await admin('grant', 'ann', 'none', '*/card')).code).toBe(2);
-    expect((await admin('grant', 'ann', 'none', '*/card', '--literal')).code).toBe(0);
-    for (const prefix of ['*/card', 'secret/*', 'secret/*'])
-      expect((await admin('revoke', 'ann', prefix)).code).toBe(0);
-    expect([(await admin('list')).stderr, await ann.get('secret/card')]).toEqual(['', undefined]);
-    for (const command of ['list', 'delete']) {
-      const args = [service.serviceFile, 'secret/*', '--key', service.userFile('ann')];
-      expect((await ironfleet('kv', command, ...args)).stderr).toMatch(
-        /not a (?:pattern|wildcard)/,
+describe.each(KIND_PAIRS)(
+  'a store with users and %s keys, beside a stranger with %s',
+  (keys, otherKind) => {
+    let service: TestService;
+    let users: StoreUsers;
+    const admin = (...[command, ...operands]) =>
+      ironfleet(
+        'users',
+        command,
+        service.serviceFile,
+        ...operands,
+        '--key',
+        service.administratorFile(1),
       );
-    }
-  });
+    beforeAll(async () => {
+      const options = { count: 1, administrators: 1, users: ['ann', 'bob'], keys };
+      service = await TestService.create(
+        'IronRSLStore',
+        join(directory, `closed-${keys}-${otherKind}`),
+        options,
+      );
+      await service.startAll();
+      users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
+    });
 
-  test('authenticates a user by password, once one is set', async () => {
-    expect(await users.login('ann', '')).toBeUndefined();
-    await users.setPassword('ann', 'right');
-    const { endPoint } = readCredentials(service.userFile('ann'));
-    expect(await users.login('ann', '\ufeffright')).toBe(endPoint);
-    expect(
-      await Promise.all(['right', 'wrong'].map((password) => users.login('ann', password))),
-    ).toEqual([endPoint, undefined]);
-  });
-});
+    test('rejects clients that are not users', async () => {
+      const stranger = await testCredentials('stranger', otherKind);
+      await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow('has users');
+      await expect(connect(service, stranger)).rejects.toThrow('that of no user');
+      const { publicKey } = readCredentials(service.userFile('ann'));
+      await expect(connect(service, { ...stranger, publicKey })).rejects.toThrow('that of no user');
+      const keyless = await connect(service, undefined, RslClient);
+      const set = Buffer.from(encodeRequest({ type: 'set', key: 'stranger', value: '' }), 'latin1');
+      await expect(keyless.submit(set, { timeout: 300 })).rejects.toThrow();
+      expect(
+        await (await connect(service, service.userFile('ann'))).get('stranger'),
+      ).toBeUndefined();
+    });
+
+    test("gives a new user a key of the service's kind", async () => {
+      expect(await admin('add', 'eve', '--output-dir', service.directory)).toMatchObject({
+        code: 0,
+      });
+      const key = readCredentials(service.userFile('eve'));
+      expect(keyKindOf({ servers: [key] })).toBe(keys);
+      await users.grant('eve', '', 'read');
+      expect(await (await connect(service, key)).get('nothing')).toBeUndefined();
+    });
+
+    test('rejects ticks from an administrator, and user management from a user', async () => {
+      const [administrator, ann] = await Promise.all(
+        [service.administratorFile(1), service.userFile('ann')].map((key) => connect(service, key)),
+      );
+      expect(await replyTo(administrator.client, TICK)).toBe('invalid');
+      await expect(new StoreUsers(ann.client).remove('bob')).rejects.toThrow(
+        'Only an administrator',
+      );
+    });
+
+    test('applies changed rights and removal to a user who is connected and watching', async () => {
+      const bob = await connect(service, service.userFile('bob'));
+      const watching = expect(bob.watch({ prefix: 'a' }).next()).rejects.toMatchObject({
+        failure: 'denied',
+      });
+      expect((await admin('grant', 'bob', 'read', 'a')).stdout).toBe(
+        'bob\n  write  all keys\n  read   a*, overriding write for all keys\n',
+      );
+      await expect(bob.set('a', '')).rejects.toMatchObject({ failure: 'denied' });
+      await bob.set('b', '');
+      expect((await admin('remove', 'bob')).code).toBe(0);
+      await expect(bob.get('b')).rejects.toThrow('has been removed');
+      await (await connect(service, service.userFile('ann'))).set('a', 'secret');
+      await watching;
+      expect(await admin('remove', 'bob')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('no such user'),
+      });
+      expect([(await admin('add', 'bob')).code, existsSync(service.userFile('bob'))]).toEqual([
+        2,
+        true,
+      ]);
+    });
+
+    test('lets a user wait for a lock whose name is a prefix of unreadable keys', async () => {
+      const ann = await connect(service, service.userFile('ann'));
+      await users.grant('ann', 'jobs-private/', 'none');
+      const first = await ann.lock('jobs', { ttl: 60_000 });
+      const [second, third] = [1, 2].map(() => ann.lock('jobs', { ttl: 60_000 }));
+      await expect(ann.lock('jobs', { signal: AbortSignal.timeout(300) })).rejects.toThrow(
+        /abort/i,
+      );
+      await first.release();
+      expect((await Promise.race([second, third])).token).toBeGreaterThan(first.token);
+      await users.grant('ann', 'jobs', 'none');
+      await expect(Promise.all([second, third])).rejects.toMatchObject({ failure: 'denied' });
+    });
+
+    test('accepts a trailing star in a right, as `list` prints it, and warns about literal stars', async () => {
+      const ann = await connect(service, service.userFile('ann'));
+      await users.grant('ann', 'secret/*', 'none');
+      expect((await admin('list')).stderr).toContain("'secret/*' is a prefix, not a pattern");
+      expect(await ann.get('secret/card')).toBeUndefined();
+      expect((await admin('grant', 'ann', 'none', 'secret/*')).code).toBe(0);
+      await expect(ann.get('secret/card')).rejects.toMatchObject({ failure: 'denied' });
+      expect((await admin('grant', 'ann', 'none', '*/card')).code).toBe(2);
+      expect((await admin('grant', 'ann', 'none', '*/card', '--literal')).code).toBe(0);
+      for (const prefix of ['*/card', 'secret/*', 'secret/*'])
+        expect((await admin('revoke', 'ann', prefix)).code).toBe(0);
+      expect([(await admin('list')).stderr, await ann.get('secret/card')]).toEqual(['', undefined]);
+      for (const command of ['list', 'delete']) {
+        const args = [service.serviceFile, 'secret/*', '--key', service.userFile('ann')];
+        expect((await ironfleet('kv', command, ...args)).stderr).toMatch(
+          /not a (?:pattern|wildcard)/,
+        );
+      }
+    });
+
+    test('authenticates a user by password, once one is set', async () => {
+      expect(await users.login('ann', '')).toBeUndefined();
+      await users.setPassword('ann', 'right');
+      const { endPoint } = readCredentials(service.userFile('ann'));
+      expect(await users.login('ann', '\ufeffright')).toBe(endPoint);
+      expect(
+        await Promise.all(['right', 'wrong'].map((password) => users.login('ann', password))),
+      ).toEqual([endPoint, undefined]);
+    });
+  },
+);

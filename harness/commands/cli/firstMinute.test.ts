@@ -1,10 +1,12 @@
 /** Tests the output that a new user sees first. */
+
 import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { LACKS } from '../../testing/platform.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { newProgram } from './allCommands.ts';
+import { programFor, QUICK_COMMANDS } from './runCommand.ts';
 
 const tooWide = (text: string) => text.split('\n').filter((line) => line.length > 80);
 
@@ -18,6 +20,15 @@ test.each([[[]], [['--help']], [['help']]])(
     const names = newProgram().commands.map((command) => command.name());
     expect(names).toContain('rsl-counter-server');
     expect(stdout.split(/[\s,]+/)).toEqual(expect.arrayContaining(names));
+  },
+);
+
+test.for([...QUICK_COMMANDS.keys()])(
+  '%s is the same command when it is loaded alone',
+  async (name) => {
+    const helpOf = ({ commands }: Command) =>
+      commands.find((each) => each.name() === name).helpInformation();
+    expect(helpOf(await programFor(name))).toBe(helpOf(newProgram()));
   },
 );
 

@@ -87,14 +87,16 @@ async function sendAsNewClient(port: number): Promise<void> {
 }
 
 describe.each([
-  ['over TLS', true],
-  ['without TLS', false],
-])('hosts %s', (_, useSsl) => {
+  ['over TLS', true, 'rsa'],
+  ['over TLS, with keys of another kind than the strangers', true, 'ed25519'],
+  ['without TLS', false, 'rsa'],
+])('hosts %s', (_, useSsl, keys) => {
   test('neither lose keys to strangers nor trust them, and keep serving', async () => {
     const service = await TestService.create('IronSHT', directory, {
       count: 2,
       administrators: 1,
       useSsl,
+      keys,
     });
     const hosts = await service.startAll((number) => [
       `trace=${service.traceFile(number)}`,

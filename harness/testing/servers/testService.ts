@@ -4,11 +4,13 @@
  * Creates a service's files and runs its servers as a user would, each in its own process, on loopback, from the output
  * of `tsc -b`.
  */
+
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { privateFileName } from '../../../impl/identity/createCerts.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { privateFileText, serviceFileText } from '../../../impl/identity/identityText.ts';
+import type { KeyKind } from '../../../impl/identity/keyKinds.ts';
 import { CLI, freePorts, ServerProcess } from '../serverProcess.ts';
 import { testCredentials } from './testKeys.ts';
 
@@ -29,6 +31,7 @@ interface ServiceOptions {
   /** The names of its users, if it has any. */
   readonly users?: readonly string[];
   readonly useSsl?: boolean;
+  readonly keys?: KeyKind;
   /** The Node arguments that run a server, before the file arguments. Defaults to the CLI's server command. */
   readonly program?: readonly string[];
 }
@@ -72,7 +75,7 @@ export class TestService {
   ): Promise<TestService> {
     const { count = 3, administrators = 0, useSsl = true } = options;
     const identity = async (role: string, host: string, port: number) => ({
-      ...(await testCredentials(`Test.${type}.${role}`)),
+      ...(await testCredentials(`Test.${type}.${role}`, options.keys)),
       host,
       port,
     });

@@ -4,6 +4,7 @@
  * Runs a service's servers in this process on ephemeral ports, with raw peers that can send them arbitrary bytes.
  * {@link TransportFixture.close} closes everything that was opened.
  */
+
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import type { ReceivedPacket } from '../../../impl/framework/io.ts';
@@ -12,6 +13,7 @@ import type {
   ServerIdentity,
   ServiceIdentity,
 } from '../../../impl/identity/identity.ts';
+import type { KeyKind } from '../../../impl/identity/keyKinds.ts';
 import { encodeFrame } from '../../../impl/network/frame.ts';
 import {
   type ClientTransportOptions,
@@ -20,10 +22,10 @@ import {
 } from '../../../impl/network/transport.ts';
 import { testCredentials } from './testKeys.ts';
 
-export const makeIdentities = (count: number): Promise<PrivateIdentity[]> =>
+export const makeIdentities = (count: number, kind?: KeyKind): Promise<PrivateIdentity[]> =>
   Promise.all(
     Array.from({ length: count }, async (_, index) => {
-      const credentials = await testCredentials(`Test.Transport.server${index + 1}`);
+      const credentials = await testCredentials(`Test.Transport.server${index + 1}`, kind);
       return { ...credentials, host: '127.0.0.1', port: 0 };
     }),
   );

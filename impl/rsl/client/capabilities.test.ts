@@ -200,3 +200,23 @@ test('closing with a request in flight leaves no timer', async () => {
   await sent();
   expect(vi.getTimerCount()).toBe(0);
 });
+
+const LEADER = { takesLinks: true, health: { leads: 1 } };
+const FOLLOWER = { takesLinks: true, health: { leads: 0 } };
+
+test.for([
+  ['no server leads', [FOLLOWER], 'request0 request1 request2'],
+  ['the first leads', [LEADER, FOLLOWER], 'request0'],
+  ['another leads', [FOLLOWER, LEADER, FOLLOWER], 'request1'],
+  ['the hellos may predate that claim', [{}], 'request0'],
+])('the first request goes out at once if %s', async ([, hellos, expected]) => {
+  const { sent, submit } = await connect(hellos);
+  void submit();
+  expect(await sent()).toBe(expected);
+});
+
+test('a long first request goes to one server even if none leads', async () => {
+  const { client, sent } = await connect([FOLLOWER]);
+  client.submit(Buffer.alloc(500_000)).catch(() => {});
+  expect(await sent()).toBe('request0');
+});

@@ -9,16 +9,11 @@ import { testFolder } from '../../../testing/testFolder.ts';
 const directory = testFolder();
 let table: TestService;
 let tls: TestService;
-let withAdmins: TestService;
 
 beforeAll(async () => {
-  [table, tls, withAdmins] = await Promise.all([
+  [table, tls] = await Promise.all([
     TestService.create('IronSHT', join(directory, 'plain'), { useSsl: false }),
     TestService.create('IronSHT', join(directory, 'tls')),
-    TestService.create('IronSHT', join(directory, 'administered'), {
-      useSsl: false,
-      administrators: 2,
-    }),
   ]);
 });
 
@@ -116,33 +111,46 @@ describe('ironfleet sht-admin', () => {
     expect(await rangesOf(table)).toEqual(ranges);
   });
 
-  test('moves keys only for administrators, who can reconnect', async () => {
-    await startWithKeys(withAdmins, 100);
-    const move = (to: string, ...options: readonly string[]) =>
-      ironfleet('sht-admin', 'move', withAdmins.serviceFile, '0', '10', to, ...options);
-    const key = (number: number) => `key=${withAdmins.administratorFile(number)}`;
-    expect(await move('2')).toMatchObject({
-      code: 2,
-      stderr: expect.stringMatching(
-        /^ERROR - Only administrators of Test may move keys \(Test\.IronSHT\.admin1, Test\.IronSHT\.admin2\): give .* key=FILE\n$/,
-      ),
-    });
-    for (const [to, administrator] of [
-      ['2', 1],
-      ['3', 1],
-      ['1', 2],
-      ['2', 1],
-    ] as const) {
-      expect(await move(to, key(administrator))).toMatchObject({ code: 0, stderr: '' });
-    }
-    expect(await rangesOf(withAdmins)).toEqual(['0 10 2', '10 inf 1']);
-    expect(await keyCounts(withAdmins)).toEqual([90, 10, 0]);
-    const nonAdmin = await move('2', `key=${withAdmins.privateKeyFile(1)}`);
-    expect(nonAdmin.code).toBe(2);
-    expect(nonAdmin.stderr).toMatch(
-      /server1 is not one of the administrators of service Test, who are/,
-    );
-  });
+  test.for([
+    [false, 'rsa'],
+    [true, 'rsa'],
+    [true, 'ed25519'],
+  ])(
+    'moves keys only for administrators, who can reconnect (TLS: %s, %s)',
+    async ([useSsl, keys]) => {
+      const options = { useSsl, keys, administrators: 2 };
+      const withAdmins = await TestService.create(
+        'IronSHT',
+        join(directory, `${keys}-${useSsl}`),
+        options,
+      );
+      await startWithKeys(withAdmins, 100);
+      const move = (to: string, ...options: readonly string[]) =>
+        ironfleet('sht-admin', 'move', withAdmins.serviceFile, '0', '10', to, ...options);
+      const key = (number: number) => `key=${withAdmins.administratorFile(number)}`;
+      expect(await move('2')).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(
+          /^ERROR - Only administrators of Test may move keys \(Test\.IronSHT\.admin1, Test\.IronSHT\.admin2\): give .* key=FILE\n$/,
+        ),
+      });
+      for (const [to, administrator] of [
+        ['2', 1],
+        ['3', 1],
+        ['1', 2],
+        ['2', 1],
+      ] as const) {
+        expect(await move(to, key(administrator))).toMatchObject({ code: 0, stderr: '' });
+      }
+      expect(await rangesOf(withAdmins)).toEqual(['0 10 2', '10 inf 1']);
+      expect(await keyCounts(withAdmins)).toEqual([90, 10, 0]);
+      const nonAdmin = await move('2', `key=${withAdmins.privateKeyFile(1)}`);
+      expect(nonAdmin.code).toBe(2);
+      expect(nonAdmin.stderr).toMatch(
+        /server1 is not one of the administrators of service Test, who are/,
+      );
+    },
+  );
 
   test('names a host that does not answer, and shows the reports of the others', async () => {
     const [, second, third] = await startWithKeys(tls, 10);
