@@ -1,5 +1,5 @@
 import { connect as connectTls } from 'node:tls';
-import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KIND_PAIRS } from '../../harness/testing/servers/testKeys.ts';
 import {
   makeIdentities,
@@ -13,7 +13,10 @@ import {
 import { UsageError } from '../commandLine/usageError.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';
+import { createHandshake } from './handshake.ts';
+import { HandshakeQueue } from './handshakeQueue.ts';
 import type { Transport } from './transport.ts';
+import { DEFAULT_LIMITS } from './transportLimits.ts';
 
 let identities: PrivateIdentity[];
 let impostor: PrivateIdentity;
@@ -104,6 +107,30 @@ describe.each(KIND_PAIRS)('over TLS with %s keys, and a stranger with %s', (kind
     const me = { ...impostor, pkcs12: Uint8Array.of(1, 2, 3) };
     await expect(bench.start(0, { me })).rejects.toThrow(UsageError);
   });
+});
+
+test('a crowd takes turns, agrees on a fast key exchange, and is served in full', async () => {
+  identities = await makeIdentities(1, 'ed25519');
+  bench = new TransportFixture(identities, true);
+  const server = await bench.start(0);
+  const queued = vi.spyOn(HandshakeQueue.prototype, 'add');
+  const keyExchanges = await Promise.all(
+    (await makeIdentities(30, 'ed25519')).map(async (me) => {
+      const { socket } = await new Promise((opened, failed) => {
+        createHandshake(bench.service, me, DEFAULT_LIMITS).dial(bench.service.servers[0], {
+          opened,
+          failed,
+        });
+      });
+      onTestFinished(() => void socket.destroy());
+      socket.on('error', () => {}).write(encodeFrame(Buffer.from('hello')));
+      return socket.getEphemeralKeyInfo().name ?? 'X25519MLKEM768';
+    }),
+  );
+  await until(() => server.waiting === 30);
+  expect(queued).toHaveBeenCalledTimes(30);
+  for (const name of keyExchanges) expect(name).toMatch(/^X25519/);
+  queued.mockRestore();
 });
 
 describe('without TLS', () => {

@@ -31,19 +31,20 @@ function fixture(costMs: number, isSaturated = false) {
 describe('handshakes', () => {
   afterEach(() => void vi.restoreAllMocks());
 
-  test('start at once on an idle server, and then leave it idle twice as long as they took', () => {
+  test('begin with a short burst, and then leave the server idle twice as long as they took', () => {
     const { starts, add } = fixture(5);
-    add(3);
-    vi.advanceTimersByTime(1_000);
-    add();
-    expect(starts).toEqual([0, 15, 30, 1_000]);
+    add(6);
+    vi.advanceTimersByTime(2_000);
+    add(2);
+    vi.runAllTimers();
+    expect(starts).toEqual([0, 5, 10, 15, 30, 45, 2_000, 2_005]);
   });
 
   test('start on a saturated server, too', () => {
     const { starts, add } = fixture(5, true);
-    add(3);
+    add(6);
     vi.runAllTimers();
-    expect(starts.map((at) => Math.round(at / 50))).toEqual([0, 1, 2]);
+    expect(starts).toEqual([0, 5, 10, 15, 65, 115]);
   });
 
   test('of a crowd are spread evenly, and start before its clients dial again', () => {
@@ -53,27 +54,21 @@ describe('handshakes', () => {
     const intervals = starts.slice(1).map((at, index) => at - starts[index]);
     expect(starts).toHaveLength(100);
     expect(starts.at(-1)).toBeLessThanOrEqual(2_500);
-    expect(Math.min(...intervals)).toBeGreaterThanOrEqual(24);
+    expect(Math.min(...intervals.slice(3))).toBeGreaterThanOrEqual(24);
   });
 
   test('of a larger crowd still start one in each turn of the loop', () => {
     const { starts, add } = fixture(12);
-    add(250);
+    add(500);
     vi.runAllTimers();
     expect(starts).toEqual(starts.map((_, index) => 12 * index));
-  });
-
-  test('never wait in such numbers that the listener would close them', () => {
-    const { starts, add } = fixture(12);
-    add(1_000);
-    expect(1_000 - starts.length).toBe(256);
   });
 
   test('that are removed take no turn', () => {
     const { queue, starts, add } = fixture(5);
     queue.remove(add(3)[1]);
     vi.runAllTimers();
-    expect(starts).toEqual([0, 15]);
+    expect(starts).toEqual([0, 5]);
   });
 });
 

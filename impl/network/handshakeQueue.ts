@@ -5,10 +5,14 @@
  * of locks by a second. So a process starts them one at a time, on all its ports, and pauses between them until the
  * event loop has been idle for a while.
  *
- * A connection joins the queue with its first bytes, so silent ones delay no others. A single handshake starts at once.
+ * A connection joins the queue with its first bytes, so silent ones delay no others. A few need no pause.
+ * Each port limits its own pending connections, which bounds the queue.
  */
 import type { Socket } from 'node:net';
 import { GAUGES, ProcessLocal } from '../framework/probes.ts';
+
+/** This many handshakes start without a pause in any second. A server that has restarted needs its peers at once. */
+const BURST = { handshakes: 4, periodMs: 1000 };
 
 /** A pause ends when the loop has been idle this many times as long as it was busy, since the last handshake began. */
 const IDLE_FACTOR = 2;
@@ -18,12 +22,6 @@ const MAX_INTERVAL_MS = 50;
 
 /** The intervals shrink so that no connection waits longer than this. After 3 s its client would dial a second time. */
 const MAX_WAIT_MS = 2500;
-
-/**
- * Beyond this length, each new connection starts the oldest handshake. Otherwise a larger crowd would reach the limit
- * of pending handshakes, at which the listener closes the oldest ones.
- */
-const MAX_QUEUE_LENGTH = 256;
 
 /** Far more than the first message of TLS. */
 const MAX_BUFFERED_BYTES = 16 * 1024;
@@ -38,7 +36,9 @@ export class HandshakeQueue {
   readonly #loopTimes: () => LoopTimes;
   /** When each handshake was added, oldest first. */
   readonly #waiting = new Map<() => void, number>();
-  #lastStart: LoopTimes = { idle: -MAX_INTERVAL_MS, active: 0 };
+  /** When the latest handshakes began, oldest first. */
+  readonly #startedAt = Array<number>(BURST.handshakes).fill(Number.NEGATIVE_INFINITY);
+  #lastStart: LoopTimes = { idle: 0, active: 0 };
   #isScheduled = false;
 
   constructor(loopTimes: () => LoopTimes = () => performance.eventLoopUtilization()) {
@@ -49,7 +49,6 @@ export class HandshakeQueue {
   /** Calls `start` in its turn. */
   add(start: () => void): void {
     this.#waiting.set(start, performance.now());
-    if (this.#waiting.size > MAX_QUEUE_LENGTH) this.#startOldest();
     if (!this.#isScheduled) this.#advance();
   }
 
@@ -70,15 +69,17 @@ export class HandshakeQueue {
   };
 
   #remainingPauseMs(): number {
+    const now = performance.now();
+    if (this.#startedAt.some((at) => at <= now - BURST.periodMs)) return 0;
     const { idle, active } = this.#loopTimes();
     const idleMs = idle - this.#lastStart.idle;
     const busyMs = active - this.#lastStart.active;
     const elapsedMs = idleMs + busyMs;
-    const startedAt = performance.now() - elapsedMs;
-    const intervals = [...this.#waiting.values()].map(
-      (addedAt, index) => (addedAt + MAX_WAIT_MS - startedAt) / (index + 1),
+    const startedAt = now - elapsedMs;
+    const intervalMs = [...this.#waiting.values()].reduce(
+      (ms, addedAt, index) => Math.min(ms, (addedAt + MAX_WAIT_MS - startedAt) / (index + 1)),
+      MAX_INTERVAL_MS,
     );
-    const intervalMs = Math.min(MAX_INTERVAL_MS, ...intervals);
     return Math.min(IDLE_FACTOR * busyMs - idleMs, intervalMs - elapsedMs);
   }
 
@@ -86,6 +87,8 @@ export class HandshakeQueue {
     const [start] = this.#waiting.keys();
     if (start === undefined) return;
     this.#waiting.delete(start);
+    this.#startedAt.shift();
+    this.#startedAt.push(performance.now());
     this.#lastStart = this.#loopTimes();
     start();
   }

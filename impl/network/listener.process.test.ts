@@ -152,6 +152,19 @@ describe('peers that do not complete the handshake', () => {
     expect(bench.log).toHaveLength(10); // The log is rate-limited.
   });
 
+  test('are evicted before an older one whose TLS handshake has just begun', async () => {
+    bench = new TransportFixture(identities, true);
+    const server = await bench.start(0, { limits: { openings: 2 } });
+    const [older, silent] = [await bench.dial(server), await bench.dial(server)];
+    const upgrade = vi.spyOn(PendingConnection.prototype, 'upgrade');
+    older.write(Buffer.of(0x16));
+    await until(() => upgrade.mock.calls.length > 0);
+    upgrade.mockRestore();
+    await bench.dial(server);
+    await until(() => older.closed || silent.closed);
+    expect([older.closed, silent.closed]).toEqual([false, true]);
+  });
+
   test('evict only each other, oldest first', async () => {
     bench = new TransportFixture(identities, false);
     const server = await bench.start(0, { limits: { openings: 2 } });

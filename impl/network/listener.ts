@@ -2,7 +2,8 @@
  * # The listener
  *
  * Accepts connections and runs their handshakes concurrently, so a silent peer blocks no others. The number of pending
- * handshakes is bounded. At the limit the oldest is dropped, since a well-behaved peer needs only milliseconds.
+ * handshakes is bounded. At the limit the oldest is dropped, since a well-behaved peer needs only milliseconds once it
+ * has its turn; see handshakeQueue.ts.
  */
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
@@ -177,6 +178,10 @@ export class TcpListener {
       );
     }
     const handshake = this.#owner.accept(socket, {
+      // It has waited longest, so the next of a crowd would otherwise evict it before it can finish.
+      started: () => {
+        if (this.#handshakes.delete(handshake)) this.#handshakes.add(handshake);
+      },
       opened: (connection: IdentifiedSocket) => {
         this.#handshakes.delete(handshake);
         this.#owner.opened(connection);

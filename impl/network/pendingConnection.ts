@@ -33,6 +33,8 @@ export interface HandshakeListener {
   readonly hearsStrangers?: boolean;
   /** True if the server is known not to be the original's, so the process may exit in mid-handshake. */
   readonly survivesBrokenHandshakes?: boolean;
+  /** An incoming TLS handshake has got its turn. */
+  started?(): void;
   opened(connection: IdentifiedSocket): void;
   /** The socket is closed, or will be as soon as the handshake is over. */
   failed(failure: HandshakeFailure): void;
@@ -125,6 +127,7 @@ export class PendingConnection {
     this.#removeListeners();
     this.#socket = socket;
     this.#addListeners();
+    this.#listener.started?.();
   }
 
   /** True once TCP has connected. */

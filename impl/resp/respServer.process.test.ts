@@ -11,6 +11,7 @@ import { freePorts } from '../../harness/testing/serverProcess.ts';
 import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
 import { until } from '../../harness/testing/servers/transports.ts';
 import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
+import { HandshakeQueue } from '../network/handshakeQueue.ts';
 import type { KeyspaceOwner } from './keyspace.ts';
 import type { RespSettings } from './options.ts';
 import { RespServer } from './respServer.ts';
@@ -312,11 +313,25 @@ describe('a server at its limits', () => {
     expect(received()).toContain(limit);
   });
 
-  test('closes a connection whose TLS handshake times out', async () => {
-    replaceSocketTimeouts(1);
+  test.each(['', '\x16'])(
+    'closes a connection whose TLS handshake times out after %j',
+    async (start) => {
+      replaceSocketTimeouts(200);
+      const { port } = await serve({ tls: await certificateFiles() });
+      const { socket } = await dial(port);
+      socket.write(start);
+      await until(() => socket.readableEnded);
+    },
+  );
+
+  test('lets TLS handshakes take turns, and keeps no timeout afterwards', async () => {
+    const queued = vi.spyOn(HandshakeQueue.prototype, 'add');
+    const setTimeout = vi.spyOn(Socket.prototype, 'setTimeout');
     const { port } = await serve({ tls: await certificateFiles() });
-    const { socket } = await dial(port);
-    await until(() => socket.readableEnded);
+    const clients = await Promise.all(Array.from({ length: 10 }, () => ping(port, true)));
+    expect(clients.map(({ received }) => received())).toEqual(Array(10).fill(PONG));
+    expect(queued).toHaveBeenCalledTimes(10);
+    expect(setTimeout.mock.contexts.filter(({ timeout }) => timeout > 0)).toEqual([]);
   });
 });
 

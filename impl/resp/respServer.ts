@@ -244,12 +244,8 @@ function createListener(
     server.setSecureContext(tlsOptionsOf(certificate));
   const listener = createServer(options, (socket) => {
     const destroy = (): void => void socket.destroy();
-    const timer = setTimeout(destroy, handshakeTimeout);
-    socket.on('error', destroy).once('close', () => clearTimeout(timer));
-    queueHandshake(socket, () => {
-      clearTimeout(timer);
-      server.emit('connection', socket);
-    });
+    socket.on('error', destroy).setTimeout(handshakeTimeout, destroy);
+    queueHandshake(socket, () => server.emit('connection', socket.setTimeout(0, destroy)));
   });
   return listener.once('close', watchCertificate(files, initial, onRenewed, renewals));
 }

@@ -5,7 +5,10 @@ import { commandOf } from '../../servers/scripts/script.ts';
 
 /** The simulated world runs the compiled code in `dist`, even if this module runs from source. */
 const TLS = fileURLToPath(
-  new URL('ticketlessTls.js', import.meta.url.replace(/harness\/services\/[\w/]+\.ts$/, 'dist/$&')),
+  new URL(
+    '../../servers/scripts/cachedContexts.js',
+    import.meta.url.replace(/harness\/services\/[\w/]+\.ts$/, 'dist/$&'),
+  ),
 );
 
 export const commandFor = (file: string, args: readonly string[] = []): ProgramCommand => ({

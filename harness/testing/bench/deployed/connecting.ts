@@ -88,8 +88,7 @@ export const CONNECTING: Benchmark = {
     "RSA" is the store with \`keys=rsa\`.
 
     The other clients run mix A at ${showCount(FIXED_RATE)} requests per second, and their p99 is pooled over ${RUNS} runs.
-    The new ones then have their keys beforehand, and run at low priority, so that the others' latency shows the servers.
-    That prolongs the time until all are served.`,
+    The new ones then have their keys beforehand, and share one process.`,
   peers: ['etcd', 'etcdctl', 'OpenSSL'],
   headlines: [
     { title: 'time of a get from the command line', row: COMMAND_LABEL, better: 'lower' },

@@ -16,7 +16,7 @@ export interface NewClientsSettings {
 }
 
 /**
- * Starts the process, at the lowest priority, and waits until it has imported its modules. Several clients have their
+ * Starts the process, and waits until it has imported its modules. Several clients have their
  * keys by then; a single one generates its key as it connects.
  *
  * The returned function lets each client connect and get a key. It returns the processor time of that in milliseconds.
@@ -27,10 +27,7 @@ export async function prepareClients(
   arrival: Arrival,
 ): Promise<() => Promise<number>> {
   const settings: NewClientsSettings = { target: await deployment.target(), count, arrival };
-  const child = fork(deployment.clientProgram, [JSON.stringify(settings)], {
-    execPath: 'nice',
-    execArgv: ['-n', '19', process.execPath],
-  });
+  const child = fork(deployment.clientProgram, [JSON.stringify(settings)]);
   const exited = once(child, 'exit').then(([code]) => {
     throw new Error(`the new clients exited with ${code}`);
   });
