@@ -18,3 +18,12 @@ test('every saved result is on the page, and has the rows of its headlines', () 
     for (const { row } of benchmark?.headlines ?? []) expect(labels).toContain(row);
   }
 });
+
+test("the README's figures are those of the page's first table", () => {
+  const read = (file) => PAGES.get(file).split('\n\n');
+  const paragraph = read('README.md').find((each) => each.includes(RESULT_PAGE.file));
+  const summary = read(RESULT_PAGE.file).find((each) => each.startsWith('|'));
+  const ratios = paragraph.match(/[\d.]+(?= times)/g);
+  expect(ratios).toHaveLength(3);
+  for (const ratio of ratios) expect(summary).toContain(` ${ratio} |`);
+});
