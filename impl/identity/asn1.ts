@@ -57,7 +57,7 @@ export const time = (date: Date): Asn1 =>
 export const NULL: Asn1 = create(Class.UNIVERSAL, Type.NULL, false, '');
 
 /** Returns the bytes of a nested primitive value. `path` has its index at each level. Throws if there is none. */
-export function contentAt(root: Asn1, ...path: readonly number[]): Buffer {
+export function contentAt(root: Asn1, path: readonly number[]): Buffer {
   let { value }: { value: Asn1['value'] | undefined } = root;
   for (const index of path) value = Array.isArray(value) ? value[index]?.value : undefined;
   if (typeof value !== 'string') throw new Error('the ASN.1 value has another structure');

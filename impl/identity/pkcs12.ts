@@ -75,20 +75,27 @@ export function packPkcs12(
   return toDer(sequence(integer(3), data(contents), macData(contents, iterations)));
 }
 
+/** Where {@link packPkcs12} puts its values: the contents in the file, the key's bags in those, and the rest in the bags. */
+const PATHS = {
+  contents: [1, 1, 0],
+  keyBags: [0, 1, 0],
+  salt: [0, 1, 0, 0, 1, 0],
+  iterations: [0, 1, 0, 0, 1, 1],
+  key: [0, 1, 0, 1],
+} as const;
+
 /**
  * Returns the private key in a file that has the layout of {@link packPkcs12}, and `undefined` for any other. It does
  * not verify the MAC.
  */
 export function unpackPrivateKey(pkcs12: Uint8Array): KeyObject | undefined {
   try {
-    const contents = fromDer(contentAt(fromDer(pkcs12), 1, 1, 0));
-    const bags = fromDer(contentAt(contents, 0, 1, 0));
-    const field = (...path: readonly number[]): Buffer => contentAt(bags, 0, 1, 0, ...path);
-    const iterations = field(0, 1, 1);
-    const cipher = createDecipheriv(
-      ...cipherArguments(field(0, 1, 0), iterations.readUIntBE(0, iterations.length)),
-    );
-    const key = Buffer.concat([cipher.update(field(1)), cipher.final()]);
+    const contents = fromDer(contentAt(fromDer(pkcs12), PATHS.contents));
+    const bags = fromDer(contentAt(contents, PATHS.keyBags));
+    const count = contentAt(bags, PATHS.iterations);
+    const iterations = count.readUIntBE(0, count.length);
+    const cipher = createDecipheriv(...cipherArguments(contentAt(bags, PATHS.salt), iterations));
+    const key = Buffer.concat([cipher.update(contentAt(bags, PATHS.key)), cipher.final()]);
     return createPrivateKey({ key, type: 'pkcs8', format: 'der' });
   } catch {
     return undefined;

@@ -90,6 +90,15 @@ describe('a socket', () => {
     expect(silent.startTls).not.toHaveBeenCalled();
   });
 
+  test('is not read beyond a bound while it waits', async () => {
+    const [first, flooding] = [accept(), accept()];
+    await nextTurn();
+    first.socket.write('a');
+    Object.assign(flooding.socket, { bytesRead: 100_000 }).write('b');
+    expect([flooding.socket.isPaused(), flooding.startTls.mock.calls]).toEqual([true, []]);
+    await once(flooding.socket, 'started');
+  });
+
   test('costs no handshake if its peer leaves while it waits', async () => {
     const [first, leaving, last] = [accept(), accept(), accept()];
     await nextTurn();

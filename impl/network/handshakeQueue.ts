@@ -1,12 +1,12 @@
 /**
  * # The queue of incoming TLS handshakes
  *
- * A handshake blocks the event loop for 5 to 15 ms. A hundred at once would delay requests, heartbeats and the renewal
+ * A handshake blocks the event loop for 3 to 10 ms. A hundred at once would delay requests, heartbeats and the renewal
  * of locks by a second. So a process starts them one at a time, on all its ports, and pauses between them until the
  * event loop has been idle for a while.
  *
- * A connection joins the queue with its first bytes, so silent ones delay no others. A few need no pause.
- * Each port limits its own pending connections, which bounds the queue.
+ * A connection joins the queue with its first bytes, so silent ones delay no others. Each port limits its own pending
+ * connections, which bounds the queue.
  */
 import type { Socket } from 'node:net';
 import { GAUGES, ProcessLocal } from '../framework/probes.ts';

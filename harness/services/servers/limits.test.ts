@@ -51,6 +51,7 @@ const NOT_LOWERED = {
     resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS
     sht/client/requestQueue:MAX_HANG_UPS
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
+  'only invalid input reaches it': 'network/handshakeQueue:MAX_BUFFERED_BYTES',
   'a guarantee ends there': `
     storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
   'small already, or chosen by the scenario': `

@@ -14,7 +14,7 @@ const HARMLESS = {
   'caches a pure function': `
     impl/framework/endPoints.ts:encodeCache impl/framework/endPoints.ts:decodeCache
     impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE
-    spec/framework/kind.ts:otherKinds`,
+    spec/framework/kind.ts:otherKinds harness/services/servers/scripts/cachedContexts.ts:contexts`,
   'is written before each use': `
     impl/framework/marshal.ts:scratch impl/framework/messageBytes.ts:scratch impl/sht/table.ts:scratch
     impl/sht/table.ts:searchHigh impl/sht/table.ts:searchLow
