@@ -104,6 +104,7 @@ export class StubServers {
       terms: { parameters: {}, warn: () => {} },
     });
     this.#transports[server] = transport;
+    transport.host = { health: () => ({ leads: Number(server === this.leader) }) };
     transport.onWaiting = () => setImmediate(() => this.#answer(server, transport));
   }
 
