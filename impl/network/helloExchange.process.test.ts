@@ -1,4 +1,5 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
 import { onFrames } from '../../harness/testing/original/originalSockets.ts';
 import {
   makeIdentities,
@@ -10,6 +11,7 @@ import {
   untilClosed,
 } from '../../harness/testing/servers/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
+import { PeerStores } from '../storage/peerStores.ts';
 import { encodeFrame } from './frame.ts';
 import { encodeHello, HelloReader, type NamedParameters } from './hello.ts';
 import type { Transport } from './transport.ts';
@@ -275,4 +277,25 @@ describe('a client', () => {
     await untilClosed(socket);
     await until(() => bench.log.join().includes('it sends too many hellos'));
   });
+});
+
+test('a new store is admitted although the hello that confirms it is behind a full inbox', async () => {
+  bench = new TransportFixture(identities, false);
+  const options = {
+    terms: { parameters: PARAMETERS, warn() {} },
+    limits: { inboxBytes: 100, silenceMs: 500 },
+  };
+  const newcomer = await bench.start(0, options);
+  await until(() => bench.log.length > 0); // Its own attempt fails, so there is one connection.
+  const peer = await bench.start(1, options);
+  const storesOf = (index) =>
+    new PeerStores(new SimulatedDisk(), endPoint(index), { id: `${index}`, isNew: index === 0 });
+  peer.stores = storesOf(1);
+  await until(() => peer.reached.size === 1 && newcomer.reached.size === 1);
+  sendText(peer, endPoint(0), 'x'.repeat(200));
+  await until(() => newcomer.waiting > 0);
+  const stores = storesOf(0);
+  stores.onPeerReport = () => stores.admitBy([endPoint(1)]);
+  newcomer.stores = stores;
+  await expect.poll(() => stores.isAdmitted, { timeout: 10_000 }).toBe(true);
 });

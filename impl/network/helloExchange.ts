@@ -142,6 +142,11 @@ export class HelloExchange {
     this.refresh();
   }
 
+  /** True if the host takes no step until this server sends a newer hello. */
+  awaitsHelloFrom(server: EndPoint): boolean {
+    return this.#stores?.awaitsReportFrom(server) === true;
+  }
+
   /** Re-encodes the hellos after the service, the host or the known stores have changed. */
   refresh(): void {
     const known = Object.entries(this.#stores?.knownIds ?? {}).filter(([server]) =>

@@ -539,6 +539,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     const canProbe = this.#hello?.takesQuestions === true;
     if (this.#failureDetector.check(connection, canProbe)) this.#context.reachChanged();
     if (this.#failureDetector.isSilent && !this.#context.isRemoved) this.dial();
+    // The hello that the host waits for may be behind messages that fill its inbox. A new connection begins with it.
+    const awaitsHello = this.#context.greeter?.awaitsHelloFrom(this.endPoint);
+    if (awaitsHello && this.#connections.some(({ isReading }) => !isReading)) this.dial();
   }
 
   greeted(connection: PeerConnection, hello: Hello): void {

@@ -87,6 +87,11 @@ export class PeerStores {
     if (2 * confirming.length > others.length) this.admit();
   }
 
+  /** Whether admission still needs this peer to report the id that it has recorded. */
+  awaitsReportFrom(peer: EndPoint): boolean {
+    return !this.isAdmitted && !this.#myIdByPeer.has(peer);
+  }
+
   /** The peers that remember a different store for this server. */
   get conflictingPeers(): readonly EndPoint[] {
     return [...this.#myIdByPeer]
