@@ -38,19 +38,15 @@ add_random_jobs() {
   )
 }
 
-# These give the same result in every round. The list of surviving mutants is for the default seed.
+# These give the same result in every round.
 add_fixed_jobs() {
   local covering="$campaign --seed 1 --level protocol --require-coverage"
   queue+=(
-    "$mutants --ordinary protocol/lock"
-    "$mutants --ordinary impl/lock"
     "$mutants --ordinary protocol/lock --prove harmful"
     "$cli explore rsl --jobs 1"
     "$cli explore sht --jobs 1"
     "$covering rsl --runs 1000"
     "$covering sht --runs 2000"
-    "$mutants --ordinary protocol/rsl --every 10"
-    "$mutants --ordinary protocol/sht --every 10"
     "env TEST_TIER=soak $vitest --maxWorkers 1"
   )
 }

@@ -10,7 +10,6 @@ import {
   withMutant,
 } from './activeMutant.ts';
 import { instrument } from './generatedMutants.ts';
-import { isKnown, withSurvivors } from './survivors.ts';
 
 /** Compiles `(a, b, c) => code` with all its mutants. */
 function instrumentedFunction(code: string) {
@@ -110,33 +109,5 @@ describe('generated mutants', () => {
     mutantsReachedBy(long);
     expect(callCount()).toBe(calls);
     expect(() => withMutant(1, long, calls)).not.toThrow();
-  });
-});
-
-describe('surviving mutants', () => {
-  const source = 'export const isLate = (n: number) => n > 2;';
-  const { mutants } = instrument('a.ts', source, 0);
-  const [comparison, number] = mutants;
-  const known = withSurvivors(['b.ts f: x'], ['a.ts'], [comparison]);
-
-  test('are identified by their code, not their line', () => {
-    expect(known).toEqual(['a.ts isLate: n > 2 → (n) >= (2)', 'b.ts f: x']);
-    const moved = instrument('a.ts', `\n\n${source}`, 0).mutants;
-    expect(moved.map((mutant) => isKnown(known, mutant))).toEqual([true, false]);
-    expect(isKnown(known, { ...comparison, file: 'b.ts' })).toBe(false);
-  });
-
-  test('are distinguished from identical mutations in the same function', () => {
-    const twice = instrument('a.ts', 'const pair = () => [0, 0];', 0).mutants;
-    const second = withSurvivors([], ['a.ts'], twice.slice(1));
-    expect(twice.map((mutant) => isKnown(second, mutant))).toEqual([false, true]);
-  });
-
-  test('replace the known survivors of the same files', () => {
-    expect(withSurvivors(known, ['a.ts'], [number])).toEqual([
-      'a.ts isLate: 2 → 2 + 1',
-      'b.ts f: x',
-    ]);
-    expect(withSurvivors(known, ['a.ts'], [])).toEqual(['b.ts f: x']);
   });
 });

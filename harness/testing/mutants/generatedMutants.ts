@@ -64,13 +64,14 @@ const TYPE_PARTS = /^(?:typeAnnotation|typeArguments|typeParameters|returnType)$
 
 /**
  * Instruments a module with all its mutants, numbered from `firstId`. The result calls {@link isActive} and
- * {@link forceCondition} but does not import them. Code that runs only at load time is not mutated, because no mutant
- * is active yet.
+ * {@link forceCondition} but does not define them. Code outside of functions is not mutated. With `isIncluded`, the
+ * source contains only some of the mutants.
  */
 export function instrument(
   file: string,
   source: string,
   firstId: number,
+  isIncluded = (_id: number): boolean => true,
 ): { readonly source: string; readonly mutants: readonly GeneratedMutant[] } {
   const mutants: GeneratedMutant[] = [];
   /** The text to insert at each offset. Parents are visited before children, so their text goes outermost. */
@@ -86,6 +87,7 @@ export function instrument(
       const was = textOf(target);
       const identical = mutants.filter((m) => m.within === within && m.was === was && m.is === is);
       mutants.push({ id, file, line, within, was, is, nth: identical.length + 1 });
+      if (!isIncluded(id)) continue;
       const [before, after] = wrap(id);
       const { start, end } = target;
       opens.set(start, (opens.get(start) ?? '') + before);
@@ -108,6 +110,28 @@ export function instrument(
     copiedUpTo = offset;
   }
   return { source: output + source.slice(copiedUpTo), mutants };
+}
+
+/**
+ * Returns code to append to an instrumented module, which makes these mutants active for good. If `onReached` is given,
+ * it is the callee that gets the id of a mutant each time that it makes a difference.
+ */
+export const switchesFor = (ids: readonly number[], onReached?: string): string => `
+  function ${isActive.name}(id, matters = true) {
+    ${onReached === undefined ? '' : `if (matters) ${onReached}(id);`}
+    return ${ids.map((id) => `id === ${id}`).join(' || ') || 'false'};
+  }
+  function ${forceCondition.name}(id, forced, value, isResult) {
+    const matters = ${onReached === undefined ? 'true' : '(isResult ? value : !!value) !== forced'};
+    return ${isActive.name}(id, matters) ? forced : value;
+  }`;
+
+const onOneLine = (code: string): string => code.replace(/\s+/g, ' ');
+
+/** Formats the location and the mutation. */
+export function formatMutant({ file, line, within, was, is }: GeneratedMutant): string {
+  const change = is === '' ? `without ${was}` : `${was} → ${is}`;
+  return `${file}:${line} ${within}: ${onOneLine(change)}`;
 }
 
 const isNode = (part: unknown): part is Node => typeof Object(part).type === 'string';

@@ -9,19 +9,15 @@ import { loadSystem } from '../../registry/load.ts';
 import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
 import type { TestCase } from '../../search/campaign/services.ts';
-import type { Level } from '../../simulation/simulatedLevel.ts';
 import { campaignAt } from '../../system/system.ts';
-import { callCount, mutantsReachedBy, shareActiveMutant, withMutant } from './activeMutant.ts';
+import { callCount, mutantsReachedBy, withMutant } from './activeMutant.ts';
 
-/** The first `count` behaviours that a campaign generates from a seed. */
+/** The first `count` behaviours that a campaign of the protocol generates from a seed. */
 export interface BehaviourSample {
   readonly service: string;
-  readonly level: Level;
   readonly seed: number;
   readonly count: number;
-  readonly options?: CampaignOptions;
-  /** Samples the campaign's lone hosts instead: single hosts that receive invented packets. */
-  readonly isLone?: boolean;
+  readonly options: CampaignOptions;
   /** The step budget for one mutant. */
   readonly maxSteps: number;
 }
@@ -41,8 +37,8 @@ export interface GeneratedMutantJob {
     readonly behaviours: readonly MeasuredBehaviour[];
     /** A short behaviour that runs unmutated afterwards, and must pass. */
     readonly control: number;
-    /** Only a violation with one of these prefixes kills the mutant. Default: any. */
-    readonly prefixes?: readonly string[] | undefined;
+    /** Only a violation with one of these prefixes kills the mutant. */
+    readonly prefixes: readonly string[];
   };
 }
 
@@ -61,26 +57,20 @@ export async function runJob({
   sample,
   trial,
 }: GeneratedMutantJob): Promise<string | undefined | MutantCoverage> {
-  shareActiveMutant();
-  const campaign = campaignAt(await loadSystem(sample.service), sample.level);
-  const service = (sample.isLone && campaign.loneHosts?.service) || campaign;
+  const service = campaignAt(await loadSystem(sample.service), 'protocol');
   const key = JSON.stringify(sample);
-  const isFirstJob = !testCaseCache.has(key);
   const testCases =
     testCaseCache.get(key)
-    ?? fc.sample(service.shapes(sample.options ?? {}), {
+    ?? fc.sample(service.shapes(sample.options), {
       seed: sample.seed,
       numRuns: sample.count,
     });
   testCaseCache.set(key, testCases);
   const run: Run = (index) => {
     const { config, plan } = testCases[index] as TestCase<unknown>;
-    // Failing runs of programs are cached, whichever mutant is active. Requesting a digest bypasses that cache.
-    return service.behaviours(config).run(plan, { digest: sample.level === 'program' });
+    return service.behaviours(config).run(plan, {});
   };
-  if (trial === undefined) return measureCoverage(run, testCases.length, sample.level);
-  // Later runs of programs may reuse the modules that the first one loads, so it runs without a mutant.
-  if (isFirstJob && sample.level === 'program') run(trial.control);
+  if (trial === undefined) return measureCoverage(run, testCases.length);
   const violation = tryToKill(run, trial, sample.maxSteps);
   // Corrupt shared state would make all later mutants appear killed. Throwing makes them run in a new thread.
   if (run(trial.control).refusal !== undefined) {
@@ -92,7 +82,7 @@ export async function runJob({
 /** Runs one of the sampled behaviours. */
 type Run = (index: number) => BehaviourOutcome;
 
-function measureCoverage(run: Run, count: number, level: Level): MutantCoverage {
+function measureCoverage(run: Run, count: number): MutantCoverage {
   const runs = Array.from({ length: count }, (_, index) => {
     let steps = 0;
     const mutants = mutantsReachedBy(() => {
@@ -104,8 +94,8 @@ function measureCoverage(run: Run, count: number, level: Level): MutantCoverage 
   });
   const byLength = runs.toSorted((a, b) => a.steps - b.steps);
   const byMutant = new Map<number, MeasuredBehaviour[]>();
-  // Short behaviours are tried first, to save time. Programs keep the generated order: their shortest have no faults.
-  for (const { behaviour, mutants } of level === 'program' ? runs : byLength) {
+  // Short behaviours are tried first, to save time.
+  for (const { behaviour, mutants } of byLength) {
     for (const mutant of mutants) {
       const behaviours = byMutant.get(mutant);
       if (behaviours === undefined) byMutant.set(mutant, [behaviour]);
@@ -117,7 +107,7 @@ function measureCoverage(run: Run, count: number, level: Level): MutantCoverage 
 
 function tryToKill(
   run: Run,
-  { mutant, behaviours, prefixes = [''] }: NonNullable<GeneratedMutantJob['trial']>,
+  { mutant, behaviours, prefixes }: NonNullable<GeneratedMutantJob['trial']>,
   maxSteps: number,
 ): string | undefined {
   const kills = (text: string): boolean => prefixes.some((prefix) => text.startsWith(prefix));

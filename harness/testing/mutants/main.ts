@@ -22,7 +22,6 @@ import {
   groupOf,
   summaries,
 } from './report.ts';
-import { regenerateSurvivors, runGeneratedMutants } from './runGeneratedMutants.ts';
 import { tryAll } from './tryAll.ts';
 
 const OPTIONS = {
@@ -41,8 +40,6 @@ const OPTIONS = {
   prove: { type: 'string' },
   solver: { type: 'string' },
   keep: { type: 'boolean', default: false },
-  thorough: { type: 'boolean', default: false },
-  survivors: { type: 'boolean', default: false },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
@@ -60,18 +57,10 @@ const HELP = `Runs every mutant until a boundary check kills it.
   --again         first try the behaviour that last killed each mutant; with --keep, update that list
   --json
 
-Or generates mutants with mutation operators, such as < to <=, and runs campaign behaviours on them.
+Or runs the prover on generated mutants, such as <= for <. The command fails if it proves a harmful one.
 
-  --ordinary PATH mutate a folder or a module of impl/ or protocol/, such as protocol/rsl; with --service,
-                  --level, --every, --seed and --json as above; client/ folders are skipped unless named.
-                  All of impl/store, impl/resp, impl/client and impl/rsl/client runs in the campaigns
-                  coordination and store, and in the tests near it
-  --keep          try known survivors too, and update their list; only new survivors fail the command
-  --thorough      with impl/rsl, impl/sht or impl/storage: try known survivors too, also in the tests near the
-                  code and in a campaign of servers
-  --prove harmful|all   with --ordinary protocol/lock, protocol/rsl or protocol/sht: run the prover on the mutants
-                  that violate a proved property in a campaign, or on all; the command fails if it proves a harmful one
-  --survivors     regenerate the whole list, survivors.txt; the same as npm run survivors
+  --ordinary PATH       protocol/lock, protocol/rsl or protocol/sht; with --every, --seed and --json as above
+  --prove harmful|all   the mutants that violate a proved property in a campaign, or all
 
 Or runs the prover on the bugs and refactorings in planted/. No bug may be proved, and every refactoring must be.
 
@@ -114,10 +103,6 @@ async function main(): Promise<void> {
     throw new RangeError(`--${name} must be a non-negative number, not "${values[name]}"`);
   };
   const every = Math.max(1, Math.floor(numberOf('every')));
-  if (values.survivors) {
-    await regenerateSurvivors({ seed: numberOf('seed'), every });
-    return;
-  }
   if (values.prove === 'planted') {
     await provePlanted({ ...values, every, seed: numberOf('seed') });
     return;
@@ -127,10 +112,8 @@ async function main(): Promise<void> {
     await proveGeneratedMutants({ path, prove, json, solver, seed: numberOf('seed'), every });
     return;
   }
-  if (values.ordinary !== '') {
-    await runGeneratedMutants({ ...values, path: values.ordinary, seed: numberOf('seed'), every });
-    return;
-  }
+  if (values.ordinary !== '')
+    throw new RangeError(`--ordinary needs --prove. Try: .ci/run score --path ${values.ordinary}`);
   if (values.again && (values.default || values.seed !== OPTIONS.seed.default)) {
     throw new RangeError('--again works only with seed 1 and without --default');
   }

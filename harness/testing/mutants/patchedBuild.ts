@@ -5,16 +5,7 @@
  * afresh. They import all other modules from `dist`, so a thread that runs several mutants loads those only once. The
  * project itself is never modified.
  */
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -29,7 +20,7 @@ const ROOT = join(DIST, '..');
 /** Matches relative imports in compiled code, but not strings that merely look like imports. */
 const IMPORT = /((?:^(?:import|export) (?:[^'"=]*from )?|\bimport\()['"])(\.[^'"]+)(?=['"])/gm;
 
-const compiledPath = (file: string): string => file.replace(/\.ts$/, '.js');
+export const compiledPath = (file: string): string => file.replace(/\.ts$/, '.js');
 
 export class PatchedBuild {
   readonly #folder = mkdtempSync(join(tmpdir(), 'ironfleet-mutants-'));
@@ -101,24 +92,6 @@ export class PatchedBuild {
     }
   }
 
-  /** Like `withSources`, but copies the whole project, for tests and programs that load modules by their paths. */
-  async withProject<T>(
-    sources: ReadonlyMap<string, string>,
-    run: (main: URL, project: string) => Promise<T>,
-  ): Promise<T> {
-    const project = join(this.#folder, String(this.#count++));
-    try {
-      for (const name of readdirSync(ROOT).filter((each) => !/^(?:\.|node_modules$)/.test(each)))
-        cpSync(join(ROOT, name), join(project, name), { recursive: true });
-      symlinkSync(join(ROOT, 'node_modules'), join(project, 'node_modules'));
-      for (const [file, source] of sources)
-        writeFileSync(join(project, 'dist', compiledPath(file)), await compile(file, source));
-      return await run(pathToFileURL(join(project, 'dist', this.#main)), project);
-    } finally {
-      await rm(project, { recursive: true, force: true });
-    }
-  }
-
   /** These modules and all that depend on them. */
   #dependents(modules: readonly string[]): ReadonlySet<string> {
     const dependents = new Set(modules);
@@ -136,7 +109,7 @@ const rewriteImports = (module: string, code: string, copied: ReadonlySet<string
     return copied.has(imported) ? match : before + pathToFileURL(join(DIST, imported)).href;
   });
 
-async function compile(file: string, source: string): Promise<string> {
+export async function compile(file: string, source: string): Promise<string> {
   const typescript = { rewriteImportExtensions: true } as const;
   return (await transformWithOxc(source, join(ROOT, file), { sourcemap: false, typescript })).code;
 }

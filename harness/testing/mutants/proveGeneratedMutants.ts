@@ -10,7 +10,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { ALLOWED } from '../../../refinement/framework/systemMonitor.ts';
 import { COMMAND_RESULT } from '../../../refinement/rsl/service.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
@@ -22,19 +22,12 @@ import { shtSubjects } from '../../prover/services/sht.ts';
 import { shtNumbered } from '../../prover/services/shtDerivations.ts';
 import { sentencesOf } from '../../prover/verdict/serviceTheorem.ts';
 import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
-import type { GeneratedMutant } from './generatedMutants.ts';
+import { ROOT } from '../pages.ts';
+import { formatMutant, type GeneratedMutant, instrument, switchesFor } from './generatedMutants.ts';
+import type { BehaviourSample, GeneratedMutantJob, MutantCoverage } from './generatedTrial.ts';
 import { applyPatch, patch } from './mutant.ts';
 import { PatchedBuild } from './patchedBuild.ts';
 import { PROOF_TRIAL, type ProofResult, proveInThread, type ServiceName } from './proofTrial.ts';
-import {
-  type GeneratedMutantOptions,
-  instrumentAll,
-  measureSamples,
-  ROOT,
-  type SampledBehaviours,
-  tryToKill,
-} from './runGeneratedMutants.ts';
-import { formatMutant } from './survivors.ts';
 import { MutantThread } from './thread.ts';
 import { tryAll } from './tryAll.ts';
 
@@ -79,8 +72,9 @@ const SERVICES: Readonly<Record<ServiceName, ProvedService>> = {
   },
 };
 
-const BEHAVIOUR_SAMPLE = { level: 'protocol', count: 30, maxSteps: 10_000 } as const;
-const NO_MUTANT = -1;
+const BEHAVIOUR_SAMPLE = { count: 30, maxSteps: 10_000 };
+/** Far longer than these behaviours take, even on a busy machine. */
+const TIMEOUT_SECONDS = 300;
 const MAX_SELECTIONS = 8;
 
 /**
@@ -112,13 +106,31 @@ function withOnlyInvariants(numbers: readonly string[]): readonly [file: string,
 }
 
 /**
- * The source of the two functions that instrumented code calls to learn which mutant is active. The prover rejects
- * mutable state, so each mutant gets a build in which its id is a constant.
+ * Returns all mutants, and sources that contain them. The prover rejects mutable state, so its builds have the `active`
+ * mutants as constants. Without that, the sources import `activeMutant.ts`.
  */
-const switchesFor = (id: number): string =>
-  `const isActive = (id) => id === ${id}, forceCondition = (id, forced, value) => isActive(id) ? forced : value;`;
+function instrumentAll(files: readonly string[], active?: readonly number[]) {
+  const all: GeneratedMutant[] = [];
+  const sources = new Map<string, string>();
+  for (const file of files) {
+    const instrumented = instrument(file, readFileSync(join(ROOT, file), 'utf8'), all.length);
+    const switchModule = relative(dirname(file), 'harness/testing/mutants/activeMutant.ts');
+    const switches = active
+      ? switchesFor(active)
+      : `import { forceCondition, isActive } from '${switchModule}';`;
+    sources.set(file, instrumented.source + switches);
+    all.push(...instrumented.mutants);
+  }
+  return { all, sources };
+}
 
-interface Options extends Pick<GeneratedMutantOptions, 'path' | 'seed' | 'every' | 'json'> {
+interface Options {
+  /** A folder or a module of `protocol/`. */
+  readonly path: string;
+  readonly seed: number;
+  /** Runs every nth mutant; 1 runs all. */
+  readonly every: number;
+  readonly json: boolean;
   /** `harmful` or `all`. */
   readonly prove: string;
   readonly solver?: string | undefined;
@@ -152,14 +164,23 @@ function formatResults(results: readonly Result[]): string {
   ].join('\n');
 }
 
-/** For each subject, the behaviours of its campaign. */
+interface SampledBehaviours {
+  readonly subject: LayeredSubject;
+  readonly sample: BehaviourSample;
+  readonly coverage: MutantCoverage;
+}
+
+/** For each subject, the behaviours of its campaign, and the mutants that they reach. */
 async function sampleBehaviours(main: URL, service: ServiceName, seed: number) {
-  const behaviours = new Map<LayeredSubject, SampledBehaviours>();
-  for (const { subject, options } of SERVICES[service].variants)
-    behaviours.set(
-      subject,
-      await measureSamples(main, [{ ...BEHAVIOUR_SAMPLE, service, seed, options }]),
-    );
+  const thread = new MutantThread();
+  const behaviours: SampledBehaviours[] = [];
+  for (const { subject, options } of SERVICES[service].variants) {
+    const sample = { ...BEHAVIOUR_SAMPLE, service, seed, options };
+    const job: GeneratedMutantJob = { sample };
+    const coverage = await thread.run<MutantCoverage>(main, job, TIMEOUT_SECONDS);
+    behaviours.push({ subject, sample, coverage });
+  }
+  await thread.terminate();
   return behaviours;
 }
 
@@ -174,13 +195,13 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
     );
   const proofBuild = new PatchedBuild(PROOF_TRIAL);
   const files = proofBuild.filesIn(folder);
-  const proveMutant = (id: number, subject: LayeredSubject | undefined) =>
-    proofBuild.withSources(instrumentAll(files, switchesFor(id)).sources, (main) =>
+  const proveMutant = (active: readonly number[], subject: LayeredSubject | undefined) =>
+    proofBuild.withSources(instrumentAll(files, active).sources, (main) =>
       proveInThread(main, { service, subject: subject?.name, solver, property: 'safety' }),
     );
   const { invariants, variants } = SERVICES[service];
   const defaultSubject = variants.at(-1)?.subject;
-  const unmutated = await proveMutant(NO_MUTANT, defaultSubject);
+  const unmutated = await proveMutant([], defaultSubject);
   if (unmutated.verdict !== 'proved')
     throw new Error(`${service} is not proved without a mutant: ${unmutated.detail}`);
 
@@ -189,11 +210,20 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
   const campaignBuild = new PatchedBuild('harness/testing/mutants/generatedTrial.js');
   let triedProofs = 0;
   await campaignBuild.withSources(sources, async (main) => {
-    const behaviours = await sampleBehaviours(main, service, seed);
-    async function findHarm(thread: MutantThread, mutant: GeneratedMutant) {
-      for (const [subject, samples] of behaviours) {
-        const harms = harmfulPrefixes(invariants, subject);
-        const harm = await tryToKill(thread, main, mutant, samples, harms);
+    const sampled = await sampleBehaviours(main, service, seed);
+    async function findHarm(thread: MutantThread, { id }: GeneratedMutant) {
+      for (const { subject, sample, coverage } of sampled) {
+        const behaviours = coverage.byMutant.get(id);
+        if (behaviours === undefined) continue;
+        const prefixes = harmfulPrefixes(invariants, subject);
+        const job: GeneratedMutantJob = {
+          sample,
+          trial: { mutant: id, behaviours, control: coverage.shortest, prefixes },
+        };
+        // A crash of the thread is no violation of a proved property.
+        const harm = await thread
+          .run<string | undefined>(main, job, TIMEOUT_SECONDS)
+          .catch(() => undefined);
         // The proof does not cover this clause, about the validity of membership changes.
         if (harm !== undefined && !harm.endsWith(COMMAND_RESULT)) return { harm, subject };
       }
@@ -203,10 +233,9 @@ export async function proveGeneratedMutants(options: Options): Promise<void> {
       const thread = new MutantThread();
       const run = async (each: GeneratedMutant): Promise<Result> => {
         const { harm, subject } = await findHarm(thread, each);
-        const proof = subject && (await proveMutant(each.id, subject));
+        const proof = subject && (await proveMutant([each.id], subject));
         if (proof !== undefined) triedProofs++;
-        const mutant = `${each.file}:${each.line} ${formatMutant(each)}`;
-        return { mutant, harm, proof, complaint: complaintOf(harm, proof) };
+        return { mutant: formatMutant(each), harm, proof, complaint: complaintOf(harm, proof) };
       };
       return { run, close: () => thread.terminate() };
     };

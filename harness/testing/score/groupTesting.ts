@@ -1,0 +1,95 @@
+/**
+ * # Finding the mutants that a check kills
+ *
+ * Most checks kill few mutants. So a check runs with all of them active at once, and if it passes, they all survive
+ * it. If it fails, a binary search finds a suspect, which must then fail the check alone. One mutant may mask another,
+ * so the search can miss a kill, but it cannot invent one.
+ */
+
+export interface RunResult {
+  /** Why the check failed, or `undefined` if it passed. */
+  readonly failure: string | undefined;
+  /** The active mutants that may have changed the run, in the order of their first effect. This is only a hint. */
+  readonly reached: readonly number[];
+  readonly seconds: number;
+}
+
+/** The `failure` of a run that exceeded its timeout. */
+export const TIMED_OUT = 'timed out';
+
+export interface Check {
+  run(active: readonly number[], timeoutSeconds: number): Promise<RunResult>;
+  /** The timeout until the check's normal duration is known. */
+  readonly timeoutSeconds: number;
+  /** If false, a kill needs two failures. */
+  readonly isDeterministic: boolean;
+}
+
+const MAX_CONTROL_SECONDS = 900;
+/** A wrong timeout during the search only costs time. A kill by timeout must survive a busy machine. */
+const searchTimeout = (normalSeconds: number): number => 2 * normalSeconds + 5;
+const killTimeout = (normalSeconds: number): number => 5 * normalSeconds + 20;
+
+/**
+ * Calls `onKill` for each of the `living` mutants that fails the check alone. Other checks may shrink that set
+ * meanwhile. Returns the check's failure if it also fails without a mutant; it then kills none.
+ */
+export async function findKills(
+  check: Check,
+  living: ReadonlySet<number>,
+  onKill: (id: number, failure: string) => void,
+): Promise<string | undefined> {
+  const passed = new Set<number>();
+  const isOpen = (id: number): boolean => living.has(id) && !passed.has(id);
+  let control: RunResult | undefined;
+  for (let group = [...living]; group.length > 0; group = group.filter(isOpen)) {
+    let run = await check.run(
+      group,
+      control ? searchTimeout(control.seconds) : check.timeoutSeconds,
+    );
+    if (run.failure === undefined) break;
+    control ??= await check.run([], MAX_CONTROL_SECONDS);
+    if (control.failure !== undefined) return control.failure;
+
+    let failedGroup = group;
+    let suspects = suspectsOf(run, group).filter(isOpen);
+    while (suspects.length > 1) {
+      // A run often fails soon after the mutant's first effect.
+      const half = suspects.slice(Math.ceil(suspects.length / 2));
+      const halfRun = await check.run(half, searchTimeout(control.seconds));
+      if (halfRun.failure === undefined) for (const id of half) passed.add(id);
+      else {
+        run = halfRun;
+        failedGroup = half;
+        suspects = suspectsOf(halfRun, half);
+      }
+      suspects = suspects.filter(isOpen);
+    }
+    const [suspect] = suspects;
+    if (suspect === undefined) continue;
+    const failure = await confirm(check, suspect, failedGroup.length === 1 ? [run] : [], control);
+    if (failure === undefined) passed.add(suspect);
+    else if (living.has(suspect)) onKill(suspect, failure);
+  }
+  return undefined;
+}
+
+const suspectsOf = ({ reached }: RunResult, group: readonly number[]): number[] => [
+  ...(reached.length > 0 ? reached : group),
+];
+
+/** Runs one mutant alone until its kill is certain. `known` are the runs that it has already failed alone. */
+async function confirm(
+  check: Check,
+  id: number,
+  known: readonly RunResult[],
+  control: RunResult,
+): Promise<string | undefined> {
+  const failures = known.map(({ failure }) => failure).filter((each) => each !== TIMED_OUT);
+  while (failures.length < (check.isDeterministic ? 1 : 2)) {
+    const { failure } = await check.run([id], killTimeout(control.seconds));
+    if (failure === undefined || failure === TIMED_OUT) return failure;
+    failures.push(failure);
+  }
+  return failures.at(-1);
+}
