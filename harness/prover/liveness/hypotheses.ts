@@ -1,34 +1,71 @@
-/** # What a proof of liveness starts from: the assumptions of its theorem, and the opposite of the goal */
+/**
+ * # The hypotheses of a proof of liveness
+ *
+ * A theorem states: for all values of its constants, its assumptions imply its goal. The proof is by contradiction. So
+ * it starts from the assumptions and the negated goal, and must derive false:
+ *
+ *     assumptions, ¬goal ⊢ ⊥
+ *     ──────────────────────
+ *       assumptions ⇒ goal
+ *
+ * This module translates the theorem into the facts of that first scope. It is trusted: a fact that is stronger than
+ * the theorem's text would let a false theorem be proved.
+ */
 import type {
   Assumption,
+  Goal,
   Liveness,
   Theorem,
 } from '../../../refinement/framework/liveness/theorem.ts';
-import type { Binding, Derivation, Untyped } from './obligation.ts';
+import type { Binding, Untyped } from './obligation.ts';
 import {
-  type Claim,
   declare,
+  functionIn,
   hostNamed,
   NOTHING,
+  negated,
   ofStatement,
   type Scope,
   withClaim,
   withSteps,
 } from './scope.ts';
 
-/** The scope with the assumptions of a theorem, and the one that also has the opposite of its goal. */
-export function hypothesesOf({ fairness, theorems }: Liveness<Untyped>, sentence: string) {
-  const theorem = theorems[sentence] as Theorem<Untyped>;
-  const derivation: Derivation = {
-    constants: [],
-    obligations: [],
-    probes: [],
-    withoutGoal: [],
-    fair: new Set(),
+export interface Hypotheses {
+  /** Has only the assumptions. The prover uses it to look for a contradiction among them. */
+  readonly assumed: Scope;
+  /** Also has the negated goal. The first line of the proof is checked in this scope. */
+  readonly denied: Scope;
+}
+
+/** `sentence` names the theorem. Both scopes share one derivation, which has no obligations yet. */
+export function hypothesesOf(liveness: Liveness<Untyped>, sentence: string): Hypotheses {
+  const theorem = liveness.theorems[sentence] as Theorem<Untyped>;
+  const withConstants = declare(emptyScope(liveness, theorem, sentence), theorem.given);
+
+  // Both bindings have the same constants. The statement's also keeps a proof's contracts from changing the meaning of
+  // a condition. A fact keeps the binding of the scope to which it was added.
+  const proofBinding = withConstants.binding;
+  const statementBinding = ofStatement(proofBinding);
+
+  const statement: Scope = {
+    ...withConstants,
+    binding: statementBinding,
+    theorem: { ...theorem, binding: statementBinding },
   };
+  const assumed = Object.values(theorem.assumes).reduce(withAssumption, statement);
+  const denied = withAssumption(assumed, negatedGoal(theorem.goal));
+  return { assumed, denied: { ...denied, binding: proofBinding } };
+}
+
+/** A scope without facts. Its only constants are those that every theorem has, such as the live hosts. */
+function emptyScope(
+  { fairness }: Liveness<Untyped>,
+  theorem: Theorem<Untyped>,
+  sentence: string,
+): Scope {
   const binding: Binding = (world) => ({ ...world });
-  const empty: Scope = {
-    derivation,
+  return {
+    derivation: { constants: [], obligations: [], probes: [], withoutGoal: [], fair: new Set() },
     fairness,
     theorem: { ...theorem, binding },
     binding,
@@ -40,41 +77,38 @@ export function hypothesesOf({ fairness, theorems }: Liveness<Untyped>, sentence
     near: functionIn(theorem),
     using: [],
   };
-  const declared = declare(empty, theorem.given);
-  const stated = ofStatement(declared.binding);
-  const given: Scope = { ...declared, binding: stated, theorem: { ...theorem, binding: stated } };
-  const assumed = Object.values(theorem.assumes).reduce(assume, given);
-  const denied = assume(assumed, oppositeOf(theorem));
-  // The lines of the proof are not part of the statement, so they get the plain binding.
-  return { assumed, denied: { ...denied, binding: declared.binding } };
 }
 
-/** A goal to be reached `once` is never reached. Any other is not reached from some time on. */
-function oppositeOf(theorem: Theorem<Untyped>): Assumption<Untyped> {
-  const { once = false, state, step, ...goal } = theorem.goal;
+/**
+ * A goal G holds if `state` or `step` is true of some host among `at`. So ¬G says that both are false of all those hosts.
+ *
+ *     goal                       negation
+ *     □◇G (again and again)      ◇□¬G (from some time on)
+ *     ◇G  (`once`)               □¬G  (`always`)
+ */
+function negatedGoal({ once = false, state, step, ...hosts }: Goal<Untyped>): Assumption<Untyped> {
   return {
-    ...goal,
+    ...hosts,
     always: once,
     ...(state && { state: negated(state) }),
     ...(step && { step: negated(step) }),
   };
 }
 
-function assume(scope: Scope, { at, always, state, step, constants }: Assumption<Untyped>): Scope {
+/**
+ * Adds what an assumption says about constants, states and steps. Its `receives` and `takesTurns` are about recurring
+ * events, which are not facts of a scope: `causes.ts` reads them from the theorem.
+ */
+function withAssumption(scope: Scope, assumption: Assumption<Untyped>): Scope {
+  const { at, always, constants, state, step } = assumption;
+  // Throws unless `at` is a declared host. A misspelt name would match no host.
   if (at !== undefined && at !== 'live') hostNamed(scope, at);
-  const ofHost: Claim['state'] = state && ((host, c) => state(host, c));
-  const withFacts = withClaim(scope, { at, always, state: ofHost, constants });
-  return step ? withSteps(withFacts, { at, always }, step) : withFacts;
-}
-
-export const negated =
-  <Args extends readonly unknown[]>(condition: (...args: Args) => boolean) =>
-  (...args: Args): boolean =>
-    condition(...args) !== true;
-
-/** The first function in a line or theorem, by which reports locate it. */
-export function functionIn(part: unknown): object | undefined {
-  if (typeof part === 'function') return part;
-  if (typeof part !== 'object' || part === null) return undefined;
-  return Object.values(part).map(functionIn).find(Boolean);
+  const withStates = withClaim(scope, {
+    at,
+    always,
+    constants,
+    // A claim also gets the history of the safety proof, which a theorem must not read.
+    state: state && ((host, c) => state(host, c)),
+  });
+  return step === undefined ? withStates : withSteps(withStates, { at, always }, step);
 }

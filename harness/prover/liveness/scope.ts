@@ -88,6 +88,19 @@ export const bind = <Subject>(
   holds: Condition<Subject>['holds'],
 ): Condition<Subject> => ({ binding, holds });
 
+/** A condition holds only if it returns `true`, so its negation holds for any other result. */
+export const negated =
+  <Args extends readonly unknown[]>(condition: (...args: Args) => boolean) =>
+  (...args: Args): boolean =>
+    condition(...args) !== true;
+
+/** The first function in a line or theorem, by which reports locate it. */
+export function functionIn(part: unknown): object | undefined {
+  if (typeof part === 'function') return part;
+  if (typeof part !== 'object' || part === null) return undefined;
+  return Object.values(part).map(functionIn).find(Boolean);
+}
+
 /** The same constants, for conditions of the statement. */
 export function ofStatement(binding: Binding): Binding {
   const copy: Binding = (world, values) => binding(world, values);
