@@ -66,6 +66,45 @@ test('a proposal that is logged before a checkpoint does not replace an executed
   expect([...cluster.restart(2).executor.replyCache.keys()]).toEqual(['01']);
 });
 
+test.for([
+  ['before', true],
+  ['after', false],
+])(
+  'a follower far behind restarts from its own checkpoint, logged %s the later proposals',
+  ([, isCheckpointFirst]) => {
+    const maxLogLength = 4;
+    // Each distance evicts other votes from the follower's journal.
+    for (let last = 2; last <= 5 * maxLogLength; last++) {
+      const { cluster } = durableReplicas({ ...DEFAULT, maxLogLength });
+      const vote = (operation) => ({
+        ballot: { seqno: 1, proposer: 0 },
+        operation,
+        batch: batchOf([{ client: '01', seqno: operation + 1, request: new Uint8Array(8) }]),
+      });
+      cluster.isLost = ({ dst, bytes }) => dst !== 'c0' || isBackgroundWrite(bytes);
+      for (const operation of [0, 1]) {
+        cluster.send('a0', 'c0', { type: '2a', ...vote(operation) });
+        for (const voter of ['a0', 'b0'])
+          cluster.send(voter, 'c0', { type: '2b', ...vote(operation) });
+      }
+      cluster.settle([2]);
+      const logCheckpoint = () => {
+        cluster.isLost = ({ dst }) => dst !== 'c0';
+        cluster.advance(1_000, [2]);
+      };
+      if (isCheckpointFirst) logCheckpoint();
+      // It votes, but does not learn the decisions.
+      for (let operation = 2; operation <= last; operation++)
+        cluster.send('a0', 'c0', { type: '2a', ...vote(operation) });
+      cluster.settle([2]);
+      logCheckpoint();
+      expect(cluster.hosts[2].executor.checkpoint).toBe(2);
+      const { executor } = cluster.restart(2);
+      expect([executor.operationsComplete, executor.app.serialize()[7]]).toEqual([2, 2]);
+    }
+  },
+);
+
 test('a checkpoint that is logged behind a later snapshot recovers from its own', () => {
   const { cluster } = durableReplicas();
   const replica = cluster.hosts[2];

@@ -26,6 +26,7 @@ const directory = perTestFolder();
 const fetchText = async (port: number, path: string): Promise<string> =>
   (await fetch(`http://127.0.0.1:${port}${path}`)).text();
 
+/** Also checks that each server is live as soon as it has started. */
 async function startAll(type: ServiceType, options: readonly string[] = []) {
   const service = await TestService.create(type, join(directory, type));
   const ports = await freePorts(service.count);
@@ -34,6 +35,7 @@ async function startAll(type: ServiceType, options: readonly string[] = []) {
     `data=${join(directory, type, `${number}.data`)}`,
     ...options,
   ]);
+  for (const port of ports) expect(await fetchText(port, '/livez')).toBe('ok\n');
   const fetchAll = (path: string) => Promise.all(ports.map((port) => fetchText(port, path)));
   /** The sum of a metric over all servers. Also checks that the manual lists all their metrics. */
   const sum = async (metric: string): Promise<number> => {
@@ -63,6 +65,8 @@ test('replicas count the requests of clients and report readiness', async () => 
   await expect
     .poll(() => fetchText(first, '/readyz'), { timeout: 60_000 })
     .toMatch(/too few to serve/);
+  // A restart would not help this server.
+  expect(await fetchText(first, '/livez')).toBe('ok\n');
 });
 
 test('hosts of a hash table count its keys', async () => {

@@ -110,6 +110,27 @@ describe('a store without users', () => {
     await truncated.end;
   });
 
+  test('lists each key once, whether values fill a page, exceed it or share it', async () => {
+    const lengths = [3_000_000, 1, 600_000, 600_000, 9_000_000, 1_048_576, 0, 2_000_000];
+    const keys = lengths.map((_, index) => `large/${index}`);
+    const values = lengths.map((length, index) => Buffer.alloc(length, `${index} abcde`));
+    for (const [index, key] of keys.entries()) await store.set(key, values[index]);
+    const list = async (options) => {
+      const entries = [];
+      for await (const [key, value] of store.list({ prefix: 'large/', ...options }))
+        entries.push([`${key}`, value.equals(values[keys.indexOf(`${key}`)] ?? Buffer.of())]);
+      return entries;
+    };
+    const whole = keys.map((key) => [key, true]);
+    expect(await list({})).toEqual(whole);
+    expect(await list({ limit: 5 })).toEqual(whole.slice(0, 5));
+    const redis = new Redis(redisPort);
+    // The values do not count towards a page of keys.
+    expect(await redis.scan(0, 'MATCH', 'large/*')).toEqual(['0', keys]);
+    redis.disconnect();
+    for (const key of keys) await store.delete(key);
+  });
+
   test('grants a lock to one holder at a time, with increasing tokens', async () => {
     const first = await store.lock('lock', { ttl: 60_000, value: 'first' });
     const waiting = store.lock('lock', { ttl: 60_000 });
