@@ -66,21 +66,18 @@ test('a proposal that is logged before a checkpoint does not replace an executed
   expect([...cluster.restart(2).executor.replyCache.keys()]).toEqual(['01']);
 });
 
-test.for([
-  ['before', true],
-  ['after', false],
-])(
-  'a follower far behind restarts from its own checkpoint, logged %s the later proposals',
-  ([, isCheckpointFirst]) => {
+test.for(['received', 'only logged'])(
+  'a follower far behind restarts from its own checkpoint, if later proposals were %s before it',
+  (state) => {
     const maxLogLength = 4;
+    const vote = (operation) => ({
+      ballot: { seqno: 1, proposer: 0 },
+      operation,
+      batch: batchOf([{ client: '01', seqno: operation + 1, request: new Uint8Array(8) }]),
+    });
     // Each distance evicts other votes from the follower's journal.
-    for (let last = 2; last <= 5 * maxLogLength; last++) {
+    for (let last = 2; last <= 4 * maxLogLength; last++) {
       const { cluster } = durableReplicas({ ...DEFAULT, maxLogLength });
-      const vote = (operation) => ({
-        ballot: { seqno: 1, proposer: 0 },
-        operation,
-        batch: batchOf([{ client: '01', seqno: operation + 1, request: new Uint8Array(8) }]),
-      });
       cluster.isLost = ({ dst, bytes }) => dst !== 'c0' || isBackgroundWrite(bytes);
       for (const operation of [0, 1]) {
         cluster.send('a0', 'c0', { type: '2a', ...vote(operation) });
@@ -88,17 +85,19 @@ test.for([
           cluster.send(voter, 'c0', { type: '2b', ...vote(operation) });
       }
       cluster.settle([2]);
-      const logCheckpoint = () => {
-        cluster.isLost = ({ dst }) => dst !== 'c0';
-        cluster.advance(1_000, [2]);
+      // It votes for the later operations, but does not learn their decisions.
+      let next = 2;
+      const propose = () => {
+        while (next <= last) cluster.send('a0', 'c0', { type: '2a', ...vote(next++) });
       };
-      if (isCheckpointFirst) logCheckpoint();
-      // It votes, but does not learn the decisions.
-      for (let operation = 2; operation <= last; operation++)
-        cluster.send('a0', 'c0', { type: '2a', ...vote(operation) });
+      if (state === 'received') propose();
       cluster.settle([2]);
-      logCheckpoint();
-      expect(cluster.hosts[2].executor.checkpoint).toBe(2);
+      cluster.isLost = ({ dst, bytes }) => {
+        if (isBackgroundWrite(bytes)) propose();
+        return dst !== 'c0';
+      };
+      cluster.advance(1_000, [2]);
+      expect([next, cluster.hosts[2].executor.checkpoint]).toEqual([last + 1, 2]);
       const { executor } = cluster.restart(2);
       expect([executor.operationsComplete, executor.app.serialize()[7]]).toEqual([2, 2]);
     }

@@ -89,6 +89,9 @@ export class MutatedClone {
       env: {
         ...process.env,
         NO_COLOR: '1',
+        TEST_TIER: 'gate',
+        // It would name a package without the mutants.
+        PACKAGE: undefined,
         TMPDIR: this.#temporary,
         NODE_OPTIONS: `--require ${JSON.stringify(this.#recorder)}`,
       },
