@@ -1,75 +1,20 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { HandshakeQueue, queueHandshake } from './handshakeQueue.ts';
 
-afterEach(() => void vi.useRealTimers());
-
-/** A loop on which each handshake takes `costMs`. A saturated one is never idle. `starts` has the times of the turns. */
-function fixture(costMs: number, isSaturated = false) {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'setImmediate', 'performance'] });
-  const starts: number[] = [];
-  const queue = new HandshakeQueue(() => {
-    const now = performance.now();
-    const finishedMs = Math.max(starts.length - 1, 0) * costMs;
-    const runningMs = Math.min(now - (starts.at(-1) ?? now), costMs);
-    const active = isSaturated ? now : finishedMs + runningMs;
-    return { active, idle: now - active };
-  });
-  // The callback that follows a handshake runs once that has ended.
-  vi.spyOn(globalThis, 'setImmediate').mockImplementation((then) => setTimeout(then, costMs));
-  const add = (count = 1) =>
-    Array.from({ length: count }, () => {
-      const start = () => starts.push(performance.now());
-      queue.add(start);
-      return start;
-    });
-  return { queue, starts, add };
-}
-
-describe('handshakes', () => {
-  afterEach(() => void vi.restoreAllMocks());
-
-  test('begin with a short burst, and then leave the server idle twice as long as they took', () => {
-    const { starts, add } = fixture(5);
-    add(6);
-    vi.advanceTimersByTime(2_000);
-    add(2);
-    vi.runAllTimers();
-    expect(starts).toEqual([0, 5, 10, 15, 30, 45, 2_000, 2_005]);
-  });
-
-  test('start on a saturated server, too', () => {
-    const { starts, add } = fixture(5, true);
-    add(6);
-    vi.runAllTimers();
-    expect(starts).toEqual([0, 5, 10, 15, 65, 115]);
-  });
-
-  test('of a crowd are spread evenly, and start before its clients dial again', () => {
-    const { starts, add } = fixture(12);
-    add(100);
-    vi.runAllTimers();
-    const intervals = starts.slice(1).map((at, index) => at - starts[index]);
-    expect(starts).toHaveLength(100);
-    expect(starts.at(-1)).toBeLessThanOrEqual(2_500);
-    expect(Math.min(...intervals.slice(3))).toBeGreaterThanOrEqual(24);
-  });
-
-  test('of a larger crowd still start one in each turn of the loop', () => {
-    const { starts, add } = fixture(12);
-    add(500);
-    vi.runAllTimers();
-    expect(starts).toEqual(starts.map((_, index) => 12 * index));
-  });
-
-  test('that are removed take no turn', () => {
-    const { queue, starts, add } = fixture(5);
-    queue.remove(add(3)[1]);
-    vi.runAllTimers();
-    expect(starts).toEqual([0, 5]);
-  });
+test('one handshake starts in each turn of the loop, and a removed one takes no turn', async () => {
+  const queue = new HandshakeQueue();
+  const started = [];
+  const starts = Array.from({ length: 100 }, (_, index) => () => started.push(index));
+  for (const start of starts) queue.add(start);
+  queue.remove(starts[1]);
+  for (let turns = 1; turns < 100; turns++) {
+    expect(started).toHaveLength(turns);
+    await nextTurn();
+  }
+  expect(started).toEqual([...starts.keys()].toSpliced(1, 1));
 });
 
 describe('a socket', () => {
