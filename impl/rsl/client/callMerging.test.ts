@@ -269,6 +269,23 @@ test.each([ADD, GET])('closing sends the writes that wait behind a $type', (firs
   ]);
 });
 
+test.each([
+  ['was sent before', [GET, ADD], 0],
+  ['is sent by it', [...times(20, transaction([GET])), ADD], undefined],
+])('closing loses no write behind long replies, if its request %s', (_, requests, sentAfterMs) => {
+  const store = storeServiceWithLimits(DEFAULT_LIMITS).initialize();
+  const execute = (request) => decodeReply(store.handleRequest(encodeRequest(request)));
+  store.handleRequest(bytesOf(encodeManagement({ type: 'upgrade', version: 5 })));
+  execute({ type: 'set', key: 'a', value: 'x'.repeat(1_100_000) });
+  const { client, timers, replicas, call } = setUp(store);
+  for (const request of requests) call(request === ADD ? { ...ADD, key: 'count' } : request);
+  if (sentAfterMs !== undefined) timers.pass(sentAfterMs);
+  client.close();
+  expect(replicas.sent).toHaveLength(1);
+  store.handleRequest(bytesOf(replicas.sent[0].request));
+  expect(execute({ ...ADD, key: 'count' })).toEqual(sum(2));
+});
+
 test('calls that manage users, and plain requests, share a request with others', async () => {
   const { client, timers, log } = setUp(newStore(5));
   const store = new StoreClient(client, 'ann');

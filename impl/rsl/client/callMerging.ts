@@ -86,6 +86,9 @@ const MAX_OVERLAPPING_GROUPS = 64;
 /** Until a reply shows how long their values are, a burst has only this many reads in flight. */
 const FIRST_READS = 1000;
 
+/** A group of at most this many calls is not cut before a write, unless its reply exceeds the largest size. */
+const FEW_CALLS = 16;
+
 /** After this time without calls, the link and the values may be different. */
 const IDLE_MS = 1000;
 
@@ -262,7 +265,7 @@ export class MergingQueue {
       onOverdue: () => this.#onOverdue(group),
     };
     const readOnly = calls.every((call) => call.isRepeatable);
-    const bytes = merged?.encode(readOnly, this.#sizes.maxReplyBytes(overlaps)) ?? first.bytes;
+    const bytes = merged?.encode(readOnly, this.#maxReplyBytes(calls, overlaps)) ?? first.bytes;
     const request = this.#session.submit(bytes, Infinity, handler, merged ? readOnly : first.reads);
     const group: Group = {
       request,
@@ -281,6 +284,13 @@ export class MergingQueue {
       call.number = request.number;
       call.inFlight = calls.length;
     }
+  }
+
+  /** A write that the service leaves out is lost if the client closes before the reply, although later ones are sent. */
+  #maxReplyBytes(calls: readonly QueuedCall[], overlaps: boolean): number {
+    const mayLeaveOutWrite = calls.findLastIndex((call) => !call.isRepeatable) > 0;
+    const staysWhole = this.#isClosing || (calls.length <= FEW_CALLS && mayLeaveOutWrite);
+    return staysWhole ? this.#sizes.largestReplyBytes : this.#sizes.maxReplyBytes(overlaps);
   }
 
   /** Moves waiting calls into a request that has the first one. Returns all its calls. */
@@ -406,6 +416,7 @@ export class MergingQueue {
       if (call.group === undefined) continue;
       call.group = undefined;
       call.asked = [];
+      call.number = undefined;
       this.#waiting.addFirst(call);
     }
   }

@@ -86,7 +86,11 @@ export class GroupSizes {
     const bytes = overlaps
       ? SLACK_FACTOR * MIN_GROUP_BYTES.value + SLACK_VALUES * this.#longestReply
       : SLACK_FACTOR * this.#replyBytes;
-    return Math.ceil(Math.min(bytes, GROWTH_FACTOR * MIN_GROUP_BYTES.value));
+    return Math.ceil(Math.min(bytes, this.largestReplyBytes));
+  }
+
+  get largestReplyBytes(): number {
+    return GROWTH_FACTOR * MIN_GROUP_BYTES.value;
   }
 
   /** The number of overlapping reads whose replies are expected to have the minimum size. */
