@@ -189,6 +189,19 @@ test.each([
   },
 );
 
+test('without `comparesStates`, no replica serialises its state, and replies are still compared', () => {
+  const save = vi.fn(String);
+  const options = { mayBlock: true, comparesStates: false };
+  const { cluster, deposit, health } = compareWith(options, [{ save }, { save }, { save }]);
+  deposit(5);
+  cluster.hosts[1].executor.app.balance++;
+  seconds(5);
+  expect(health()).toEqual([0, 0, 0]);
+  deposit(5);
+  seconds(1.5);
+  expect([health(), save.mock.calls]).toEqual([[0, 1, 0], []]);
+});
+
 test('a state of megabytes is compared', () => {
   const code = { save: (balance) => `${balance}`.padStart(5_000_000) };
   const { cluster, deposit, health } = compareWith({ mayBlock: true }, [code, code, code]);

@@ -50,6 +50,8 @@ const NOTICEABLE_PAUSE_MS = 250;
 interface ComparisonOptions {
   /** True if the first step of a state's checksum may take long. */
   readonly mayBlock?: boolean;
+  /** If false, this replica compares only its replies. */
+  readonly comparesStates?: boolean;
   /** Schedules a batch of the replica's steps. */
   wake?(): void;
 }
@@ -88,8 +90,8 @@ export class ReplicaComparison {
   readonly #pauses = new Map<EndPoint, number>();
   #hasWarnedOfPause = false;
   #pauseTimer: NodeJS.Immediate | undefined;
-  /** False while a checksum is computed, and for ever after a failure. */
-  #canReadState = true;
+  /** False while a checksum is computed, and for ever after a failure or without `comparesStates`. */
+  #canReadState: boolean;
   readonly #roundTimer: NodeJS.Timeout;
   #stepTimer: NodeJS.Timeout | undefined;
 
@@ -100,6 +102,7 @@ export class ReplicaComparison {
     options: ComparisonOptions = {},
   ) {
     this.#options = options;
+    this.#canReadState = options.comparesStates ?? true;
     this.#replica = replica;
     this.#network = network;
     this.#warn = warn;
@@ -246,7 +249,7 @@ export class ReplicaComparison {
     this.#hasWarnedOfPause = true;
     this.#warn(
       `Comparing the state with the other replicas has paused the service for ${Math.round(ms)} ms. `
-        + 'To avoid that, give the class a method snapshot that returns the state in chunks',
+        + 'To avoid that, give the class a method snapshot that returns the state in chunks, or set comparestates=false',
     );
   }
 

@@ -101,7 +101,7 @@ export async function runRslServer(
   const limitedClass = withBudget(serviceClass, parsed.parameters, storedBudget, warn);
   const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
-  const { parameters, progress = false, checksums = true } = parsed;
+  const { parameters, progress = false, checksums = true, comparestates = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
@@ -133,7 +133,8 @@ export async function runRslServer(
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
       ...(own && ownSettings(own, warn)),
-      watchHost: checksums && !parameters.compatible ? compareReplicas(own) : undefined,
+      watchHost:
+        checksums && !parameters.compatible ? compareReplicas(own, comparestates) : undefined,
       minCachedReplies: extension && REPLY_CACHE.clients,
       ...(data === undefined && { beforeReady: guardKey(files, parsed, surroundings) }),
       createHost: (announce, flow, storage, requests) => {
@@ -156,11 +157,12 @@ export async function runRslServer(
 
 /** The built-in services read their states in steps, and a user's may block. */
 const compareReplicas =
-  (own: OwnCode | undefined): ServerSettings['watchHost'] =>
+  (own: OwnCode | undefined, comparesStates: boolean): ServerSettings['watchHost'] =>
   (host, transport, log, wake) => {
     const warn = (warning: string): void => log(`WARNING - ${warning}`);
     return new ReplicaComparison(host as Replica, transport, warn, {
       mayBlock: own !== undefined,
+      comparesStates,
       wake,
     });
   };

@@ -70,6 +70,13 @@ export const OTHERS = {
       + 'save the state at a clean stop',
     'true',
   ),
+  comparestates: option(
+    flag,
+    'BOOL',
+    'false compares only replies; on all servers, that avoids the\n'
+      + 'pauses of a class with a large state and no method snapshot',
+    'true',
+  ),
   acceptreplay: option(
     wholeNumber(0, Number.MAX_SAFE_INTEGER),
     'N',
