@@ -82,7 +82,7 @@ export class HelloExchange {
   starts: readonly string[] | undefined;
   /** True while this server has yet to open its data. */
   isOpening = false;
-  knownStarts: KnownStarts | undefined;
+  #knownStarts: KnownStarts | undefined;
   readonly #process = nonce().toString(36);
   /** Why servers were refused for their data. An entry ends when another process of the server is accepted. */
   readonly #refusals = new Map<EndPoint, Refusal>();
@@ -147,6 +147,11 @@ export class HelloExchange {
     return this.#stores?.awaitsReportFrom(server) === true;
   }
 
+  useKnownStarts(starts: KnownStarts): void {
+    this.#known.restoreVouchedAddresses(starts.peers.vouched);
+    this.#knownStarts = starts;
+  }
+
   /** Re-encodes the hellos after the service, the host or the known stores have changed. */
   refresh(): void {
     const known = Object.entries(this.#stores?.knownIds ?? {}).filter(([server]) =>
@@ -163,12 +168,13 @@ export class HelloExchange {
     const process = this.initiates && {
       process: this.#process,
       isOpening: this.isOpening || undefined,
-      ...(this.#stores && this.knownStarts?.own),
+      ...(this.#stores && this.#knownStarts?.own),
     };
     const extra = { ...capabilities, ...stores, ...process, ...this.#members };
     this.#toServers = this.#encode(extra, this.#limits.payloadBytes);
     this.#refreshForClients();
     this.#reportMove();
+    this.#knownStarts?.peers.recordVouched(this.#known.vouchedAddresses);
   }
 
   /** For servers and administrators, who need the members even if the addresses are of no use. */
@@ -181,8 +187,8 @@ export class HelloExchange {
     this.#hasReportedMove = true;
     this.#log.line(
       'The given service file has other addresses than the signed one, for all servers. This server uses only the '
-        + 'given ones, so that a copy of a service stays apart from the original. Give clients a file that lists all '
-        + 'current servers at their new addresses',
+        + 'given ones, so that a copy of a service stays apart from the original. Unless this is a copy, give servers and '
+        + 'clients a file that lists all current servers at their real addresses',
     );
   }
 
@@ -318,7 +324,7 @@ export class HelloExchange {
 
   /** Compares the starts in a server's hello with those that it reported before. */
   historyOrder({ endPoint }: ServerIdentity, hello: Hello): HistoryOrder {
-    const seen = this.knownStarts?.peers.historyOf(hello.stores?.[endPoint] ?? '');
+    const seen = this.#knownStarts?.peers.historyOf(hello.stores?.[endPoint] ?? '');
     if (seen === undefined) return 'continued';
     const history = historyIn(hello);
     return history === undefined ? 'unknown' : compareHistories(seen, history);
@@ -333,13 +339,13 @@ export class HelloExchange {
       this.#warnAbout(
         endPoint,
         `WARNING - Cannot tell whether ${describe(server)} has its latest data: it runs an earlier release, or has `
-          + 'restarted too often since it last connected. If its machine was reverted, stop it: its data is lost',
+          + 'restarted too often since it last connected. That is normal in a rollback. If its machine was reverted, stop it: its data is lost',
       );
     }
     const store = hello.stores?.[endPoint];
     const history = historyIn(hello);
     if (store !== undefined && history !== undefined)
-      this.knownStarts?.peers.record(store, history);
+      this.#knownStarts?.peers.record(store, history);
   }
 
   /** Reports that a process of a server is refused for its data. Returns the last hello for that process. */
@@ -359,7 +365,7 @@ export class HelloExchange {
   /** Handles the other end of {@link refuseProcess}. */
   onRefusedAsOutdated(server: ServerIdentity, refusal: string): void {
     const reason = `${describe(server)} refuses it, because it ${refusal}`;
-    if (this.knownStarts !== undefined) this.knownStarts.onOutdated(reason);
+    if (this.#knownStarts !== undefined) this.#knownStarts.onOutdated(reason);
     else this.#warnAbout(server.endPoint, `WARNING - Stop this server: ${reason}`);
   }
 

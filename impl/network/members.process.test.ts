@@ -331,8 +331,8 @@ describe.each([
 
   describe('a signed file with other addresses for all servers', () => {
     /** The first server knows all others by other names than the signed file, which adds a third. */
-    async function startRenamed() {
-      const servers = initial.servers.map((server) => ({ ...server, host: 'localhost' }));
+    async function startRenamed(host = 'localhost') {
+      const servers = initial.servers.map((server) => ({ ...server, host }));
       const file = fileOf(1, [0, 1, 2]);
       const one = await bench.start(0, {
         service: { ...initial, servers },
@@ -366,6 +366,25 @@ describe.each([
       await start(2, file.service);
       await until(() => hellos.at(-1)?.members === file.text);
       expect(one.service.servers[2]).toEqual(file.service.servers[2]);
+    });
+
+    test.each([
+      ['is still used after a restart', 'localhost', true],
+      ['is not used by a copy of that server with other addresses', 'LOCALHOST', false],
+    ])('%s', async (_, host, isUsed) => {
+      const peers = { historyOf() {}, record() {}, recordVouched: vi.fn() };
+      const own = { starts: [], lastLog: 0 };
+      const { one, file } = await startRenamed();
+      one.knownStarts = { own, peers };
+      const three = await start(2, file.service);
+      await until(() => peers.recordVouched.mock.lastCall?.[0] !== undefined);
+      await Promise.all([one.close(), three.close()]);
+      const { one: again } = await startRenamed(host);
+      again.knownStarts = {
+        own,
+        peers: { ...peers, vouched: peers.recordVouched.mock.lastCall[0] },
+      };
+      expect(again.service.servers[2].host === file.service.servers[2].host).toBe(isUsed);
     });
   });
 

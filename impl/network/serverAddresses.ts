@@ -6,7 +6,7 @@
  *
  * If a signed file agrees with the given one on no address, this may be a copy of the service, and the signed addresses
  * those of the original. They are then not used, until a server that does use them *vouches* for the file. No server of
- * a copy does.
+ * a copy does. A server remembers that across restarts, for as long as neither file's addresses change.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { UsageError } from '../commandLine/usageError.ts';
@@ -26,6 +26,8 @@ export class ServerAddresses {
   readonly #trusted = new WeakSet<ServiceIdentity>();
   /** Decides for a file that has no server in common with the given one. */
   #hasSeenMove = false;
+  /** The addresses of the given file, and of the latest signed one that was used only because a server vouched for it. */
+  vouched: string | undefined;
 
   constructor(given: ServiceIdentity) {
     this.#given = given;
@@ -34,7 +36,10 @@ export class ServerAddresses {
 
   /** Call for the newest file, each time that it arrives. */
   observe(file: ServiceIdentity, sender: FileSender): void {
-    if (sender === 'vouching') this.#trusted.add(file);
+    if (sender === 'vouching') {
+      if (this.isElsewhere(file)) this.vouched = this.#addressesWith(file);
+      this.#trusted.add(file);
+    }
     this.#hasSeenMove ||= sender === 'moved' || this.isElsewhere(file);
   }
 
@@ -42,7 +47,14 @@ export class ServerAddresses {
   isElsewhere(file: ServiceIdentity): boolean {
     if (this.#trusted.has(file)) return false;
     const sharesServer = file.servers.some(({ endPoint }) => listsServer(this.#given, endPoint));
-    return sharesServer ? !this.#sharesAddress(file) : this.#hasSeenMove;
+    const differs = sharesServer ? !this.#sharesAddress(file) : this.#hasSeenMove;
+    return differs && this.vouched !== this.#addressesWith(file);
+  }
+
+  #addressesWith(file: ServiceIdentity): string {
+    const addressesIn = ({ servers }: ServiceIdentity) =>
+      servers.map(({ host, port }) => `${host}:${port}`);
+    return JSON.stringify([this.#given, file].map(addressesIn));
   }
 
   #sharesAddress({ servers }: ServiceIdentity): boolean {

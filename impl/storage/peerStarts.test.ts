@@ -74,6 +74,10 @@ describe('the file of starts', () => {
     for (const flush of flushes) flush();
     expect(open(disk).historyOf('store')).toEqual(second);
     expect(open(disk).historyOf('constructor')).toBeUndefined();
+    starts.recordVouched('addresses');
+    starts.recordVouched(undefined);
+    starts.close();
+    expect(open(disk).vouched).toBe('addresses');
   });
 
   test('only warns on a full disk, and is written later', () => {

@@ -41,7 +41,7 @@ export function compareHistories(seen: StartHistory, now: StartHistory): History
 /** What a durable server knows of its own starts, and those of its peers. */
 export interface KnownStarts {
   readonly own: StartHistory;
-  readonly peers: Pick<PeerStarts, 'historyOf' | 'record'>;
+  readonly peers: Pick<PeerStarts, 'historyOf' | 'record' | 'vouched' | 'recordVouched'>;
   /** Called when a peer has found this server's data outdated. */
   onOutdated(reason: string): void;
 }
@@ -51,6 +51,8 @@ const FILE = 'starts';
 interface StartsFile {
   /** By the id of the peer's store. */
   readonly histories: Readonly<Record<string, StartHistory>>;
+  /** The signed addresses that a peer has vouched for; see `impl/network/serverAddresses.ts`. */
+  readonly vouched?: string;
   /** Set if a peer has found this server's data outdated, during this start. */
   readonly outdated?: { readonly start: string | undefined; readonly reason: string };
 }
@@ -86,6 +88,20 @@ export class PeerStarts {
   record(store: string, history: StartHistory): void {
     if (this.historyOf(store)?.starts.at(-1) !== history.starts.at(-1))
       this.#state = { ...this.#state, histories: { ...this.#state.histories, [store]: history } };
+    this.#writeIfChanged();
+  }
+
+  get vouched(): string | undefined {
+    return this.#state.vouched;
+  }
+
+  recordVouched(vouched: string | undefined): void {
+    if (vouched === undefined || vouched === this.vouched) return;
+    this.#state = { ...this.#state, vouched };
+    this.#writeIfChanged();
+  }
+
+  #writeIfChanged(): void {
     if (this.#written !== this.#state && this.#pendingWrite === undefined)
       this.#writeInBackground();
   }
