@@ -98,7 +98,7 @@ function overview(program: Command): string {
   ].join('\n');
 }
 
-const WELCOME_HEADER = `Distributed systems that are checked while they run.
+const WELCOME_HEADER = `Refinement-checked distributed systems.
 
 Try one of these:
 

@@ -20,7 +20,7 @@ export const printError = (text: string): void =>
 /** Creates the command line, without any command. */
 export function emptyProgram(): Command {
   return new Command('ironfleet')
-    .description('Distributed systems that are checked while they run.')
+    .description('Refinement-checked distributed systems.')
     .version(VERSION)
     .configureHelp({ helpWidth: HELP_WIDTH })
     .configureOutput({

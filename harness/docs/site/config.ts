@@ -27,7 +27,7 @@ export const siteConfig = ({ base, sidebar, code }: SiteData) => ({
   base,
   lang: 'en',
   title: 'IronFleet in TypeScript',
-  description: 'Distributed systems that are checked while they run',
+  description: 'Refinement-checked distributed systems',
   head: [['link', { rel: 'icon', href: 'data:,' }]],
   srcDir: 'pages',
   outDir: 'site',
