@@ -48,6 +48,23 @@ test('a check that passes runs once, and a kill takes a binary search', async ()
   expect(runs).toBeLessThanOrEqual(10);
 });
 
+test('an early failure is searched with short timeouts, which do not hide a late one', async () => {
+  const living = new Set(IDS);
+  let totalSeconds = 0;
+  const run = async (active, timeout) => {
+    const failsAt = active.includes(7) ? 1 : active.includes(30) ? 99 : undefined;
+    const seconds = Math.min(failsAt ?? 100, timeout);
+    if (living.has(7) && active.length > 0) totalSeconds += seconds;
+    const failure = seconds === timeout ? TIMED_OUT : failsAt && 'failed';
+    return { failure, reached: [], seconds };
+  };
+  await findKills({ run, isDeterministic: true, timeoutSeconds: 300 }, living, (id) =>
+    living.delete(id),
+  );
+  expect(IDS.filter((id) => !living.has(id))).toEqual([7, 30]);
+  expect(totalSeconds).toBeLessThan(20);
+});
+
 test('a check that fails without a mutant kills none', async () => {
   expect(await search(() => 'broken')).toMatchObject({ killed: [], unusable: 'broken' });
 });

@@ -26,8 +26,9 @@ export interface Check {
 }
 
 const MAX_CONTROL_SECONDS = 900;
-/** A wrong timeout during the search only costs time. A kill by timeout must survive a busy machine. */
+/** A wrong timeout during the search only costs time, but a kill by timeout must not be due to a busy machine. */
 const searchTimeout = (normalSeconds: number): number => 2 * normalSeconds + 5;
+const shortTimeout = (secondsToFailure: number): number => 1.3 * secondsToFailure + 1;
 const killTimeout = (normalSeconds: number): number => 5 * normalSeconds + 20;
 
 /**
@@ -42,41 +43,48 @@ export async function findKills(
   const passed = new Set<number>();
   const isOpen = (id: number): boolean => living.has(id) && !passed.has(id);
   let control: RunResult | undefined;
-  for (let group = [...living]; group.length > 0; group = group.filter(isOpen)) {
-    let run = await check.run(
-      group,
-      control ? searchTimeout(control.seconds) : check.timeoutSeconds,
-    );
-    if (run.failure === undefined) break;
-    control ??= await check.run([], MAX_CONTROL_SECONDS);
-    if (control.failure !== undefined) return control.failure;
+  let wasSuspectWrong = false;
 
-    let failedGroup = group;
-    let suspects = suspectsOf(run, group).filter(isOpen);
+  /** Narrows a failed group down to one suspect, or to none if other checks kill them meanwhile. */
+  async function bisect(group: readonly number[], first: RunResult, normalSeconds: number) {
+    let failed = { group, run: first };
+    let suspects = suspectsOf(first, group).filter(isOpen);
     while (suspects.length > 1) {
       // A run often fails soon after the mutant's first effect.
       const half = suspects.slice(Math.ceil(suspects.length / 2));
-      const halfRun = await check.run(half, searchTimeout(control.seconds));
-      if (halfRun.failure === undefined) for (const id of half) passed.add(id);
-      else {
-        run = halfRun;
-        failedGroup = half;
-        suspects = suspectsOf(halfRun, half);
+      // If this half has the cause, it fails about as soon. So it need not run to the end.
+      const isShort = !wasSuspectWrong && failed.run.failure !== TIMED_OUT;
+      const timeout = isShort ? shortTimeout(failed.run.seconds) : searchTimeout(normalSeconds);
+      const run = await check.run(half, timeout);
+      if (run.failure === undefined) for (const id of half) passed.add(id);
+      if (run.failure === undefined || (isShort && run.failure === TIMED_OUT)) {
+        suspects = suspects.slice(0, -half.length).filter(isOpen);
+      } else {
+        failed = { group: half, run };
+        suspects = suspectsOf(run, half).filter(isOpen);
       }
-      suspects = suspects.filter(isOpen);
     }
-    const [suspect] = suspects;
+    return { suspect: suspects[0], failedAlone: failed.group.length === 1 ? [failed.run] : [] };
+  }
+
+  for (let group = [...living]; group.length > 0; group = group.filter(isOpen)) {
+    const timeout = control ? searchTimeout(control.seconds) : check.timeoutSeconds;
+    const run = await check.run(group, timeout);
+    if (run.failure === undefined) break;
+    control ??= await check.run([], MAX_CONTROL_SECONDS);
+    if (control.failure !== undefined) return control.failure;
+    const { suspect, failedAlone } = await bisect(group, run, control.seconds);
     if (suspect === undefined) continue;
-    const failure = await confirm(check, suspect, failedGroup.length === 1 ? [run] : [], control);
+    const failure = await confirm(check, suspect, failedAlone, control);
+    wasSuspectWrong = failure === undefined;
     if (failure === undefined) passed.add(suspect);
     else if (living.has(suspect)) onKill(suspect, failure);
   }
   return undefined;
 }
 
-const suspectsOf = ({ reached }: RunResult, group: readonly number[]): number[] => [
-  ...(reached.length > 0 ? reached : group),
-];
+const suspectsOf = ({ reached }: RunResult, group: readonly number[]): readonly number[] =>
+  reached.length > 0 ? reached : group;
 
 /** Runs one mutant alone until its kill is certain. `known` are the runs that it has already failed alone. */
 async function confirm(

@@ -14,7 +14,7 @@ import { formatMutant } from '../mutants/generatedMutants.ts';
 import { ROOT } from '../pages.ts';
 import { budgetOf } from '../tiers.ts';
 import { findKills } from './groupTesting.ts';
-import { MutatedClone } from './mutatedClone.ts';
+import { FAILURE_FILE_OPTION, MutatedClone } from './mutatedClone.ts';
 import { formatScores, type Kill } from './report.ts';
 import { drawSample, type Sample } from './sample.ts';
 
@@ -28,6 +28,11 @@ const QUICK_TIMEOUT_SECONDS = 25;
 const isTestFile = (check: string): boolean => check.endsWith('.test.ts');
 const isQuickFile = (check: string): boolean => /\/\w+\.test\.ts$/.test(check);
 const isCampaign = (check: string): boolean => /\bcli\.js campaign /.test(check);
+
+function commandOf(check: string): string {
+  if (isTestFile(check)) return `${VITEST} --bail 1 ${check}`;
+  return isCampaign(check) ? `${check} ${FAILURE_FILE_OPTION}` : check;
+}
 
 /** The tests beside the mutated code kill most mutants. Among the others, the cheaper ones run first. */
 const inOrder = (files: readonly string[]): readonly string[] => {
@@ -79,7 +84,7 @@ class Scorer {
   }
 
   async #runCheck(clone: MutatedClone, check: string): Promise<void> {
-    const command = isTestFile(check) ? `${VITEST} --bail 1 ${check}` : check;
+    const command = commandOf(check);
     const failure = await findKills(
       {
         run: (active, timeoutSeconds) => clone.run(command, active, timeoutSeconds),

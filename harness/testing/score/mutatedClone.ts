@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import {
   chmodSync,
   cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -43,9 +44,12 @@ const recorderFor = (file: string): string => `
 /** The prover rejects code with effects, so the protocols record nothing. */
 const recordsReach = (file: string): boolean => file.startsWith('impl/');
 
-/** A campaign prints this long before it exits. */
-const SHRINKING = 'found a counterexample';
-const FAILURE_LINE = new RegExp(`^(?:REFUSED|NOT GREEN|ERROR|BROKEN| FAIL ).*|${SHRINKING}`, 'm');
+/** A campaign saves its counterexample long before it has shrunk it. So a run fails as soon as this file exists. */
+const FAILURE_FILE = 'failure.json';
+export const FAILURE_FILE_OPTION = `--failure-file "$TMPDIR/${FAILURE_FILE}"`;
+const POLL_MS = 100;
+
+const FAILURE_LINE = /^(?:REFUSED|NOT GREEN|ERROR|BROKEN| FAIL ).*/m;
 const MAX_OUTPUT_LENGTH = 1_000_000;
 
 export class MutatedClone {
@@ -100,18 +104,19 @@ export class MutatedClone {
       detached: true,
     });
     let output = '';
-    let hasTimedOut = false;
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       if (output.length < MAX_OUTPUT_LENGTH) output += text;
-      if (text.includes(SHRINKING)) child.kill('SIGKILL');
     });
-    const timer = setTimeout(() => {
-      hasTimedOut = child.kill('SIGKILL');
-    }, timeoutSeconds * 1_000);
+    let stopReason: string | undefined;
+    const timer = setInterval(() => {
+      if (existsSync(join(this.#temporary, FAILURE_FILE))) stopReason = 'found a counterexample';
+      else if (performance.now() > startedAt + timeoutSeconds * 1_000) stopReason = TIMED_OUT;
+      if (stopReason !== undefined) child.kill('SIGKILL');
+    }, POLL_MS);
     const [code] = await once(child, 'exit');
-    clearTimeout(timer);
+    clearInterval(timer);
     this.#killProcesses();
-    const reason = hasTimedOut ? TIMED_OUT : (FAILURE_LINE.exec(output)?.[0].trim() ?? 'failed');
+    const reason = stopReason ?? FAILURE_LINE.exec(output)?.[0].trim() ?? 'failed';
     return {
       failure: code === 0 ? undefined : reason,
       reached: this.#reachedAmong(active),
