@@ -1,4 +1,5 @@
 /** # Checks programs against the properties in their description */
+
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '../../impl/commandLine/usageError.ts';
 import {
@@ -26,6 +27,7 @@ import { lostWork } from './lostWork.ts';
 import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
+import { matcherOf } from './serial/outcomeMasks.ts';
 import { StateChecks } from './stateChecks.ts';
 import { formatUnfired, unfiredTimersIn } from './unfiredTimers.ts';
 import type { ProgramStep, StepOutput, WorldConfig } from './worldMessages.ts';
@@ -112,7 +114,9 @@ export class SpecChecker extends ProgramChecker {
   #unfiredTimers(areIgnored: boolean) {
     const { requests } = this.#deployment.description;
     const all = requests ? unfiredTimersIn(this.steps) : [];
-    return all.filter(({ line }) => (requests?.ignore ?? []).includes(line) === areIgnored);
+    // Without a line, a table's name such as `worker` would match `worker.js:11`.
+    const isIgnored = matcherOf((requests?.ignore ?? []).filter((name) => name.includes(':')));
+    return all.filter(({ line }) => isIgnored(line) === areIgnored);
   }
 
   override limitations(config: Pick<WorldConfig, 'machines'>): readonly string[] {

@@ -1,8 +1,9 @@
 /**
  * # Tells a race from background work that `settle` has cut short
  *
- * A poller may be in the middle of its work when the outcome is read. So a behaviour that has background work and
- * matches no serial order runs again, with the same steps and a later reading. That comparison decides.
+ * A poller may be in the middle of its work when the outcome is read. So a behaviour that has background work, and
+ * whose stored data or calls match no serial order, runs again with the same steps and a later reading. That comparison
+ * decides.
  */
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { DeploymentScenario } from './scenario.ts';
@@ -13,7 +14,7 @@ const EXTRA_SETTLES = 4;
 /** Shifts the reading against work with a round period. */
 const SHIFT_MS = 337;
 
-/** Returns how much later to read, or `undefined` if no timer has started work since the responses. */
+/** Returns how much later to read, or `undefined` if unfinished work cannot explain the difference. */
 export function extraWaitFor(
   checker: RequestChecker,
   { machines }: WorldConfig,
@@ -33,8 +34,10 @@ export function extraWaitFor(
   const hasWrongExpiringValue = checker.differing?.some(
     ({ table, columns }) => columns.length > 0 && expiring?.includes(table),
   );
+  // If only a response differs, it comes from a program's memory, where a stale entry may expire too.
+  const differsInEffects = (checker.differing ?? []).length > 0;
   // A burst already waits for its backlog, and a wrong value must not get the time to expire.
-  return hasWork && !burst && !hasWrongExpiringValue
+  return hasWork && differsInEffects && !burst && !hasWrongExpiringValue
     ? EXTRA_SETTLES * settleMs + SHIFT_MS
     : undefined;
 }

@@ -144,7 +144,7 @@ const haveEqualRows = ([{ mask, rows }, other]: PartPair): boolean =>
   && without(rows, other.rows, (row) => mask.keyOf(row)).length === 0;
 
 /** A pattern matches whole parts of a dotted name: `orders` and `db.*.total` both match `db.orders.total`. */
-function matcherOf(patterns: readonly string[]): (name: string) => boolean {
+export function matcherOf(patterns: readonly string[]): (name: string) => boolean {
   const sources = patterns.map((pattern) =>
     pattern.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replace(/\*+/g, '[^.]*'),
   );

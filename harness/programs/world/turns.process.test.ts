@@ -89,6 +89,8 @@ test('of two loops that share a helper, one can be ignored', async () => {
   expect(await verdictIn(backendFor(loops, "ignore: ['worker.js:11']"), 1)).toMatch(
     /^green: the timer at worker.js:12 .*\nNot compared \(ignored\): the timer at worker.js:11.$/,
   );
+  expect(await verdictIn(backendFor(loops, "ignore: ['worker.js:*']"), 1)).not.toMatch(/never/);
+  expect(await verdictIn(backendFor(loops, "ignore: ['worker']"), 1)).toMatch(/:11 never fired/);
 });
 
 test.for([

@@ -6,8 +6,10 @@
  * ended. A wake-up is a timer or a notification from a database. Events inherit the turn of their cause.
  *
  * - While a turn has a packet, a statement, a call or a short sleep pending, the wake-ups of other processes wait.
- * - While it sleeps for longer, only those of its program's copies wait.
+ * - While it sleeps for longer, only those of its program's copies wait. A timer other than the turn's own waits for at
+ *   most half its period, because it may renew a lease or send a heartbeat.
  * - The next tick of its own timer always waits.
+ * - Other timers of its process wait only for a packet in flight. Otherwise two turns could share a reply of Redis.
  *
  * A turn that sleeps for long may be polling for the work of another program, so that is not held. A request has a
  * turn too, and for the same reason holds nothing while it sleeps.
@@ -44,6 +46,8 @@ interface PendingWork {
   readonly turn?: Turn | undefined;
   /** The timer for which it sleeps, in its own process or in one that it has called. */
   readonly sleep?: ProgramEvent;
+  /** The time at which its packet arrives, or its job ends. */
+  readonly arrivesAt?: number;
 }
 
 interface EventQueue {
@@ -73,15 +77,23 @@ function isWakeUp(event: ProgramEvent): boolean {
   return event.site !== undefined && !isOfRequest && !isSleep(event);
 }
 
-function mustWait({ program, site, origin }: ProgramEvent, { turn, sleep }: PendingWork) {
+/** `dueAt` is when the event was first due. */
+function mustWait(event: ProgramEvent, dueAt: number, work: PendingWork): boolean {
+  const { turn, sleep, arrivesAt = Number.POSITIVE_INFINITY } = work;
+  const { program, site, origin, duration = 0 } = event;
   if (turn === undefined) return false;
   // Timers that requests have set may depend on each other, as when they fill one batch.
-  if (isSameTimer(site, turn.site) && !origin.turn?.request) return true;
-  if (turn === origin.turn || turn.program === program) return false;
-  if (sleep === undefined || turn.program.command.file === program?.command.file) return true;
+  const isOwnTimer = isSameTimer(site, turn.site);
+  if (isOwnTimer && !origin.turn?.request) return true;
+  if (turn === origin.turn) return false;
+  if (turn.program === program) return arrivesAt <= dueAt + Math.min(duration / 2, MAX_REPLY_MS);
+  if (sleep === undefined) return true;
+  const isShort = sleep.time < turn.startedAt + MAX_SHORT_SLEEP_MS;
+  if (turn.program.command.file === program?.command.file)
+    return isShort || isOwnTimer || site === undefined || sleep.time <= dueAt + duration / 2;
   // The turn waits for a call, and the callee may need its own timers.
   if (sleep.program !== turn.program) return sleep.program !== program;
-  return sleep.time < turn.startedAt + MAX_SHORT_SLEEP_MS;
+  return isShort;
 }
 
 export class Turns implements TurnScheduler {
@@ -91,6 +103,8 @@ export class Turns implements TurnScheduler {
   /** The latest statement of each connection to a database. */
   readonly #statements = new Map<Channel, Statement>();
   readonly #held = new Set<ProgramEvent>();
+  /** When each wake-up was first due. It may be held several times. */
+  readonly #dueTimes = new WeakMap<ProgramEvent, number>();
   /** When `#held` last became non-empty, and for how long it was non-empty before. */
   #heldSince = 0;
   #earlierHeldMs = 0;
@@ -149,7 +163,7 @@ export class Turns implements TurnScheduler {
     const { client, database } = program.machine.config;
     if (client || database || !isWakeUp(event)) return false;
     const { time } = this.#world;
-    if (this.#pendingWork().some((work) => mustWait(event, work))) {
+    if (this.#mustWait(event, this.#pendingWork())) {
       if (this.#held.size === 0) this.#heldSince = time;
       this.#held.add(event);
       event.time = Number.POSITIVE_INFINITY;
@@ -170,12 +184,18 @@ export class Turns implements TurnScheduler {
       return;
     }
     for (const event of this.#held) {
-      if (pending.some((work) => mustWait(event, work))) continue;
+      if (this.#mustWait(event, pending)) continue;
       if (this.#held.size === 1) this.#earlierHeldMs = this.heldMs;
       this.#held.delete(event);
       event.time = this.#world.time;
       this.#queue.push(event);
     }
+  }
+
+  #mustWait(event: ProgramEvent, pending: readonly PendingWork[]): boolean {
+    const dueAt = this.#dueTimes.get(event) ?? this.#world.time;
+    this.#dueTimes.set(event, dueAt);
+    return pending.some((work) => mustWait(event, dueAt, work));
   }
 
   #pendingWork(): readonly PendingWork[] {
@@ -186,7 +206,9 @@ export class Turns implements TurnScheduler {
     const isInFlight = (event: ProgramEvent): boolean =>
       event.phase !== 'timers' && event.time < time + MAX_WORK_MS && !isWakeUp(event);
     const all: readonly PendingWork[] = [
-      ...events.filter(isInFlight).map(({ origin }) => origin),
+      ...events
+        .filter(isInFlight)
+        .map(({ origin, time }) => ({ turn: origin.turn, arrivesAt: time })),
       ...events.filter(isSleep).map((sleep) => ({ turn: sleep.origin.turn, sleep })),
       ...this.#queue.gated(),
       ...[...this.#statements.values()].filter(({ isPending }) => isPending),

@@ -84,6 +84,30 @@ export const BACKGROUND_RACES: Corpus = {
     orders: 0,
   },
 
+  'a cache in memory keeps a stale price for five seconds, beside a health check': {
+    module: `let cached;
+      let writes = 0;
+      setInterval(() => redis.ping(), 1000);`,
+    routes: `{
+      async '/price'() {
+        if (cached?.until > Date.now()) return [200, { price: cached.price }];
+        const writesBefore = writes;
+        const price = await redis.get('price');
+        await redis.get('tax');
+        if (RACY || writes === writesBefore) cached = { price, until: Date.now() + 5000 };
+        return [200, { price }];
+      },
+      async '/raise'() {
+        await redis.set('price', 20);
+        writes++;
+        cached = undefined;
+        return [200];
+      },
+    }`,
+    requests: { concurrent: ['GET /price', 'POST /raise'], after: ['GET /price'] },
+    orders: 12,
+  },
+
   'NOTIFY wakes two workers': {
     ...OUTBOX,
     routes: orderAnd("sql('notify orders')"),
@@ -107,6 +131,22 @@ export const NEEDED_COPIES: Corpus = {
   'a poller is in the middle of its work after `settle`': {
     ...OUTBOX,
     worker: `${deliver('sleep(100)')} setInterval(deliver, 1000);`,
+  },
+
+  'workers send heartbeats while one has a long job': {
+    module: `setInterval(async () => {
+        if ((await redis.exists('alive:worker1', 'alive:worker2')) < 2) await redis.set('alert', 'down');
+      }, 1000);`,
+    routes: `{ '/jobs': async () => [202, await redis.lpush('jobs', 1)] }`,
+    worker: `const beat = () => redis.set('alive:' + hostname(), 1, 'EX', 2);
+      await beat();
+      setInterval(beat, 1000);
+      for (;;) {
+        if (await redis.rpop('jobs')) await sleep(4000).then(() => redis.incr('done'));
+        else await sleep(500);
+      }`,
+    requests: { concurrent: ['POST /jobs'], settle: 10_000 },
+    orders: 0,
   },
 
   'one worker leads, and the other waits for its lock': {
