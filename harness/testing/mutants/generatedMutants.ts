@@ -114,12 +114,13 @@ export function instrument(
 
 /**
  * Returns code to append to an instrumented module, which makes these mutants active for good. If `onReached` is given,
- * it is the callee that gets the id of a mutant each time that it makes a difference.
+ * it is the callee that gets the id of an active mutant each time that it makes a difference.
  */
 export const switchesFor = (ids: readonly number[], onReached?: string): string => `
   function ${isActive.name}(id, matters = true) {
-    ${onReached === undefined ? '' : `if (matters) ${onReached}(id);`}
-    return ${ids.map((id) => `id === ${id}`).join(' || ') || 'false'};
+    const active = ${ids.map((id) => `id === ${id}`).join(' || ') || 'false'};
+    ${onReached === undefined ? '' : `if (active && matters) ${onReached}(id);`}
+    return active;
   }
   function ${forceCondition.name}(id, forced, value, isResult) {
     const matters = ${onReached === undefined ? 'true' : '(isResult ? value : !!value) !== forced'};

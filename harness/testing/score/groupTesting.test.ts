@@ -15,7 +15,7 @@ async function search(failureOf, { reached = IDS, isDeterministic = true } = {})
     const failure = failureOf(active, timeout) || undefined;
     return { failure, reached: reached.filter((id) => active.includes(id)), seconds: 10 };
   };
-  const check = { run, isDeterministic, timeoutSeconds: 30 };
+  const check = { run, isDeterministic, confirmsTimeouts: true, timeoutSeconds: 30 };
   const unusable = await findKills(check, living, (id, failure) => {
     living.delete(id);
     kills.set(id, failure);
@@ -45,7 +45,7 @@ test('a check that passes runs once, and a kill takes a binary search', async ()
   expect(await search(() => false)).toMatchObject({ killed: [], runs: 1 });
   const { killed, runs } = await search((active) => active.includes(7) && 'failed');
   expect(killed).toEqual([7]);
-  expect(runs).toBeLessThanOrEqual(10);
+  expect(runs).toBeLessThanOrEqual(11);
 });
 
 test('an early failure is searched with short timeouts, which do not hide a late one', async () => {

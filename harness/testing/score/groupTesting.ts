@@ -23,11 +23,13 @@ export interface Check {
   readonly timeoutSeconds: number;
   /** If false, a kill needs two failures. */
   readonly isDeterministic: boolean;
+  /** If false, a timeout is reported without a longer run, although the check might have ended. */
+  readonly confirmsTimeouts: boolean;
 }
 
 const MAX_CONTROL_SECONDS = 900;
 /** A wrong timeout during the search only costs time, but a kill by timeout must not be due to a busy machine. */
-const searchTimeout = (normalSeconds: number): number => 2 * normalSeconds + 5;
+const searchTimeout = (normalSeconds: number): number => 1.5 * normalSeconds + 3;
 const shortTimeout = (secondsToFailure: number): number => 1.3 * secondsToFailure + 1;
 const killTimeout = (normalSeconds: number): number => 5 * normalSeconds + 20;
 
@@ -49,9 +51,9 @@ export async function findKills(
   async function bisect(group: readonly number[], first: RunResult, normalSeconds: number) {
     let failed = { group, run: first };
     let suspects = suspectsOf(first, group).filter(isOpen);
-    while (suspects.length > 1) {
-      // A run often fails soon after the mutant's first effect.
-      const half = suspects.slice(Math.ceil(suspects.length / 2));
+    for (let isFirst = true; suspects.length > 1; isFirst = false) {
+      // A run often fails soon after the mutant's first effect, so the latest one is tried first.
+      const half = suspects.slice(isFirst ? -1 : Math.ceil(suspects.length / 2));
       // If this half has the cause, it fails about as soon. So it need not run to the end.
       const isShort = !wasSuspectWrong && failed.run.failure !== TIMED_OUT;
       const timeout = isShort ? shortTimeout(failed.run.seconds) : searchTimeout(normalSeconds);
@@ -94,8 +96,10 @@ async function confirm(
   control: RunResult,
 ): Promise<string | undefined> {
   const failures = known.map(({ failure }) => failure).filter((each) => each !== TIMED_OUT);
+  if (failures.length < known.length && !check.confirmsTimeouts) return TIMED_OUT;
+  const timeout = (check.confirmsTimeouts ? killTimeout : searchTimeout)(control.seconds);
   while (failures.length < (check.isDeterministic ? 1 : 2)) {
-    const { failure } = await check.run([id], killTimeout(control.seconds));
+    const { failure } = await check.run([id], timeout);
     if (failure === undefined || failure === TIMED_OUT) return failure;
     failures.push(failure);
   }

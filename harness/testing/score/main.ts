@@ -13,8 +13,8 @@ import { formatSeconds } from '../../commands/cli/output/progress.ts';
 import { formatMutant } from '../mutants/generatedMutants.ts';
 import { ROOT } from '../pages.ts';
 import { budgetOf } from '../tiers.ts';
-import { findKills } from './groupTesting.ts';
-import { FAILURE_FILE_OPTION, MutatedClone } from './mutatedClone.ts';
+import { findKills, TIMED_OUT } from './groupTesting.ts';
+import { MutatedClone } from './mutatedClone.ts';
 import { formatScores, type Kill } from './report.ts';
 import { drawSample, type Sample } from './sample.ts';
 
@@ -28,11 +28,6 @@ const QUICK_TIMEOUT_SECONDS = 25;
 const isTestFile = (check: string): boolean => check.endsWith('.test.ts');
 const isQuickFile = (check: string): boolean => /\/\w+\.test\.ts$/.test(check);
 const isCampaign = (check: string): boolean => /\bcli\.js campaign /.test(check);
-
-function commandOf(check: string): string {
-  if (isTestFile(check)) return `${VITEST} --bail 1 ${check}`;
-  return isCampaign(check) ? `${check} ${FAILURE_FILE_OPTION}` : check;
-}
 
 /** The tests beside the mutated code kill most mutants. Among the others, the cheaper ones run first. */
 const inOrder = (files: readonly string[]): readonly string[] => {
@@ -48,17 +43,17 @@ class Scorer {
   /** The checks that fail without a mutant. */
   readonly unusable: string[] = [];
   readonly #sample: Sample;
-  readonly #living: Set<number>;
+  readonly #living = new Set<number>();
   readonly #clones: readonly MutatedClone[];
 
   constructor(sample: Sample) {
     this.#sample = sample;
-    this.#living = new Set(sample.mutants.map(({ id }) => id));
     this.#clones = Array.from({ length: availableParallelism() }, () => new MutatedClone(sample));
   }
 
   /** Runs the checks on all cores, in batches of this size. */
   async runAll(title: string, checks: readonly string[], batchSize = 1): Promise<void> {
+    for (const { id } of this.#sample.mutants) if (!this.kills.has(id)) this.#living.add(id);
     const queue = [...checks];
     const work = async (clone: MutatedClone): Promise<void> => {
       while (queue.length > 0 && this.#living.size > 0) {
@@ -84,12 +79,13 @@ class Scorer {
   }
 
   async #runCheck(clone: MutatedClone, check: string): Promise<void> {
-    const command = commandOf(check);
+    const command = isTestFile(check) ? `${VITEST} --bail 1 ${check}` : check;
     const failure = await findKills(
       {
         run: (active, timeoutSeconds) => clone.run(command, active, timeoutSeconds),
         timeoutSeconds: isQuickFile(check) ? QUICK_TIMEOUT_SECONDS : 3 * budgetOf(check),
         isDeterministic: isCampaign(check) || isQuickFile(check),
+        confirmsTimeouts: !isCampaign(check),
       },
       this.#living,
       (id, failure) => this.#onKill(id, { check, isCampaign: isCampaign(check), failure }),
@@ -101,6 +97,8 @@ class Scorer {
 
   #onKill(id: number, kill: Kill): void {
     this.#living.delete(id);
+    // A slow campaign may still end green. To wait for that takes too long, so the mutant is left to the tests.
+    if (kill.isCampaign && kill.failure === TIMED_OUT) return;
     this.kills.set(id, kill);
     for (const mutant of this.#sample.mutants.filter((each) => each.id === id))
       log(`Killed: ${formatMutant(mutant)}\n          ${kill.check}: ${kill.failure}`);

@@ -9,7 +9,6 @@ import { once } from 'node:events';
 import {
   chmodSync,
   cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -44,9 +43,6 @@ const recorderFor = (file: string): string => `
 /** The prover rejects code with effects, so the protocols record nothing. */
 const recordsReach = (file: string): boolean => file.startsWith('impl/');
 
-/** A campaign saves its counterexample long before it has shrunk it. So a run fails as soon as this file exists. */
-const FAILURE_FILE = 'failure.json';
-export const FAILURE_FILE_OPTION = `--failure-file "$TMPDIR/${FAILURE_FILE}"`;
 const POLL_MS = 100;
 
 const FAILURE_LINE = /^(?:REFUSED|NOT GREEN|ERROR|BROKEN| FAIL ).*/m;
@@ -109,7 +105,7 @@ export class MutatedClone {
     });
     let stopReason: string | undefined;
     const timer = setInterval(() => {
-      if (existsSync(join(this.#temporary, FAILURE_FILE))) stopReason = 'found a counterexample';
+      if (this.#failureFiles().length > 0) stopReason = 'found a counterexample';
       else if (performance.now() > startedAt + timeoutSeconds * 1_000) stopReason = TIMED_OUT;
       if (stopReason !== undefined) child.kill('SIGKILL');
     }, POLL_MS);
@@ -125,6 +121,11 @@ export class MutatedClone {
     };
   }
 
+  /** A campaign saves its counterexample long before it has shrunk it. */
+  #failureFiles(): readonly string[] {
+    return readdirSync(this.#project).filter((name) => name.endsWith('.failure.json'));
+  }
+
   #prepare(active: readonly number[]): void {
     const { mutants, modules } = this.#sample;
     for (const [file, code] of modules) {
@@ -135,6 +136,7 @@ export class MutatedClone {
       );
       writeFileSync(join(this.#project, 'dist', compiledPath(file)), code + switches);
     }
+    for (const name of this.#failureFiles()) rmSync(join(this.#project, name));
     writeFileSync(this.#reachedFile, '');
     chmodSync(this.#reachedFile, 0o666);
     rmSync(this.#temporary, { recursive: true, force: true, maxRetries: 5 });

@@ -28,7 +28,8 @@ function formatScore(kills: readonly Kill[], total: number): string {
   const interval = wilsonInterval(kills.length, total).map(percent).join(' to ');
   const timeouts = kills.filter(({ failure }) => failure === TIMED_OUT).length;
   const share = `${percent(kills.length / total)} % (95 % interval: ${interval})`;
-  return `${kills.length} of ${total}, or ${share}; ${timeouts} of them by a timeout`;
+  const note = timeouts === 0 ? '' : `; ${timeouts} of them by a timeout`;
+  return `${kills.length} of ${total}, or ${share}${note}`;
 }
 
 export function formatScores(mutants: readonly ScoredMutant[], isWholeGate: boolean): string {

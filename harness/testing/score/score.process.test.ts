@@ -2,15 +2,21 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { applyPatch, patch } from '../mutants/mutant.ts';
 import { compile } from '../mutants/patchedBuild.ts';
+import { testFolder } from '../testFolder.ts';
 import { findKills } from './groupTesting.ts';
 import { MutatedClone } from './mutatedClone.ts';
 import { drawSample } from './sample.ts';
 
 const CAMPAIGN = 'node dist/harness/cli.js campaign lock --jobs 1 --seed 1 --runs 60';
 const HOST = 'impl/lock/host.ts';
+
+// A clone is deleted when its process exits, but vitest kills its workers.
+const folder = testFolder();
+beforeAll(() => void vi.stubEnv('TMPDIR', folder));
+afterAll(() => void vi.unstubAllEnvs());
 
 const score = (...args) =>
   promisify(execFile)(process.execPath, ['dist/harness/testing/score/main.js', ...args]).then(
