@@ -5,7 +5,9 @@
  * faults wait for the event. Times are in milliseconds.
  *
  * A fault with `after` waits for an event of a call, given as a regular expression for `MACHINE TEXT`. A fault with
- * `aim` waits for a *probe*, with which the implementation marks a rare state.
+ * `aim` waits for a *probe*, with which the implementation marks a rare state, or for an action of a host. It
+ * strikes that machine or the one with which it last exchanged a packet: within the step, after it, or a step later.
+ * Probes that are seldom hit are preferred, and so are pairs of probe and fault that the campaign has not tried.
  */
 import { POLL_FRAME } from '../../../impl/rsl/pollFrames.ts';
 import { randomAimedFault } from '../../programs/aimedFaults.ts';

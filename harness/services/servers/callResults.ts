@@ -1,4 +1,14 @@
-/** # Adds rare results and errors of system calls to a scenario. Times are in milliseconds. */
+/**
+ * # Adds rare results and errors of system calls to a scenario
+ *
+ * The servers' calls fail around restarts and resets, as variants of `fullDisk` and `refuse`. These results never occur:
+ *
+ * - Files: wrong data, `EAGAIN`, a short write to stdout, or an error from a rename that took effect.
+ * - `EIO` from `mkdir`, `access`, `fstat`, `ftruncate` or `statfs`.
+ * - Sockets: smaller TLS records, `ENOBUFS`, or two working addresses of one machine.
+ *
+ * Times are in milliseconds.
+ */
 import { randomRareResults } from '../../programs/rareResults.ts';
 import {
   FAULT_KINDS,

@@ -3,6 +3,12 @@
  *
  * Each report is compared with the servers' memory in the step that prints it. Soon after, the servers would have
  * finished by themselves what the command has claimed too early.
+ *
+ * - `sht-admin move`: only the recipient owns the range.
+ * - `sht-admin rebalance`: each key has one owner, and no shard command is pending.
+ * - `rsl-admin replace`: the printed voters are in force, and a majority of them has saved all that the old server knew.
+ * - `rsl-admin lead`: the server has led during the command, and was not deposed before it.
+ * - `backup`: the file restores to the server's state after the printed operation.
  */
 import { restoreFrom } from '../../../../impl/apps/snapshots.ts';
 import { isBelow } from '../../../../impl/rsl/ballot.ts';
