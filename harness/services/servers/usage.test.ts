@@ -70,6 +70,7 @@ test('clients use every request and condition of the store; add a new one to ses
 const UNUSED_OPTIONS = {
   acceptreplay: "it is only for a user's service",
   checksums: 'it only turns off a check that the audit relies on',
+  comparestates: 'it only turns off a part of that check',
   compatible: 'it excludes data=; host campaigns have --compatible',
   onexception: "it is only for a user's service",
   overwrite: 'it would discard a trace that the checker needs',
