@@ -21,6 +21,11 @@ describe.each([
   const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
     shtClientFixture(options, { supportsBatches, ...running });
 
+  test('reports a call whose signal is already aborted as never sent', async () => {
+    const set = setUp().client.set(5, Uint8Array.of(1), { signal: AbortSignal.abort() });
+    await expect(set).rejects.toMatchObject({ fate: 'never sent' });
+  });
+
   test('sets, gets and deletes', async () => {
     const { get, set } = setUp();
     expect(await get(5)).toBeUndefined();
