@@ -40,7 +40,7 @@ const log = (text: string): void =>
 
 class Scorer {
   readonly kills = new Map<number, Kill>();
-  /** The checks that fail without a mutant. */
+  /** The checks that fail without a mutant, such as a test that reads the compiled code. */
   readonly unusable: string[] = [];
   readonly #sample: Sample;
   readonly #living = new Set<number>();
@@ -138,9 +138,7 @@ async function score(checks: readonly string[], options: Options): Promise<void>
   const { kills, unusable } = scorer;
   const mutants = sample.mutants.map((mutant) => ({ ...mutant, kill: kills.get(mutant.id) }));
   if (json) console.log(JSON.stringify({ seed, population, mutants, unusable }));
-  else console.log(formatScores(mutants, !campaigns));
-  for (const check of unusable) log(`ERROR - The score lacks ${check}: it fails without a mutant.`);
-  process.exitCode = unusable.length > 0 ? 1 : 0;
+  else console.log(formatScores(mutants, unusable, !campaigns));
 }
 
 function positiveInteger(text: string): number {

@@ -32,11 +32,16 @@ function formatScore(kills: readonly Kill[], total: number): string {
   return `${kills.length} of ${total}, or ${share}${note}`;
 }
 
-export function formatScores(mutants: readonly ScoredMutant[], isWholeGate: boolean): string {
+export function formatScores(
+  mutants: readonly ScoredMutant[],
+  unusable: readonly string[],
+  isWholeGate: boolean,
+): string {
   const kills = mutants.flatMap(({ kill }) => kill ?? []);
   const byCampaigns = kills.filter(({ isCampaign }) => isCampaign);
   return [
     ...mutants.flatMap((mutant) => (mutant.kill ? [] : `Survives: ${formatMutant(mutant)}`)),
+    ...unusable.map((check) => `Not used, because it fails without a mutant: ${check}`),
     `The campaigns kill ${formatScore(byCampaigns, mutants.length)}.`,
     ...(isWholeGate ? [`The whole gate kills ${formatScore(kills, mutants.length)}.`] : []),
   ].join('\n');

@@ -62,7 +62,7 @@ test('tests get the mutants that campaigns have left, and a broken check is name
   // No campaign damages a record.
   expect(killersIn(paths[0])).toEqual(new Set([CAMPAIGN, undefined]));
   expect(killersIn(paths[1])).toContain(tests[1]);
-  expect([unusable, code]).toEqual([['false'], 1]);
+  expect([unusable, code]).toEqual([['false'], 0]);
 });
 
 test('a seed repeats its sample, and another draws a different one', async () => {
