@@ -137,7 +137,7 @@ export const NEEDED_COPIES: Corpus = {
     module: `setInterval(async () => {
         if ((await redis.exists('alive:worker1', 'alive:worker2')) < 2) await redis.set('alert', 'down');
       }, 1000);`,
-    routes: `{ '/jobs': async () => [202, await redis.lpush('jobs', 1)] }`,
+    routes: `{ '/jobs': () => redis.lpush('jobs', 1).then(() => [202]) }`,
     worker: `const beat = () => redis.set('alive:' + hostname(), 1, 'EX', 2);
       await beat();
       setInterval(beat, 1000);
