@@ -288,7 +288,6 @@ class HostRunner {
 
   readonly #onTimer = (): void => {
     this.#timerAt = Number.POSITIVE_INFINITY;
-    this.#timer = undefined;
     this.#wake();
   };
 }
