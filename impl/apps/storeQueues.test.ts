@@ -103,6 +103,16 @@ test('logs and snapshots keep their encoding of queues', () => {
   expect(hex(service.serialize())).toContain(`00000007${k}${v}${one}00000001${nine}`);
 });
 
+test.for([
+  [{ key: 'long' }, 'invalid'],
+  [{ key: 'max' }, 'notFound'],
+  [{ value: 'too long' }, 'invalid'],
+  [{ value: 'longest' }, 'ticket'],
+])('a waiter with %o has the limits of an entry: %s', ([fields, expected]) => {
+  const { request } = lockedStore({ keyBytes: 3, valueBytes: 7 });
+  expect(request('enqueue', { value: 'a', ttl: 10, ...fields }).type).toBe(expected);
+});
+
 test('queues need version 4', () => {
   expect(lockedStore({}, 3).enqueue('a').type).toBe('invalid');
 });

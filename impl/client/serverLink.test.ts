@@ -124,6 +124,19 @@ test.for([
   expect([await after(), link.movement.at]).toEqual(['connected received', -Infinity]);
 });
 
+test('a server that no longer sends a hello is not expected to answer pings', async () => {
+  const { link, open, after } = fixture();
+  open({ takesSignals: true });
+  const socket = open();
+  await after(250);
+  expect(link.movement.isReported).toBe(true);
+  socket.emit('data', encodeFrame(Buffer.of(1)));
+  expect(link.movement.isReported).toBeUndefined();
+  await after();
+  link.renew();
+  expect(await after()).toBe('dial');
+});
+
 test('a rejection is logged once, and redialled at longer intervals', async () => {
   const { link, lines, open, after, expectAfter } = fixture();
   for (let attempt = 0; attempt < 12; attempt++) {

@@ -45,6 +45,14 @@ test.for(['onLateReply', 'onBusy'])('silence is no outage after %s', (sign) => {
   expect(windowOf(queue, 2400)).toBe(4);
 });
 
+test('silence is an outage again once a reply has come in time', () => {
+  const queue = new WaitingRequests();
+  queue.onLateReply(999);
+  queue.onReply(999, 1000);
+  queue.onTimeout(requestAt(1200, 24), 1200, 2400);
+  expect(windowOf(queue, 2400)).toBe(1000);
+});
+
 test('a slow reply narrows the window only if the server has reported that it is busy', () => {
   const queue = new WaitingRequests();
   queue.onReply(0, 600, requestAt(0, 12));

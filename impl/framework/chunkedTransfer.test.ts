@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import {
   type ChunkFrame,
   ChunkReceiver,
@@ -168,6 +168,24 @@ describe('a chunked message', () => {
     sender.send(new FakeMessage(Array.from({ length: 100 }, () => 65_536)));
     sender.end();
     expect(link.frames.length).toBe(frames);
+  });
+
+  test('is abandoned after 30 seconds without a confirmation, so that another can be sent', () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const link = new FakeChannel();
+    const sender = new ChunkSender(
+      () => link,
+      (write) => write(),
+    );
+    const message = new FakeMessage(Array.from({ length: 100 }, () => 65_536));
+    sender.send(message);
+    vi.advanceTimersByTime(29_999);
+    sender.onReply(decode(new ChunkReceiver(10_000_000).receive('a', decode(link.frames[0]))));
+    vi.advanceTimersByTime(29_999);
+    expect(sender.isBusy).toBe(true);
+    vi.advanceTimersByTime(1);
+    expect([sender.isBusy, message.hasReturned]).toEqual([false, true]);
   });
 
   test('is cancelled by the sender if it has no header', async () => {

@@ -319,6 +319,19 @@ describe.each([
     expect(two.counters.connectionsClosed).toBe(connectionsClosed);
   });
 
+  test('a message is dropped if it arrives with the hello that shows reverted data', async () => {
+    const one = await start(0);
+    const history = (start) => ({ starts: [start], lastLog: 1 });
+    one.knownStarts = { own: history('own'), peers: { historyOf: () => history('seen') } };
+    const hello = { parameters: { compatible: false }, process: 'reverted' };
+    const { socket, hellos } = await connectWithHello(identity(1), { ...hello, isOpening: true });
+    await until(() => one.reached.size === 1);
+    const frames = [Buffer.from('a vote'), ...encodeHello({ ...hello, ...history('forked') })];
+    socket.write(Buffer.concat(frames.map((frame) => encodeFrame(frame))));
+    await until(() => hellos.some(({ isOutdated }) => isOutdated));
+    expect(one.waiting).toBe(0);
+  });
+
   test('a server that is refused as a client logs the reason', async () => {
     const terms = { parameters: { compatible: false }, warn() {} };
     await bench.start(0, { service: initial, terms, clientLimit: () => ({ clients: 0 }) });

@@ -191,3 +191,17 @@ describe('a long payload', () => {
     expect(limitsWith({ payloadBytes: 2 ** 32, heldBytes: 7 }).heldBytes).toBe(7);
   });
 });
+
+test('a host with a backlog takes no bulk request while it cannot reach a majority', async () => {
+  bench = new TransportFixture(identities, false);
+  await bench.assignFreePort(1);
+  const server = await bench.start(0);
+  const host = { backlogBytes: 10_000_000 };
+  server.receiver = host;
+  sendText(bench.client({ me }), endPoint(0), 'x'.repeat(500_000));
+  await until(() => server.waiting > 0);
+  expect(server.receive()).toBeUndefined();
+  host.backlogBytes = 0;
+  server.flush();
+  expect((await nextPacket(server)).bytes.length).toBe(500_000);
+});

@@ -34,6 +34,23 @@ test('once it leads, no step of a replica waits for the disk', () => {
   expect(cluster.restart(0).executor.operationsComplete).toBe(600);
 });
 
+test('a replica that executes during each checkpoint still saves snapshots', () => {
+  const { cluster, storages, write } = durableReplicas();
+  storages.get('a0').snapshotThreshold = 1;
+  const delayed = [];
+  const delay = (packet) => isBackgroundWrite(packet.bytes) && delayed.push(packet) > 0;
+  for (let seqno = 1; seqno <= 10; seqno++) {
+    const earlier = delayed.splice(0);
+    cluster.isLost = delay;
+    write(seqno, seqno);
+    cluster.isLost = () => false;
+    for (const { src, dst, bytes } of earlier) cluster.post(src, dst, bytes);
+    cluster.isLost = delay;
+    cluster.settle();
+  }
+  expect(storages.get('a0').snapshotCount).toBeGreaterThan(2);
+});
+
 test('a lost packet to itself is sent again', () => {
   const { cluster, write } = durableReplicas({ ...DEFAULT, maxLogLength: 4 });
   cluster.isLost = ({ bytes }) => isBackgroundWrite(bytes);

@@ -72,6 +72,15 @@ test('the next batch is the longest that the limits allow, and at least one requ
   );
 });
 
+test('a request that arrives again after it was dropped is queued', () => {
+  const queue = new RequestQueue(DEFAULT);
+  const request = { client: '01', seqno: 1, request: new Uint8Array(8) };
+  queue.push(request);
+  queue.drop('01', 1);
+  queue.push(request);
+  expect(queue.takeBatch()).toEqual([request]);
+});
+
 test('taken requests leave the queue, also across compaction', () => {
   const queue = new RequestQueue({ ...DEFAULT, maxBatchSize: 10 });
   for (let seqno = 0; seqno < 5_000; seqno++) {

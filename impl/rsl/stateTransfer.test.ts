@@ -76,6 +76,7 @@ test.each([
   Object.assign(replica.observer, { stateTooLarge: (reason: string) => reasons.push(reason) });
   Object.assign(executor.app, overrides);
   const stateRequest = { type: 'appStateRequest', ballot: executor.maxBallotReflected } as const;
+  cluster.isLost = ({ bytes }) => bytes[7] === 11 && expect.unreachable('it has sent a part');
   for (const src of ['b0', 'c0']) cluster.send(src, 'a0', { ...stateRequest, operation: 1 });
   cluster.settle();
   expect(cluster.count('supplyState', 0)).toBe(2);

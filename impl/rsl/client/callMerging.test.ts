@@ -6,6 +6,7 @@ import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers
 import { FakeReplicas } from '../../../harness/testing/rsl/fakeReplicas.ts';
 import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
 import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
+import { u64 } from '../../../spec/framework/bytes.ts';
 import { storeServiceWithLimits } from '../../apps/store.ts';
 import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
 import { StoreMerger } from '../../store/client/mergedRequests.ts';
@@ -242,6 +243,20 @@ test.each([
   await waited;
   client.close();
   expect(outcomes.slice(1)).toEqual(['unknown', { type: 'notFound' }]);
+});
+
+test.each([
+  [ADD, 'unknown', 1],
+  [GET, 'pending', 2],
+])('only a read is repeated if its reply is unavailable: $type', (request, outcome, requests) => {
+  const { timers, replicas, call, outcomes } = setUp();
+  replicas.setLeader(undefined);
+  call(request);
+  timers.pass(10);
+  replicas.inject(0, bytesOf([12, replicas.sent[0].number, 5].map(u64).join('')));
+  timers.pass(10);
+  const numbers = new Set(replicas.sent.map(({ number }) => number));
+  expect([outcomes[0], numbers.size]).toEqual([outcome, requests]);
 });
 
 test('a read is not repeated after a later write that has timed out', () => {

@@ -55,6 +55,24 @@ describe('a program that uses the table over TLS', () => {
     }
   });
 
+  test('is told if a host does not answer a shard command', async () => {
+    const [first] = await service.startAll();
+    const key = readCredentials(service.administratorFile(1));
+    const administrator = await ShtAdministrator.connect(service.serviceFile, {
+      key,
+      timeout: 3000,
+    });
+    try {
+      await administrator.survey();
+      first.pause();
+      await expect(administrator.order(0, { low: 0n, high: 9n }, 1)).rejects.toMatchObject({
+        name: 'SilentHostError',
+      });
+    } finally {
+      administrator.close();
+    }
+  });
+
   test('loses nothing while a host is paused, and names an unreachable host on timeout', async () => {
     const single = await TestService.create('IronSHT', join(directory, 'single'), { count: 1 });
     const host = single.start(1);

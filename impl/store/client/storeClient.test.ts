@@ -51,6 +51,12 @@ test.for([
   ]);
 });
 
+test('a listing ends at an empty page, which names no key to continue from', async () => {
+  const { store, submit } = fixture();
+  submit.mockResolvedValue(encodeReply({ type: 'entries', more: true, entries: [] }));
+  expect(await store.list().next()).toEqual({ done: true, value: undefined });
+});
+
 test('conditions choose the branch, and a failure names its operation', async () => {
   const { store } = fixture();
   expect(await store.compareAndSet('k', undefined, 'a', { ttl: MAX_TTL })).toBe(true);

@@ -42,3 +42,22 @@ test('an update may change only the order of a Set within a Log', () => {
   const { state } = actions[0].step(init('a'), { choice: [] }).state;
   expect([...state.log.last]).toEqual([2, 1]);
 });
+
+test('a timer fires once', () => {
+  const hosts = {
+    messages: {},
+    initial: () => ({ fired: 0 }),
+    actions: { start: ({ set }) => set('alarm', 10) },
+    timers: { alarm: ({ state, update }) => update({ fired: state.fired + 1 }) },
+  };
+  const configuration = { hosts: ['a'], settings: {} };
+  const { actions, init } = handlerProtocol('x', hosts, configuration, { timed: true });
+  const [start, alarm] = ['start', 'alarm'].map((name) =>
+    actions.find((each) => each.name === name),
+  );
+  const started = start.step(init('a'), { now: 0, choice: [] }).state;
+  const due = { now: 10, choice: [] };
+  expect(alarm.guard(started, due)).toBeUndefined();
+  const fired = alarm.step(started, due).state;
+  expect([fired.state.fired, alarm.guard(fired, due)]).toEqual([1, { failed: 'the timer is set' }]);
+});

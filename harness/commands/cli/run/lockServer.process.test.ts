@@ -1,11 +1,13 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { Transport } from '../../../../impl/network/transport.ts';
 import { forge } from '../../../testing/hosts/traces.ts';
 import { killServers, type ServerProcess } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
+import { testCredentials } from '../../../testing/servers/testKeys.ts';
 import { TestService } from '../../../testing/servers/testService.ts';
-import { until } from '../../../testing/servers/transports.ts';
+import { sendText, until } from '../../../testing/servers/transports.ts';
 import { testFolder } from '../../../testing/testFolder.ts';
 
 const directory = testFolder();
@@ -122,6 +124,17 @@ describe('lock servers', () => {
       false,
       true,
     ]);
+  });
+
+  test('reject a peer that is not in the service file', async () => {
+    const server = single.start(1, ['hold=100', 'verbose=true']);
+    await server.printed('[[READY]]');
+    const client = Transport.connect({ service: single.identity, me: await testCredentials() });
+    onTestFinished(() => client.close());
+    sendText(client, single.identity.servers[0].endPoint, 'hello');
+    await until(() =>
+      /its key is none of those in the service file/.test(server.stderr + server.stdout),
+    );
   });
 
   test('sleep while there is nothing to do', async () => {
