@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { LEADER_LINE } from '../../../impl/main/rsl/server.ts';
+import { AnswerLostError } from '../../../impl/sht/client/errors.ts';
 import { WaiverLog } from '../../simulation/waivers.ts';
 import { DEPLOYMENTS, READINESS, serverNames } from './deployments.ts';
 import { SuccessCheck } from './successCheck.ts';
@@ -29,9 +30,9 @@ const HEARTBEATS = Array.from({ length: 400 }, (_, index) => step('server1', 100
 function verdictOn(events, call = {}) {
   const { client = 'library1', text = 'set 1', request = { op: 'set' }, at = 5_000 } = call;
   const { tookMs = 10, end = { type: 'failure', text: 'timeout' } } = call;
-  const { service = 'store', limits = {}, hasRecovered = false } = call;
+  const { service = 'store', limits = {}, option = '', hasRecovered = false } = call;
   const log = new WaiverLog();
-  const scenario = { latency: 1, setup: { servers: 3, limits } };
+  const scenario = { latency: 1, setup: { servers: 3, limits, option } };
   const check = new SuccessCheck(DEPLOYMENTS[service], scenario, log);
   const [first, last] = [step(client, at), step(client, at + tookMs)];
   const previous = call.usedAt === undefined ? [] : [step(client, call.usedAt)];
@@ -110,6 +111,18 @@ describe('a call that fails', () => {
     ['any host of the hash table is paused', [pause('server3')], { service: 'sht' }],
   ])('is waived if %s', ([, events, call]) => {
     expect(verdictOn(events, call)).toMatch(STRUCK);
+  });
+
+  const LOST = new AnswerLostError('server1').message;
+
+  test.for([
+    ['peers=6', 4_000, LOST, /may lose its reply/],
+    ['peers=6', 4_000, 'timeout', REFUSED],
+    ['peers=6', 2_000, LOST, REFUSED],
+    ['', 4_000, LOST, REFUSED],
+  ])('in a hash table with "%s", after a pause at %d ms: %s', ([option, at, text, verdict]) => {
+    const call = { service: 'sht', option, end: { type: 'failure', text } };
+    expect(verdictOn([fault('pause', 'server3', at, 500)], call)).toMatch(verdict);
   });
 });
 

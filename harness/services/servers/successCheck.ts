@@ -3,7 +3,8 @@
  *
  * That holds unless a fault has struck the service, or the call's own client, server or link; see `routes.ts`. Each call
  * is judged when it ends. Whether a waiver holds does not depend on its outcome, so the counts show how many calls could
- * have been refused. The exception is a call whose client or session is closed. Times are in milliseconds.
+ * have been refused. The exceptions are a call whose client or session is closed, and one that a host has forgotten.
+ * Times are in milliseconds.
  */
 import { showCount } from '../../../impl/commandLine/counts.ts';
 import type { ClientCall } from '../../programs/history.ts';
@@ -17,6 +18,9 @@ import { SERVER_WAIVERS, type WaiverName } from './waivers.ts';
 
 const SUCCEEDS = 'a call succeeds while nothing is wrong';
 const IS_PROMPT = 'a call takes a few round trips and flushes while nothing is wrong';
+
+/** From the message of an `AnswerLostError`. */
+const ANSWER_LOST = 'was lost and will not be resent';
 
 /** These are no calls of a user: tasks and probes repeat other calls, and the others are parts of one. */
 const UNCOUNTED = ['task', 'backup', 'probe', 'message', 'see', 'isHeld'];
@@ -85,6 +89,8 @@ export class SuccessCheck {
   readonly #limits: Readonly<Record<string, number>>;
   readonly #waived: WaiverLog;
   readonly #isStore: boolean;
+  /** True if hosts of the hash table remember so few clients that a new one displaces the others. */
+  readonly #forgetsClients: boolean;
   /** The main module of an earlier release, with which the servers begin. */
   readonly #earlier: string | undefined;
   readonly #promptMs: number;
@@ -94,11 +100,12 @@ export class SuccessCheck {
   readonly #removedUsers = new Set<string | undefined>();
 
   constructor({ type }: ServiceDeployment, scenario: ServerScenario, waived: WaiverLog) {
-    const { limits = {}, earlier } = scenario.setup;
+    const { limits = {}, earlier, option } = scenario.setup;
     this.routes = new Routes(scenario, type.startsWith('IronRSL'));
     this.#limits = limits;
     this.#waived = waived;
     this.#isStore = type === 'IronRSLStore';
+    this.#forgetsClients = option.startsWith('peers=');
     this.#earlier = earlier;
     const factor = Object.keys(limits).length > 0 ? SMALL_LIMITS_FACTOR : 1;
     this.#promptMs = factor * (PROMPT_MS + PROMPT_DELAYS * scenario.latency);
@@ -164,7 +171,10 @@ export class SuccessCheck {
     if (isNew && this.#earlier && !hasStoreFeatures(this.#earlier)) return 'newRequest';
     if (op === 'export' && 'changesBytes' in this.#limits) return 'forgottenChanges';
     if ('requestMs' in this.#limits) return 'smallTimeout';
-    return this.#mayLoseReply(pending) ? 'lostReply' : undefined;
+    // A host that has forgotten its client cannot tell whether it has executed a resent request.
+    const isForgotten =
+      this.#forgetsClients && error.includes(ANSWER_LOST) && this.routes.mayRedial(route);
+    return isForgotten || this.#mayLoseReply(pending) ? 'lostReply' : undefined;
   }
 
   /**

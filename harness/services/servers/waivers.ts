@@ -19,7 +19,7 @@ export const SERVER_WAIVERS = {
   },
   lostReply: {
     check: 'the success of a call',
-    when: 'a small reply cache or outbox may lose its reply',
+    when: 'a small reply cache, peer table or outbox may lose its reply',
     reason: 'The call must still end, and take effect at most once.',
   },
   smallTimeout: {

@@ -71,7 +71,7 @@ export class UnansweredError extends RequestError {
 
 /**
  * A reply from a sharded hash table was lost with a broken connection, and the host does not resend it. Hosts of the
- * original IronFleet never do.
+ * original IronFleet never do, nor does a host that has forgotten the client because of `peers=`.
  *
  * @executed Possibly.
  * @remedy Repeat the request only if it is idempotent. Otherwise read the state to find out what happened.
