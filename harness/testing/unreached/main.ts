@@ -15,6 +15,12 @@ const SAMPLES: readonly Sample[] = [
   { system: 'rsl', level: 'impl', runs: 80 },
   { system: 'sht', level: 'impl', runs: 80 },
   { system: 'availability', level: 'program', runs: 4, options: { settings: { service: 'sht' } } },
+  {
+    system: 'members',
+    level: 'program',
+    runs: 4,
+    options: { hosts: 3, settings: { tasks: 'replace,copy' } },
+  },
   { system: 'kv', level: 'program', runs: 1 },
   {
     system: 'kv',
