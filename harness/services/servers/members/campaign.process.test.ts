@@ -42,7 +42,7 @@ const BUGS = {
   },
   'a copy dials the addresses in the signed service file': {
     file: 'impl/network/serverAddresses.ts',
-    find: 'return sharesServer ? !this.#sharesAddress(file) : this.#hasSeenMove;',
+    find: 'return differs && this.vouched !== this.#addressesWith(file);',
     replace: 'return false;',
     tasks: ['replace', 'copy'],
     setup: { tls: true },
