@@ -34,10 +34,10 @@ export function extraWaitFor(
   const hasWrongExpiringValue = checker.differing?.some(
     ({ table, columns }) => columns.length > 0 && expiring?.includes(table),
   );
-  // If only a response differs, it comes from a program's memory, where a stale entry may expire too.
-  const differsInEffects = (checker.differing ?? []).length > 0;
+  // Such a response comes from a program's memory, where a stale entry may expire too.
+  if (checker.differsOnlyInResponses) return undefined;
   // A burst already waits for its backlog, and a wrong value must not get the time to expire.
-  return hasWork && differsInEffects && !burst && !hasWrongExpiringValue
+  return hasWork && !burst && !hasWrongExpiringValue
     ? EXTRA_SETTLES * settleMs + SHIFT_MS
     : undefined;
 }

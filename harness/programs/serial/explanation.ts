@@ -51,6 +51,8 @@ export function* violationOf(
   const shown = [...concurrent, ...(hasValueInReply ? checker.exchanges('after') : mismatched)];
   checker.causes = shown.flatMap(({ startStep, lastStep }) => [startStep, lastStep]);
   checker.differing = closest ? differingTables(closest) : [];
+  checker.differsOnlyInResponses =
+    (closest ?? foreign) !== undefined && checker.differing.length === 0;
 
   // The violating step is the last one that the message mentions: a response, or the reading of the databases.
   const responseSteps = shown.map(({ lastStep }) => lastStep);

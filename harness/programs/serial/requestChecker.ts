@@ -42,6 +42,8 @@ export class RequestChecker extends SpecChecker {
   /** Known once the contents of the databases have been read, which is in the step `contentsStep`. */
   effects: Effects | undefined;
   contentsStep = 0;
+  /** True if a response violates the comparison, although the stored data and the calls match a serial order. */
+  differsOnlyInResponses = false;
   /** Sentences for the verdict, each with the difference that it is about. */
   readonly warnings = new Map<string, string>();
   readonly uncompared = new Set<string>();
