@@ -34,7 +34,7 @@ export function extraWaitFor(
   const hasWrongExpiringValue = checker.differing?.some(
     ({ table, columns }) => columns.length > 0 && expiring?.includes(table),
   );
-  // Such a response comes from a program's memory, where a stale entry may expire too.
+  // With equal data and calls, a wrong response comes from a program's memory, where a stale entry may expire too.
   if (checker.differsOnlyInResponses) return undefined;
   // A burst already waits for its backlog, and a wrong value must not get the time to expire.
   return hasWork && !burst && !hasWrongExpiringValue

@@ -55,7 +55,7 @@ describe('a program that uses the table over TLS', () => {
     }
   });
 
-  test('is told if a host does not answer a shard command', async () => {
+  test('gets an error if a host does not answer a shard command', async () => {
     const [first] = await service.startAll();
     const key = readCredentials(service.administratorFile(1));
     const administrator = await ShtAdministrator.connect(service.serviceFile, {
