@@ -135,12 +135,8 @@ export class CodeChange {
     if (this.#besideVersion > (this.#origin.besideVersion ?? 0))
       this.#setOrigin({ ...this.#origin, besideVersion: this.#besideVersion });
     if (this.hasTakenOver) return;
-    // Such a server sends no reports, and no snapshot while it has the operations.
-    const hasEarlierRelease = this.#network.others.some(
-      ({ hello, isReached }) => isReached && hello?.knowsRequests === undefined,
-    );
     const isDone = this.#status === STATUS.changed ? this.#checkChanged() : this.#checkUnchanged();
-    if (isDone || hasEarlierRelease) this.#takeOver();
+    if (isDone) this.#takeOver();
   }
 
   close(): void {

@@ -11,7 +11,7 @@ import { ReplicaComparison } from './comparison.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Each replica runs its own code. One without code stands for an earlier release. */
+/** Each replica runs its own code. One without code compares nothing, as with `checksums=false`. */
 const compare = (...codes: (BankCode | undefined)[]) => compareWith({}, codes);
 
 function compareWith(options, codes: (BankCode | undefined)[]) {

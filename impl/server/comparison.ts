@@ -68,7 +68,7 @@ interface ComparedReplica {
 }
 
 interface ComparisonNetwork extends Pick<Transport, 'service' | 'reached'> {
-  sendComparison(message: Uint8Array, isRecipient: (server: EndPoint) => boolean): void;
+  sendComparison(message: Uint8Array): void;
   onComparison: (server: EndPoint, message: Uint8Array) => void;
 }
 
@@ -168,12 +168,8 @@ export class ReplicaComparison {
   }
 
   #broadcast(message: ComparisonMessage): void {
-    const { constants, policy } = this.#replica;
-    // An earlier release would compare the states of different versions.
-    const isRecipient = (server: EndPoint): boolean =>
-      message.type !== 'states' || policy.versionOf?.(server) === policy.versionOf?.(constants.me);
-    this.#network.sendComparison(marshal(COMPARISON_MESSAGE, message), isRecipient);
-    this.#receive(constants.me, message);
+    this.#network.sendComparison(marshal(COMPARISON_MESSAGE, message));
+    this.#receive(this.#replica.constants.me, message);
   }
 
   #receive(server: EndPoint, message: ComparisonMessage): void {

@@ -1,4 +1,4 @@
-/** # The messages by which servers compare their results and their code. Earlier releases ignore the later types. */
+/** # The messages by which servers compare their results and their code. */
 import { endPoint } from '../framework/endPoints.ts';
 import { type CodecValue, taggedUnion, u64 } from '../framework/marshal.ts';
 

@@ -31,7 +31,7 @@ interface Tally extends Subject {
 /** The tallies of about two minutes are kept, for the checksums of slow replicas. */
 const KEPT_TALLIES = 256;
 
-/** How long two replicas that disagree wait for a third. One of an earlier release sends nothing. */
+/** How long two replicas that disagree wait for a third. */
 const MAJORITY_TIMEOUT_MS = 5000;
 
 /** No later round disproves different replies, so they are reported for this long. */

@@ -7,7 +7,7 @@
  *     checksums-N   for each operation after the latest checkpoint, the checksum of its replies
  *
  * A checksum is written before its replies are sent, but not flushed. So the files are complete after a crash of the
- * process, and not after one of the machine, which shows as another boot id. Earlier releases ignore them.
+ * process, and not after one of the machine, which shows as another boot id.
  */
 import { crc32 } from 'node:zlib';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';

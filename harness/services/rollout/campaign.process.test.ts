@@ -39,7 +39,7 @@ const BUGS = {
   'changed code executes what old code has answered': [
     'downtime',
     [CLAUSES.staysTrue, DIVERGED],
-    ['impl/server/codeChange.ts', 'if (isDone || hasEarlierRelease)', 'if (true)'],
+    ['impl/server/codeChange.ts', 'if (isDone)', 'if (true)'],
   ],
   'a server saves its state before it has caught up with its crash': [
     'crash',

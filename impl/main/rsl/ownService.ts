@@ -2,7 +2,7 @@
  * # The settings of a user's service
  *
  * Its code may change between any two starts, so its log is checked; see `impl/rsl/replayCheck.ts`. The built-in services
- * execute old requests in the same way in every release. They keep the records that earlier releases can read.
+ * execute old requests in the same way in every release.
  */
 import { CounterService } from '../../apps/counter.ts';
 import { KeyValueService } from '../../apps/keyValue.ts';
