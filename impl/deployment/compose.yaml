@@ -1,6 +1,6 @@
 # Three servers of a replicated key-value store on one machine. In a folder with this file:
 #
-#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore keys=ed25519 admins=1 \
+#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore admins=1 \
 #     addr1=kv1 port1=4011 addr2=kv2 port2=4011 addr3=kv3 port3=4011
 #   chmod a+r certs/*.server?.private.txt    # The servers run as another user. Protect the folder instead.
 #   chcon -t container_file_t certs/*.txt    # Only where SELinux is enforced: Compose does not label secrets.

@@ -1,6 +1,6 @@
 # Three servers of a replicated key-value store. First make their keys, and store them:
 #
-#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore keys=ed25519 admins=1 \
+#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore admins=1 \
 #     addr1=kv-0.kv port1=4011 addr2=kv-1.kv port2=4011 addr3=kv-2.kv port3=4011
 #   kubectl create configmap kv-service --from-file=service.txt=certs/MyKV.IronRSLStore.service.txt
 #   kubectl create secret generic kv-keys \

@@ -53,9 +53,10 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     port: required(options[`port${index + 1}`], `port${index + 1}`),
   }));
   requireDistinct(addresses);
-  const { name = 'MyIronfleetService', outputdir = '.', clients = [], keys = 'rsa' } = options;
+  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = options;
   const hasUsers = clients.length > 0;
   const { type = hasUsers ? TYPE_WITH_USERS : 'IronRSLKV' } = options;
+  const { keys = TYPES_OF_THE_ORIGINAL.includes(type) ? 'rsa' : 'ed25519' } = options;
   requireShort(serverName({ name, type }, count));
   const { admins = Number(hasUsers), usessl = true, verbose = false, overwrite = false } = options;
   if (hasUsers && (type !== TYPE_WITH_USERS || !usessl || admins === 0)) {
@@ -104,6 +105,9 @@ const labels: ValueKind<string> = {
 };
 
 const MAX_ADMINISTRATORS = 99;
+
+/** The original's servers can run these types, and read only RSA keys. */
+const TYPES_OF_THE_ORIGINAL = ['IronLock', 'IronRSLCounter', 'IronRSLKV', 'IronSHT'];
 
 /** The only type of service that has users. */
 const TYPE_WITH_USERS = 'IronRSLStore';

@@ -156,7 +156,7 @@ describe('create-certs', () => {
   });
 
   test.for([
-    [[], 'rsa'],
+    [[], 'ed25519'],
     [['keys=rsa'], 'rsa'],
     [['keys=Ed25519'], 'ed25519'],
   ])('with %j gives servers, administrators, users and clients %s keys', async ([args, kind]) => {
@@ -206,6 +206,18 @@ describe('the settings', () => {
       expect(() => parse('clients=a', other)).toThrow('clients= needs');
     for (const names of ['a,A', 'server1', '../a', 'a,', '3'])
       expect(() => parse(`clients=${names}`)).toThrow('different names');
+  });
+
+  test.for([
+    ['IronLock', 'rsa'],
+    ['IronRSLCounter', 'rsa'],
+    ['IronRSLKV', 'rsa'],
+    ['IronSHT', 'rsa'],
+    ['IronRSLStore', 'ed25519'],
+    ['IronRSLBank', 'ed25519'],
+    ['TwoPhaseCommit', 'ed25519'],
+  ])('give a service of type %s %s keys', ([type, keys]) => {
+    expect(parseCertSettings([`type=${type}`, 'addr1=h', 'port1=1'])).toMatchObject({ keys });
   });
 
   test('have the defaults of the original', () => {

@@ -1,8 +1,8 @@
 /**
  * # The two kinds of key
  *
- * The original and releases before 0.7 read only RSA keys. Ed25519 keys make connecting much faster, because every
- * client generates a key, and every handshake blocks a server while it signs.
+ * The original's servers read only RSA keys. Ed25519 keys make connecting much faster, because every client generates a
+ * key, and every handshake blocks a server while it signs.
  *
  * Files hold an RSA public key as PKCS#1 in DER, and an Ed25519 public key as its 32 bytes. Nothing is negotiated: a
  * peer may present either kind, and new keys have the kind of the service's servers.

@@ -36,5 +36,5 @@ if (existsSync(`${prefix}.service.txt`)) {
     'addr1=127.0.0.1',
     'port1=4001',
   ];
-  await createCerts(args, { now: new Date(), print() {}, keyBits: 2_048 });
+  await createCerts(args, { now: new Date(), print() {} });
 }

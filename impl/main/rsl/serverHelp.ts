@@ -44,7 +44,7 @@ and values, and 100 more for each key. Clients can fill the memory of a service 
 that is, one with compatible=true, or one whose class has no \`limitedTo\`.
 
 Example, three replicas on one machine, each in a terminal of its own:
-  $ ironfleet create-certs name=My type=${type} keys=ed25519 \\
+  $ ironfleet create-certs name=My type=${type} \\
       addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002 \\
       addr3=127.0.0.1 port3=4003
   $ ${command} My.${type}.service.txt \\

@@ -12,7 +12,7 @@ Settings (keys in any case; values are used literally):
   port<n>=PORT     port of server n; n counts from 1
   admins=N         number of administrators            (0)
   clients=NAMES    the users of a store, separated by commas
-  keys=KIND        ed25519 or rsa                      (rsa)
+  keys=KIND        ed25519 or rsa                      (by type)
   usessl=BOOL      mutual TLS, or plain TCP that trusts everyone (true)
   verbose=BOOL     also print the keys                 (false)
   overwrite=BOOL   replace existing files              (false)
@@ -20,8 +20,8 @@ Settings (keys in any case; values are used literally):
 It writes NAME.TYPE.service.txt, which everyone may read, and for each server
 NAME.TYPE.server<n>.private.txt, which only that server should ever see.
 
-Prefer keys=ed25519: clients then connect several times as fast. Only the original's programs and
-releases before 0.7 need RSA keys. Clients, new users and new servers use the kind of the service.
+IronLock, IronRSLCounter, IronRSLKV and IronSHT get RSA keys, which the original's servers need. All
+other types get Ed25519 keys, with which clients connect several times as fast.
 
 If a service has administrators, only they may move the keys of a sharded hash table. Otherwise
 any client that reaches the servers may, as in the original. Each administrator's key is in
@@ -33,7 +33,7 @@ may initially read and write everything; \`ironfleet users\` changes that. Witho
 serves every client that reaches it.
 
 Example, three hosts that share a lock:
-  $ npx ironfleet create-certs name=MyLock type=IronLock keys=ed25519 outputdir=certs \\
+  $ npx ironfleet create-certs name=MyLock type=IronLock outputdir=certs \\
       addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002 addr3=127.0.0.1 port3=4003
 `;
 

@@ -25,7 +25,7 @@ TwoPhaseCommit for "two-phase commit". If it has \`durable\` fields, a server wi
 them when it stops, and must not be restarted while others are running.
 
 Example:
-  $ ironfleet create-certs name=My type=TwoPhaseCommit keys=ed25519 \\
+  $ ironfleet create-certs name=My type=TwoPhaseCommit \\
       addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002
   $ ironfleet serve ./twoPhase.ts My.TwoPhaseCommit.service.txt \\
       My.TwoPhaseCommit.server1.private.txt trace=1.trace

@@ -63,7 +63,7 @@ has no error replies.
 If the service file names administrators, only they may move keys; otherwise any client may.
 
 Example, three servers on one machine, each in its own terminal:
-  $ ironfleet create-certs name=My type=IronSHT keys=ed25519 \\
+  $ ironfleet create-certs name=My type=IronSHT \\
       addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002 \\
       addr3=127.0.0.1 port3=4003
   $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server1.private.txt data=data1
