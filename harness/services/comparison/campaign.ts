@@ -5,7 +5,7 @@
  * then with those of the earlier one. `rule.ts` says when the later one is worse.
  */
 import { existsSync, realpathSync } from 'node:fs';
-import { extname, join, resolve } from 'node:path';
+import { extname, resolve } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { runIsolated } from '../../programs/behaviour.ts';
@@ -23,10 +23,10 @@ import {
   builtPath,
   CLI,
   prepareKeys,
-  STATELESS_FOLDERS,
   STATELESS_PACKAGES,
   scriptedMachine,
   serverMachine,
+  statelessFoldersOf,
 } from '../servers/machines.ts';
 import { ComparisonChecker, PROGRAM } from './checker.ts';
 import { formatSetup } from './format.ts';
@@ -88,7 +88,6 @@ function* buildWorld(
       library,
     } satisfies ProgramConfig),
   ];
-  const roots = new Set([CLI, cli, library].map((module) => resolve(module, '../..')));
   return {
     ...cachedProjectOf([CLI, cli, library]),
     seed,
@@ -106,9 +105,7 @@ function* buildWorld(
       module: builtPath('comparison/scripts/listener.js'),
       argument: undefined,
       // Each release has tested that these have no state.
-      stateless: [...roots].flatMap((root) =>
-        STATELESS_FOLDERS.map((folder) => join(root, folder)),
-      ),
+      stateless: statelessFoldersOf([CLI, cli, library]),
     },
   };
 }

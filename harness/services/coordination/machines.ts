@@ -56,7 +56,6 @@ export function machinesOf({ setup, calls, healsAt, latency }: ServerScenario): 
     cli: '',
     isTimed: false,
     slowest: 1,
-    waitingForUpgrade: [],
   });
   return [
     ...serverNames(setup.servers).map((name) => ({

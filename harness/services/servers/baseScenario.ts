@@ -77,7 +77,7 @@ function randomTasksAndSetup(
 ) {
   const isDrawn = (task: OperatorTask): boolean => random.happens(TASK_SHARES[task] ?? 0.3);
   const tasks = [...(options.tasks ?? served.tasks.filter(isDrawn))];
-  if (options.earlier !== undefined) tasks.push('upgrade');
+  if (options.earlier !== undefined && !tasks.includes('upgrade')) tasks.push('upgrade');
   const tls = tasks.includes('replace') || options.tasks?.includes('lead') || random.happens(0.4);
   const servers = options.servers ?? random.pick([3, 3, 3, 3, 4, 5]);
   const trace = served.operations.length === 0 || random.happens(0.8);

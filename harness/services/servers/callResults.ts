@@ -40,8 +40,6 @@ export function withCallResults(
   base: ServerScenario,
   kinds: readonly FaultKind[] = FAULT_KINDS,
 ): ServerScenario {
-  // Earlier releases mishandle some of these results.
-  if (base.setup.earlier !== undefined) return base;
   const rareResults = randomRareResults(random);
   const added = random.happens(BEHAVIOUR_SHARE) ? randomFailingCalls(random, base, kinds) : [];
   return { ...base, rareResults, faults: [...base.faults, ...added] };

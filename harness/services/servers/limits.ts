@@ -22,10 +22,9 @@ const SCOPES: Readonly<Record<string, readonly ProbeScope[]>> = {
   IronSHT: ['memory', 'server', 'table', 'tableServer'],
 };
 
-/** An earlier release keeps its own limits, so only those of the disk may differ then. */
-export const scopesOf = ({ type }: ServiceDeployment, earlier?: string): readonly ProbeScope[] => [
+export const scopesOf = ({ type }: ServiceDeployment): readonly ProbeScope[] => [
   'disk',
-  ...((earlier === undefined && SCOPES[type]) || []),
+  ...(SCOPES[type] ?? []),
 ];
 
 /** With less, a server takes too long for each request to grant a lock with a short time to live. */

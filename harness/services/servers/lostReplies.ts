@@ -20,8 +20,8 @@ const SPLITTING_LIMITS = /^(?:resp(?:InFlight|Expected)|group|merged)/;
 
 export const canLoseReplies = (
   { operations }: ServiceDeployment,
-  { kinds, earlier }: ServerScenarioOptions,
-): boolean => earlier === undefined && kinds.includes('reset') && operations.includes('increment');
+  { kinds }: ServerScenarioOptions,
+): boolean => kinds.includes('reset') && operations.includes('increment');
 
 /** Pipelines of Redis clients, with replies that are too long for the reply cache. */
 export function withLostReplies(random: Random, scenario: ServerScenario): ServerScenario {

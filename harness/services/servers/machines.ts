@@ -1,4 +1,5 @@
 /** # What the worlds of all campaigns with whole servers have in common */
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
 import type { MachineConfig, ProgramCommand } from '../../programs/worldMessages.ts';
@@ -28,9 +29,13 @@ export const STATELESS_FOLDERS = [
   'harness/simulation/',
 ];
 
-export const BUILT_STATELESS_FOLDERS = STATELESS_FOLDERS.map((folder) =>
-  builtPath(`../../${folder}`),
-);
+/** Returns those folders in the releases of these modules, each of which lies directly in its `harness`. */
+export const statelessFoldersOf = (modules: readonly string[]): readonly string[] =>
+  [...new Set(modules.map((module) => resolve(module, '../..')))].flatMap((root) =>
+    STATELESS_FOLDERS.map((folder) => join(root, folder)),
+  );
+
+export const BUILT_STATELESS_FOLDERS = statelessFoldersOf([CLI]);
 
 /** It is idle until a script starts a server on it. */
 export const serverMachine = (name: string): MachineConfig => ({

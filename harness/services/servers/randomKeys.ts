@@ -8,14 +8,11 @@ export const keysField = z.enum(KEY_KINDS).optional();
 
 interface KeySetup {
   readonly keys?: KeyKind | undefined;
-  readonly earlier?: string | undefined;
 }
 
-/** Gives half of the scenarios Ed25519 keys, but none that begins with an earlier release, which may not read them. */
+/** Gives half of the scenarios Ed25519 keys. */
 export const withRandomKeys = <Scenario extends { readonly setup: KeySetup }>(
   random: Random,
   scenario: Scenario,
 ): Scenario =>
-  scenario.setup.earlier === undefined && random.happens(0.5)
-    ? { ...scenario, setup: { ...scenario.setup, keys: 'ed25519' } }
-    : scenario;
+  random.happens(0.5) ? { ...scenario, setup: { ...scenario.setup, keys: 'ed25519' } } : scenario;

@@ -113,9 +113,8 @@ export class StoreChecker extends ServerChecker {
   }
 
   #checkTicks(): void {
-    const { scenario, faults } = this.timeline;
-    // An earlier release does not report its ticks.
-    const early = !scenario.setup.earlier && findEarlyTick(this.steps, clockRates(faults).fastest);
+    const { faults } = this.timeline;
+    const early = findEarlyTick(this.steps, clockRates(faults).fastest);
     if (!early) return;
     const [previous = 0, step = 0] = early.steps;
     const failed = "the store's time runs no faster than the servers' clocks";

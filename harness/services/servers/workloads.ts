@@ -14,7 +14,7 @@ import { randomBaseScenario } from './baseScenario.ts';
 import { canHaveBulkData, withBulkData } from './bulkData.ts';
 import { withCallResults } from './callResults.ts';
 import { withDeadNames } from './deadNames.ts';
-import { KEYS, OPERATOR, type ServiceDeployment } from './deployments.ts';
+import { KEYS, OPERATOR, type OperatorTask, type ServiceDeployment } from './deployments.ts';
 import { withLockClients } from './locks/workload.ts';
 import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
 import { canMoveWrites, withMovedWrite } from './lostReplies.ts';
@@ -65,14 +65,16 @@ function anyWorkload(context: Context): ServerScenario {
 }
 
 /** The changes that must not interrupt the service, among the tasks that the options allow. */
-export const plannedTasks = (
+export function plannedTasks(
   served: ServiceDeployment,
   { tasks = served.tasks, servers = 3, earlier, duration }: ServerScenarioOptions,
-) =>
-  servers < 3 || earlier !== undefined || duration <= CALM_FROM_MS
-    ? []
-    : tasks.filter((task) => task === 'restart' || task === 'replace');
+): readonly OperatorTask[] {
+  if (servers < 3 || duration <= CALM_FROM_MS) return [];
+  if (earlier !== undefined) return served.tasks.includes('restart') ? ['upgrade'] : [];
+  return tasks.filter((task) => task === 'restart' || task === 'replace');
+}
 
+/** A task, also an upgrade, may restart servers. */
 export const allowsLongLives = (
   served: ServiceDeployment,
   { kinds, servers, tasks, earlier, duration }: ServerScenarioOptions,

@@ -26,7 +26,6 @@ export async function main({ scenario, server }: OperatorConfig, shell: Shell): 
     calls: [],
     clients: [],
     healsAt,
-    waitingForUpgrade: [],
     isTimed: false,
     slowest: 1,
     latency,

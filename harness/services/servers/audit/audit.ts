@@ -133,7 +133,6 @@ export class Audit {
 
   /** Falsifies one member's checksum, which all must report. Its state stays, because the data is checked later. */
   async #checkPlantedDivergence(): Promise<void> {
-    // A server of an earlier release compares nothing.
     const views = this.#views.filter(({ replica }) => replica?.observer.executed !== undefined);
     const replica = views[randomInt(Math.max(1, views.length))]?.replica;
     if (replica === undefined) return;

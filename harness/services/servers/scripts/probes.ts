@@ -44,6 +44,8 @@ export interface ProbeConfig {
   readonly limits: SmallLimits;
   /** Which copies are rebuilt from snapshots and compared: none, services, or whole hosts too. */
   readonly twins: 'none' | 'services' | 'hosts';
+  /** The main module of the last release. Its hosts get no twins, because those are built from this code. */
+  readonly lastRelease?: string | undefined;
   /** Whether replicas report their changes, for `../sessions/linearize.ts`. */
   readonly reportsChanges: boolean;
 }
@@ -71,7 +73,7 @@ class Listener implements ProbeListener {
   #transport: Partial<Transport> | undefined;
   #fileNumber = 0;
 
-  constructor({ limits, twins, reportsChanges }: ProbeConfig, shell: Shell) {
+  constructor({ limits, twins, lastRelease, reportsChanges }: ProbeConfig, shell: Shell) {
     this.view = new ServerView(shell.name, (run) => this.#unobserved(run));
     this.#shell = shell;
     this.#limits = new Map(Object.entries(limits));
@@ -95,7 +97,9 @@ class Listener implements ProbeListener {
       if (planted?.replica === replicas.join()) planted.isReported = true;
       else refuseIfAny(shell, 'no server reports that replicas have diverged', [warning]);
     });
-    this.#observeHosts(twins);
+    const runsLastRelease =
+      lastRelease !== undefined && shell.inspect(shell.name).program?.command.file === lastRelease;
+    this.#observeHosts(runsLastRelease && twins === 'hosts' ? 'services' : twins);
     if (reportsChanges) this.#reportChanges();
   }
 

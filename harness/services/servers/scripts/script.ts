@@ -29,8 +29,6 @@ export interface ScriptConfig {
   /** The clients that the operator notifies of changes, and the time at which the last fault ends. */
   readonly clients: readonly string[];
   readonly healsAt: number;
-  /** The clients that cannot use the earlier release. */
-  readonly waitingForUpgrade: readonly string[];
   /** Whether any client uses times to live. */
   readonly isTimed: boolean;
   /** The factor by which the slowest clock is slow, and the maximum latency of a packet. */

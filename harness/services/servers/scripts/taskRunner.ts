@@ -93,10 +93,9 @@ export class TaskRunner {
     return result.stdout;
   }
 
-  /** The memory of an earlier release cannot be read. */
   get audit(): Audit | undefined {
-    const isAudited = this.script.setup.audit && this.cluster.isUpgraded;
-    return isAudited ? new Audit(this.shell, this.cluster.members, this.cluster.lost) : undefined;
+    const { members, lost } = this.cluster;
+    return this.script.setup.audit ? new Audit(this.shell, members, lost) : undefined;
   }
 
   /** Runs a command. With an audit, its report of success (`claim`) is compared with the servers' memory. */
