@@ -57,8 +57,8 @@ describe('a load generator', () => {
     await advance(200);
     expect(client.inFlight).toBe(5);
     expect(load.answered).toBe(replicas.sent.length - 5);
-    expect(load.latencies.totalCount).toBe(load.answered);
-    expect(load.latencies.maxValue).toBeLessThan((2 * DELAY + 3) * 1000);
+    expect(load.latencies.count).toBe(load.answered);
+    expect(load.latencies.max).toBeLessThan((2 * DELAY + 3) * 1000);
     expect(load.latencyBuckets.reduce((sum, times) => sum + times, 0)).toBe(load.answered);
     expect(load.elapsedMs).toBe(200);
   });
@@ -85,9 +85,9 @@ describe('a load generator', () => {
     await advance(100);
     expect(load.answered).toBeGreaterThanOrEqual(155);
     // Requests that were due during the pause waited for anything from none to all of it.
-    expect(load.latencies.getValueAtPercentile(100)).toBeGreaterThan(480_000);
-    expect(load.latencies.getValueAtPercentile(70)).toBeGreaterThan(20_000);
-    expect(load.latencies.getValueAtPercentile(50)).toBeLessThan(20_000);
+    expect(load.latencies.percentile(100)).toBeGreaterThan(480_000);
+    expect(load.latencies.percentile(70)).toBeGreaterThan(20_000);
+    expect(load.latencies.percentile(50)).toBeLessThan(20_000);
   });
 
   test('records the longest gap between replies', async () => {

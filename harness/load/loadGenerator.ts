@@ -5,7 +5,7 @@
  * in flight. In an open loop, it sends at a fixed rate regardless of replies. Latency then counts from when a request
  * was due, so that a stalled service does not look better for receiving fewer requests (coordinated omission).
  */
-import * as hdr from 'hdr-histogram-js';
+import { createHistogram } from 'node:perf_hooks';
 import { RequestError } from '../../impl/client/errors.ts';
 import type { Timers } from '../../impl/framework/timers.ts';
 import type { Random } from '../simulation/random.ts';
@@ -83,7 +83,7 @@ export interface ReplyGap {
 
 export class LoadGenerator {
   /** The latencies of answered requests, in microseconds. */
-  readonly latencies = hdr.build({ highestTrackableValue: MAX_LATENCY_US });
+  readonly latencies = createHistogram({ highest: MAX_LATENCY_US });
   /** Element n counts the requests that took at least 2ⁿ⁻¹ and less than 2ⁿ microseconds. */
   readonly latencyBuckets: number[] = [];
   /** Counts failed requests by error name and, if a host rejected them, by reason. */
@@ -216,7 +216,7 @@ export class LoadGenerator {
   #recordReply(now: number, latencyMs: number): void {
     this.answered++;
     const latencyUs = Math.min(Math.max(Math.round(latencyMs * 1000), 1), MAX_LATENCY_US);
-    this.latencies.recordValue(latencyUs);
+    this.latencies.record(latencyUs);
     const power = 32 - Math.clz32(latencyUs);
     this.latencyBuckets[power] = (this.latencyBuckets[power] ?? 0) + 1;
     this.#recordGap(now);
