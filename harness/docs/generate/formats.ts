@@ -157,6 +157,8 @@ export async function formatPages(): Promise<ReadonlyMap<string, string>> {
   const page = blocks(
     '# File formats',
     'This page describes the files that commands and servers write, so that your own tools can read them.',
+    '## Encoding',
+    headerOf('impl/commandLine/userText.ts'),
     identityFiles(),
     evidenceFiles(),
     dataFiles(),

@@ -5,8 +5,8 @@
  * elements. JSON values are split in the same way.
  */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
-import { StringDecoder } from 'node:string_decoder';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { EncodingError, UserTextDecoder } from '../../../impl/commandLine/userText.ts';
 import { InputFile } from '../trace/inputFile.ts';
 import { endOfForm, skipToForm } from './edn.ts';
 
@@ -15,10 +15,10 @@ const CHUNK_BYTES = 1024 * 1024;
 const MAX_FORM_LENGTH = 64 * CHUNK_BYTES;
 
 /** Matches the start of an EDN file. The only JSON that matches is an array. */
-const EDN_START = /^\uFEFF?[\s,]*(?:\{[\s,]*:|[;([#])/;
+const EDN_START = /^[\s,]*(?:\{[\s,]*:|[;([#])/;
 
 /** Matches the start of a Jepsen history in JSON Lines. */
-const JSON_OPERATION = /^\uFEFF?\s*\{[^\n]*?"(?:process|type|f)"\s*:/;
+const JSON_OPERATION = /^\s*\{[^\n]*?"(?:process|type|f)"\s*:/;
 
 /**
  * True if the file starts like EDN rather than JSON. Returns `undefined` for a missing file, and for a pipe, which can
@@ -36,14 +36,17 @@ function beginsWith(path: string, pattern: RegExp): boolean | undefined {
   try {
     const prefix = Buffer.alloc(1024);
     const length = readSync(file, prefix);
-    return pattern.test(prefix.toString('utf8', 0, length));
+    return pattern.test([...new UserTextDecoder().write(prefix.subarray(0, length))].join(''));
+  } catch (error) {
+    if (!(error instanceof EncodingError)) throw error;
+    throw new UsageError(`Could not read history ${path}: ${error.message}`);
   } finally {
     closeSync(file);
   }
 }
 
 export class EdnFile extends InputFile {
-  readonly #decoder = new StringDecoder('utf8');
+  readonly #decoder = new UserTextDecoder();
   readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   /** The buffered text, the offset up to which it is consumed, and the line number at that offset. */
   #text = '';
@@ -135,12 +138,13 @@ export class EdnFile extends InputFile {
   /** Appends the next chunk to the buffer. Returns false if the end of the file had already been reached. */
   #readChunk(): boolean {
     if (this.#isAtEof) return false;
-    const isFirst = this.bytesRead === 0;
     const count = this.readInto(this.#chunk);
-    const bytes = this.#chunk.subarray(0, count);
-    const chunk = isFirst ? this.withoutMark(bytes) : bytes;
     this.#isAtEof = count === 0;
-    const decoded = this.#isAtEof ? `${this.#decoder.end()}\n` : this.#decoder.write(chunk);
+    const decoded = this.withUsageErrors(() => {
+      if (count > 0) return [...this.#decoder.write(this.#chunk.subarray(0, count))].join('');
+      this.#decoder.end();
+      return '\n';
+    });
     this.#text = this.#text.slice(this.#offset) + decoded;
     this.#offset = 0;
     this.#nextNewline = this.#newlineAfter(0);

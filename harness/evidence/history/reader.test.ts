@@ -92,20 +92,22 @@ test('a history truncated at any byte is rejected', () => {
   });
 });
 
-test('a history re-saved by a text editor is accepted, unless it is UTF-16', () => {
+test('a history re-saved by a text editor is accepted', () => {
   withDirectory((directory) => {
     const path = join(directory, 'history');
     for (const variant of [
       `\uFEFF${historyText()}`,
       historyText().replaceAll('\n', '\r\n'),
       historyText().trimEnd(),
+      Buffer.from(`\uFEFF${historyText()}`, 'utf16le'),
+      Buffer.from(`\uFEFF${historyText()}`, 'utf16le').swap16(),
       `${historyText()}\n \t\r\n`,
     ]) {
       writeFileSync(path, variant);
       expect(readAll(path)).toHaveLength(2);
     }
-    writeFileSync(path, Buffer.from(`\uFEFF${historyText()}`, 'utf16le'));
-    expect(() => readAll(path)).toThrow(/Could not read history .*UTF-16; save it as UTF-8/);
+    writeFileSync(path, Buffer.from(historyText(), 'utf16le'));
+    expect(() => readAll(path)).toThrow(`Could not read history ${path}: it is not UTF-8 text`);
   });
 });
 

@@ -8,6 +8,7 @@
  */
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UserTextDecoder } from '../../../impl/commandLine/userText.ts';
 import {
   CONTINUED_TRACE_VERSION,
   MAX_LINE,
@@ -197,6 +198,7 @@ const MAX_PREFIX_BYTES = 64;
  * then prints the file again from the start, as does a reconnected pipe. Such repeated lines are skipped.
  */
 export class TailReader extends LineReader {
+  readonly #decoder = new UserTextDecoder();
   #firstLine: Buffer | undefined;
   #linesReturned = 0;
   /** The numbers of repeated lines still to skip, and skipped so far. */
@@ -226,12 +228,19 @@ export class TailReader extends LineReader {
         this.isPipe && this.#linesReturned > 0 && endsWith(line, this.#firstLine);
       if (!isReplayStart && this.#linesToSkip === 0) {
         this.#linesReturned++;
-        return line;
+        return this.#decode(line);
       }
       this.#linesToSkip = (isReplayStart ? this.#linesReturned : this.#linesToSkip) - 1;
       this.#linesSkipped++;
     }
     return undefined;
+  }
+
+  /** A skipped line is not decoded, because it may be torn inside a character. */
+  #decode(line: Buffer): Buffer {
+    const bytes = Buffer.concat([line, Buffer.from('\n')]);
+    const text = this.withUsageErrors(() => [...this.#decoder.write(bytes)].join(''));
+    return Buffer.from(text.trimEnd());
   }
 
   /** Checks the file for changes. If a copy of the same trace has replaced it, reading continues in the copy. */

@@ -1,7 +1,6 @@
-/** # A file that is read in chunks, with IO errors reported as usage errors */
+/** # A file that is read in chunks, with errors reported as usage errors */
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { stripBom } from '../../../impl/commandLine/userFile.ts';
 
 /** With `O_NONBLOCK`, reading a pipe returns the available data without waiting. */
 const { O_RDONLY, O_NONBLOCK = 0 } = constants;
@@ -24,13 +23,13 @@ export class InputFile {
     this.#kind = kind;
     this.grows = grows;
     const flags = grows ? O_RDONLY | O_NONBLOCK : 'r';
-    this.#fd = this.#withUsageErrors(() => openSync(path, flags));
+    this.#fd = this.withUsageErrors(() => openSync(path, flags));
     this.canGoBack = grows && fstatSync(this.#fd).isFile();
   }
 
   /** The size in bytes, or 0 if unknown, as for a pipe. */
   get size(): number {
-    return this.#withUsageErrors(() => fstatSync(this.#fd)).size;
+    return this.withUsageErrors(() => fstatSync(this.#fd)).size;
   }
 
   get bytesRead(): number {
@@ -44,7 +43,7 @@ export class InputFile {
   /** Reopens the path, which may now be a different file, and keeps the read position. */
   protected reopen(): void {
     const oldFd = this.#fd;
-    this.#fd = this.#withUsageErrors(() => openSync(this.path, O_RDONLY | O_NONBLOCK));
+    this.#fd = this.withUsageErrors(() => openSync(this.path, O_RDONLY | O_NONBLOCK));
     closeSync(oldFd);
   }
 
@@ -52,7 +51,7 @@ export class InputFile {
   protected readInto(buffer: Buffer, start = 0): number {
     const capacity = buffer.length - start;
     const position = this.canGoBack ? this.#bytesRead : null;
-    const count = this.#withUsageErrors(() => {
+    const count = this.withUsageErrors(() => {
       try {
         return readSync(this.#fd, buffer, start, capacity, position);
       } catch (error) {
@@ -75,12 +74,8 @@ export class InputFile {
     this.#bytesRead -= count;
   }
 
-  /** Removes the byte-order mark from the file's first bytes. */
-  protected withoutMark(bytes: Buffer): Buffer {
-    return this.#withUsageErrors(() => stripBom(bytes));
-  }
-
-  #withUsageErrors<T>(action: () => T): T {
+  /** Adds the name of the file to an error in reading or decoding it. */
+  protected withUsageErrors<T>(action: () => T): T {
     try {
       return action();
     } catch (error) {

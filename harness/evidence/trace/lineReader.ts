@@ -1,18 +1,19 @@
 /**
  * # A streaming line reader
  *
- * Handles files of any size: the buffer holds one chunk, or twice the longest line. A byte-order mark, blank lines and
- * trailing whitespace are ignored, because editors add them.
+ * Handles files of any size: the buffer holds one chunk, or twice the longest line. Blank lines and trailing
+ * whitespace are ignored, because editors add them.
  */
 
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UserTextDecoder } from '../../../impl/commandLine/userText.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
 import { InputFile } from './inputFile.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
-/** Space, tab and carriage return. */
-const WHITE_SPACE: readonly (number | undefined)[] = [0x20, 0x09, 0x0d];
+/** Space, tab, carriage return and newline. */
+const WHITE_SPACE: readonly (number | undefined)[] = [0x20, 0x09, 0x0d, NEWLINE];
 
 export class LineReader extends InputFile {
   readonly #maxLine: number;
@@ -21,12 +22,16 @@ export class LineReader extends InputFile {
   /** The range of the buffer that has been read but not yet returned. */
   #start = 0;
   #end = 0;
+  readonly #decoder = new UserTextDecoder();
+  /** The text that has been decoded but not yet returned. In UTF-16, the byte of a newline need not end a line. */
+  #text = '';
+  #isAtEnd = false;
   #line = 0;
   #isTorn = false;
 
   /**
-   * `kind` names this kind of file in messages. If the file `grows`, a line is returned only once it is complete.
-   * Throws a {@link UsageError} if the file cannot be opened.
+   * `kind` names this kind of file in messages. If the file `grows`, a line is returned only once it is complete,
+   * and is not decoded. Throws a {@link UsageError} if the file cannot be opened.
    */
   constructor(path: string, maxLine = MAX_LINE, kind = 'trace', grows = false) {
     super(path, kind, grows);
@@ -45,27 +50,56 @@ export class LineReader extends InputFile {
   }
 
   /**
-   * Returns the next non-blank line without its line ending, in a buffer that the next call reuses. Returns `undefined`
-   * at the end of the file; a later call may find more if the file grows.
+   * Returns the next non-blank line without its line ending, in a buffer that the next call may reuse.
+   * Returns `undefined` at the end of the file; a later call may find more if the file grows.
    */
   next(): Buffer | undefined {
     for (let line = this.#nextLine(); line !== undefined; line = this.#nextLine()) {
       this.#line++;
-      const content = this.#line === 1 ? this.withoutMark(line) : line;
-      let end = content.length;
-      while (end > 0 && WHITE_SPACE.includes(content[end - 1])) end--;
-      if (end > 0) return content.subarray(0, end);
+      let end = line.length;
+      while (end > 0 && WHITE_SPACE.includes(line[end - 1])) end--;
+      if (end > 0) return line.subarray(0, end);
     }
     return undefined;
   }
 
   #nextLine(): Buffer | undefined {
-    if (this.#isTorn) return undefined; // A torn line is final, even if the file has grown since.
+    return this.grows ? this.#nextBytes() : this.#nextDecodedLine();
+  }
+
+  #nextDecodedLine(): Buffer | undefined {
+    while (!this.#text.includes('\n')) {
+      const bytes = this.#nextBytes();
+      if (bytes === undefined) break;
+      this.withUsageErrors(() => this.#decode(bytes));
+    }
+    const length = this.#text.indexOf('\n') + 1 || this.#text.length;
+    if (length === 0) return undefined;
+    const line = this.#text.slice(0, length);
+    this.#text = this.#text.slice(length);
+    this.#isTorn = !line.endsWith('\n');
+    return Buffer.from(line);
+  }
+
+  #decode(bytes: Buffer): void {
+    try {
+      for (const text of this.#decoder.write(bytes)) this.#text += text;
+      if (this.#isAtEnd) this.#decoder.end();
+    } catch (error) {
+      if (!this.#isAtEnd || this.#line === 0) throw error;
+      // A crash may cut the last line inside a character, or leave zero bytes. That line is torn, and no valid record.
+      this.#text += '\ufffd';
+    }
+  }
+
+  /** Returns the bytes up to and including the next newline. */
+  #nextBytes(): Buffer | undefined {
+    if (this.#isAtEnd) return undefined; // A torn line is final, even if the file has grown since.
     let searchFrom = this.#start;
     for (;;) {
       const newline = this.#buffer.indexOf(NEWLINE, searchFrom);
       if (newline >= 0 && newline < this.#end) {
-        const line = this.#buffer.subarray(this.#start, newline);
+        const line = this.#buffer.subarray(this.#start, newline + 1);
         this.#start = newline + 1;
         return line;
       }
@@ -95,8 +129,8 @@ export class LineReader extends InputFile {
     }
     const rest = this.#buffer.subarray(this.#start, this.#end);
     this.#start = this.#end;
-    this.#isTorn = rest.length > 0;
-    return this.#isTorn ? rest : undefined;
+    this.#isAtEnd = rest.length > 0;
+    return this.#isAtEnd ? rest : undefined;
   }
 
   /** Appends the next chunk to the buffer. Returns false if no data was available. */

@@ -1,7 +1,17 @@
 /** # Preparing Redis and Valkey */
 import { readFileSync } from 'node:fs';
+import { decodeUserText } from '../../../../impl/commandLine/userText.ts';
+import { prepareError } from './child.ts';
 import { type Engine, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';
+
+function readCommands(file: string): string {
+  try {
+    return decodeUserText(readFileSync(file)).replace(/^[ \t]*#.*$/gm, '');
+  } catch (error) {
+    throw prepareError(`Could not read ${file}: ${(error as Error).message}.`);
+  }
+}
 
 export const REDIS: Engine = {
   login: ({ database = '', settings: { requirepass } }) => ({
@@ -22,7 +32,7 @@ export const REDIS: Engine = {
     file: findTool(installation, 'redis-cli', 'valkey-cli'),
     // Formatted output quotes strings, so that no value looks like an error.
     args: ['-s', socket, '-n', login.database, '--no-raw'],
-    input: readFileSync(file, 'utf8').replace(/^[ \t]*#.*$/gm, ''),
+    input: readCommands(file),
   }),
   clientError: /^(?: *\d+\) )*\(error\)|^Invalid argument|^Could not connect|^Error: /,
 
