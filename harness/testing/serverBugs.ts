@@ -170,11 +170,6 @@ export const SILENT_BUGS = {
     find: 'respond([caller], last);',
     replace: 'respond([caller], (name.last = { ...last, endedAt: performance.now() }));',
   },
-  'the calls after an invalid one in a merged request are sent again': {
-    file: 'impl/store/client/mergedBatches.ts',
-    find: "all.findLastIndex(({ type }) => type !== 'invalid') + 1;",
-    replace: "all.findIndex(({ type }) => type === 'invalid') + 1 || all.length;",
-  },
   'an abandoned login keeps its slot': {
     file: 'impl/resp/logins.ts',
     find: 'if (client.isClosed) return undefined;',

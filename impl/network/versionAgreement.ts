@@ -22,8 +22,6 @@ export interface VersionTerms {
 
 export interface VersionedService {
   terms(): VersionTerms;
-  /** The latest version up to this one that is worth an upgrade. By default, each is. */
-  latestUseful?(version: number): number;
   /** Returns false if the version could not be stored now. */
   persist(version: number): boolean;
 }
@@ -66,11 +64,11 @@ export class VersionAgreement {
       isReached ? (hello?.allowsRequests ?? knownVersion(hello)) : 1,
     );
     const allowedByAll = Math.min(allowed, ...allowedByOthers);
-    const useful = service.latestUseful?.(allowedByAll) ?? allowedByAll;
     const required = others.map(({ hello }) => requiredVersion(hello));
-    const version = Math.min(known, Math.max(min, executed, useful, ...required));
+    const version = Math.min(known, Math.max(min, executed, allowedByAll, ...required));
     if (version <= this.#required || !service.persist(version)) return;
     this.announce(version);
+    if (version === min) return;
     print(
       `All servers know the requests of version ${version}; earlier releases are refused from now on`,
     );

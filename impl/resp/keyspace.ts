@@ -52,10 +52,6 @@ export type ForgottenEvents = (since: number) => readonly KeyEvent[] | undefined
 
 /** Features specific to a service of type `IronRSLStore`. */
 export interface StoreFeatures {
-  /** Whether the store is known to execute the requests of version 2. */
-  readonly isReady: boolean;
-  /** Resolves once `isReady` is true. Rejects after a few seconds otherwise. */
-  ready(): Promise<void>;
   /** The changes of all keys after a revision. */
   watch(since: number, signal: AbortSignal): AsyncIterable<KeyEvent>;
   /** Returns the key of the user with this name and password. Absent if the service has no users. */

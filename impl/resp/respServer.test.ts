@@ -278,23 +278,6 @@ test('a paused connection that closes reads on, so that the client gets its last
   expect([await client.send(), client.isPaused()]).toEqual(['+OK +OK', false]);
 });
 
-test.for([
-  [true, 'TTL a', 2],
-  [false, 'GET a', 2],
-  [false, 'TTL a', 1],
-])(
-  'if the upgrade is known (%s), a pipeline of %s has %d in flight',
-  async ([isReady, command, count]) => {
-    const execute = vi.fn();
-    const { dial } = await memoryRedisPort({
-      store: { isReady, ready() {} },
-      connect: () => ({ execute }),
-    });
-    await dial().send(repeat(2, command));
-    expect(execute).toHaveBeenCalledTimes(count);
-  },
-);
-
 test('an idle client that half-closes is disconnected', async () => {
   const { client } = await serve();
   client.push(null);

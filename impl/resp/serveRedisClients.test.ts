@@ -18,7 +18,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** The first server, whose store answers at once and keeps few changes. */
-async function serve(service = {}, forgottenEvents = undefined) {
+async function serve(service = {}, forgottenEvents = () => [], isCompatible = false) {
   const [, peer, , joining] = memoryServers();
   const store = storeServiceWithLimits({ ...LIMITS, changesBytes: 1_000 }).initialize();
   store.version = LATEST_VERSION;
@@ -38,7 +38,13 @@ async function serve(service = {}, forgottenEvents = undefined) {
   const me = { ...ADMINISTRATOR, endPoint: SERVERS[0].endPoint };
   const settings = { address: { host: '127.0.0.1', port: 1 } };
   const { server, dial } = await withoutNetwork(() =>
-    serveRedisClients(settings, transport, me, () => {}, forgottenEvents),
+    serveRedisClients(
+      settings,
+      transport,
+      me,
+      () => {},
+      isCompatible ? undefined : forgottenEvents,
+    ),
   );
   const client = dial();
   const send = async (commands, ms = 10) => {
@@ -51,19 +57,11 @@ async function serve(service = {}, forgottenEvents = undefined) {
   return { server, store, transport, joining, peer, client, send };
 }
 
-test.for(['SETEX a 9 v', 'SET a v KEEPTTL'])(
-  'after a failed wait for the upgrade, %s notices it',
-  async (command) => {
-    const { server, store, send } = await serve();
-    store.version = 1;
-    expect([await send('TTL a', 3_100), server.store.isReady]).toEqual([
-      expect.stringContaining('request is new'),
-      false,
-    ]);
-    store.version = LATEST_VERSION;
-    expect([await send(command), server.store.isReady]).toEqual(['+OK', true]);
-  },
-);
+test('with compatible=true, a store has no times to live, so SET need not keep one', async () => {
+  const { store, send } = await serve({}, undefined, true);
+  store.version = 1;
+  expect(await send('SET a v KEEPTTL; GET a; TTL a')).toMatch(/^\+OK\$1 v -ERR .*request is new/);
+});
 
 test('in a service with users, clients log in, and the server proves its key to its peers', async () => {
   const { server, peer } = await serve({ clients: [] });

@@ -62,6 +62,8 @@ type OpenKeyspace = (
 const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
   async IronRSLStore(connect, { service }, forgottenEvents) {
     const clients = await storeClients(connect);
+    // With `compatible=true`, the server has no extension for the store, so there are no watches or times to live.
+    if (forgottenEvents === undefined) return new StoreKeyspace(clients);
     const hasUsers = service.clients !== undefined;
     return new StoreKeyspace(clients, featuresOf(clients.reader, hasUsers, forgottenEvents));
   },
@@ -84,29 +86,13 @@ async function storeClients(connect: () => Promise<NetworkFactory>): Promise<Sto
 function featuresOf(
   client: RslClient,
   hasUsers: boolean,
-  forgottenEvents: ForgottenEvents | undefined,
+  forgottenEvents: ForgottenEvents,
 ): StoreFeatures {
   const store = new StoreClient(client);
   const users = new StoreUsers(client);
-  /** All commands that wait for the store to support version 2 of its requests share one check. */
-  let pending: Promise<void> | undefined;
-  let isReady = false;
-  const ready = async (): Promise<void> => {
-    pending ??= store.ready().finally(() => {
-      pending = undefined;
-    });
-    await pending;
-    isReady = true;
-  };
   return {
-    get isReady() {
-      return isReady;
-    },
-    ready,
     watch: (since, signal) => keyEvents(store, forgottenEvents, since, signal),
-    login: hasUsers
-      ? (name, password) => ready().then(() => users.login(name, password))
-      : undefined,
+    login: hasUsers ? (name, password) => users.login(name, password) : undefined,
   };
 }
 
@@ -116,7 +102,7 @@ function featuresOf(
  */
 async function* keyEvents(
   store: StoreClient,
-  forgottenEvents: ForgottenEvents | undefined,
+  forgottenEvents: ForgottenEvents,
   revision: number,
   signal: AbortSignal,
 ): AsyncGenerator<KeyEvent, void> {
@@ -128,7 +114,7 @@ async function* keyEvents(
       }
       return;
     } catch (error) {
-      if (!(error instanceof ChangesForgottenError) || forgottenEvents === undefined) throw error;
+      if (!(error instanceof ChangesForgottenError)) throw error;
       let events = forgottenEvents(since);
       for (
         let waited = 0;

@@ -41,16 +41,10 @@ async function listen(redis: Redis, pattern: string): Promise<string[]> {
   return messages;
 }
 
-test('before the upgrade, new commands fail with an explanation, and KEEPTTL works', async () => {
-  store = await LocalStore.serve();
+test('KEEPTTL keeps a time to live, which has a limit', async () => {
+  await serve();
   const redis = client();
-  await expect(redis.set('a', 1, 'EX', 5)).rejects.toThrow('upgrade or replace');
-  await expect(redis.multi().set('a', 1).exec()).rejects.toThrow('upgrade or replace');
-  expect(await redis.get('a')).toBe(null);
-  expect([await redis.set('a', 2, 'KEEPTTL'), await redis.get('a')]).toEqual(['OK', '2']);
-  store.manage({ type: 'upgrade', version: 2 });
-  await redis.expire('a', 5);
-  store.isReady = false;
+  await redis.set('a', 1, 'EX', 5);
   expect([await redis.set('a', 3, 'KEEPTTL'), await redis.ttl('a')]).toEqual(['OK', 5]);
   await expect(redis.expire('a', 1000 * 365 * 86_400)).rejects.toThrow('at most 100 years');
 });

@@ -8,9 +8,9 @@ import { WORD_COST } from './requestReader.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-async function serve({ version = LATEST_VERSION, login, ...settings } = {}) {
+async function serve({ login, ...settings } = {}) {
   const store = new LocalStore(login);
-  store.manage({ type: 'upgrade', version });
+  store.manage({ type: 'upgrade', version: LATEST_VERSION });
   const port = await memoryRedisPort(store.keys, settings);
   return { ...port, store, client: port.dial() };
 }
@@ -83,10 +83,7 @@ test.for([
 ])('lock scripts: %s', expectReplies);
 
 test.for([
-  ['SET a 1 KEEPTTL; GET a; MULTI; PING; EXEC', '+OK $1 1 +OK +QUEUED *1 +PONG', { version: 1 }],
   ['HELLO 3 AUTH default a AUTH default b', /^%7/, { password: 'b' }],
-  ['SELECT 1; WATCH a', /only database 0/, { version: 1 }],
-  ['SETEX a 1 v; KEYS *', /upgrade or replace a server \*0$/, { version: 1 }],
   ['PING; HELLO; AUTH b; AUTH b a', /^(-NOAUTH[^+]*){2}(-WRONGPASS[^+]*){2}$/, { password: 'a' }],
   [
     'AUTH a; DEL 0 1 2 3 4 5 6 7 8 9; RESET; GET a',

@@ -19,7 +19,11 @@ import { StoreKeyspace } from './storeKeyspace.ts';
 
 /** A store backed by the specification. */
 class ModelStore {
-  #state = store.initial;
+  #state = { ...store.initial, version: 5 };
+
+  get version(): number {
+    return this.#state.version;
+  }
 
   readonly answer = (request: string): string => {
     const { state, reply } = store.handle(this.#state, request);
@@ -33,10 +37,13 @@ class ModelStore {
   }
 }
 
-function setUp({ answer } = new ModelStore(), Owner = StoreKeyspace) {
+function setUp(model = new ModelStore(), Owner = StoreKeyspace) {
+  const { answer } = model;
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
-  const client = RslClient.over(replicas.network, timers);
+  const greeting = () => ({ executesRequests: model.version });
+  const network = (listener) => Object.assign(replicas.network(listener), { greeting });
+  const client = RslClient.over(network, timers);
   const keys = new Owner({ reader: client, singles: [client], writer: client });
   replicas.connect(0);
   /** Flushes pending requests and advances the clock. */
@@ -108,7 +115,6 @@ test('concurrent connections get the same replies as each would alone', async ()
 
 test('concurrent requests are merged into one request to the service', async () => {
   const model = new ModelStore();
-  model.answer(encodeManagement({ type: 'upgrade', version: 2 }));
   const { replicas, keys, pass } = setUp(model);
   const replies: unknown[] = [];
   for (let client = 0; client < 50; client++) {
@@ -123,7 +129,6 @@ test('concurrent requests are merged into one request to the service', async () 
 
 test('concurrent requests each run with the rights of their own user', async () => {
   const model = new ModelStore();
-  model.answer(encodeManagement({ type: 'upgrade', version: 2 }));
   for (const name of ['a', 'b']) {
     const user = {
       type: 'user',

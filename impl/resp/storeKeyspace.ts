@@ -11,12 +11,15 @@ import {
   decodeReply,
   encodeRequest,
   isReadOnly,
+  type StoreReply,
   type StoreRequest,
   type UserRequest,
 } from '../apps/storeMessages.ts';
 import { GAUGES } from '../framework/probes.ts';
+import type { Merger } from '../rsl/client/callMerging.ts';
 import type { RslClient } from '../rsl/client/client.ts';
-import { StoreMerger } from '../store/client/mergedRequests.ts';
+import { STORE_MERGER } from '../store/client/mergedRequests.ts';
+import { outdatedErrorOf } from '../store/client/storeRequests.ts';
 import {
   errorFromException,
   type Keyspace,
@@ -42,7 +45,6 @@ export class StoreKeyspace implements KeyspaceOwner {
   readonly hasTransactions: boolean = true;
   readonly store: StoreFeatures | undefined;
   readonly #clients: StoreClients;
-  readonly #merger = new StoreMerger(() => this.store?.isReady === true);
 
   constructor(clients: StoreClients, store?: StoreFeatures) {
     this.store = store;
@@ -56,7 +58,7 @@ export class StoreKeyspace implements KeyspaceOwner {
   connect(signal?: AbortSignal): Keyspace {
     return new StoreConnection(
       this.#clients,
-      this.hasTransactions ? this.#merger : undefined,
+      this.hasTransactions ? STORE_MERGER : undefined,
       signal,
     );
   }
@@ -75,7 +77,7 @@ interface Command {
 
 class StoreConnection implements Keyspace {
   readonly #clients: StoreClients;
-  readonly #merger: StoreMerger | undefined;
+  readonly #merger: Merger | undefined;
   readonly #signal: AbortSignal | undefined;
   /** The commands that have no client yet. */
   #waiting: Command[] = [];
@@ -83,11 +85,7 @@ class StoreConnection implements Keyspace {
   /** The client of those in flight. */
   #client: RslClient;
 
-  constructor(
-    clients: StoreClients,
-    merger: StoreMerger | undefined,
-    signal: AbortSignal | undefined,
-  ) {
+  constructor(clients: StoreClients, merger: Merger | undefined, signal: AbortSignal | undefined) {
     this.#clients = clients;
     this.#merger = merger;
     this.#signal = signal;
@@ -124,11 +122,18 @@ class StoreConnection implements Keyspace {
     this.#client.request(
       encodeRequest(request),
       {
-        resolve: (reply) => settle(decodeReply(reply) ?? INVALID_REPLY),
+        resolve: (reply) => settle(this.#decode(request, reply)),
         reject: (error) => settle(errorFromException(error)),
       },
       { reads, merging, signal: this.#signal },
     );
+  }
+
+  #decode(request: StoreRequest, bytes: Uint8Array): StoreReply | ErrorReply {
+    const reply = decodeReply(bytes);
+    if (reply === undefined) return INVALID_REPLY;
+    const error = outdatedErrorOf(request, reply, this.#client);
+    return error === undefined ? reply : errorFromException(error);
   }
 }
 

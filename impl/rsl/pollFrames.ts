@@ -30,9 +30,6 @@ export const STREAM_LENGTH = new Limit(16, {
   goal: 'a stream of changes has all the replies that it may have',
 });
 
-/** Servers that know this version of the store's requests also serve streams. */
-export const STREAM_VERSION = 4;
-
 const POLL_MAGIC = Buffer.from('Watching');
 const STREAM_MAGIC = Buffer.from('WatchOn.');
 const HEADER_BYTES = POLL_MAGIC.length + 4;

@@ -7,6 +7,7 @@ afterEach(() => void vi.useRealTimers());
 /** A follower that has executed five operations, and hears from one of two other servers. */
 function follower({
   isDone = true,
+  version = 5,
   isAlive = true,
   checkpoint = 5,
   hasVoted = false,
@@ -22,19 +23,14 @@ function follower({
   const replica = {
     leads,
     constants: { index: 0 },
-    executor: { operationsComplete: 5 },
+    executor: { operationsComplete: 5, app: { version } },
     election: { waiting: { isEmpty } },
     membership: { indices: new Map([['peer', 1]]), isQuorum: (_, { size }) => size >= 2 },
     acceptor: { lastCheckpointed: [0, checkpoint], hasVotedFrom: () => hasVoted },
     retry: { isAlive: (index) => isAlive || index !== 1 },
   };
   const requests = { isBusy, send: vi.fn() };
-  const readiness = new Readiness(
-    network,
-    requests,
-    { isNeeded: true, isDone: () => isDone },
-    () => replica,
-  );
+  const readiness = new Readiness(network, requests, { isDone: () => isDone }, () => replica);
   readiness.check();
   return { readiness, replica, network, requests };
 }
@@ -75,11 +71,16 @@ test.for([
   expect(counts).toEqual([0, count, count]);
 });
 
-test.for([true, false])(
-  'before its replica starts, a server serves unless it needs a setup: %s',
-  (isNeeded) => {
-    const readiness = new Readiness({ deferNewClients() {} }, {}, { isNeeded }, () => undefined);
-    readiness.check();
-    expect([readiness.isServing, readiness.isCurrent]).toEqual([!isNeeded, false]);
-  },
-);
+test.for([
+  [1, false],
+  [3, false],
+  [4, true],
+])('a store of version %d admits clients: %s', ([version, isServing]) => {
+  expect(follower({ version }).readiness.isServing).toBe(isServing);
+});
+
+test('a server does not serve before its replica starts', () => {
+  const readiness = new Readiness({ deferNewClients() {} }, {}, {}, () => undefined);
+  readiness.check();
+  expect([readiness.isServing, readiness.isCurrent]).toEqual([false, false]);
+});

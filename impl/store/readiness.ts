@@ -1,12 +1,14 @@
 /**
  * # When a server may serve clients, and when it may reject them
  *
- * Until its own store has executed the {@link StoreSetup}, a server would serve the keys and revisions of a backup. So
- * client requests wait in their inboxes until then. Everything received later is ordered after the setup.
+ * Until its own store has been upgraded and has executed the {@link StoreSetup}, a server would reject most requests, or
+ * serve the keys and revisions of a backup. So client requests wait in their inboxes until then. Everything received later
+ * is ordered after the setup.
  *
  * A lagging server may not know a recently added user. So it rejects an unknown key only while it is in contact with a
  * quorum and has caught up with it. Otherwise the store decides when it executes the request.
  */
+import { REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { monotonicClock } from '../framework/hostRunner.ts';
 import type { Transport } from '../network/transport.ts';
@@ -17,10 +19,13 @@ import type { StoreSetup } from './setup.ts';
 /** How long a follower that has caught up waits for the leader's setup, in milliseconds. */
 const SETUP_TIMEOUT_MS = 1_000;
 
+/** From this version on, a store serves every call. A leader of 0.7.0 raises it further only when all members are up. */
+export const COMPLETE_VERSION = REQUESTS.enqueue.since;
+
 type Network = Pick<Transport, 'deferNewClients' | 'admitClients' | 'reached'>;
 
 export class Readiness {
-  #isServing: boolean;
+  #isServing = false;
   readonly #network: Network;
   readonly #requests: LocalRequests;
   readonly #setup: StoreSetup;
@@ -41,8 +46,7 @@ export class Readiness {
     this.#requests = requests;
     this.#setup = setup;
     this.#replica = replica;
-    this.#isServing = !setup.isNeeded;
-    if (setup.isNeeded) network.deferNewClients();
+    network.deferNewClients();
   }
 
   get isServing(): boolean {
@@ -63,7 +67,8 @@ export class Readiness {
     const replica = this.#replica();
     this.#recovered ??= replica?.executor.operationsComplete;
     if (this.#isServing || replica === undefined) return;
-    this.#isServing = this.#setup.isDone(replica.executor.app as StoreStateMachine);
+    const store = replica.executor.app as StoreStateMachine;
+    this.#isServing = store.version >= COMPLETE_VERSION && this.#setup.isDone(store);
     if (this.#isServing) this.#network.admitClients();
     else this.#watchLeader(replica);
   }

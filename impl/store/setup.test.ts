@@ -31,25 +31,21 @@ const SERVICE = { friendlyName: 'My', serviceType: 'IronRSLStore', servers: [] }
 const USERS = [{ friendlyName: 'My.IronRSLStore.ann', endPoint: 'key', publicKey: Buffer.of(1) }];
 
 test.for([
-  [undefined, undefined, 1, []],
-  ['backup', undefined, 1, []],
-  [undefined, USERS, 2, ['enrol']],
-  ['backup.bump', undefined, 3, ['bumpRevision']],
-  ['backup.bump', USERS, 3, ['bumpRevision', 'enrol']],
-])(
-  'the setup uses the lowest version that has its requests: %#',
-  ([restored, clients, version, types]) => {
-    const setup = new StoreSetup({ ...SERVICE, clients }, restored);
-    const store = Object.assign(StoreService.initialize(), { version });
-    expect([setup.version, setup.isNeeded]).toEqual([version, types.length > 0]);
-    for (const type of types) {
-      const request = setup.nextRequest(store);
-      expect([setup.isDone(store), request.type]).toEqual([false, type]);
-      store.handleRequest(Buffer.from(encodeManagement(request), 'latin1'));
-    }
-    expect([setup.isDone(store), store.users.byKey.has('key')]).toEqual([true, clients === USERS]);
-  },
-);
+  [undefined, undefined, []],
+  ['backup', undefined, []],
+  [undefined, USERS, ['enrol']],
+  ['backup.bump', undefined, ['bumpRevision']],
+  ['backup.bump', USERS, ['bumpRevision', 'enrol']],
+])('the setup sends the requests that the service needs: %#', ([restored, clients, types]) => {
+  const setup = new StoreSetup({ ...SERVICE, clients }, restored);
+  const store = Object.assign(StoreService.initialize(), { version: 5 });
+  for (const type of types) {
+    const request = setup.nextRequest(store);
+    expect([setup.isDone(store), request.type]).toEqual([false, type]);
+    store.handleRequest(Buffer.from(encodeManagement(request), 'latin1'));
+  }
+  expect([setup.isDone(store), store.users.byKey.has('key')]).toEqual([true, clients === USERS]);
+});
 
 test.for([
   [NOW, 0],

@@ -8,13 +8,13 @@
  * revision is the leader's wall clock in microseconds. A store makes fewer than a million changes per second, so its
  * revision stays behind that clock. These numbers are safe integers until the year 2255.
  */
-import { MANAGEMENT, type ManagementRequest } from '../../spec/apps/storeMessages.ts';
+import type { ManagementRequest } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { fingerprint, type ServiceIdentity, userNameOf } from '../identity/identity.ts';
 
 /**
  * The suffix of `restored=` in a service that bumps its revision. Servers compare that value and store it with their
- * data, so all members agree on whether to bump, and none runs a release that cannot.
+ * data, so all members agree on whether to bump.
  */
 export const BUMP_SUFFIX = '.bump';
 
@@ -32,8 +32,6 @@ export function bumpedRevision(revision: number, now: number): number {
 }
 
 export class StoreSetup {
-  /** The version that the setup needs. Servers of earlier releases are never members of such a service. */
-  readonly version: number;
   warn = (_line: string): void => {};
   readonly #clients: ServiceIdentity['clients'];
   readonly #fingerprint: string;
@@ -45,15 +43,6 @@ export class StoreSetup {
     this.#clients = service.clients;
     this.#fingerprint = fingerprint(service);
     this.#backup = restored?.endsWith(BUMP_SUFFIX) ? restored : undefined;
-    this.version = Math.max(
-      this.#clients === undefined ? 1 : MANAGEMENT.enrol.since,
-      this.#backup === undefined ? 1 : MANAGEMENT.bumpRevision.since,
-    );
-  }
-
-  /** Whether the service has a setup at all. */
-  get isNeeded(): boolean {
-    return this.#clients !== undefined || this.#backup !== undefined;
   }
 
   isDone(store: StoreStateMachine): boolean {

@@ -193,19 +193,15 @@ describe('a store without users', () => {
   });
 });
 
-test('newer request types are rejected until all servers have been seen', async () => {
+test('a new store serves every request at once', async () => {
   const service = await TestService.create('IronRSLStore', join(directory, 'three'), {
     useSsl: false,
   });
-  await Promise.all([1, 2].map((number) => service.start(number).printed('[[READY]]')));
+  await service.startAll();
   const store = await connect(service);
-  await store.set('old', 'served');
-  await expect(store.set('new', '', { ttl: 60_000 })).rejects.toMatchObject({
-    fate: 'not executed',
-    message: expect.stringMatching(/start, upgrade or replace Test.IronRSLStore.server3/),
-  });
-  await service.start(3).printed(`All servers know the requests of version ${LATEST_VERSION}`);
   await store.set('new', '', { ttl: 60_000 });
+  expect(await store.ttl('new')).toBeLessThanOrEqual(60_000);
+  expect(store.client.storeVersion).toBe(LATEST_VERSION);
 });
 
 describe.each(KIND_PAIRS)(

@@ -1,18 +1,14 @@
 /**
- * # Enabling new request types in a rolling upgrade
+ * # The version of a store's requests
  *
- * A replica of an earlier release rejects a request that a later release would execute. So a store executes new request
- * types only after an `upgrade` entry in its log. That takes two steps:
+ * A store's state begins at version 1, so that every stored log replays as it was written. An `upgrade` entry in the log
+ * enables the requests of a later version. The leader sends it when all members *require* that version, so that none can
+ * run a release that would reject those requests; see `impl/network/versionAgreement.ts`.
  *
- * 1. Each server *requires* the version once all members *allow* it; see `impl/network/versionAgreement.ts`. Earlier
- *    releases then do not open its data.
- * 2. The leader sends `upgrade` when all members require the version. From then on, none can be downgraded.
- *
- * A store upgrades only as far as its clients and its {@link StoreSetup} need, to keep downgrades possible. The leader
- * then sends the setup's requests. Once a store serves all calls, its servers allow a later version only with the option
- * `storeversion=`. So the operator decides when to give up the rollback. A new store has none to lose.
+ * Every server requires {@link MIN_VERSION} from its start. So a leader raises a new or older store to it at once, without
+ * waiting for the other servers. It then sends the requests of the {@link StoreSetup}.
  */
-import { CLIENT_VERSION, LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
+import { LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Transport } from '../network/transport.ts';
@@ -24,12 +20,8 @@ import type { StoreSetup } from './setup.ts';
 /** How often a server checks the other servers' hellos, until the upgrade is done. */
 const POLL_INTERVAL_MS = 50;
 
-/** From this version on, a store serves every call. Later ones make calls faster. */
-export const COMPLETE_VERSION = REQUESTS.enqueue.since;
-
-/** The latest version up to `known` that added requests for clients. */
-const clientVersionUpTo = (known: number): number =>
-  Math.max(...Object.values(REQUESTS).map(({ since }) => (since <= known ? since : 1)));
+/** Every release that can run beside this one knows this version. Servers of others are rejected. */
+export const MIN_VERSION = REQUESTS.each.since;
 
 interface UpgradeContext {
   store(): StoreStateMachine | undefined;
@@ -41,15 +33,13 @@ export class Upgrade {
   readonly #requests: LocalRequests;
   readonly #replica: UpgradeContext;
   readonly #setup: StoreSetup;
-  /** The value of `storeversion=`. */
-  readonly #chosen: number | undefined;
+  /** The latest version to which this server lets the store upgrade: the value of `storeversion=`. */
+  readonly #allowed: number;
   #data: Data | undefined;
   #print = (_: string): void => {};
   /** The version of the store, as last announced. `undefined` until the server has begun. */
   #executed: number | undefined;
-  /** False once the setup is done, and no further upgrade is possible. */
-  #isActive = false;
-  /** Runs until the store has the version that this server allows. */
+  /** Runs until the setup is done, and the store has the version that this server allows. */
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -57,20 +47,19 @@ export class Upgrade {
     requests: LocalRequests,
     replica: UpgradeContext,
     setup: StoreSetup,
-    chosen?: number,
+    allowed = LATEST_VERSION,
   ) {
     this.#requests = requests;
     this.#replica = replica;
     this.#setup = setup;
-    this.#chosen = chosen;
+    this.#allowed = allowed;
     this.#agreement = new VersionAgreement(transport, {
       terms: () => ({
         known: LATEST_VERSION,
-        min: setup.version,
-        allowed: this.#allowed,
+        min: MIN_VERSION,
+        allowed,
         executed: this.#executed ?? 1,
       }),
-      latestUseful: clientVersionUpTo,
       persist: (version) => this.#data?.requireRequests(version) ?? true,
     });
     this.#agreement.announce();
@@ -90,24 +79,26 @@ export class Upgrade {
 
   begin(print: (line: string) => void): void {
     this.#print = print;
-    this.#isActive = true;
     this.#timer = setInterval(() => this.check(), POLL_INTERVAL_MS);
-    // Before the replica votes, so that no earlier release can open a log with requests of the setup.
+    // Before the replica votes, so that its data names the version before its log has such requests.
     this.check();
   }
 
   /** Call whenever the state, the leader or another server's hello may have changed. */
   check(): void {
-    const store = this.#isActive ? this.#replica.store() : undefined;
+    const store = this.#timer && this.#replica.store();
     if (store === undefined) return;
     if (store.version !== this.#executed) {
+      // Version 1 is that of a new store or member.
+      if ((this.#executed ?? 1) > 1)
+        this.#print(`The store now has the requests of version ${store.version}`);
       this.#executed = store.version;
       this.#agreement.announce();
     }
     this.#agreement.check(this.#print);
     const { required, requiredByAll: version } = this.#agreement;
     if (version <= store.version && this.#setup.isDone(store)) {
-      if (Math.min(store.version, required) >= this.#allowed) this.#onReached(store);
+      if (Math.min(store.version, required) >= this.#allowed) this.close();
     } else if (this.#replica.leads() && !this.#requests.isBusy) {
       const request =
         version > store.version
@@ -117,39 +108,8 @@ export class Upgrade {
     }
   }
 
-  /** Another member may still require a later version, which this server has allowed before a restart. */
-  #onReached({ version }: StoreStateMachine): void {
-    this.#isActive = version < CLIENT_VERSION;
-    if (this.#timer === undefined) return;
-    this.#stopPolling();
-    if (version > (this.#chosen ?? version)) {
-      this.#print(
-        `WARNING - storeversion=${this.#chosen} has no effect: the store already has version ${version}`,
-      );
-    } else if (version < CLIENT_VERSION) {
-      this.#print(
-        `The store stays at version ${version}, so that you can roll back; when you no longer need that, `
-          + `restart each server with storeversion=${CLIENT_VERSION}, which lets all concurrent calls share a request`,
-      );
-    }
-  }
-
   close(): void {
-    this.#isActive = false;
-    this.#stopPolling();
-  }
-
-  #stopPolling(): void {
     clearInterval(this.#timer);
     this.#timer = undefined;
-  }
-
-  /** A server allows no upgrade before it has read its data. */
-  get #allowed(): number {
-    const { required } = this.#agreement;
-    if (this.#executed === undefined) return required;
-    const current = Math.max(required, this.#executed);
-    const byDefault = current < COMPLETE_VERSION ? CLIENT_VERSION : current;
-    return Math.max(current, this.#chosen ?? byDefault);
   }
 }

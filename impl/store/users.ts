@@ -15,7 +15,7 @@ import type { Text } from '../apps/messages.ts';
 import { RequestRefusedError } from '../client/errors.ts';
 import { Knob } from '../framework/probes.ts';
 import type { RslClient, SubmitOptions } from '../rsl/client/client.ts';
-import { StoreMerger } from './client/mergedRequests.ts';
+import { STORE_MERGER } from './client/mergedRequests.ts';
 
 export type Access = Right['type'];
 
@@ -58,7 +58,7 @@ const latin1 = (text: Text): string => Buffer.from(text).toString('latin1');
  * store.close();
  */
 export class StoreUsers {
-  readonly #merging = { merger: new StoreMerger() };
+  readonly #merging = { merger: STORE_MERGER };
   readonly #client: RslClient;
   readonly #options: SubmitOptions | undefined;
 

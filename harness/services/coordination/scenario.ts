@@ -188,8 +188,7 @@ export function randomSessionScenario(
     for (const program of SERVERS.slice(0, -1))
       faults.push({ kind: 'cut', program, peer: 'server3', by: 0, at, for: fewRoundsMs() });
   }
-  // Until all servers have been connected, a store without users serves only the requests of version 1.
-  const mayConnectLate = servers > 1 && login !== 'users' && kinds.includes('partition');
+  const mayConnectLate = servers > 1 && kinds.includes('partition');
   if (mayConnectLate && random.happens(0.6)) {
     const absentMs = START_MS + fewRoundsMs();
     faults.push({ kind: 'partition', program: 'server3', at: 0, by: 0, for: absentMs });

@@ -11,12 +11,7 @@
  * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
  */
 import type { Text } from '../../../impl/apps/messages.ts';
-import {
-  decodeRequest,
-  encodeReply,
-  encodeRequest,
-  REQUESTS,
-} from '../../../impl/apps/storeMessages.ts';
+import { encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
@@ -25,14 +20,6 @@ import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.t
 import type { HistoryWriter } from '../../evidence/history/writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];
-
-/** Only an `each` may merge such a call. In a batch, a lock passes on at the end, which a history of single calls cannot show. */
-function mayDelete(request: ReturnType<typeof decodeRequest>): boolean {
-  if (request?.type === 'batch') return request.requests.some(mayDelete);
-  if (request?.type === 'transaction')
-    return [...request.operations, ...request.otherwise].some(mayDelete);
-  return request?.type === 'delete';
-}
 
 /**
  * A {@link StoreClient} that records its requests, watches and locks in a history.
@@ -52,14 +39,7 @@ export class RecordedStore extends StoreClient {
   constructor(store: StoreClient, history: Pick<HistoryWriter, 'record'>, client: string) {
     const record = history.record.bind(history, client);
     const submit: RslClient['submit'] = (request, options) =>
-      record(request, () =>
-        store.client.submit(
-          request,
-          store.client.storeVersion < REQUESTS.each.since && mayDelete(decodeRequest(request))
-            ? { ...options, merging: {} }
-            : options,
-        ),
-      );
+      record(request, () => store.client.submit(request, options));
     super(
       new Proxy(store.client, {
         get(target, name) {

@@ -59,7 +59,7 @@ const NOT_LOWERED = {
     network/serverProcesses:MAX_SILENCES
     network/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING
     rsl/client/callMerging:MAX_LOST_REPLIES rsl/client/callMerging:MAX_SKIPPED_CALLS
-    rsl/client/callMerging:MAX_OVERLAPPING_GROUPS store/client/mergedBatches:MAX_GROUP_OPERATIONS
+    rsl/client/callMerging:MAX_OVERLAPPING_GROUPS
     rsl/client/leaderGuess:MAX_TIMEOUT_FACTOR rsl/client/leaderGuess:MAX_DOUBLINGS rsl/proposer:MAX_EMPTY_POLLS
     rsl/election:MAX_EPOCHS_UNDER_LOAD rsl/forwarding:MAX_DOUBLINGS
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=

@@ -21,7 +21,6 @@ export const LIMIT_OPTIONS: readonly (LimitChoice & { readonly option: string })
   { name: 'batchBytes', option: 'batchbytes=', scope: 'replica', small: [30, 500] },
   { name: 'cachedBytes', option: 'cachedbytes=', scope: 'replica', small: [40, 400] },
   { name: 'catchUpBytes', option: 'catchupbytes=', scope: 'replica', small: [0, 2_000] },
-  { name: 'storeVersion', option: 'storeversion=', scope: 'storeServer', small: [4] },
   { name: 'delegationBytes', option: 'delegationbytes=', scope: 'table', small: [1, 300] },
   { name: 'delegations', option: 'underway=', scope: 'table', small: [1] },
 ];

@@ -8,14 +8,12 @@ import {
   type StoreRequest,
   type UserRequest,
 } from '../../../impl/apps/storeMessages.ts';
-import { ServersOutdatedError } from '../../../impl/client/errors.ts';
 import type { KeyEvent, KeyspaceOwner, StoreFeatures } from '../../../impl/resp/keyspace.ts';
 import { RespServer } from '../../../impl/resp/respServer.ts';
 import { encodeManagement, type ManagementRequest } from '../../../spec/apps/storeMessages.ts';
 import { freePorts } from '../serverProcess.ts';
 
 export class LocalStore implements StoreFeatures {
-  isReady = false;
   readonly login: StoreFeatures['login'];
   port = 0;
   #server: RespServer | undefined;
@@ -63,11 +61,6 @@ export class LocalStore implements StoreFeatures {
     for (const step of [1, ms]) {
       this.manage({ type: 'tick', from: time.now, to: time.now + step, seen: time.timersSet });
     }
-  }
-
-  async ready(): Promise<void> {
-    if (this.#store.version < 2) throw new ServersOutdatedError('refused', ['a server']);
-    this.isReady = true;
   }
 
   async *watch(since: number, signal: AbortSignal): AsyncGenerator<KeyEvent> {

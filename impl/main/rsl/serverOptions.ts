@@ -3,7 +3,7 @@
  *
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
-import { CLIENT_VERSION } from '../../../spec/apps/storeMessages.ts';
+import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
 import {
   flag,
   parseKeyValues,
@@ -22,7 +22,7 @@ import {
   sharedOptions,
   withOptions,
 } from '../../server/sharedOptions.ts';
-import { COMPLETE_VERSION } from '../../store/upgrade.ts';
+import { MIN_VERSION } from '../../store/upgrade.ts';
 
 export const ORIGINAL = {
   ...ORIGINAL_OPTIONS,
@@ -56,11 +56,10 @@ export const OTHERS = {
       + 'see `ironfleet backup --help`',
   ),
   storeversion: option(
-    wholeNumber(COMPLETE_VERSION, CLIENT_VERSION),
+    wholeNumber(MIN_VERSION, LATEST_VERSION),
     'N',
-    'let a store raise the version of its requests to N, once all\n'
-      + 'servers allow it; earlier releases then cannot open its data;\n'
-      + 'a new store gets the latest version by default',
+    'the latest version of requests to which a store upgrades; a\n'
+      + 'release that lacks that version cannot open its data',
   ),
   checksums: option(
     flag,

@@ -9,14 +9,14 @@ import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
 import { u64 } from '../../../spec/framework/bytes.ts';
 import { storeServiceWithLimits } from '../../apps/store.ts';
 import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
-import { StoreMerger } from '../../store/client/mergedRequests.ts';
+import { STORE_MERGER } from '../../store/client/mergedRequests.ts';
 import { StoreClient } from '../../store/client/storeClient.ts';
 import { StoreUsers } from '../../store/users.ts';
 import { RslClient } from './client.ts';
 
 const bytesOf = (text: string) => Buffer.from(text, 'latin1');
 
-function newStore(version = 4) {
+function newStore(version = 5) {
   const store = storeServiceWithLimits({ ...DEFAULT_LIMITS, repliesBytes: 15_000 }).initialize();
   const user = {
     type: 'user',
@@ -41,7 +41,7 @@ function setUp(store = newStore(), clientOptions = {}) {
   const network = (listener) => Object.assign(replicas.network(listener), { greeting });
   const client = RslClient.over(network, timers, clientOptions);
   for (const server of [0, 1]) replicas.connect(server);
-  const merger = new StoreMerger(() => store.version > 1);
+  const merger = STORE_MERGER;
   const outcomes = [];
   /** Appends the reply, or the fate of the error, to `outcomes`. */
   const call = (request, { stream, ...options } = {}) => {
@@ -81,19 +81,12 @@ const sum = (number) => ({ type: 'number', number: BigInt(number) });
 
 test.each([
   ['a lone call', [ADD], 'add'],
-  ['reads', [GET, transaction([GET, GET]), { type: 'status' }], 'transaction3 status'],
-  ['all kinds of writes', times(20, ADD, CREATE, batch([ADD, ADD])), 'batch80'],
-  ['reads among batches', times(20, GET, batch([ADD, ADD])), 'transaction60'],
-  ['batches that read', times(20, batch([GET, ADD])), 'transaction40'],
-  ['many calls', times(501, ADD), 'batch500 add'],
-  ['long values', times(3, LONG), 'batch2 set'],
-  ['a lock that may pass on', [ADD, RELEASE, CREATE, GET], 'batch2 batch2'],
-  [
-    'one denied call',
-    [...times(7, ADD), { ...ADD, key: 'b' }].map(asAnn),
-    'batch8 batch4 batch4 batch2 batch2 add add',
-  ],
-])('the requests to a store of version 4 for %s', (_, requests, expected) => {
+  ['reads', [GET, transaction([GET, GET]), { type: 'status' }], 'each3'],
+  ['all kinds of writes', times(20, ADD, CREATE, batch([ADD, ADD])), 'each60'],
+  ['long values', times(3, LONG), 'each2 set'],
+  ['a lock that may pass on', [ADD, RELEASE, CREATE, GET], 'each4'],
+  ['one denied call', [...times(7, ADD), { ...ADD, key: 'b' }].map(asAnn), 'each8'],
+])('the requests to a store for %s', (_, requests, expected) => {
   const { call, timers, log } = setUp();
   for (const request of requests) call(request);
   timers.pass(200);
@@ -110,22 +103,25 @@ test('the replies to other calls never make a batch stop halfway', () => {
   }
 });
 
-test('a store without batches gets transactions', () => {
-  const { call, timers, log } = setUp(newStore(1));
-  for (const request of times(8, ADD)) call(request);
+test('a store that has not announced version 5 gets calls singly', () => {
+  const { call, timers, log } = setUp(newStore(4));
+  for (const request of times(3, ADD)) call(request);
   timers.pass(200);
-  expect(log()).toEqual(['batch8', 'transaction4', 'transaction4']);
+  expect(log()).toEqual(['add', 'add', 'add']);
 });
 
 test('calls pass only those of other streams', () => {
   const { call, timers, log, outcomes } = setUp();
   const [first, second] = [{}, {}];
   call(ADD, { stream: first });
-  call(asAnn(ADD), { stream: second });
+  call({ ...LONG, value: LONG.value.repeat(3), key: 'b' }, { stream: second });
   call(ADD, { stream: second });
   call(ADD, { stream: first });
   timers.pass(200);
-  expect([log(), outcomes]).toEqual([['batch2', 'add', 'add'], [1, 3, 4, 2].map(sum)]);
+  expect([log(), outcomes]).toEqual([
+    ['each2', 'set', 'add'],
+    [sum(1), { type: 'stored' }, sum(3), sum(2)],
+  ]);
 });
 
 test.each([
@@ -183,10 +179,10 @@ test('a call that times out in an outage sheds no other', () => {
 });
 
 test.each([
-  ['merged', { merger: new StoreMerger() }],
+  ['merged', { merger: STORE_MERGER }],
   ['plain', undefined],
 ])('an outage sheds no %s call, although many have timed out in the queue', (_, merging) => {
-  const { call, timers, replicas, outcomes } = setUp(newStore(5), { inFlight: 32 });
+  const { call, timers, replicas, outcomes } = setUp(newStore(), { inFlight: 32 });
   call(ADD, { merging });
   timers.pass(100);
   replicas.setLeader(undefined);
@@ -220,12 +216,11 @@ async function passTurns(timers, milliseconds) {
 }
 
 test.each([
-  ['lock', 4, (store) => store.lock('lock')],
-  ['lock', 5, (store) => store.lock('lock')],
-  ['watch', 5, (store) => store.watch({ since: 0 }).next()],
-  ['get', 5, (store) => store.get('a', { timeout: Infinity })],
-])('a write that has timed out is not resent for a %s, in version %i', async (_, version, wait) => {
-  const { client, timers, replicas, call, outcomes } = setUp(newStore(version));
+  ['lock', (store) => store.lock('lock')],
+  ['watch', (store) => store.watch({ since: 0 }).next()],
+  ['get', (store) => store.get('a', { timeout: Infinity })],
+])('a write that has timed out is not resent for a %s', async (_, wait) => {
+  const { client, timers, replicas, call, outcomes } = setUp();
   // The fake replicas take no polls.
   client.poll = async () => undefined;
   client.stream = client.poll;
@@ -260,7 +255,7 @@ test.each([
 });
 
 test('a read is not repeated after a later write that has timed out', () => {
-  const { timers, replicas, call, outcomes } = setUp(newStore(5));
+  const { timers, replicas, call, outcomes } = setUp();
   replicas.setLeader(undefined);
   call(GET);
   call(ADD, { timeout: 2000 });
@@ -271,7 +266,7 @@ test('a read is not repeated after a later write that has timed out', () => {
 });
 
 test.each([ADD, GET])('closing sends the writes that wait behind a $type', (first) => {
-  const { client, timers, replicas, call, outcomes } = setUp(newStore(5));
+  const { client, timers, replicas, call, outcomes } = setUp();
   call(first);
   timers.pass(0);
   call(GET);
@@ -302,7 +297,7 @@ test.each([
 });
 
 test('calls that manage users, and plain requests, share a request with others', async () => {
-  const { client, timers, log } = setUp(newStore(5));
+  const { client, timers, log } = setUp();
   const store = new StoreClient(client, 'ann');
   const results = Promise.allSettled([
     store.set('b', '1'),
@@ -323,7 +318,7 @@ test('store clients on one connection share requests', async () => {
   ]);
   await turn();
   timers.pass(50);
-  expect([(await results).map(String), log()]).toEqual([['1', '1'], ['batch2']]);
+  expect([(await results).map(String), log()]).toEqual([['1', '1'], ['each2']]);
 });
 
 const key = fc.constantFrom('a', 'b');
@@ -389,7 +384,7 @@ test.prop([
     size: 'medium',
   }),
 ])('any short calls of any users take one request', (calls) => {
-  const { call, timers, log } = setUp(newStore(5));
+  const { call, timers, log } = setUp();
   const short = calls.filter(([each]) => encodeRequest(each).length < 1000);
   for (const [each, user] of short) call(user ? { ...asAnn(each), user } : each);
   timers.pass(1000);

@@ -31,8 +31,8 @@ export interface MergedRequest {
 }
 
 export interface Merger {
-  /** `version` is the latest version of its requests that the service is known to execute. */
-  begin(version: number): MergedRequest;
+  /** `version` is the latest version of its requests that the service is known to execute. It may be too low. */
+  begin(version: number): MergedRequest | undefined;
 }
 
 export interface Merging {

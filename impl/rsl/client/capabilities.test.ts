@@ -9,7 +9,7 @@ import {
 } from '../../../harness/testing/servers/memoryServers.ts';
 import { verifyProof } from '../../identity/proof.ts';
 import { CASE_OFFSET, READ_CASE } from '../messages.ts';
-import { POLL_MS, pollFrame, readPoll, STREAM_LENGTH, STREAM_VERSION } from '../pollFrames.ts';
+import { POLL_MS, pollFrame, readPoll, STREAM_LENGTH } from '../pollFrames.ts';
 import { RslClient } from './client.ts';
 import { CounterClient } from './counterClient.ts';
 import { KvClient } from './keyValueClient.ts';
@@ -134,12 +134,12 @@ test.for([KvClient, CounterClient])(
 );
 
 test.for([
-  ['a timeout', () => vi.advanceTimersByTime(2 * POLL_MS.value), 'poll0 poll0'],
+  ['a timeout', () => vi.advanceTimersByTime(2 * POLL_MS.value), 'poll0 stream0'],
   ['a lost connection', ({ servers }) => servers[0].stop(), 'poll1 stream1'],
   ['an abort', ({ stop }) => stop.abort(), ''],
   ['closing', ({ client }) => client.close(), ''],
 ])('%s ends a poll without a reply', async ([, act, next]) => {
-  const { servers, client, sent } = await connect([{}, { knowsRequests: STREAM_VERSION }]);
+  const { servers, client, sent } = await connect([{}, {}]);
   const stop = new AbortController();
   const reply = client.poll(BYTES, stop.signal);
   expect(await sent()).toBe('poll0');
@@ -160,7 +160,7 @@ test.for([
       servers: [server, other],
       client,
       sent,
-    } = await connect([{ knowsRequests: STREAM_VERSION }]);
+    } = await connect([{}]);
     const [stream, stop] = [client.stream(BYTES), new AbortController()];
     other.socket.destroy();
     await vi.advanceTimersByTimeAsync(POLL_MS.value);

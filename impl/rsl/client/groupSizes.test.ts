@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { StoreService } from '../../apps/store.ts';
 import { encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
-import { StoreMerger } from '../../store/client/mergedRequests.ts';
+import { STORE_MERGER } from '../../store/client/mergedRequests.ts';
 import { marshalReply, parse } from '../messages.ts';
 import { RslClient } from './client.ts';
 
@@ -11,7 +11,8 @@ const FAST = 1_000_000;
 const THIN = 1_000;
 
 /** One server behind a link that carries `bytesPerMs` in each direction. */
-function connect(bytesPerMs, version = 5) {
+function connect(bytesPerMs) {
+  const version = 5;
   const timers = new VirtualTimers();
   const store = Object.assign(StoreService.initialize(), { version });
   const link = { bytesPerMs, carried: 0, inTransit: 0, peak: 0 };
@@ -41,7 +42,7 @@ function connect(bytesPerMs, version = 5) {
     };
   };
   const client = RslClient.over(network, timers);
-  const merging = { merger: new StoreMerger() };
+  const merging = { merger: STORE_MERGER };
   /** Makes the calls at once, and returns the times of those that succeed. */
   const burst = (count, ...requests) => {
     const start = timers.now();
@@ -86,16 +87,13 @@ test.each(BURSTS)('long %s succeed steadily on a link that has become thin', (_,
   );
 });
 
-test.each([4, 5])(
-  'a burst of reads has a bounded window in version %i, and repeats few',
-  (version) => {
-    const { link, burst } = connect(FAST, version);
-    burst(1, setOf(20_000));
-    expect(burst(5_000, GET)).toHaveLength(5_000);
-    expect(link.peak).toBeLessThan(40e6);
-    expect(link.carried).toBeLessThan(1.05 * 5_000 * 20_000);
-  },
-);
+test('a burst of reads has a bounded window, and repeats few', () => {
+  const { link, burst } = connect(FAST);
+  burst(1, setOf(20_000));
+  expect(burst(5_000, GET)).toHaveLength(5_000);
+  expect(link.peak).toBeLessThan(40e6);
+  expect(link.carried).toBeLessThan(1.05 * 5_000 * 20_000);
+});
 
 test('any number of short reads takes two round trips', () => {
   expect(connect(FAST).burst(20_000, GET).at(-1)).toBeLessThan(2.1 * ROUND_TRIP_MS);

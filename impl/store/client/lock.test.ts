@@ -1,16 +1,14 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { LIMITS } from '../../../spec/apps/store.ts';
-import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
+import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
 import { storeServiceWithLimits } from '../../apps/store.ts';
 import { StoreClient } from './storeClient.ts';
 
 /** A client of a state machine. Time stands still, and `answerPolls` answers the pending polls. */
-function connect(version: number, limits = {}) {
+function connect(limits = {}) {
   const machine = storeServiceWithLimits({ ...LIMITS, ...limits }).initialize();
-  const upgrade = (version) =>
-    machine.handleRequest(Buffer.from(encodeManagement({ type: 'upgrade', version }), 'latin1'));
-  upgrade(version);
+  machine.version = LATEST_VERSION;
   const [polls, closed, clock] = [[], new AbortController(), { now: 0 }];
   onTestFinished(() => closed.abort());
   const store = new StoreClient({
@@ -28,17 +26,13 @@ function connect(version: number, limits = {}) {
     lock: () => store.lock('k', { ttl: 3_600_000 }),
     store,
     machine,
-    upgrade,
     clock,
     answerPolls,
   };
 }
 
-test.for([
-  ['has no queues', 2, {}],
-  ['is too full for a waiter', 4, { waiters: 0 }],
-])('a client waits for a lock in a store that %s', async ([, version, limits]) => {
-  const { lock, answerPolls } = connect(version, limits);
+test('a client waits for a lock in a store that is too full for a waiter', async () => {
+  const { lock, answerPolls } = connect({ waiters: 0 });
   const [first, second] = [await lock(), lock()];
   await nextTurn();
   await first.release();
@@ -46,18 +40,8 @@ test.for([
   expect((await second).token).toBe(first.token + 2);
 });
 
-test('a client uses the queue once the store is upgraded', async () => {
-  const { lock, machine, upgrade, clock } = connect(2);
-  await lock();
-  upgrade(4);
-  clock.now += 1_000;
-  void lock();
-  await nextTurn();
-  expect(machine.queues.size).toBe(1);
-});
-
 test('a waiter that missed its turn does not take the next holder for itself', async () => {
-  const { lock, store, machine, answerPolls } = connect(4);
+  const { lock, store, machine, answerPolls } = connect();
   const [first, holders] = [await lock(), []];
   for (const name of ['late', 'next']) void lock().then(() => holders.push(name));
   await nextTurn();
@@ -68,7 +52,7 @@ test('a waiter that missed its turn does not take the next holder for itself', a
 });
 
 test('a new holder counts its time to live from its last renewal in the queue', async () => {
-  const { lock, clock, answerPolls } = connect(4);
+  const { lock, clock, answerPolls } = connect();
   const [first, second] = [await lock(), lock()];
   await nextTurn();
   clock.now = 800_000;

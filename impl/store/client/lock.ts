@@ -3,8 +3,8 @@
  *
  * A lock is a key with a time to live. Its value is the holder's unique id, a space, and a value that the holder
  * publishes. The holder keeps renewing the key, so it expires when the holder dies. Waiters join the key's queue and
- * renew their entries in the same way; see `spec/apps/storeQueues.ts`. If the store has no queues yet, or is too full for
- * another waiter, they watch the key and retry when it changes.
+ * renew their entries in the same way; see `spec/apps/storeQueues.ts`. If the store is too full for another waiter,
+ * they watch the key and retry when it changes.
  *
  * The key lives for at least its time to live after a renewal was *sent*. So the holder counts from then. It considers
  * the lock lost slightly earlier, because its clock may be slower than the leader's. A key that is handed over keeps
@@ -200,7 +200,7 @@ export class StoreLock {
     const key = this.#key;
     const value = this.#value;
     const batch = batchOf({ type: 'dequeue', key, value }, this.#ifHeld({ type: 'delete', key }));
-    if ((await this.#requests.submitIfSupported(batch)) === undefined) await this.release();
+    await this.#requests.ask(batch);
   }
 
   #markLost(reason: string): void {
@@ -247,17 +247,14 @@ export class StoreLock {
       operations: [{ type: 'set', key, value }, expire],
       otherwise: [],
     };
-    const requests = [
+    const batch = batchOf(
+      ...(mode === 'enqueue' ? [{ type: 'enqueue', key, value, ttl: this.#ttl } as const] : []),
       ...(mayAcquire ? [setIfFree] : []),
       this.#ifHeld(expire),
-      { type: 'status' } as const,
-    ];
-    const batch = batchOf(...requests);
-    const queuing = batchOf({ type: 'enqueue', key, value, ttl: this.#ttl }, ...requests);
+      { type: 'status' },
+    );
     try {
-      const reply =
-        (mode === 'enqueue' ? await this.#requests.submitIfSupported(queuing, options) : undefined)
-        ?? (await this.#requests.ask(batch, options));
+      const reply = await this.#requests.ask(batch, options);
       if (reply.type !== 'batched') throw errorOf(batch, reply);
       const { replies } = reply;
       // The replies are to `enqueue` and `setIfFree`, if they were sent, and then to the renewal and `status`.

@@ -3,7 +3,7 @@
  *
  * `impl/rsl/client/callMerging.ts` sends concurrent calls as one request: it calls `add` for each, then `encode`, and
  * `split` on the reply. The store's `each` takes any calls, so they need not be decoded; see `spec/apps/storeEach.ts`.
- * Until a server has announced a version that has it, `mergedBatches.ts` merges the calls that it can.
+ * Until a server has announced a version that has it, calls are sent singly.
  */
 import { MANAGEMENT } from '../../../spec/apps/storeMessages.ts';
 import {
@@ -15,7 +15,6 @@ import {
 } from '../../apps/storeMessages.ts';
 import { Limit } from '../../framework/probes.ts';
 import type { MergedRequest, Merger } from '../../rsl/client/callMerging.ts';
-import { BatchMerger } from './mergedBatches.ts';
 
 /** The store bounds the work of a request itself. This only keeps the client from sending much more than that. */
 const MAX_PARTS = new Limit(2000, {
@@ -35,18 +34,9 @@ const PART_TAGS: ReadonlySet<number> = new Set(
 
 const NO_BYTES = new Uint8Array(0);
 
-export class StoreMerger implements Merger {
-  readonly #batches: BatchMerger;
-
-  /** `isUpgraded` returns true if the store is known to be past its first version. */
-  constructor(isUpgraded: () => boolean = () => false) {
-    this.#batches = new BatchMerger(isUpgraded);
-  }
-
-  begin(version: number): MergedRequest {
-    return version >= REQUESTS.each.since ? new EachRequest() : this.#batches.begin();
-  }
-}
+export const STORE_MERGER: Merger = {
+  begin: (version) => (version >= REQUESTS.each.since ? new EachRequest() : undefined),
+};
 
 class EachRequest implements MergedRequest {
   readonly #parts: Uint8Array[] = [];

@@ -1,4 +1,3 @@
-import { getEventListeners } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { LIMITS } from '../../../spec/apps/store.ts';
 import { LATEST_VERSION, MAX_TTL } from '../../../spec/apps/storeMessages.ts';
@@ -29,6 +28,7 @@ function fixture(version = LATEST_VERSION) {
     close: () => closing.abort(),
     request: (request, { resolve, reject }, options) =>
       submit(request, options).then(resolve, reject),
+    storeVersion: version,
     lacking: () => ['old'],
   });
   return { store, machine, submit };
@@ -97,38 +97,17 @@ test('only a read bypasses the log', async () => {
   await store.set('k', 'v');
   await store.get('k');
   await store.ready();
-  await store.ready();
-  expect(submit.mock.calls.map(([, options]) => options?.reads === true)).toEqual([
-    false,
-    true,
-    false,
-  ]);
+  expect(submit.mock.calls.map(([, options]) => options.reads)).toEqual([false, true, true]);
 });
 
-test('a new request waits for the upgrade, unless a later write has overtaken it', async () => {
-  const { store, machine } = fixture(1);
-  const results = Promise.allSettled([
-    store.set('k', 'a', { ttl: 5 }),
-    store.set('k', 'b', { ttl: 5 }),
-    store.get('k'),
-  ]);
-  await vi.advanceTimersByTimeAsync(2_950);
-  machine.version = LATEST_VERSION;
-  await vi.advanceTimersByTimeAsync(50);
-  expect((await results).map(({ reason }) => reason?.fate)).toEqual([
-    'not executed',
-    undefined,
-    undefined,
-  ]);
-  expect(`${await store.get('k')}`).toBe('b');
-  expect(getEventListeners(store.client.closed, 'abort')).toEqual([]);
-});
-
-test('the wait for an upgrade ends after three seconds', async () => {
-  const failed = vi.fn();
-  fixture(1).store.ready().catch(failed);
-  await vi.advanceTimersByTimeAsync(3_000);
-  expect(failed).toHaveBeenCalledWith(expect.any(ServersOutdatedError));
+test('a store that stays at version 1 names its servers, but only for a later request', async () => {
+  const { store } = fixture(1);
+  const error = await store.set('k', 'a', { ttl: 5 }).catch((error) => error);
+  expect(error).toBeInstanceOf(ServersOutdatedError);
+  expect(error).toMatchObject({ fate: 'not executed', servers: ['old'] });
+  await expect(
+    store.transaction({ operations: Array(20_000).fill({ type: 'get', key: 'k' }) }),
+  ).rejects.toMatchObject({ failure: 'invalid' });
 });
 
 test.for([
@@ -182,37 +161,28 @@ test('a lock that does not fit into the store fails', async () => {
   );
 });
 
-/** The version before queues, whose waiters watch the key. */
-const WITHOUT_QUEUES = 2;
+test('a waiter whose polls are rejected reads ten times a second', async () => {
+  const { store, submit } = fixture();
+  store.client.poll = async () => encodeReply({ type: 'full' });
+  const [holder, acquired] = [await store.lock('lock'), vi.fn()];
+  store.lock('lock').then(acquired);
+  await vi.advanceTimersByTimeAsync(50);
+  submit.mockClear().mockRejectedValueOnce(new ReplyUnavailableError(1, 2));
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect([submit.mock.calls.length, acquired.mock.calls.length]).toEqual([10, 0]);
+  await holder.release();
+  await vi.advanceTimersByTimeAsync(100);
+  expect(acquired.mock.calls[0][0].token).toBeGreaterThan(holder.token);
+});
 
-test.for([WITHOUT_QUEUES, LATEST_VERSION])(
-  'in version %d, a waiter whose polls are rejected reads ten times a second',
-  async (version) => {
-    const { store, submit } = fixture(version);
-    store.client.poll = async () => encodeReply({ type: 'full' });
-    const [holder, acquired] = [await store.lock('lock'), vi.fn()];
-    store.lock('lock').then(acquired);
-    await vi.advanceTimersByTimeAsync(50);
-    submit.mockClear().mockRejectedValueOnce(new ReplyUnavailableError(1, 2));
-    await vi.advanceTimersByTimeAsync(1_000);
-    expect([submit.mock.calls.length, acquired.mock.calls.length]).toEqual([10, 0]);
-    await holder.release();
-    await vi.advanceTimersByTimeAsync(100);
-    expect(acquired.mock.calls[0][0].token).toBeGreaterThan(holder.token);
-  },
-);
-
-test.for([WITHOUT_QUEUES, LATEST_VERSION])(
-  'in version %d, a lock call that fails gives back what it acquired',
-  async (version) => {
-    const { store, machine, submit } = fixture(version);
-    await (await store.lock('lock')).release();
-    submit.mockImplementationOnce(async (request) => {
-      machine.handleRequest(request);
-      throw new Error('broken');
-    });
-    await expect(store.lock('lock')).rejects.toThrow('broken');
-    await vi.advanceTimersByTimeAsync(0);
-    expect(await store.holder('lock')).toBeUndefined();
-  },
-);
+test('a lock call that fails gives back what it acquired', async () => {
+  const { store, machine, submit } = fixture();
+  await (await store.lock('lock')).release();
+  submit.mockImplementationOnce(async (request) => {
+    machine.handleRequest(request);
+    throw new Error('broken');
+  });
+  await expect(store.lock('lock')).rejects.toThrow('broken');
+  await vi.advanceTimersByTimeAsync(0);
+  expect(await store.holder('lock')).toBeUndefined();
+});

@@ -98,7 +98,7 @@ export class StoreClient {
     requireServiceType(identity, 'IronRSLStore');
     const store = new StoreClient(await RslClient.connect(identity, options));
     try {
-      // A new service serves its users only after it has enrolled them.
+      // Only a request shows whether the servers accept the key.
       if (identity.clients) await store.ready({ signal: options?.signal });
     } catch (error) {
       store.close();
@@ -107,12 +107,9 @@ export class StoreClient {
     return store;
   }
 
-  /**
-   * Waits until the service supports times to live, watches and locks. That requires all its servers to have been seen
-   * running a release that has them. Throws a ServersOutdatedError after a few seconds, as each such request does.
-   */
-  ready(options?: SubmitOptions): Promise<void> {
-    return this.#requests.ready(options);
+  /** Waits until the store answers this client. That needs a majority of its servers, unlike `connect`. */
+  async ready(options?: SubmitOptions): Promise<void> {
+    await this.#requests.expect('status', { type: 'status' }, options);
   }
 
   /** Returns the key's value, or `undefined` if the key does not exist. */

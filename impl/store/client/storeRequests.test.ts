@@ -12,56 +12,12 @@ import { StoreRequests } from './storeRequests.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const [INVALID, STORED, DENIED] = [{ type: 'invalid' }, { type: 'stored' }, { type: 'denied' }];
-const STATUS = { type: 'status', revision: 0, keys: 0, expiring: 0 };
-const DEQUEUE = { type: 'dequeue', key: 'k', value: '' };
+const STORED = { type: 'stored' };
 
-test.for([
-  ['an old request', (store) => store.set('k', ''), [INVALID], 'set'],
-  [
-    'a new request, after the upgrade',
-    (store) => store.ready().then(() => store.ttl('k')),
-    [STATUS, INVALID],
-    'status ttl',
-  ],
-  [
-    'a new request, before the enrolment',
-    (store) => store.ttl('k'),
-    [INVALID, DENIED, STATUS, INVALID],
-    'ttl status status@100 ttl@100',
-  ],
-])(
-  'only an upgrade is a reason to repeat an invalid request: %s',
-  async ([, act, script, expected]) => {
-    const { client, sent } = scriptedStore(script);
-    const error = act(new StoreClient(client)).catch((error) => error);
-    await vi.advanceTimersByTimeAsync(100);
-    expect([await error, sent.join(' ')]).toEqual([new OperationFailedError('invalid'), expected]);
-  },
-);
-
-test.for([
-  ['status', 'fulfilled'],
-  ['persist', 'rejected'],
-])('a %s that waits for the upgrade and is overtaken by a write is %s', async ([type, status]) => {
-  const { client } = scriptedStore([INVALID, STORED, STATUS, STATUS]);
-  const requests = new StoreRequests({ ...client, lacking: () => [] });
-  const [first] = await Promise.allSettled([
-    requests.ask({ type, key: 'k' }),
-    requests.submitIfSupported(DEQUEUE),
-  ]);
-  expect(first.status).toBe(status);
-});
-
-test('an unsupported version is tried once a second', async () => {
-  const { client, sent } = scriptedStore([STATUS, INVALID, STORED]);
-  const requests = new StoreRequests(client);
-  await requests.ready();
-  for (const ms of [0, 999, 1]) {
-    vi.advanceTimersByTime(ms);
-    await requests.submitIfSupported(DEQUEUE);
-  }
-  expect(sent).toEqual(['status', 'dequeue', 'dequeue@1000']);
+test('an invalid request to a current store is not blamed on its servers', async () => {
+  const { client } = scriptedStore([{ type: 'invalid' }]);
+  const store = new StoreClient({ ...client, storeVersion: 5 });
+  await expect(store.ttl('k')).rejects.toEqual(new OperationFailedError('invalid'));
 });
 
 test.for([undefined, 1_000])(

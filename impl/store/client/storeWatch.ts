@@ -247,7 +247,7 @@ export class Watches {
   /**
    * An empty poll may mean that the server is partitioned, so an ordinary request finds the leader for the next polls.
    * The leader is never behind a watcher, so a lower revision counts as a rollback. Servers normally report one when a
-   * client connects, but not if they were restored from a snapshot of running servers, or run an earlier release.
+   * client connects, but not if they were restored from a snapshot of running servers.
    */
   #checkLeader(since: number): void {
     const now = this.#requests.client.timers.now();

@@ -43,7 +43,7 @@ export const runTransfer = (
     options.signal?.addEventListener('abort', stopProgress);
     try {
       const requests = new StoreRequests(client);
-      await requests.ready(options);
+      await requests.expect('status', { type: 'status' }, options);
       await work({ requests, options, progress, stopProgress }).finally(stopProgress);
       return 0;
     } catch (error) {

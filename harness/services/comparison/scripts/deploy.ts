@@ -5,6 +5,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import { Cluster } from '../../availability/scripts/cluster.ts';
 import { APP_PASSWORD, APP_USER, keyFile, SERVICES } from '../../servers/deployments.ts';
 import { RespClient } from '../../servers/scripts/respClient.ts';
+import { retryUntilSuccess } from '../../servers/scripts/script.ts';
 import { callsOf, PREFIXES, STORED_KEYS } from '../calls.ts';
 import type { ComparisonScenario } from '../scenario.ts';
 import { sendAll } from './redisCalls.ts';
@@ -45,7 +46,8 @@ export async function deploy(config: ProgramConfig, shell: Shell): Promise<Clien
       setup.hasUsers ? { key: keyFile(cluster.served, 'Main', user) } : {},
     );
   const library1 = await connect(APP_USER);
-  await library1.ready();
+  // A new store of 0.7.0 rejects this request until all its servers have met.
+  await retryUntilSuccess(() => library1.ready());
   if (setup.hasUsers) {
     const admin = await connect('admin1');
     await createUsers(new StoreUsers(admin.client));

@@ -90,13 +90,6 @@ const REPRODUCTIONS = {
     },
     /has no connection with server/,
   ],
-  'the calls after an invalid one in a merged request are sent again': [
-    {
-      setup: { servers: 1, bulk: { keys: 150, lengths: [8] }, limits: { storeVersion: 4 } },
-      calls: [...BULK.calls, call('bulk', 500, 'drain')],
-    },
-    /a key with one writer[\s\S]*it should have no value/,
-  ],
   'an abandoned login keeps its slot': [
     {
       setup: { servers: 1, tls: true, sessions: { login: 'users', respTls: false } },

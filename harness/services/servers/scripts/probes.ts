@@ -53,7 +53,7 @@ export interface ProbeConfig {
 export const createListener = (config: ProbeConfig, shell: Shell): ProbeListener =>
   new Listener(config, shell);
 
-/** A new store rejects most requests until all servers have agreed on their version. */
+/** A new store serves no clients until its leader has raised its version. */
 function isReady(replica: Replica): boolean {
   const { version } = replica.executor.app as Partial<StoreStateMachine>;
   return version !== 1 && replica.notReadyReason?.() === undefined;
