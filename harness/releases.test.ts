@@ -65,7 +65,7 @@ test("the schema of traces has each service's parameters, actions and messages",
 
 test.skipIf(LACKS.git)('every version number in the sources belongs to a listed format', () => {
   const declaring = grep('-l', VERSION_DECLARATION.source, '--', '*.ts', ':!*.test.ts');
-  const listed = Object.values(FORMATS).map(({ source }) => source);
+  const listed = Object.values(FORMATS).flatMap(({ source, computed }) => (computed ? [] : source));
   expect(new Set(declaring), 'update FORMATS in harness/testing/releases.ts').toEqual(
     new Set(listed),
   );

@@ -23,7 +23,7 @@ interface Format {
   readonly title: string;
   /** The file that declares versions of this format. The highest is the current one. */
   readonly source: string;
-  /** A version that is computed elsewhere, and counts as well. */
+  /** The current version, if the source computes it. */
   readonly computed?: number;
   /** True if a release supports none of the earlier versions. */
   readonly isLatestOnly?: true;
@@ -35,7 +35,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   data: { title: 'data folders', source: 'impl/storage/manifest.ts' },
   requests: {
     title: "the store's requests and snapshots",
-    source: 'impl/rsl/pollFrames.ts',
+    source: 'spec/apps/storeMessages.ts',
     computed: LATEST_VERSION,
   },
   backups: { title: 'backups', source: 'impl/storage/backup.ts' },
