@@ -10,6 +10,7 @@
  */
 export type { Text } from './apps/messages.ts';
 export type { Condition, StoreEntry, StoreOperation } from './apps/storeMessages.ts';
+export type { AdministratorOptions } from './client/caller.ts';
 export {
   ClientClosedError,
   ClientRefusedError,
@@ -24,6 +25,7 @@ export {
   ServersOutdatedError,
   ServiceError,
   ServiceUnreachableError,
+  StuckError,
   UnexpectedReplyError,
 } from './client/errors.ts';
 export { UsageError } from './commandLine/usageError.ts';
@@ -44,11 +46,8 @@ export {
 } from './rsl/client/client.ts';
 export { CounterClient } from './rsl/client/counterClient.ts';
 export { KvClient } from './rsl/client/keyValueClient.ts';
-export {
-  type AdministratorOptions,
-  type ArrangeOptions,
-  ShtAdministrator,
-} from './sht/client/administrator.ts';
+export { ShtAdministrator } from './sht/client/administrator.ts';
+export type { ArrangeOptions } from './sht/client/arrange.ts';
 export {
   ShtClient,
   type ShtClientCounters,
@@ -62,18 +61,17 @@ export {
   QueueFullError,
   RefusedError,
   SilentHostError,
-  StuckError,
   UnansweredError,
   UnknownOwnerError,
 } from './sht/client/errors.ts';
 export { LockLostError, type LockOptions, type StoreLock } from './store/client/lock.ts';
 export {
   type ListOptions,
-  OperationFailedError,
   type SetOptions,
   StoreClient,
   type TransactionOutcome,
 } from './store/client/storeClient.ts';
+export { OperationFailedError } from './store/client/storeRequests.ts';
 export {
   ChangesForgottenError,
   type StoreChange,

@@ -1,8 +1,11 @@
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { equal } from '../../spec/framework/equal.ts';
-import { applyDelta, chunkedDeltas, computeDelta, type Delta } from './delta.ts';
+import { applyDelta, chunkedDeltas, compare, type Delta } from './delta.ts';
 import { UnreadableError } from './json.ts';
+import { shadowOf } from './shadow.ts';
+
+const computeDelta = (before: unknown, after: unknown) => compare(shadowOf(before), after).delta;
 
 /** Few values, so that two of them often have much in common. */
 const leaf = fc.constantFrom(undefined, null, true, 0, -0, 1, 'a', 'b', new Uint8Array([7]));

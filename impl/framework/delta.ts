@@ -46,13 +46,6 @@ export interface Delta {
   readonly in?: readonly (readonly [key: unknown, delta: Delta])[];
 }
 
-/**
- * Returns the delta from `before` to `after`, or `undefined` if they are equal. Throws a TypeError if `after` is not
- * plain data.
- */
-export const computeDelta = (before: unknown, after: unknown): Delta | undefined =>
-  compare(shadowOf(before), after).delta;
-
 export interface Comparison {
   readonly delta: Delta | undefined;
   /** The shadow of the new value. */

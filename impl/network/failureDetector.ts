@@ -67,7 +67,8 @@ export class FailureDetector {
   }
 
   /** Records a send. Returns true if the connection appears stalled and another should be tried. */
-  onSent({ movedAt }: MonitoredConnection, now = performance.now()): boolean {
+  onSent({ movedAt }: MonitoredConnection): boolean {
+    const now = performance.now();
     this.#unansweredSince = Math.min(this.#unansweredSince, now);
     const { silenceMs } = this.#times;
     if (now - this.#unansweredSince <= silenceMs) return false;

@@ -138,17 +138,15 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   }
 
   /**
-   * Checks an action of a host, given the received packet and the clock reading, if any. Throws a RangeError if there
-   * is no such host.
+   * Checks an action of a host, given the received packet, if any. Throws a RangeError if there is no such host.
    */
   act(
     host: number,
     action: string,
     packet: Packet<Message> | undefined,
     step: Step<State, Message>,
-    now?: number,
   ): void {
-    this.observe({ host, action, before: this.#stateOf(host), packet, now, step });
+    this.observe({ host, action, before: this.#stateOf(host), packet, now: undefined, step });
   }
 
   /**

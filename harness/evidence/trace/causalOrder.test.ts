@@ -1,7 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { inCausalOrder } from './causalOrder.ts';
+import { CausalOrder, type StepSource } from './causalOrder.ts';
 import type { TraceStep } from './reader.ts';
+
+/** Yields the steps of complete sources. If all hosts are blocked, yields the orphan, and then throws. */
+function* inCausalOrder(sources: readonly StepSource[]): Generator<TraceStep> {
+  const order = new CausalOrder(sources);
+  for (let step = order.next(); step !== undefined; step = order.next()) yield step;
+  const orphan = order.orphan();
+  if (orphan === undefined) return;
+  yield orphan;
+  throw new Error('the orphan was not reported');
+}
 
 /** Builds a step of `host`. Packets are identified by their bytes. */
 const step = (

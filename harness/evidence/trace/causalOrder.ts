@@ -24,23 +24,6 @@ export interface StepSource {
   readonly isBehind?: boolean;
 }
 
-/**
- * Yields the steps of complete sources, except those that depend on unrecorded steps. If all hosts are blocked, the
- * last step yielded is an orphan: it received a packet that was never sent. The caller's check must report that as a
- * violation, so iterating further throws.
- */
-export function* inCausalOrder(sources: readonly StepSource[]): Generator<TraceStep> {
-  const order = new CausalOrder(sources);
-  for (let step = order.next(); step !== undefined; step = order.next()) yield step;
-  const orphan = order.orphan();
-  if (orphan === undefined) return;
-  yield orphan;
-  throw new Error(ORPHAN_NOT_DETECTED);
-}
-
-export const ORPHAN_NOT_DETECTED =
-  'the receipt of an unsent packet was not reported as a violation';
-
 /** Orders the steps of sources that may still grow or be replaced. */
 export class CausalOrder {
   readonly #sources: readonly StepSource[];

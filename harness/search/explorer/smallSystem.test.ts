@@ -8,7 +8,7 @@ import { clause } from '../../../spec/framework/verdict.ts';
 import { explore } from './engine/breadthFirst.ts';
 import type { SmallSystem } from './exploration.ts';
 import { exploreInstance, hasCounterexample } from './exploreInstance.ts';
-import { instanceReport, summary, systemReportJson } from './results/systemReport.ts';
+import { combinedJson, instanceJson, instanceReport, summary } from './results/systemReport.ts';
 import { explorationOf } from './smallSystem.ts';
 
 /** A host that adds up the numbers that clients send. The action `forget` resets the sum. */
@@ -185,6 +185,7 @@ test('the number of hosts is a setting of a small system', () => {
   expect(Object.keys(system.settings)).toEqual(['hosts']);
   expect(only(system.instances({ hosts: 2 })).name).toBe('adder, 2 hosts');
   expect(() => system.instances({ hosts: 3 })).toThrow('adder has 1 or 2 hosts');
-  const json = systemReportJson([exploreInstance(only(system.instances({ hosts: 2 })))]);
+  const explored = exploreInstance(only(system.instances({ hosts: 2 })));
+  const json = combinedJson([explored], [instanceJson(explored)]);
   expect(json).toMatchObject({ instance: { hosts: 2 }, refused: false });
 });

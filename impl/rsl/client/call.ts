@@ -19,8 +19,6 @@ import type { LinkedList, ListNode } from '../../client/linkedList.ts';
 import type { QueuedCall } from './callMerging.ts';
 import type { ReplyHandler, RequestFailure, SessionRequest } from './requestWindow.ts';
 
-export type { Settlement };
-
 /** The client state that all its calls share. */
 export interface RslCallContext {
   /** The calls that are not settled yet. */

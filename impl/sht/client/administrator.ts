@@ -6,7 +6,7 @@ import {
   requireServiceType,
   type ServiceIdentity,
 } from '../../identity/identity.ts';
-import { type Arrangement, type ArrangeOptions, arrange, type MoveProgress } from './arrange.ts';
+import { type Arrangement, type ArrangeOptions, arrange } from './arrange.ts';
 import { OrderRefusedError, SilentHostError } from './errors.ts';
 import { type HostResponse, requestFromHost, ShtHosts, sendShardCommand } from './hosts.ts';
 import {
@@ -29,8 +29,6 @@ import {
   statusRequest,
 } from './messages.ts';
 import { moveAsOriginal, type OriginalMoveOptions } from './originalMoves.ts';
-
-export type { AdministratorOptions, ArrangeOptions, MoveProgress };
 
 const TIMEOUT_MS = 10_000;
 const SETTINGS = { inFlight: 256, inFlightBytes: 1024 * 1024, retry: 1000 };

@@ -5,7 +5,9 @@
  * command to each host that owns keys that belong elsewhere. Pending commands are not repeated. Concurrent changes,
  * including other administrators' commands, are picked up in the next round.
  */
-import { OrderRefusedError, StuckError } from './errors.ts';
+
+import { StuckError } from '../../client/errors.ts';
+import { OrderRefusedError } from './errors.ts';
 import { intersection, type KeyLayout, keysIn, type MoveTarget } from './keyLayout.ts';
 import type { KeyRange, Reason } from './messages.ts';
 

@@ -5,8 +5,6 @@
  */
 import { type Fate, RequestError } from '../../client/errors.ts';
 
-export { StuckError } from '../../client/errors.ts';
-
 /**
  * A host of a sharded hash table rejected the request.
  *

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { OrderRefusedError, StuckError } from './errors.ts';
+import { StuckError } from '../../client/errors.ts';
+import { OrderRefusedError } from './errors.ts';
 import { KEY_INF } from './messages.ts';
 import { moveAsOriginal } from './originalMoves.ts';
 

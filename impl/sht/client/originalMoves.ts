@@ -10,8 +10,10 @@
  * The recipient may own both ends of a range but not its middle. So the owners of evenly spaced keys are probed first.
  * A part between two probes is assumed to be at the recipient if both of its ends are.
  */
+
+import { StuckError } from '../../client/errors.ts';
 import type { ArrangeOptions } from './arrange.ts';
-import { OrderRefusedError, StuckError } from './errors.ts';
+import { OrderRefusedError } from './errors.ts';
 import type { HostResponse } from './hosts.ts';
 import type { MoveTarget } from './keyLayout.ts';
 import type { KeyRange } from './messages.ts';

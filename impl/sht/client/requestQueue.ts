@@ -337,10 +337,10 @@ export class ShtRequestQueue {
    * retry. So after too many hang-ups, the longest set that was sent is abandoned and returned. A dummy get of the same
    * key takes over its sequence number.
    */
-  onHangUp(end = this.cursor): QueuedRequest | undefined {
+  onHangUp(): QueuedRequest | undefined {
     let longest: number | undefined;
     let length = SAFE_MESSAGE_BYTES.value - 1;
-    for (let seqno = this.oldest; seqno < end; seqno++) {
+    for (let seqno = this.oldest; seqno < this.cursor; seqno++) {
       const content = this.contentOf(seqno);
       if (content.length <= length || kindOf(content) !== KIND.set) continue;
       longest = seqno;

@@ -17,8 +17,6 @@ import { holderValue, type LockOptions, MIN_LOCK_TTL, StoreLock } from './lock.t
 import { errorOf, StoreRequests } from './storeRequests.ts';
 import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';
 
-export { OperationFailedError } from './storeRequests.ts';
-
 /** The options of a request that sets a key. See the example of {@link StoreClient}. */
 export interface SetOptions extends SubmitOptions {
   /**

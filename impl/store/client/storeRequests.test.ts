@@ -6,8 +6,8 @@ import {
 } from '../../../harness/testing/servers/memoryServers.ts';
 import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
-import { OperationFailedError, prefixEnd, StoreClient } from './storeClient.ts';
-import { StoreRequests } from './storeRequests.ts';
+import { prefixEnd, StoreClient } from './storeClient.ts';
+import { OperationFailedError, StoreRequests } from './storeRequests.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

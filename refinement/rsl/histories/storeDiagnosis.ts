@@ -13,7 +13,8 @@ import {
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Citations, Diagnosis, HistoryCall } from '../../framework/linearizability.ts';
-import { type LockCall, lockCallOf } from './storeLocks.ts';
+import type { LockCall } from './storeLockOrder.ts';
+import { lockCallOf } from './storeLocks.ts';
 import { type CallPart, operationsOf, partsOf } from './storeParts.ts';
 
 interface DecodedCall extends Omit<HistoryCall, 'completed'> {

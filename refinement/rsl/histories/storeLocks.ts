@@ -22,8 +22,6 @@ import {
   type TimedLockCall,
 } from './storeLockOrder.ts';
 
-export type { LockCall };
-
 /** Only servers send requests on behalf of a user, so no other call in a history has this prefix. */
 export const LOCK_USER_PREFIX = 'lock ';
 

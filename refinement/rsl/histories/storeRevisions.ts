@@ -20,7 +20,8 @@ import type {
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
 import type { CallConflict, TimedCall } from '../../framework/linearizability.ts';
-import type { LockCall, TokenRange } from './storeLocks.ts';
+import type { LockCall } from './storeLockOrder.ts';
+import type { TokenRange } from './storeLocks.ts';
 import { type CallPart, operationsOf } from './storeParts.ts';
 
 /** A key and the change to it, encoded as one string. */

@@ -9,7 +9,8 @@ import { ProofMonitor } from '../../framework/proof/monitor.ts';
 import { observedFrom, stated } from '../../framework/proof/statement.ts';
 import { RESTART } from '../../framework/systemRefinement.ts';
 import { shtStatement } from '../statement.ts';
-import { initialHistory, shtProof } from './proof.ts';
+import { initialHistory } from './history.ts';
+import { shtProof } from './proof.ts';
 
 const STEPS = 500;
 const THEOREM_INTERVAL = 50;

@@ -41,8 +41,6 @@ import { record } from './record.ts';
 import { theorems } from './theorems.ts';
 import { bytesContracts, bytesLoops } from './unackedBytes.ts';
 
-export { initialHistory } from './history.ts';
-
 export const shtProof: ServiceProof<History, Ghost, ShtTypes> = {
   abstraction,
   theorems,

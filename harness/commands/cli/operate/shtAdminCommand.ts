@@ -3,11 +3,8 @@ import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { parseKeyValues, positionalsFirst } from '../../../../impl/commandLine/keyValue.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../../impl/identity/identity.ts';
-import {
-  type ArrangeOptions,
-  ShtAdministrator,
-} from '../../../../impl/sht/client/administrator.ts';
-import type { Arrangement } from '../../../../impl/sht/client/arrange.ts';
+import { ShtAdministrator } from '../../../../impl/sht/client/administrator.ts';
+import type { Arrangement, ArrangeOptions } from '../../../../impl/sht/client/arrange.ts';
 import { OrderRefusedError, SilentHostError } from '../../../../impl/sht/client/errors.ts';
 import type { MoveTarget } from '../../../../impl/sht/client/keyLayout.ts';
 import { KEY_INF, type KeyRange } from '../../../../impl/sht/client/messages.ts';

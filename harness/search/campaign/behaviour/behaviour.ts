@@ -42,8 +42,6 @@ import {
 import type { CampaignFailure } from './failure.ts';
 import type { Schedule } from './schedule.ts';
 
-export type { TranscriptStep } from '../../../evidence/record/transcript.ts';
-
 /** Runs behaviours of one configuration of a service. The service's types are erased. */
 export interface Behaviours {
   /** The names of the hosts. */

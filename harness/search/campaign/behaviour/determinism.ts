@@ -4,8 +4,10 @@
  * The same seed must produce the same behaviour. A system that reads the real clock, uses its own randomness or keeps
  * state between behaviours cannot be replayed. That violation takes precedence over any other.
  */
+
+import type { TranscriptStep } from '../../../evidence/record/transcript.ts';
 import type { Plan } from '../../../simulation/faults/plan.ts';
-import type { Behaviours, TranscriptStep } from './behaviour.ts';
+import type { Behaviours } from './behaviour.ts';
 import type { CampaignFailure } from './failure.ts';
 
 /** A nondeterministic system may produce the same result a few times, so a behaviour is repeated often. */

@@ -241,23 +241,18 @@ function coverageOf(
  * Returns the results as a JSON-serialisable object. If there is only one instance, its fields also appear at the top
  * level.
  */
-export const systemReportJson = (results: readonly InstanceResult[], notBegun = 0) =>
-  combinedJson(results, results.map(instanceJson), notBegun);
-
-/** Like {@link systemReportJson}, for instances that have been converted already. */
 export function combinedJson<Instance extends object>(
   results: readonly InstanceStatistics[],
   instances: readonly Instance[],
-  notBegun: number | readonly string[] = 0,
+  notBegun: readonly string[] = [],
 ) {
-  const [count, names] =
-    typeof notBegun === 'number' ? [notBegun, undefined] : [notBegun.length, notBegun];
+  const count = notBegun.length;
   return {
     ...(instances.length + count === 1 && instances[0]),
     instances,
     coverage: Object.fromEntries(coverageOf(results)),
     refused: results.some(hasCounterexample),
-    ...(count > 0 && { notBegun: count, ...(names && { notExplored: names }) }),
+    ...(count > 0 && { notBegun: count, notExplored: notBegun }),
   };
 }
 

@@ -6,9 +6,10 @@ import { counter } from '../../../../spec/apps/counter.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
 import { CLIENT_SENDS } from '../../../search/explorer/hosts/hostSteps.ts';
 import {
+  combinedJson,
+  instanceJson,
   instanceReport,
   summary,
-  systemReportJson,
 } from '../../../search/explorer/results/systemReport.ts';
 import { PARAMETERS } from '../../../testing/rsl/rslReplicas.ts';
 import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
@@ -130,7 +131,9 @@ describe('the report of a replicated service', () => {
 
   test('is available as JSON', () => {
     const { instances, refused } = JSON.parse(
-      JSON.stringify(systemReportJson([agreement, truncated])),
+      JSON.stringify(
+        combinedJson([agreement, truncated], [agreement, truncated].map(instanceJson)),
+      ),
     );
     expect(refused).toBe(false);
     expect(instances[0]).toMatchObject({

@@ -152,7 +152,7 @@ const mutateDecision = (change: object): RslChange =>
 const highest = (ballot: Ballot, { learner }: Replica): Ballot =>
   isBelow(ballot, learner.maxBallotSeen) ? learner.maxBallotSeen : ballot;
 
-const learnerMutations = [
+export const learner = [
   ...mutationGroup(killedBy('R23'), {
     'counts votes of different ballots together': editsState('learn', ({ learner }, before) => ({
       learner: { ...learner, tallies: new Map([...before.learner.tallies, ...learner.tallies]) },
@@ -206,4 +206,3 @@ const learnerMutations = [
 ];
 
 export const acceptor = [...promiseMutations, ...voteMutations, ...truncationMutations];
-export const learner = learnerMutations;

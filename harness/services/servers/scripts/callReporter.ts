@@ -1,6 +1,6 @@
 /** # Reports the calls of one client to the checker */
 import { RequestError } from '../../../../impl/client/errors.ts';
-import { OperationFailedError } from '../../../../impl/store/client/storeClient.ts';
+import { OperationFailedError } from '../../../../impl/store/client/storeRequests.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { DENIED, FORGOTTEN, GAVE_UP, type LibraryCall } from '../locks/calls.ts';

@@ -2,8 +2,11 @@
 
 import { ClientRefusedError, RequestRefusedError } from '../../../../impl/client/errors.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
-import { OperationFailedError, StoreClient } from '../../../../impl/store/client/storeClient.ts';
-import { StoreRequests } from '../../../../impl/store/client/storeRequests.ts';
+import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
+import {
+  OperationFailedError,
+  StoreRequests,
+} from '../../../../impl/store/client/storeRequests.ts';
 import { ChangesForgottenError } from '../../../../impl/store/client/storeWatch.ts';
 import { StoreUsers } from '../../../../impl/store/users.ts';
 import type { Shell } from '../../../programs/world/shell.ts';

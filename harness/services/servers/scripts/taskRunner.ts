@@ -87,8 +87,8 @@ export class TaskRunner {
   }
 
   /** Runs an `ironfleet` command, which must succeed. Returns its output. */
-  async run(args: readonly string[], machine = this.shell.name, cli = this.script.cli) {
-    const result = await this.shell.run(machine, commandOf(cli, args));
+  async run(args: readonly string[], machine = this.shell.name) {
+    const result = await this.shell.run(machine, commandOf(this.script.cli, args));
     checkExitCode(result);
     return result.stdout;
   }

@@ -3,9 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
 import {
+  combinedJson,
+  instanceJson,
   instanceReport,
   summary,
-  systemReportJson,
 } from '../../../search/explorer/results/systemReport.ts';
 import { editsGuard, editsRestart } from '../../../simulation/mutation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
@@ -108,7 +109,7 @@ test('a report lists the inputs, the omitted actions and the results', () => {
   expect(report).toContain('admin1 to a: 1:shard([−∞,∞),b)');
   expect(report).toContain('without resend: whatever was sent may arrive at any time');
   expect(instanceReport(lossy)).toContain('The search was exhaustive.');
-  const { instances, refused, coverage } = systemReportJson([lossy]);
+  const { instances, refused, coverage } = combinedJson([lossy], [instanceJson(lossy)]);
   expect(refused).toBe(false);
   expect(instances[0]).toMatchObject({ name: 'lossy', hosts: 2, complete: true });
   expect(instances[0]).toHaveProperty(

@@ -10,8 +10,6 @@ export interface Point {
   readonly y: number;
 }
 
-export type PacketOutcome = 'received' | 'again' | 'late' | 'lost' | 'cut off';
-
 /** The gap between an arrow and the mark of a step. */
 const CLEARANCE = 8;
 
