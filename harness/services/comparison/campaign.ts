@@ -65,7 +65,7 @@ function validateOptions(options: CampaignOptions): readonly string[] {
 function modulesOf(cli: string): Omit<ProgramConfig, 'scenario'> {
   const library = resolve(cli, `../../impl/client${extname(cli)}`);
   if (!existsSync(cli) || !existsSync(library))
-    throw new UsageError(`${library} does not exist; a comparison needs releases from 0.5.0 on`);
+    throw new UsageError(`${library} does not exist; give the folder of a release of ironfleet`);
   return { cli: realpathSync(cli), library: realpathSync(library) };
 }
 
