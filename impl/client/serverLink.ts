@@ -6,7 +6,7 @@
  *
  * A connection passes `dial`, `opened`, `#onHello` and `#markReady`, which reports it to the client. It waits for the
  * *hello*, the first frame of this project's servers, because the hello states whether the client is accepted and how
- * long its requests may be. Early releases and the original send no hello, so the timeout is short.
+ * long its requests may be. The original sends no hello, so the timeout is short.
  *
  * If the server supports *signals* (control frames such as pings), a connection that falls silent is replaced. It stays
  * in use until another one is open.

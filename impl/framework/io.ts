@@ -86,10 +86,6 @@ export interface FlowControl {
    * The host is woken when this happens.
    */
   isGone?(server: EndPoint): boolean;
-  /** True if another server accepts proposals that also announce chosen operations; see `impl/rsl/proposer.ts`. */
-  takesChosen?(server: EndPoint): boolean;
-  /** True if another server accepts link reports and decisions; see `impl/rsl/links.ts` and `impl/rsl/catchUp.ts`. */
-  takesLinks?(server: EndPoint): boolean;
   /**
    * Allows packets already sent to a server to be delayed a few milliseconds for batching. A later send to it cancels
    * the delay.

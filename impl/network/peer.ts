@@ -237,15 +237,6 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return this.#isGone;
   }
 
-  /** True if the peer accepts proposals that announce chosen operations. Assumed until its hello arrives. */
-  get takesChosen(): boolean {
-    return this.#hello === undefined || this.#hello.takesChosen === true;
-  }
-
-  get takesLinks(): boolean {
-    return this.#hello?.takesLinks === true;
-  }
-
   /** The connection for relayed messages, if the server accepts them. */
   get relayConnection(): PeerConnection | undefined {
     const acceptsRelayed = this.#hello?.takesRelayed === true && this.#rejection === undefined;

@@ -66,7 +66,7 @@ test.for([
 
 test('a follower that counts votes itself, but receives too few, fetches the decision', () => {
   const cluster = new PartitionedReplicas(5);
-  cluster.hosts[0].flow.takesChosen = () => false;
+  cluster.hosts[0].policy.isSlow = () => true;
   cluster.write(0);
   cluster.isCut = (from, to) => ['0→3', '0→4', '2→1'].includes(`${from}→${to}`);
   cluster.advance(2_000);

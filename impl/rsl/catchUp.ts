@@ -186,7 +186,7 @@ export function firstNeeded({
 
 /**
  * Answers a request for the state with decisions. Returns `undefined` if that takes a snapshot, as when the log lacks
- * them or the requester's release does not accept them (`takesLinks`).
+ * them or with `compatible=true`.
  */
 export function supplyDecisions(
   r: CatchUpContext,
@@ -196,7 +196,7 @@ export function supplyDecisions(
 ): string | undefined {
   // `operation - 1` is the first operation that the requester lacks. One that has executed nothing gets a snapshot.
   const isAllowed = operation > 1 && !isBelow(ballot, r.executor.maxBallotReflected);
-  if (!isAllowed || r.flow.takesLinks?.(src) !== true) return undefined;
+  if (!isAllowed || r.constants.parameters.compatible) return undefined;
   if (r.policy?.needsSnapshot?.(src)) return undefined;
   const decisions = r.catchUp.messageFrom(operation - 1);
   if (decisions.length === 0) return undefined;

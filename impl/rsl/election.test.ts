@@ -4,7 +4,7 @@ import { CounterService } from '../apps/counter.ts';
 import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { batchOf } from './batch.ts';
 import { epochDeadline } from './election.ts';
-import type { Message } from './messages.ts';
+import { type Message, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from './parameters.ts';
 
 const request = (seqno: number): Message => ({
@@ -72,7 +72,7 @@ test('an epoch is extended by the time needed to re-propose a long log', () => {
 test('the epoch length doubles with each view, and resets after progress', () => {
   const parameters: Parameters = { ...DEFAULT, baselineViewTimeout: 100 };
   const cluster = new RunningReplicas(3, parameters, CounterService);
-  cluster.isLost = ({ bytes }) => bytes[7] !== 5 && bytes[7] !== 0; // Heartbeats alone get through.
+  cluster.isLost = ({ bytes }) => !/^(?:heartbeat|request)$/.test(`${parse(bytes, false)?.type}`);
   for (const id of ['a0', 'b0', 'c0']) cluster.send('01', id, request(1));
   cluster.advance(2_000);
   const lengths = cluster.hosts.map(({ election }) => election.epochLength);

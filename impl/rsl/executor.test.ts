@@ -34,6 +34,9 @@ class Echo implements Service {
   }
 }
 
+/** By then, the followers have learnt that an operation is chosen. */
+const ANNOUNCED_MS = 2 * DEFAULT.heartbeatPeriod;
+
 function clusterWithLeader(parameters: Parameters) {
   const cluster = new RunningReplicas(3, parameters, Echo);
   cluster.settle();
@@ -85,7 +88,7 @@ test('all replicas evict clients in the same LRU order', () => {
   const { cluster, submit } = clusterWithLeader({ ...DEFAULT, maxCachedReplies: 3 });
   for (const [seqno, client] of ['01', '02', '03', '01', '04', '05'].entries()) {
     submit(client, seqno, 1);
-    cluster.settle();
+    cluster.advance(ANNOUNCED_MS);
   }
   for (const { executor } of cluster.hosts) {
     expect([...executor.replyCache.keys()]).toEqual(['01', '04', '05']);
@@ -96,7 +99,7 @@ test('all replicas keep only the lengths of replies that exceed the cache budget
   const { cluster, submit, handled } = clusterWithLeader({ ...DEFAULT, maxCachedBytes: 2 });
   for (const client of ['01', '02', '03']) {
     submit(client, 1, 7);
-    cluster.settle();
+    cluster.advance(ANNOUNCED_MS);
   }
   expect(answers(cluster)).toEqual(['a0 to 01: #1 7', 'a0 to 02: #1 7', 'a0 to 03: #1 7']);
   for (const { executor } of cluster.hosts) {
@@ -119,7 +122,7 @@ test.each([
 ])('an oversized reply is replaced by %s', (_, parameters, expected) => {
   const { cluster, submit } = clusterWithLeader(parameters);
   submit('01', 1, 98);
-  cluster.advance(20);
+  cluster.advance(ANNOUNCED_MS);
   expect(answers(cluster)[0]).toBe(`a0 to 01: #1 ${expected}`);
   expect(cluster.hosts.map(({ counters }) => counters.repliesTooLong)).toEqual([1, 1, 1]);
   submit('01', 2, 7);
@@ -155,6 +158,8 @@ test('maxBallotReflected is the highest executed ballot, not the latest', () => 
   const { cluster, submit } = clusterWithLeader(DEFAULT);
   const highest = { seqno: 7, proposer: 0 };
   for (const { executor } of cluster.hosts) executor.maxBallotReflected = highest;
+  // Such a leader announces nothing as chosen, so the followers need the votes.
+  cluster.hosts[0].policy.isSlow = () => true;
   submit('01', 1, 7);
   cluster.settle();
   expect(cluster.hosts.map(({ executor }) => executor.operationsComplete)).toEqual([1, 1, 1]);

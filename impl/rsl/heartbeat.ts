@@ -97,13 +97,8 @@ export function sendHeartbeat(r: HeartbeatContext, io: Io, now = io.readClock())
   r.nextHeartbeat = boundedSum(now, parameters.heartbeatPeriod, parameters);
   r.told = { view, suspicious, links: r.links.version };
   if (!parameters.compatible) acceptor.recordCheckpoint(index, checkpoint);
-  const heartbeat = { type: 'heartbeat', view, suspicious, checkpoint } as const;
-  const plain = marshal(heartbeat);
-  const reporting = parameters.compatible
-    ? plain
-    : marshal({ ...heartbeat, report: r.links.report(now, r.readiness.hasLeader) });
-  for (const replica of r.membership.recipients) {
-    io.send(replica, r.flow.takesLinks?.(replica) === true ? reporting : plain);
-  }
+  const report = parameters.compatible ? undefined : r.links.report(now, r.readiness.hasLeader);
+  const bytes = marshal({ type: 'heartbeat', view, suspicious, checkpoint, report });
+  for (const replica of r.membership.recipients) io.send(replica, bytes);
   return 'sendHeartbeat';
 }

@@ -3,7 +3,7 @@
  *
  * Tracks which links to other members work, and their round-trip times. A link works if each end has recently received
  * something from the other. Every heartbeat carries a report of its sender's links, so a replica also knows those of its
- * neighbours. A replica of an earlier release sends no reports, and is assumed to receive everything.
+ * neighbours. With `compatible=true` a replica sends no reports, and is assumed to receive everything.
  *
  * A slow disk delays votes like a long link does, so reports include that delay, too.
  *
@@ -19,7 +19,7 @@ export const LINK = { working: 0, silent: 1, deaf: 2 } as const;
 
 /** Heartbeat periods between the heartbeats of an idle replica, and of one that sends no reports. */
 export const IDLE_HEARTBEAT_PERIODS = 2;
-const EARLIER_IDLE_PERIODS = 4;
+const UNREPORTED_IDLE_PERIODS = 4;
 
 /** A member is silent after this share of the view timeout, but not before it has missed this many heartbeats. */
 const SILENCE_SHARE = 0.75;
@@ -271,7 +271,7 @@ export class Links {
     const interval =
       heartbeat === undefined
         ? this.#idleIntervalMs
-        : (heartbeat.report?.period ?? EARLIER_IDLE_PERIODS * heartbeatPeriod);
+        : (heartbeat.report?.period ?? UNREPORTED_IDLE_PERIODS * heartbeatPeriod);
     const timeout = Math.max(SILENCE_SHARE * baselineViewTimeout, MIN_MISSED_HEARTBEATS * interval);
     return hasSent ? timeout + ROUND_TRIPS_PER_TIMEOUT * roundTrip.ms : STARTUP_TIMEOUTS * timeout;
   }

@@ -142,7 +142,7 @@ test('a leader keeps its ballot until the last operation of the old members is e
   const lastOld = DEFAULT.maxLogLength - 1;
   cluster.isLost = ({ bytes }) => {
     const msg = parse(bytes, false);
-    return msg?.type === '2b' && msg.operation === lastOld;
+    return (msg?.type === 'accepted' || msg?.type === '2b') && msg.operation === lastOld;
   };
   cluster.reconfigure(0, [0, 2]);
   expect([leader.executor.operationsComplete, cluster.count('leadAnew')]).toEqual([lastOld, 0]);
@@ -227,6 +227,8 @@ test('a replica that lags does not suspect a leader that it does not know', () =
 
 test('a removed replica suspects no leader', () => {
   const cluster = new Cluster(3);
+  // Votes on slow batches go to all replicas, so the removed one executes its last operation.
+  cluster.hosts[0].policy.isSlow = () => true;
   cluster.reconfigure(0, [0, 1]);
   cluster.advance(10 * DEFAULT.baselineViewTimeout);
   expect(cluster.hosts[2].membership.isRemoved(2)).toBe(true);

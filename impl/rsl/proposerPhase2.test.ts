@@ -29,7 +29,7 @@ function actionAfterReceiving(cluster: RunningReplicas, packets: number): string
 function watchBatches(cluster: RunningReplicas): string[][] {
   const batches: string[][] = [];
   cluster.isLost = ({ dst, bytes }) => {
-    const msg = dst === 'a0' ? parse(bytes, false) : undefined;
+    const msg = dst === 'b0' ? parse(bytes, false) : undefined;
     if (msg?.type !== '2a') return false;
     batches.push(msg.batch.requests.map(({ client, seqno }) => `${client}#${seqno}`));
     return false;

@@ -26,7 +26,7 @@ export interface ReadinessContext extends FailoverContext {
   readonly executor: FailoverContext['executor'] & { readonly decided?: Vote | undefined };
 }
 
-/** True if a neighbour is in the same view and has a working leader. Earlier releases do not report that. */
+/** True if a neighbour is in the same view and has a working leader. The original does not report that. */
 function reportsLeader({ links, election }: FailoverContext, replica: number): boolean {
   const heartbeat = links.heartbeatOf(replica);
   if (heartbeat === undefined || !isSame(heartbeat.view, election.view)) return false;

@@ -171,6 +171,8 @@ test.each([
 
 test('a replica that has fallen behind keeps no more than a few windows of its votes', () => {
   const { cluster, submit } = durableReplicas();
+  // Proposals of slow batches announce nothing as chosen.
+  cluster.hosts[0].policy.isSlow = () => true;
   cluster.isLost = ({ dst, bytes }) => dst === 'c0' && bytes[7] !== 3;
   submit(100);
   const { journal, executor } = cluster.hosts[2];
@@ -241,7 +243,7 @@ test.each([Infinity, 5])(
     const reconfigure = (seqno: number, voters: readonly number[], learners: readonly number[]) => {
       const request = encodeCommand({ after: seqno, voters, learners, file });
       cluster.send('99', 'a0', { type: 'request', seqno, request });
-      cluster.advance(500);
+      cluster.advance(3_000);
     };
     reconfigure(0, [0, 1], [2]);
     reconfigure(1, [1, 2], []);

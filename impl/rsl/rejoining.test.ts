@@ -41,9 +41,8 @@ test.each([
 ])(
   'a member that has missed $missed changes serves with the newest one; it leads: $leads',
   ({ missed, action, leads }) => {
-    const flow = { ...NO_FLOW_CONTROL, takesLinks: () => true };
     const parameters = { ...DEFAULT, maxLogLength: 4 };
-    const cluster = new RunningReplicas(5, parameters, CounterService, () => ({ members, flow }));
+    const cluster = new RunningReplicas(5, parameters, CounterService, () => ({ members }));
     for (const [after, [voters, learners]] of CHANGES.entries()) {
       const running = after < CHANGES.length - missed ? [0, 1, 2, 3, 4] : [0, 1, 3, 4];
       runOnly(cluster, running, 1);

@@ -6,7 +6,7 @@ import { type BankCode, bankService } from '../../harness/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { DEFAULT } from './parameters.ts';
 
-const PARAMETERS = { ...DEFAULT, maxLogLength: 8 };
+const PARAMETERS = { ...DEFAULT, maxLogLength: 8, maxCatchUpBytes: 0 };
 const UNCLEAN = 'does not end with a clean stop';
 const STRICT = { limit: 500 };
 const SILENT = { reply: () => 'ok' };

@@ -155,7 +155,6 @@ test('proposals to replicas outside the fastest quorum are deferred', () => {
   const flow = {
     hold() {},
     release() {},
-    takesChosen: () => true,
     letWait: (server: EndPoint) => void deferred.push(server),
   };
   const cluster = new RunningReplicas(3, DEFAULT, CounterService, () => ({ flow }));

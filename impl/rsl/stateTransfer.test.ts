@@ -161,6 +161,8 @@ test('a replica catches up after a slow snapshot, although the others have trunc
 test('a leader answers a client that the snapshot with its request has evicted', () => {
   const cluster = new RunningReplicas(3, { ...DEFAULT, maxCachedReplies: 1 }, CounterService);
   cluster.settle();
+  // Votes on slow batches go to all replicas, so the followers execute them without the leader.
+  cluster.hosts[0].policy.isSlow = () => true;
   cluster.isLost = ({ dst, bytes }) => dst === 'a0' && parse(bytes, false)?.type === '2b';
   cluster.send('01', 'a0', request(1));
   cluster.settle();

@@ -5,7 +5,6 @@ import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
 import { bankService } from '../../harness/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { UsageError } from '../commandLine/usageError.ts';
-import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { DEFAULT } from '../rsl/parameters.ts';
 import { ExecutionRecord } from '../storage/executionRecord.ts';
 import { CodeChange } from './codeChange.ts';
@@ -40,7 +39,6 @@ class Deployment {
     const storages = { a0: new MemoryStorage(), b0: new MemoryStorage(), c0: new MemoryStorage() };
     this.#cluster = new RunningReplicas(3, DEFAULT, this.#service, (id) => ({
       storage: storages[id],
-      flow: { ...NO_FLOW_CONTROL, takesChosen: () => true, takesLinks: () => true },
       replay: { hasChecksums: true, warn() {}, acceptFrom: this.#acceptFrom },
     }));
     this.#cluster.isLost = ({ dst }) =>

@@ -40,9 +40,8 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     parameters: {
       ...settings.sharedOptions,
       servicefile: fingerprint(service),
-      // Servers of earlier releases would not notice membership changes, so they are rejected.
+      // Release 0.7.0 rejects a server that omits this.
       ...(settings.members && { members: true }),
-      // Nor do they support newer requests.
       ...(requestsVersion > 1 && { [REQUESTS_VERSION]: requestsVersion }),
     },
     tunable: settings.tunableOptions,

@@ -21,7 +21,7 @@
  * its rounds in rising order.
  *
  * Any replica may treat a read as an ordinary request. The leader does so if a round takes too long, because messages are
- * lost or because members run an earlier release.
+ * lost.
  *
  * Raft and etcd call this method ReadIndex.
  *

@@ -10,7 +10,7 @@
  * invariants.
  */
 
-import { NO_FLOW_CONTROL, type ReceivedPacket } from '../../../impl/framework/io.ts';
+import type { ReceivedPacket } from '../../../impl/framework/io.ts';
 import type * as batch from '../../../impl/rsl/batch.ts';
 import { batchOf } from '../../../impl/rsl/batch.ts';
 import type * as impl from '../../../impl/rsl/messages.ts';
@@ -54,13 +54,6 @@ const FRESH_PACKET_RATE = 0.6;
 const SWITCH_HOST_RATE = 0.1;
 /** The possible clock readings. */
 const CLOCKS = [0, 1, 2, 4, 20] as const;
-
-/** All peers accept the messages of this release. */
-const CURRENT_RELEASE_FLOW = {
-  ...NO_FLOW_CONTROL,
-  takesChosen: () => true,
-  takesLinks: () => true,
-};
 
 interface SmallSystem {
   readonly config: SmallConfig;
@@ -255,7 +248,7 @@ export function replicaFromState(
   parameters: Parameters,
 ): Replica {
   const { me, replicas, members } = state.constants;
-  const r = new Replica(me, replicas, parameters, service, { flow: CURRENT_RELEASE_FLOW, members });
+  const r = new Replica(me, replicas, parameters, service, { members });
   r.nextHeartbeat = state.nextHeartbeat;
   Object.assign(r.retry, state.retry);
   loadProposer(r, state);

@@ -12,7 +12,7 @@ import { StoreService } from '../../../impl/apps/store.ts';
 import type { Storage } from '../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../impl/framework/io.ts';
 import { NO_BUDGET } from '../../../impl/rsl/parameters.ts';
-import { Replica } from '../../../impl/rsl/replica.ts';
+import type { Replica } from '../../../impl/rsl/replica.ts';
 import { isSupply } from '../../../impl/rsl/stateTransfer.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import { truncateLog } from '../../../protocol/rsl/acceptor.ts';
@@ -81,6 +81,7 @@ import { expectReply, IMPL_TIMING } from './liveness.ts';
 import { rslProofCheck } from './proofCheck.ts';
 import { withRejoining } from './rejoining.ts';
 import { clientsOf, oneRequestFillsBatch, WORKLOADS } from './requests.ts';
+import { simulatedReplica } from './simulatedReplica.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 import { countWork } from './work.ts';
 
@@ -216,7 +217,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
   const createReplica = (me: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica => {
     // A checked class remembers its first violation, so each replica gets its own.
     const checked = checkedService(service, application);
-    return new Replica(me, replicas, parameters, checked, { flow, storage, members, replay });
+    return simulatedReplica(me, replicas, parameters, checked, { flow, storage, members, replay });
   };
   const setting = { replicas, parameters, members, application };
   const refinement = replicaRefinement(replicated, replicas, parameters, members);

@@ -7,8 +7,9 @@
  *
  * Packets that a host wants redelivered go through the network again like any others.
  *
- * The flow also reports whether a host is connected to its peers, whether they appear dead, and whether it is about to
- * shut down. These depend only on the host's clock, so that they stay the same when a behaviour is replayed or shrunk.
+ * The flow also reports whether a host is connected to its peers, whether they appear dead, whether its work appears
+ * slow, and whether it is about to shut down. These depend only on the host's clock, so that they stay the same when a
+ * behaviour is replayed or shrunk.
  */
 import type { FlowControl, ReceivedPacket } from '../../../impl/framework/io.ts';
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
@@ -30,9 +31,9 @@ const GONE_FOR_MS = 15;
 /** Likewise, how often and for how long all clients appear to have given up. */
 const SILENT_CLIENTS_EVERY_MS = 307;
 const SILENT_CLIENTS_FOR_MS = 30;
-/** Peers appear to run an earlier release during one in every `OLD_RELEASE_EVERY` periods of this length. */
-const OLD_RELEASE_FOR_MS = 700;
-const OLD_RELEASE_EVERY = 3;
+/** Requests appear slow to execute during one in every `SLOW_WORK_EVERY` periods of this length. */
+const SLOW_WORK_FOR_MS = 700;
+const SLOW_WORK_EVERY = 3;
 /** How often (by default) and for how long the host is notified of a shutdown. */
 const STOP_EVERY_MS = 503;
 const STOP_FOR_MS = 4;
@@ -50,7 +51,7 @@ export class SimulatedFlow implements FlowControl {
   readonly #stopEveryMs: number;
   readonly #isSteady: boolean;
 
-  /** If `isSteady`, peers stop changing their release once the network has healed. Such a change may end a livelock. */
+  /** If `isSteady`, work is never slow once the network has healed. A change of its pace may end a livelock. */
   constructor(stopEveryMs = STOP_EVERY_MS, isSteady = false) {
     this.#isSteady = isSteady;
     this.#stopEveryMs = stopEveryMs;
@@ -82,15 +83,10 @@ export class SimulatedFlow implements FlowControl {
     return !this.#isHealed && this.#clock % period >= period - milliseconds;
   }
 
-  /** True if peers accept RSL proposals that also announce chosen operations. An earlier release does not. */
-  takesChosen(): boolean {
-    if (this.#isSteady && this.#isHealed) return true;
-    return Math.floor(this.#clock / OLD_RELEASE_FOR_MS) % OLD_RELEASE_EVERY !== 0;
-  }
-
-  /** True if peers accept RSL's link reports: like {@link takesChosen} until the network heals, and then always. */
-  takesLinks(): boolean {
-    return this.#isHealed || this.takesChosen();
+  /** True if requests appear slow to execute. A leader of RSL then has votes sent to all replicas. */
+  get isWorkSlow(): boolean {
+    if (this.#isSteady && this.#isHealed) return false;
+    return Math.floor(this.#clock / SLOW_WORK_FOR_MS) % SLOW_WORK_EVERY === 0;
   }
 
   /** Returns true if the host is connected to its peers. */

@@ -5,8 +5,6 @@ import { DEFAULT, type Parameters } from '../../../impl/rsl/parameters.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import { RunningReplicas } from './runningReplicas.ts';
 
-const CURRENT_RELEASE = { ...NO_FLOW_CONTROL, takesChosen: () => true, takesLinks: () => true };
-
 /** A counter with default options. The first replica leads, and all links have been measured. */
 export class PartitionedReplicas extends RunningReplicas {
   /** True if packets from one replica to another, by their indices, are lost. */
@@ -16,7 +14,7 @@ export class PartitionedReplicas extends RunningReplicas {
   #seqno = 0;
 
   constructor(count: number, parameters: Partial<Parameters> = {}) {
-    const flow: FlowControl = { ...CURRENT_RELEASE };
+    const flow: FlowControl = { ...NO_FLOW_CONTROL };
     super(count, { ...DEFAULT, ...parameters }, CounterService, () => ({ flow }));
     flow.isListening = () => this.isListening();
     this.isLost = ({ src, dst }) => {

@@ -39,8 +39,6 @@ export interface RunningShtOptions {
   /** The additional delay between hosts. */
   readonly hostDelay?: number;
   readonly seed?: number;
-  /** Whether hosts announce that they accept batched requests. Earlier releases do not. */
-  readonly supportsBatches?: boolean;
   /** If true, hosts do not resend the reply to a repeated request, as in IronFleet. */
   readonly neverAgain?: boolean;
   /** A host closes any connection on which it receives a longer message. */
@@ -90,13 +88,9 @@ export class RunningShtHosts {
 
   /** Returns the network for a client. Its connections open immediately. */
   network(client: EndPoint): (listener: NetworkListener) => ClientNetwork {
-    const {
-      supportsBatches = true,
-      parameters,
-      maxMessageBytes = Number.POSITIVE_INFINITY,
-    } = this.#options;
+    const { parameters, maxMessageBytes = Number.POSITIVE_INFINITY } = this.#options;
     const { timers } = this.#timing;
-    const hello = parameters?.compatible ? undefined : { takesAsks: supportsBatches };
+    const hello = parameters?.compatible ? undefined : { takesAsks: true };
     const connections = new TimedConnections(this.#timing, {
       names: HOST_NAMES.map((id) => `host ${id}`),
       helloOf: (_, times) => (times === 1 ? hello : undefined),

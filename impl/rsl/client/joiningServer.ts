@@ -39,7 +39,7 @@ export function requireMembers({ members, service, servers }: MemberSurvey): Rep
   );
   throw new UsageError(
     `The members of ${service.friendlyName} cannot change: ${problems.join('; ')}. Servers with `
-      + 'compatible=true, and those of earlier releases, cannot do it',
+      + 'compatible=true cannot do it',
   );
 }
 

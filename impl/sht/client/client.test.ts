@@ -14,20 +14,14 @@ import { requestFromHost, ShtHosts } from './hosts.ts';
 import { KEY_INF, KEY_ZERO, shardCommand } from './messages.ts';
 import { OwnerCache } from './owners.ts';
 
-describe.each([
-  ['support batches', true],
-  ['run an earlier release', false],
-])('a client of a hash table whose hosts %s', (_, supportsBatches) => {
-  const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
-    shtClientFixture(options, { supportsBatches, ...running });
-
+describe('a client of a hash table', () => {
   test('reports a call whose signal is already aborted as never sent', async () => {
-    const set = setUp().client.set(5, Uint8Array.of(1), { signal: AbortSignal.abort() });
+    const set = shtClientFixture().client.set(5, Uint8Array.of(1), { signal: AbortSignal.abort() });
     await expect(set).rejects.toMatchObject({ fate: 'never sent' });
   });
 
   test('sets, gets and deletes', async () => {
-    const { get, set } = setUp();
+    const { get, set } = shtClientFixture();
     expect(await get(5)).toBeUndefined();
     expect(await set(5, 'five')).toBeUndefined();
     expect(await get(5n)).toBe('five');
@@ -41,7 +35,7 @@ describe.each([
   });
 
   test('gets successes when it is overloaded, and sends few calls that time out', async () => {
-    const { client, timers } = setUp({ inFlight: 1, timeout: 200 });
+    const { client, timers } = shtClientFixture({ inFlight: 1, timeout: 200 });
     const calls = Array.from({ length: 2000 }, () => {
       timers.pass(1);
       return client.set(5, Uint8Array.of(1)).then(
@@ -57,7 +51,7 @@ describe.each([
   });
 
   test('follows redirects and caches the ranges that hosts report', async () => {
-    const { client, get, set, move } = setUp();
+    const { client, get, set, move } = shtClientFixture();
     for (const key of [1, 2, 3, 1000]) await set(key, `${key}`);
     move(KEY_ZERO, 100n, 0, 1);
     expect(await get(1)).toBe('1');
@@ -73,7 +67,7 @@ describe.each([
   });
 
   test('learns more ranges than fit into one status', async () => {
-    const { client, get, move } = setUp({}, { parameters: { maxOrders: 1000 } });
+    const { client, get, move } = shtClientFixture({}, { parameters: { maxOrders: 1000 } });
     for (let low = 0n; low < 140n; low++) move(10n * low, 10n * low + 5n, 0, 1);
     for (let round = 0; round < 4; round++) {
       for (const key of [2, 1002, 1392]) await get(key + round);
@@ -85,7 +79,7 @@ describe.each([
   });
 
   test('trusts a host only about keys that it owns or has delegated', async () => {
-    const { client, get, move } = setUp();
+    const { client, get, move } = shtClientFixture();
     move(KEY_ZERO, 100n, 0, 1);
     move(50n, 100n, 1, 2);
     for (const key of [60, 61, 62, 63]) expect(await get(key)).toBeUndefined();
@@ -96,7 +90,7 @@ describe.each([
   });
 
   test('waits while a key is in transit', async () => {
-    const { timers, hosts, settled, client, set, move } = setUp();
+    const { timers, hosts, settled, client, set, move } = shtClientFixture();
     await set(7, 'seven');
     hosts.pause(1, true);
     move(KEY_ZERO, KEY_INF, 0, 1);
@@ -108,7 +102,7 @@ describe.each([
   });
 
   test('backs off while a key is in transit', async () => {
-    const { timers, client, settled, set, move } = setUp({}, { hostDelay: 4000 });
+    const { timers, client, settled, set, move } = shtClientFixture({}, { hostDelay: 4000 });
     await set(7, 'seven');
     move(KEY_ZERO, KEY_INF, 0, 1);
     const value = client.get(7);
@@ -120,7 +114,7 @@ describe.each([
   });
 
   test('follows a redirect after backing off, even if its cache has evicted the key', async () => {
-    const { timers, client, settled, move } = setUp({}, { hostDelay: 4000 });
+    const { timers, client, settled, move } = shtClientFixture({}, { hostDelay: 4000 });
     const ownerOf = vi.spyOn(OwnerCache.prototype, 'ownerOf').mockReturnValue(0);
     onTestFinished(() => ownerOf.mockRestore());
     move(KEY_ZERO, KEY_INF, 0, 1);
@@ -152,7 +146,7 @@ describe.each([
   });
 
   test('reports the host’s reason for rejecting an oversized value', async () => {
-    const { client, set, get } = setUp({}, { parameters: { maxValueBytes: 3 } });
+    const { client, set, get } = shtClientFixture({}, { parameters: { maxValueBytes: 3 } });
     const error = await set(1, 'four');
     expect(error).toMatchObject({ name: 'RefusedError', fate: 'not executed' });
     expect(String(error)).toMatch(/host a0 rejected .*: the value is too long/);

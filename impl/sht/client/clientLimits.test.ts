@@ -1,18 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { RunningShtOptions } from '../../../harness/testing/sht/runningShtHosts.ts';
 import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
-import type { ShtClientOptions } from './client.ts';
 
-describe.each([
-  ['support batches', true],
-  ['run an earlier release', false],
-])('a client under load or faults, with hosts that %s', (_, supportsBatches) => {
-  const setUp = (options: ShtClientOptions = {}, running: RunningShtOptions = {}) =>
-    shtClientFixture(options, { supportsBatches, ...running });
-
+describe('a client under load or faults', () => {
   test('limits the requests in flight per host, and the total number of requests', async () => {
-    const { timers, hosts, client, settled } = setUp({ inFlight: 3, maxRequests: 5 });
+    const { timers, hosts, client, settled } = shtClientFixture({ inFlight: 3, maxRequests: 5 });
     hosts.pause(0, true);
     const pending = Array.from({ length: 5 }, (_, key) => client.get(key));
     expect(await settled(client.get(9))).toMatchObject({
@@ -26,7 +18,10 @@ describe.each([
   });
 
   test('times out without leaving a gap in the sequence numbers', async () => {
-    const { timers, hosts, client, settled, get, set } = setUp({ inFlight: 1, timeout: 500 });
+    const { timers, hosts, client, settled, get, set } = shtClientFixture({
+      inFlight: 1,
+      timeout: 500,
+    });
     await set(1, 'confirms the owner');
     hosts.pause(0, true);
     const errors = [settled(client.set(1, Buffer.from('x'))), settled(client.get(1))];
@@ -42,7 +37,10 @@ describe.each([
   });
 
   test('counts queued bytes correctly when an answer arrives after the timeout', async () => {
-    const { timers, hosts, client, settled } = setUp({ timeout: 500, maxRequestBytes: 35 });
+    const { timers, hosts, client, settled } = shtClientFixture({
+      timeout: 500,
+      maxRequestBytes: 35,
+    });
     for (let round = 0; round < 3; round++) {
       hosts.pause(0, true);
       const late = settled(client.get(1));
@@ -56,7 +54,7 @@ describe.each([
   });
 
   test('fails requests on abort and on close', async () => {
-    const { hosts, client, settled } = setUp({ inFlight: 1 });
+    const { hosts, client, settled } = shtClientFixture({ inFlight: 1 });
     hosts.pause(0, true);
     const stop = new AbortController();
     const [sent, waiting, closed] = [
@@ -73,7 +71,7 @@ describe.each([
   });
 
   test('resends unanswered requests as soon as it reconnects', async () => {
-    const { timers, hosts, client, settled } = setUp({ retry: 1_000_000 });
+    const { timers, hosts, client, settled } = shtClientFixture({ retry: 1_000_000 });
     const sets = Array.from({ length: 20 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(5); // Some requests have arrived, but no answers.
     hosts.connectionsOf(CLIENT_ID).disconnect(0);
@@ -86,7 +84,10 @@ describe.each([
   });
 
   test('retries promptly when answers are missing', async () => {
-    const { timers, hosts, client, settled, set } = setUp({}, { parameters: { maxResent: 2 } });
+    const { timers, hosts, client, settled, set } = shtClientFixture(
+      {},
+      { parameters: { maxResent: 2 } },
+    );
     await set(1, 'confirms the owner');
     const sets = Array.from({ length: 9 }, (_, key) => client.set(key, Buffer.from(`${key}`)));
     timers.pass(11);
@@ -101,7 +102,7 @@ describe.each([
   });
 
   test('treats an unparsable answer as lost', async () => {
-    const { hosts, client, settled } = setUp();
+    const { hosts, client, settled } = shtClientFixture();
     hosts.pause(0, true);
     const pending = settled(client.get(1));
     const words = [0, 1, 0, 8, 99]; // A rejection with a reason that this release does not know.
@@ -112,7 +113,7 @@ describe.each([
   });
 
   test('acknowledges answers, so that hosts can drop them', async () => {
-    const { timers, hosts, client, get } = setUp();
+    const { timers, hosts, client, get } = shtClientFixture();
     for (let key = 0; key < 200; key++) await get(key);
     expect(hosts.hosts[0]?.peers.get(CLIENT_ID)?.unacked.length).toBeLessThanOrEqual(64);
     timers.pass(200);
@@ -126,7 +127,7 @@ describe.each([
   });
 
   test('gets large values without ever waiting for a retry', async () => {
-    const { client, settled } = setUp(
+    const { client, settled } = shtClientFixture(
       { inFlight: 128 },
       { parameters: { maxUnackedBytes: 8_000_000 } },
     );
@@ -137,7 +138,10 @@ describe.each([
   });
 
   test('does not retry until the transfer of a long message stalls', () => {
-    const { timers, hosts, client, settled } = setUp({ retry: 1000, timeout: 1_000_000 });
+    const { timers, hosts, client, settled } = shtClientFixture({
+      retry: 1000,
+      timeout: 1_000_000,
+    });
     hosts.pause(0, true);
     void settled(client.set(1, Buffer.from('x')));
     for (let round = 0; round < 100; round++) {

@@ -35,14 +35,6 @@ const event = fc.oneof(
   },
   { weight: 3, arbitrary: fc.record({ type: fc.constant('break' as const), host }) },
   {
-    weight: 1,
-    arbitrary: fc.record({
-      type: fc.constant('release' as const),
-      host,
-      supportsBatches: fc.boolean(),
-    }),
-  },
-  {
     weight: 4,
     arbitrary: fc.record({
       type: fc.constant('move' as const),
@@ -74,7 +66,6 @@ type Event = typeof event extends fc.Arbitrary<infer T> ? T : never;
 const testCase = fc.record({
   seed: fc.integer(),
   compatible: fc.boolean(),
-  supportsBatches: fc.boolean(),
   neverAgain: fc.boolean(),
   delay: fc.constantFrom(0, 40, 40),
   inFlight: fc.constantFrom(1, 2, 5, 128),
@@ -109,19 +100,16 @@ class Cluster {
   readonly client: ShtClient;
   readonly administrator: ShtHosts;
   readonly calls: RecordedCall[] = [];
-  readonly #isCompatible: boolean;
 
   constructor(options: TestCase) {
-    this.#isCompatible = options.compatible;
     const { compatible, delay, seed, inFlight, inFlightBytes, maxUnacked, maxResent } = options;
-    const { maxPeers, supportsBatches } = options;
+    const { maxPeers } = options;
     const base = compatible ? COMPATIBLE : { ...DEFAULT, maxDelegationKeys: 2, maxPeers };
     const neverAgain = compatible && options.neverAgain;
     // The original never resends, and accepts requests however many answers are unacknowledged.
     const parameters = { ...base, maxResent, maxUnacked: neverAgain ? 1024 : maxUnacked };
     this.hosts = new RunningShtHosts(this.timers, {
       parameters,
-      supportsBatches,
       delay,
       seed,
       neverAgain,
@@ -146,9 +134,6 @@ class Cluster {
         this.timers.after(event.host * 30, () =>
           this.hosts.connectionsOf(CLIENT_ID).connect(event.host),
         );
-        break;
-      case 'release':
-        this.#changeRelease(event.host, event.supportsBatches);
         break;
       case 'move':
         this.#move(event.low, event.high, event.from, event.to);
@@ -207,14 +192,6 @@ class Cluster {
             .then((got) => finish(got && Buffer.from(got).toString()))
         : this.client.set(callKey, bytes, options).then(() => finish('done'));
     call.catch(finish);
-  }
-
-  /** Simulates a host that restarts with its state in another release. */
-  #changeRelease(host: number, supportsBatches: boolean): void {
-    const connections = this.hosts.connectionsOf(CLIENT_ID);
-    connections.disconnect(host);
-    if (!this.#isCompatible) connections.deliverHello(host, { takesAsks: supportsBatches });
-    connections.connect(host);
   }
 
   #move(low: Bound, high: Bound, from: number, to: number): void {

@@ -183,7 +183,7 @@ test('a request that is acknowledged twice still gets its answer if the host res
 test('replies to an original host’s acknowledgement, so that the host flushes its answer', () => {
   const { submitGet, acknowledge, answer, sent, outcomes } = mockHostSession();
   submitGet(1n);
-  expect(sent()).toEqual(['numbersRequest', '1: get']);
+  expect(sent()).toEqual(['1: get']);
   acknowledge(1);
   expect(sent()).toEqual(['ack 0']);
   answer(1, 1n);
@@ -359,15 +359,12 @@ describe('with a host that supports batches, a session', () => {
     expect(session.counters).toMatchObject({ answers: 7, strays: 6 });
   });
 
-  test('survives a downgrade and an upgrade of the host', () => {
-    const { reconnect, sent, answer, answerAll, outcomes } = setUp();
+  test('keeps batching while the hello of a new connection is late', () => {
+    const { reconnect, sent, answerAll, outcomes } = setUp();
     answerAll(1, replyTo(1n));
     reconnect({});
-    expect(sent()).toEqual(['numbersRequest', 'ack 1', '2: set', '3: get']);
-    answer(2, 2n);
-    reconnect({ takesAsks: true });
-    expect(sent()).toEqual(['ack 2', '3: get (2)']);
-    answerAll(3, replyTo(3n));
-    expect(outcomes).toEqual(['reply', 'reply', 'reply']);
+    expect(sent()).toEqual(['numbersRequest', 'ack 1', '2: set get (1)']);
+    answerAll(2, DONE, replyTo(3n));
+    expect(outcomes).toEqual(['reply', 'done', 'reply']);
   });
 });

@@ -28,7 +28,7 @@ import { EndOfTurn, type Timers } from '../../framework/timers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
-import { type HostKind, kindFor, type SessionChannel } from './hostKinds.ts';
+import { BatchingHost, type HostKind, OriginalHost, type SessionChannel } from './hostKinds.ts';
 import {
   type AnswerBatch,
   getRequest,
@@ -138,8 +138,8 @@ export class HostSession {
       retrySoon: () => this.#retrySoon(),
       end: (requests, outcome) => this.#finish(requests, outcome),
     };
-    // Until the host shows its kind, it is treated like the original.
-    this.#kind = new (kindFor({}, false))(this.#channel);
+    // Until its hello arrives, a host is treated like the original, which sends none.
+    this.#kind = new OriginalHost(this.#channel);
     this.#stage = settings.nonce === undefined ? 'open' : 'numbers';
   }
 
@@ -171,14 +171,11 @@ export class HostSession {
     return this.#network.greeting?.(this.#host) ?? {};
   }
 
-  /** True once the host has shown that it supports this project's extensions. Never reverts to false. */
-  get #hasExtensions(): boolean {
-    return this.isOriginal === false;
-  }
-
-  /** Called whenever the host may have shown its kind. */
-  #chooseKind(hasExtensions = this.#hasExtensions): void {
-    const Kind = kindFor(this.#hello, hasExtensions);
+  /** Called whenever a hello may have arrived. */
+  #chooseKind(): void {
+    const { takesAsks } = this.#hello;
+    if (takesAsks === undefined) return;
+    const Kind = takesAsks ? BatchingHost : OriginalHost;
     if (this.#kind.constructor !== Kind) this.#kind = new Kind(this.#channel);
   }
 
@@ -225,8 +222,7 @@ export class HostSession {
     this.#queue.sendAgainFrom(this.#queue.oldest);
     this.#chooseKind();
     this.#kind.onConnected?.();
-    // The request also tests for extensions: only a host that has them answers it.
-    if (this.#stage === 'numbers' || !this.#hasExtensions) this.#requestSeqnos();
+    if (this.#stage === 'numbers') this.#requestSeqnos();
     // Acknowledgements may have been lost as well.
     if (this.#acks.accepted > 0) this.#acknowledge();
     this.#restartRetryTimer();
@@ -330,7 +326,6 @@ export class HostSession {
   }
 
   #onSeqnos({ accepted, acked }: Extract<HostMessage, { type: 'numbers' }>): void {
-    this.#chooseKind(true);
     const { nonce } = this.#settings;
     if (this.#stage === 'numbers' && nonce !== undefined) {
       this.#stage = 'nonce';
@@ -358,7 +353,6 @@ export class HostSession {
    * is past `last` already, the message is stale.
    */
   #onBeginAfter({ seqno, last }: Extract<HostMessage, { type: 'beginAfter' }>): void {
-    this.#chooseKind(true);
     if (this.#stage === 'numbers' || last < this.#queue.next) return;
     const lost = this.#queue.settleBelow(Math.max(seqno, this.#queue.sentAgainBelow));
     this.#resetSeqnos(last, last);

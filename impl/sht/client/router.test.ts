@@ -14,7 +14,6 @@ type Fault = 'down' | 'silent';
 
 const KINDS: readonly (readonly [string, RunningShtOptions])[] = [
   ['support batches', {}],
-  ['run an earlier release', { supportsBatches: false }],
   ['are in compatible mode', { parameters: COMPATIBLE }],
 ];
 

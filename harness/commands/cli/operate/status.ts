@@ -4,8 +4,8 @@ import { optionValue } from '../keyValueArguments.ts';
 import type { StatusFlags } from './statusCommand.ts';
 
 const HELP = `
-Needs only the service file, and queries all servers concurrently. A server of an earlier release reports
-only its version. Lock servers reject clients; start them with http=, and request /status.
+Needs only the service file, and queries all servers concurrently. Lock servers reject clients;
+start them with http=, and request /status.
 
 Examples:
   $ ironfleet status My.IronRSLKV.service.txt

@@ -77,11 +77,9 @@ class ScriptRun<Impl extends Host, State, Message, Ghost, Spec> {
   ) {
     const { createDurable } = service;
     if (createDurable === undefined) throw new RangeError('a script needs hosts with disks');
-    // The simulator's own flow control imitates broken connections and peers of earlier releases.
+    // The simulator's own flow control imitates broken connections and slow work.
     const flow: FlowControl = {
       ...NO_FLOW_CONTROL,
-      takesChosen: () => true,
-      takesLinks: () => true,
       isGone: (host) => host === this.#crashed,
     };
     this.cluster = new Cluster({

@@ -3,7 +3,7 @@
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import type { Storage } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
-import { Replica } from '../../../../impl/rsl/replica.ts';
+import type { Replica } from '../../../../impl/rsl/replica.ts';
 import { createSnapshot } from '../../../../impl/rsl/snapshot.ts';
 import { z } from '../../../../impl/zod.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../../protocol/rsl/configuration.ts';
@@ -17,6 +17,7 @@ import { farNumber } from '../../../simulation/loneHost.ts';
 import type { Random } from '../../../simulation/random.ts';
 import { rslConfig } from '../configuration.ts';
 import { hasPendingRequest } from '../hosts.ts';
+import { simulatedReplica } from '../simulatedReplica.ts';
 import { ADMINISTRATOR, ReplicaPackets } from './packets.ts';
 
 const reads = (request: { readonly length: number }): boolean => request.length === 0;
@@ -85,7 +86,7 @@ export const loneReplicas = loneCampaign({
     const members =
       founders === undefined ? undefined : { founders, administrators: [ADMINISTRATOR] };
     const createHost = (name: EndPoint, flow = NO_FLOW_CONTROL, storage?: Storage): Replica =>
-      new Replica(name, replicas, parameters, COUNTER.service, { flow, storage, members });
+      simulatedReplica(name, replicas, parameters, COUNTER.service, { flow, storage, members });
     return {
       me,
       refinement: replicaRefinement(COUNTER, replicas, parameters, members),

@@ -101,9 +101,9 @@ export const library: readonly ServiceMutant[] = [
     ],
   }),
   ...bugsIn(CLIENT, killedBy(RESPECTS_HELLO, { hosts: 1, settings: { application: 'kv' } }), {
-    'client library: sends reads to a server that came back as an earlier release': [
-      'this.#session.takesReads =\n',
-      'this.#session.takesReads ||=\n',
+    'client library: sends reads to a server that takes none': [
+      '({ takesReads }) => takesReads === true',
+      '({ takesReads }) => takesReads !== undefined',
     ],
   }),
   ...bugsIn(CALL, killedBy(COUNTER_CLAUSES, SMALL), {

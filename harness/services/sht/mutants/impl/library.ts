@@ -127,10 +127,10 @@ export const library: readonly ServiceMutant[] = [
       '    this.#backoff.onMessage();',
     ],
   }),
-  ...bugsIn(SESSION, killedBy(RESPECTS_HELLO), {
-    'client library: sends batches to a host that restarted as an earlier release': [
-      '    this.#chooseKind();\n    this.#kind.onConnected',
-      '    if (!this.#hasExtensions) this.#chooseKind();\n    this.#kind.onConnected',
+  ...bugsIn(SESSION, killedBy(RESPECTS_HELLO, { compatible: true }), {
+    'client library: sends batches to a host with compatible=true': [
+      'takesAsks ? BatchingHost : OriginalHost',
+      'BatchingHost',
     ],
   }),
   ...bugsIn(KINDS, STALLS, {

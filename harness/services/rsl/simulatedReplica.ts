@@ -1,0 +1,11 @@
+/** # A replica whose workload is simulated. A server measures it; see `impl/server/workload.ts`. */
+import { Replica } from '../../../impl/rsl/replica.ts';
+import { SimulatedFlow } from '../../simulation/hosts/simulatedFlow.ts';
+
+/** Its batches appear slow at times, so that a leader alternates between both kinds of proposal. */
+export function simulatedReplica(...args: ConstructorParameters<typeof Replica>): Replica {
+  const replica = new Replica(...args);
+  const { flow, policy } = replica;
+  if (flow instanceof SimulatedFlow) policy.isSlow = () => flow.isWorkSlow;
+  return replica;
+}
