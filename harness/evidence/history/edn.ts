@@ -75,13 +75,52 @@ export function formsIn(collection: string): readonly string[] {
   return forms;
 }
 
-/** An integer, with an optional bigint suffix. */
-const INTEGER = /^([+-]?)(\d+)N?$/;
+/** A number, with an optional suffix for arbitrary precision. */
+const NUMBER = /^([+-]?)(\d+)(?:\.(\d*))?(?:e([+-]?\d+))?[NM]?$/i;
 
-/** Normalises a form, so that equal values have equal strings. */
+/** No double has a larger exponent. */
+const MAX_EXPONENT = 400;
+
+/** Writes a number without an exponent or needless zeros. */
+function plainDecimal([
+  form,
+  sign,
+  whole = '',
+  fraction = '',
+  exponent = '0',
+]: RegExpExecArray): string {
+  const shift = Number(exponent);
+  if (Math.abs(shift) > MAX_EXPONENT)
+    throw new SyntaxError(`the exponent of ${form} is beyond ${MAX_EXPONENT}`);
+  const zeros = '0'.repeat(Math.abs(shift));
+  const digits = zeros + whole + fraction + zeros;
+  const point = zeros.length + whole.length + shift;
+  let end = digits.length;
+  while (end > point && digits[end - 1] === '0') end--;
+  const before = digits.slice(0, point).replace(/^0+(?=\d)/, '');
+  const plain = end > point ? `${before}.${digits.slice(point, end)}` : before;
+  return sign === '-' && plain !== '0' ? `-${plain}` : plain;
+}
+
+/** Writes a string as JSON does. EDN has the same escapes, but also allows control characters in a string. */
+function plainString(form: string): string {
+  const json = form.replace(/\p{Cc}/gu, (control) => JSON.stringify(control).slice(1, -1));
+  if (!json.includes('\\')) return json;
+  try {
+    return JSON.stringify(JSON.parse(json));
+  } catch {
+    throw new SyntaxError('a string has an invalid escape; write a backslash as \\\\');
+  }
+}
+
+/**
+ * Normalises a form, so that equal values have equal strings. Numbers are equal if their values are, as `10` and `10.0`.
+ * Throws a SyntaxError for an invalid string or number.
+ */
 export function canonical(form: string): string {
-  const [, sign, digits] = INTEGER.exec(form) ?? [];
-  if (digits !== undefined) return sign === '-' && digits !== '0' ? form.replace('N', '') : digits;
+  if (form.startsWith('"')) return plainString(form);
+  const number = NUMBER.exec(form);
+  if (number !== null) return plainDecimal(number);
   const opening = /^(#\{|[([{])/.exec(form)?.[0];
   if (opening === undefined) return form;
   const forms = formsIn(form).map(canonical);

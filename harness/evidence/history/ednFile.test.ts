@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testFolder } from '../../testing/testFolder.ts';
+import { InputFile } from '../trace/inputFile.ts';
 import { EdnFile, isJepsenHistory } from './ednFile.ts';
 
 const folder = testFolder();
@@ -9,8 +10,9 @@ const folder = testFolder();
 function formsIn(bytes: Buffer): readonly string[] {
   const path = join(folder, 'history');
   writeFileSync(path, bytes);
-  expect(isJepsenHistory(path)).toBe(true);
-  const file = new EdnFile(path);
+  const source = new InputFile(path, 'history');
+  expect(isJepsenHistory(source)).toBe(true);
+  const file = new EdnFile(source);
   try {
     const forms: string[] = [];
     for (let form = file.next(); form !== undefined; form = file.next()) forms.push(form);

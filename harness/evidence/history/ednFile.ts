@@ -4,13 +4,15 @@
  * Returns one form at a time, so the file may have any size. If the file is a single vector or list, returns its
  * elements. JSON values are split in the same way.
  */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { EncodingError, UserTextDecoder } from '../../../impl/commandLine/userText.ts';
-import { InputFile } from '../trace/inputFile.ts';
+import { InputFile, type InputSource } from '../trace/inputFile.ts';
 import { endOfForm, skipToForm } from './edn.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
+
+/** These bytes determine the format. */
+const PEEKED_BYTES = 1024;
 
 const MAX_FORM_LENGTH = 64 * CHUNK_BYTES;
 
@@ -20,28 +22,15 @@ const EDN_START = /^[\s,]*(?:\{[\s,]*:|[;([#])/;
 /** Matches the start of a Jepsen history in JSON Lines. */
 const JSON_OPERATION = /^\s*\{[^\n]*?"(?:process|type|f)"\s*:/;
 
-/**
- * True if the file starts like EDN rather than JSON. Returns `undefined` for a missing file, and for a pipe, which can
- * be read only once.
- */
-export const isEdn = (path: string): boolean | undefined => beginsWith(path, EDN_START);
-
-/** True if the file holds Jepsen operations, in EDN or JSON. Returns `undefined` if it cannot be inspected. */
-export const isJepsenHistory = (path: string): boolean | undefined =>
-  isEdn(path) || beginsWith(path, JSON_OPERATION);
-
-function beginsWith(path: string, pattern: RegExp): boolean | undefined {
-  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) return undefined;
-  const file = openSync(path, 'r');
+/** True if the file holds Jepsen operations, in EDN or JSON. Closes it, and throws a {@link UsageError}, if it is not text. */
+export function isJepsenHistory(file: InputFile): boolean {
   try {
-    const prefix = Buffer.alloc(1024);
-    const length = readSync(file, prefix);
-    return pattern.test([...new UserTextDecoder().write(prefix.subarray(0, length))].join(''));
+    const start = [...new UserTextDecoder().write(file.peek(PEEKED_BYTES))].join('');
+    return EDN_START.test(start) || JSON_OPERATION.test(start);
   } catch (error) {
+    file.close();
     if (!(error instanceof EncodingError)) throw error;
-    throw new UsageError(`Could not read history ${path}: ${error.message}`);
-  } finally {
-    closeSync(file);
+    throw new UsageError(`Could not read history ${file.path}: ${error.message}`);
   }
 }
 
@@ -60,8 +49,8 @@ export class EdnFile extends InputFile {
   #closingBracket: string | undefined;
 
   /** Throws a {@link UsageError} if the file cannot be read. */
-  constructor(path: string) {
-    super(path, 'history');
+  constructor(source: InputSource) {
+    super(source, 'history');
     const first = this.#skipToForm();
     this.#closingBracket = first === '[' ? ']' : first === '(' ? ')' : undefined;
     if (this.#closingBracket !== undefined) this.#offset++;

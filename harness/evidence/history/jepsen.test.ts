@@ -421,6 +421,46 @@ test('the initial value can be specified', () => {
   expect(() => check(counter, { initial: 'nil' })).toThrow('--initial must be an integer, not nil');
 });
 
+describe('values are compared by value', () => {
+  const operation = (type, f, value) =>
+    `{"process":0,"type":"${type}","f":"${f}","value":${value}}\n`;
+  const call = (f, argument, result = argument) =>
+    operation('invoke', f, argument) + operation('ok', f, result);
+  const readAfterWrite = (written, read) =>
+    verdictOf(check(call('write', written) + call('read', 'null', read)));
+
+  test.each([
+    ['"café"', '"caf\\u00e9"'],
+    ['"a/b"', '"a\\/b"'],
+    ['"😀\\n"', '"\\ud83d\\ude00\\u000a"'],
+    ['{"é":10}', '{"\\u00E9":1e1}'],
+    ['10', '10.0'],
+    ['0', '-0.0'],
+    ['0.015', '1.50E-2'],
+  ])('%s equals %s, also as a key', (one, other) => {
+    expect(readAfterWrite(one, other)).toBe('linearizable');
+    const lostWrite = call('write', `[${one},1]`) + call('read', `[${other},null]`);
+    expect(verdictOf(check(lostWrite))).toBe('refused');
+  });
+
+  test.each([
+    ['9007199254740993', '9007199254740992'],
+    ['0.1', '0.10000000000000001'],
+    ['100', '1e1'],
+    ['"10"', '10'],
+    ['"\\\\n"', '"\\n"'],
+  ])('%s differs from %s', (one, other) => {
+    expect(readAfterWrite(one, other)).toBe('refused');
+  });
+
+  test.each([
+    ['"C:\\data"', 'line 1: a string has an invalid escape'],
+    ['1e999999999', 'line 1: the exponent of 1e999999999 is beyond 400'],
+  ])('%s is rejected', (value, message) => {
+    expect(() => readAfterWrite(value, value)).toThrow(message);
+  });
+});
+
 describe('operations are ordered', () => {
   /** Two values are written, one after the other, and then the first is read. */
   const staleRead = (order: readonly number[], extraFields: readonly string[]): string => {
@@ -448,11 +488,47 @@ describe('operations are ordered', () => {
     expect(verdictOf(check(staleRead([5, 3, 0, 4, 2, 1], numbered(':index'))))).toBe('refused');
   });
 
-  test('by line, if there is no usable :index or :time', () => {
+  test.each([
+    ['nanoseconds since 1970', (n) => `${1_767_225_600_000_000_000n + BigInt(n)}`],
+    ['quoted numbers', (n) => `"${1_767_225_600_000_000_000n + BigInt(n)}"`],
+    ['numbers that grow beyond a double', (n) => `${n === 0 ? 0n : 10n ** 40n + BigInt(n)}`],
+    ['fractions', (n) => `1767225600.00000000${n}`],
+    ['negative fractions and exponents', (n) => `${n - 3}e-20`],
+    ['dates', (n) => `"2025-12-31T23:59:59.00000000${n}Z"`],
+    ['dates in several zones', (n) => `#inst "2025-12-31T1${9 - n}:00:0${n}-0${n}:00"`],
+    ['local dates', (n) => `"2025-12-31 23:59:5${n},250"`],
+  ])('by times that are %s', (_, timeOf) => {
+    const timed = (numbers) => numbered(':time', numbers.map(timeOf));
+    expect(verdictOf(check(staleRead(byClient, timed([0, 1, 2, 3, 4, 5]))))).toBe('refused');
+    const inOrder = [0, 1, 2, 3, 4, 5];
+    expect(verdictOf(check(staleRead(inOrder, timed([0, 1, 4, 5, 2, 3]))))).toBe('linearizable');
+  });
+
+  test('by line, if there is no :index or :time', () => {
     expect(verdictOf(check(staleRead(byClient, [])))).toBe('linearizable');
-    // The clocks are not the same, or one was set back.
-    const extraFields = numbered(':time', [5, 4, 0, 1, 2, 3]);
-    expect(verdictOf(check(staleRead(byClient, extraFields)))).toBe('linearizable');
+  });
+
+  test('by :time, although a call without an outcome has none at its end', () => {
+    const unknown = edn('3 invoke write 1\n3 info write 1', [':time 0']);
+    const history = `${staleRead(byClient, numbered(':time'))}\n${unknown}`;
+    expect(verdictOf(check(history))).toBe('linearizable');
+  });
+
+  test.each([
+    [numbered(':time', [5, 4, 0, 1, 2, 3]), /line 2: the :time of process 0 goes backwards/],
+    [numbered(':time', [0, 1, 2, 3]), /line 3: this operation has no :time, unlike line 1/],
+    [numbered(':time', [0, 1, 2, 3, 4, '"noon"']), /line 4: a :time must be a number, or a date/],
+    [numbered(':time', [0, 1, 2, 3, 4, '"2025-12-31T10:00:00Z"']), /line 4: this :time is a date/],
+    [numbered(':index', [0, 1, 2, 3, 4, 1e20]), /line 4: an :index must be a whole number/],
+    [
+      [
+        ...numbered(':index', [0, 1]).map((each, n) => `${each} :time ${n}`),
+        ...numbered(':time').slice(2),
+      ],
+      /line 3: this operation has no :index/,
+    ],
+  ])('or rejected, if the fields leave the order open: %j', (extraFields, message) => {
+    expect(() => check(staleRead(byClient, extraFields))).toThrow(message);
   });
 
   test('with equal times treated as concurrent', () => {

@@ -17,10 +17,13 @@ import { match } from 'ts-pattern';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import { FileReader, readerOf } from '../trace/fileReader.ts';
+import type { InputSource } from '../trace/inputFile.ts';
 import { type CallRequest, encodeCallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
 import { canonical, EMPTY_STRING, endOfForm, formsIn, NIL } from './edn.ts';
 import { type JepsenOperation, OperationFile } from './jepsenOperations.ts';
+import { isInNanoseconds, type OperationTime, shownTime } from './jepsenTime.ts';
+import { OperationOrder } from './operationOrder.ts';
 import type { RecordedCall } from './reader.ts';
 import { RegisterCalls } from './registerCalls.ts';
 import { VersionedRegisterCalls } from './versionedRegisterCalls.ts';
@@ -127,6 +130,9 @@ export class JepsenReader extends FileReader<OperationFile> {
   readonly #hasKeys: boolean;
   readonly #hasVersions: boolean;
   readonly #open = new Map<string, OpenCall>();
+  /** Undefined unless times are in nanoseconds. */
+  readonly #firstTime: OperationTime | undefined;
+  #lastTime: OperationTime | undefined;
   #now = 0;
   #nilReads = 0;
 
@@ -172,7 +178,8 @@ export class JepsenReader extends FileReader<OperationFile> {
       .with({ isKeyed: false }, () => 'a register')
       .exhaustive();
     this.header = { service, clock: undefined };
-    this.unit = first.time === undefined ? 'events' : 'nanoseconds';
+    this.#firstTime = first.time && isInNanoseconds(first.time) ? first.time : undefined;
+    this.unit = this.#firstTime === undefined ? 'events' : 'nanoseconds';
     // Without `initial`, the values of a key-value store (with `:key`) start as "", and other models use their default.
     const value =
       initial === undefined ? first.key && EMPTY_STRING : parseInitialValue(initial, isCounter);
@@ -187,9 +194,8 @@ export class JepsenReader extends FileReader<OperationFile> {
    * Throws a UsageError if the file is unreadable or not a Jepsen history, or if no `model` is given and none can be
    * inferred.
    */
-  static open(path: string, options: JepsenModel | JepsenOptions = {}): JepsenReader {
-    const resolvedOptions = typeof options === 'string' ? { model: options } : options;
-    return readerOf(new OperationFile(path), (file) => new JepsenReader(file, resolvedOptions));
+  static open(source: InputSource, options: JepsenOptions = {}): JepsenReader {
+    return readerOf(new OperationFile(source), (file) => new JepsenReader(file, options));
   }
 
   /** The number of reads so far that returned nil. */
@@ -216,9 +222,8 @@ export class JepsenReader extends FileReader<OperationFile> {
 
   /** Returns the call that this operation completes, unless it certainly had no effect. */
   #process(operation: JepsenOperation): RecordedCall | undefined {
-    const { type, process, time = 0, line } = operation;
-    // If the order is known, no two events get the same time.
-    this.#now = this.#order.isByTime ? time : Math.max(time, this.#now + 1);
+    const { type, process, time, line } = operation;
+    this.#advanceTo(time);
     const open = this.#open.get(process);
     if (type === ':invoke') {
       if (open !== undefined) {
@@ -237,6 +242,14 @@ export class JepsenReader extends FileReader<OperationFile> {
     this.#open.delete(process);
     if (type === ':fail') return undefined;
     return this.#callOf(open, type === ':ok' ? operation : undefined);
+  }
+
+  /** If the order is known, no two events get the same time. */
+  #advanceTo(time: OperationTime | undefined): void {
+    if (this.#order.isByTime && time?.scaled === this.#lastTime?.scaled) return;
+    this.#lastTime = time;
+    const shown = time && this.#firstTime ? shownTime(time, this.#firstTime) : 0;
+    this.#now = Math.max(shown, this.#now + 1);
   }
 
   #requireSupported({ f, line }: JepsenOperation): void {
@@ -331,7 +344,7 @@ const EDN_LITERAL = /^(?:[-+\d:"#[{]|(?:nil|true|false)$)/;
 /** Parses the argument of `--initial`. */
 function parseInitialValue(text: string, isCounter: boolean): string {
   const form = text.trim();
-  const value = isSingleForm(form) ? canonical(form) : '';
+  const value = canonicalIfSingle(form);
   const isValue = isCounter
     ? value !== '' && Number.isSafeInteger(Number(value))
     : EDN_LITERAL.test(value);
@@ -340,102 +353,11 @@ function parseInitialValue(text: string, isCounter: boolean): string {
   throw new UsageError(`--initial must be ${expected}, not ${text}`);
 }
 
-function isSingleForm(form: string): boolean {
+/** Returns an empty string unless the text is one valid form. */
+function canonicalIfSingle(form: string): string {
   try {
-    return endOfForm(`${form} `, 0) === form.length;
+    return endOfForm(`${form} `, 0) === form.length ? canonical(form) : '';
   } catch {
-    return false;
+    return '';
   }
-}
-
-/**
- * Returns operations in the order in which they happened: by `:index` if present, otherwise by `:time`, otherwise by
- * line. The lines may be out of order, for example if per-client files were concatenated.
- *
- * While each operation's index equals its position in the file, no later line can precede it. So a file written by
- * Jepsen is streamed; any other is read into memory.
- */
-export class OperationOrder {
-  readonly #file: OperationFile;
-  /** The operations from the first whose index differs from its position, in reverse order. */
-  #rest: JepsenOperation[] | undefined;
-  #lastIndex = -1;
-  #isByTime = false;
-
-  constructor(file: OperationFile) {
-    this.#file = file;
-  }
-
-  /** True if the order is derived from times alone. Operations with equal times are then concurrent. */
-  get isByTime(): boolean {
-    return this.#isByTime;
-  }
-
-  /** Returns the next client operation. Throws a UsageError if the order is ambiguous. */
-  next(): JepsenOperation | undefined {
-    if (this.#rest !== undefined) return this.#rest.pop();
-    const operation = this.#file.nextOperation();
-    if (operation === undefined) return undefined;
-    if (operation.index === operation.place) {
-      this.#lastIndex = operation.place;
-      return operation;
-    }
-    const rest = [operation];
-    for (let more = this.#file.nextOperation(); more; more = this.#file.nextOperation()) {
-      rest.push(more);
-    }
-    this.#rest = this.#sort(rest).reverse();
-    return this.#rest.pop();
-  }
-
-  #sort(operations: JepsenOperation[]): JepsenOperation[] {
-    const indexed = operations.filter(({ index }) => index !== undefined);
-    if (indexed.length > 0) {
-      const isInOrder = (indexed[0]?.index ?? 0) > this.#lastIndex && isSortedBy(indexed, 'index');
-      return isInOrder ? operations : this.#sortByIndex(operations);
-    }
-    // Keep the order of the lines if the times agree with it, or are unusable.
-    if (isSortedBy(operations, 'time') || !haveConsistentTimes(operations)) return operations;
-    this.#isByTime = true;
-    return operations.sort((a, b) => (a.time as number) - (b.time as number));
-  }
-
-  #sortByIndex(operations: JepsenOperation[]): JepsenOperation[] {
-    const unindexed = operations.find(({ index }) => index === undefined);
-    if (unindexed !== undefined) {
-      throw this.#file.parseError(
-        'this operation has no :index, and the others are out of order; add an :index to every operation',
-        unindexed.line,
-      );
-    }
-    const sorted = operations.sort((a, b) => (a.index as number) - (b.index as number));
-    let last = this.#lastIndex;
-    for (const { index = last, line } of sorted) {
-      if (index <= last) {
-        throw this.#file.parseError(
-          `another operation has the :index ${index}, too, so it is not known which was first; `
-            + 'number all operations in the order in which they happened, '
-            + 'or leave :index out if the lines are in that order',
-          line,
-        );
-      }
-      last = index;
-    }
-    return sorted;
-  }
-}
-
-const isSortedBy = (operations: readonly JepsenOperation[], by: 'index' | 'time'): boolean =>
-  operations.every(
-    (operation, index) => index === 0 || (operations[index - 1]?.[by] ?? 0) <= (operation[by] ?? 0),
-  );
-
-/** True if every operation has a time, and times never decrease within a process. */
-function haveConsistentTimes(operations: readonly JepsenOperation[]): boolean {
-  const latest = new Map<string, number>();
-  return operations.every(({ process, time = -1 }) => {
-    const isLater = time >= (latest.get(process) ?? 0);
-    latest.set(process, time);
-    return isLater;
-  });
 }

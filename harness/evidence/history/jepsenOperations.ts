@@ -7,8 +7,9 @@
  *
  * https://github.com/jepsen-io/history describes them.
  */
-import { canonical, formsIn, jsonToEdn } from './edn.ts';
+import { canonical, formsIn, jsonToEdn, NIL } from './edn.ts';
 import { EdnFile } from './ednFile.ts';
+import { type OperationTime, parseTime } from './jepsenTime.ts';
 
 const TYPES = [':invoke', ':ok', ':fail', ':info'] as const;
 
@@ -21,8 +22,7 @@ export interface JepsenOperation {
   readonly value: string;
   /** The `:key` field, if present. */
   readonly key: string | undefined;
-  /** In nanoseconds. */
-  readonly time: number | undefined;
+  readonly time: OperationTime | undefined;
   /** The `:index` field, if present: the operation's number in the order of all events. */
   readonly index: number | undefined;
   /** The operation's position in the file, from 0, counting those of all processes. */
@@ -33,6 +33,9 @@ export interface JepsenOperation {
 /** Fault-injecting processes are named by keywords, which are strings in JSON. */
 const NEMESIS_PROCESS = /^(?::|"(?::|nemesis"))/;
 
+/** Some tools write -1 for a missing time or index. */
+const MISSING = [NIL, '-1'];
+
 export class OperationFile extends EdnFile {
   #position = -1;
 
@@ -41,7 +44,7 @@ export class OperationFile extends EdnFile {
     for (let form = this.next(); form !== undefined; form = this.next()) {
       this.#position++;
       const fields = this.#fieldsOf(form);
-      const get = (name: string): string | undefined => fieldIn(fields, name);
+      const get = (name: string): string | undefined => this.#canonical(fieldIn(fields, name));
       const process = get(':process');
       if (process === undefined) throw this.parseError('an operation must have a :process');
       if (NEMESIS_PROCESS.test(process)) continue;
@@ -55,20 +58,46 @@ export class OperationFile extends EdnFile {
           'an operation must have an :f, such as :read; transactions are not checked',
         );
       }
-      const key = get(':key');
+      const index = this.#indexOf(get(':index'));
       return {
         type,
         process: process.replaceAll('"', ''),
         f,
-        value: canonical(get(':value') ?? 'nil'),
-        key: key && canonical(key),
-        time: parseNonNegative(get(':time')),
-        index: parseNonNegative(get(':index')),
+        value: get(':value') ?? NIL,
+        key: get(':key'),
+        time: this.#timeOf(get(':time'), index),
+        index,
         place: this.#position,
         line: this.line,
       };
     }
     return undefined;
+  }
+
+  #canonical(form: string | undefined): string | undefined {
+    try {
+      return form && canonical(form);
+    } catch (error) {
+      throw error instanceof SyntaxError ? this.parseError(error.message) : error;
+    }
+  }
+
+  #indexOf(form = NIL): number | undefined {
+    if (MISSING.includes(form)) return undefined;
+    const index = Number(form.replaceAll('"', '') || Number.NaN);
+    if (Number.isSafeInteger(index) && index >= 0) return index;
+    throw this.parseError('an :index must be a whole number from 0; put a timestamp into :time');
+  }
+
+  /** With an index, the time is only shown, so it may have any form. */
+  #timeOf(form = NIL, index: number | undefined): OperationTime | undefined {
+    if (MISSING.includes(form)) return undefined;
+    const time = parseTime(form);
+    if (time !== undefined || index !== undefined) return time;
+    throw this.parseError(
+      'a :time must be a number, or a date such as "2025-12-31T23:59:59.25Z"; '
+        + 'otherwise number all operations with :index, in the order in which they happened',
+    );
   }
 
   /** Returns the map's keys and values, alternating. */
@@ -93,9 +122,3 @@ function fieldIn(fields: readonly string[], name: string): string | undefined {
 /** Converts a JSON string, with or without a leading colon, to an EDN keyword. */
 const toKeyword = (form: string | undefined): string | undefined =>
   form?.startsWith('"') ? `:${form.replace(/^":?|"$/g, '')}` : form;
-
-/** Parses a time or an index. Some tools write -1 for a missing one. */
-function parseNonNegative(form = ''): number | undefined {
-  const number = Number(canonical(form) || Number.NaN);
-  return Number.isSafeInteger(number) && number >= 0 ? number : undefined;
-}

@@ -5,6 +5,9 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 /** With `O_NONBLOCK`, reading a pipe returns the available data without waiting. */
 const { O_RDONLY, O_NONBLOCK = 0 } = constants;
 
+/** A path, or a file that is open but unread. A pipe cannot be opened again after {@link InputFile.peek}. */
+export type InputSource = string | InputFile;
+
 export class InputFile {
   readonly path: string;
   /** True if data may still be appended. */
@@ -16,14 +19,18 @@ export class InputFile {
   protected readonly canGoBack: boolean;
   #bytesRead = 0;
   #isClosed = false;
+  /** The bytes that `peek` has taken from the file, and that the next reads return. */
+  #peeked: Buffer = Buffer.alloc(0);
 
   /** Throws a {@link UsageError} if the file cannot be opened. */
-  constructor(path: string, kind: string, grows = false) {
-    this.path = path;
+  constructor(source: InputSource, kind: string, grows = false) {
+    const isOpen = typeof source !== 'string';
+    this.path = isOpen ? source.path : source;
     this.#kind = kind;
     this.grows = grows;
     const flags = grows ? O_RDONLY | O_NONBLOCK : 'r';
-    this.#fd = this.withUsageErrors(() => openSync(path, flags));
+    this.#fd = isOpen ? source.#fd : this.withUsageErrors(() => openSync(source, flags));
+    if (isOpen) this.#peeked = source.#peeked;
     this.canGoBack = grows && fstatSync(this.#fd).isFile();
   }
 
@@ -34,6 +41,16 @@ export class InputFile {
 
   get bytesRead(): number {
     return this.#bytesRead;
+  }
+
+  /** Returns the first `length` bytes, or all of a shorter file, without consuming them. Call it before any read. */
+  peek(length: number): Buffer {
+    const start = Buffer.alloc(length);
+    let end = 0;
+    for (let count = 1; count > 0 && end < length; end += count) count = this.readInto(start, end);
+    this.#bytesRead = 0;
+    this.#peeked = start.subarray(0, end);
+    return this.#peeked;
   }
 
   close(): void {
@@ -49,6 +66,12 @@ export class InputFile {
 
   /** Reads into `buffer` from offset `start`. Returns the number of bytes read, which is 0 at the end. */
   protected readInto(buffer: Buffer, start = 0): number {
+    if (this.#peeked.length > 0) {
+      const copied = this.#peeked.copy(buffer, start);
+      this.#peeked = this.#peeked.subarray(copied);
+      this.#bytesRead += copied;
+      return copied;
+    }
     const capacity = buffer.length - start;
     const position = this.canGoBack ? this.#bytesRead : null;
     const count = this.withUsageErrors(() => {

@@ -8,7 +8,7 @@
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { UserTextDecoder } from '../../../impl/commandLine/userText.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
-import { InputFile } from './inputFile.ts';
+import { InputFile, type InputSource } from './inputFile.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
@@ -33,8 +33,8 @@ export class LineReader extends InputFile {
    * `kind` names this kind of file in messages. If the file `grows`, a line is returned only once it is complete,
    * and is not decoded. Throws a {@link UsageError} if the file cannot be opened.
    */
-  constructor(path: string, maxLine = MAX_LINE, kind = 'trace', grows = false) {
-    super(path, kind, grows);
+  constructor(source: InputSource, maxLine = MAX_LINE, kind = 'trace', grows = false) {
+    super(source, kind, grows);
     this.#maxLine = maxLine;
     this.#kind = kind;
   }

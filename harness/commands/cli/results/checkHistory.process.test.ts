@@ -1,9 +1,11 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { getRequest, setRequest } from '../../../../impl/rsl/client/keyValueMessages.ts';
 import { encodeReply, type KeyValueReply } from '../../../../spec/apps/keyValueMessages.ts';
 import { HistoryWriter } from '../../../evidence/history/writer.ts';
+import { LACKS } from '../../../testing/platform.ts';
 import { CLI, ServerProcess } from '../../../testing/serverProcess.ts';
 import { ironfleet } from '../../../testing/servers/commandLine.ts';
 import { TestService } from '../../../testing/servers/testService.ts';
@@ -191,4 +193,16 @@ test('the combined histories of two client programs are linearizable', async () 
   const report = JSON.parse(combined.stdout);
   expect(report).toMatchObject({ verdict: 'linearizable', service: 'kv', clients: 6 });
   expect(report.calls).toBeGreaterThan(50);
+});
+
+test.skipIf(LACKS.specialFiles)('check-history reads either format from a pipe', () => {
+  const native = writeHistory('native', [...SETS, ['bob', 3n, 4n, GET, FOUND]]);
+  const jepsen = join(directory, 'jepsen');
+  writeFileSync(jepsen, JSON_CALLS);
+  // The first bytes arrive alone.
+  const script = '(head -c 1 "$2"; sleep 1; tail -c +2 "$2") | "$0" "$1" check-history /dev/stdin';
+  for (const file of [native, jepsen]) {
+    const output = execFileSync('sh', ['-c', script, process.execPath, CLI, file]);
+    expect(String(output)).toMatch(/^LINEARIZABLE/);
+  }
 });
