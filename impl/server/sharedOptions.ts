@@ -93,8 +93,8 @@ ${helpFor(true)}`;
 }
 
 /**
- * Returns the parameters by option name, as servers announce them to each other and to an administrator. Earlier releases
- * reject a name that they do not know, so a later parameter is omitted while it has its default.
+ * Returns the parameters by option name, as servers announce them to each other and to an administrator. The last release
+ * rejects a name that it does not know, so a later parameter is omitted while it has its default.
  */
 export function asOptions<Name extends string>(
   parameters: { readonly compatible: boolean } & Readonly<Record<NoInfer<Name>, number>>,

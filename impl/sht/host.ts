@@ -194,7 +194,7 @@ export class ShtHost implements DurableHost, ShtHostState {
 
   /** Forgets all clients. No limit is set on the remaining peers, so this fails only if sequence numbers run out. */
   #forgetClients(): string {
-    // The record needs a newer data format. Until it is first needed, earlier releases can open the folder.
+    // The record needs a newer data format than a stored folder may have.
     this.#awaitsSnapshot = this.storage?.requireFormat?.(FORGETTING_FORMAT) === false;
     if (this.#awaitsSnapshot) return 'idle';
     this.storage?.write(recordOfForgetting());

@@ -33,7 +33,7 @@ const episodeOf = <Kind extends string, Fields extends z.ZodRawShape>(kind: Kind
     ...fields,
   });
 
-/** The client does not merge its calls, like those of other services and of earlier releases. */
+/** The client does not merge its calls, like those of other services. */
 const isPipelined = z.boolean().optional();
 
 /** Each kind is run, and described, by the function of the same name in `scripts/`. */

@@ -10,7 +10,7 @@ function countsAfter(...handshakes: readonly (readonly [number, string?])[]) {
   });
 }
 
-test('restarts are not rollbacks, even with an earlier release in between', () => {
+test('restarts are not rollbacks, even with a hello without starts in between', () => {
   expect(countsAfter([0, 'a'], [1, 'x'], [0, 'a'], [0], [0, 'abc'], [0, 'cd']).at(-1)).toBe(0);
 });
 

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { ServerHealth } from '../../../../impl/client/health.ts';
-import { VERSION } from '../../../../impl/commandLine/version.ts';
 import type { ServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { describeStatus, statusJson } from './statusCommand.ts';
 
@@ -75,16 +74,6 @@ test('it names a stalled disk, but not one that works', () => {
   expect(describeStatus(service, servers, '0.2.0').split('\n').slice(2)).toEqual([
     '  a       0.2.0    cannot reach b',
     '  a       0.2.0    disk stalled for 1 min 5 s; cannot reach b',
-  ]);
-});
-
-test('it distinguishes other builds, and servers that report no build', () => {
-  const versions = [VERSION, `${VERSION}+01234567`, `${VERSION}+89abcdef`, '0.1.0'];
-  const servers = versions.map((version) => ({ server: a, trouble: undefined, told: { version } }));
-  const [, , ...rows] = describeStatus(service, servers, `${VERSION}+01234567`).split('\n');
-  expect(rows.map((row) => row.replace('  a       ', ''))).toEqual([
-    `${VERSION}, an earlier build`,
-    ...versions.slice(1),
   ]);
 });
 

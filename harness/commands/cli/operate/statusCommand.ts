@@ -4,7 +4,6 @@ import Table from 'cli-table3';
 import { HealthWatch, type ServerHealth } from '../../../../impl/client/health.ts';
 import { plural, showBytes, showCount } from '../../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
-import { RELEASE, VERSION } from '../../../../impl/commandLine/version.ts';
 import { hostAndPort } from '../../../../impl/identity/hostAddress.ts';
 import { readServiceIdentity, type ServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { REFUSED_PROCESS_ADVICE } from '../../../../impl/storage/manifest.ts';
@@ -74,11 +73,6 @@ const HEADINGS: Readonly<Record<string, string>> = {
   othersReached: 'reaches',
 };
 
-/** A server that reports no build hash runs an earlier build, even if its version is the same. */
-function describeRelease(release = 'unknown', ownRelease: string): string {
-  return release === VERSION && ownRelease !== VERSION ? `${release}, an earlier build` : release;
-}
-
 /** Hides the column of rejected writes while there are none. */
 const isShown = (name: string, value: number | undefined): boolean =>
   value !== undefined && !(name === 'writesRefused' && value === 0);
@@ -122,7 +116,6 @@ function describeRefusals(servers: readonly ServerHealth[]): readonly string[] {
 export function describeStatus(
   { friendlyName, serviceType }: ServiceIdentity,
   servers: readonly ServerHealth[],
-  ownRelease = RELEASE,
 ): string {
   const reachable = servers.filter(({ trouble: error }) => error === undefined);
   const names = Object.keys(COLUMNS).filter((name) =>
@@ -139,7 +132,7 @@ export function describeStatus(
       const value = health[name];
       return value === undefined ? '' : (COLUMNS[name]?.(value, health) ?? '');
     });
-    const release = error === undefined ? describeRelease(hello?.version, ownRelease) : '';
+    const release = error === undefined ? (hello?.version ?? 'unknown') : '';
     const cause = hello?.refusal === undefined ? 'not reached' : 'rejects clients';
     const problem = error === undefined ? describeProblems(hello) : `${cause}: ${error}`;
     table.push([server.friendlyName, release, ...cells, problem].map(terminalLine));
