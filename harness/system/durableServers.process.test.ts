@@ -57,12 +57,6 @@ test('servers of a described system recover after being killed at arbitrary time
   expect(partial.stdout).toContain('The stores were not compared');
 });
 
-test('a server without a data directory warns that it loses its state', async () => {
-  const server = service.start(1, []);
-  await server.printed('[[READY]]');
-  expect((await server.stop()).stdout).toContain('Without data=DIR this server forgets');
-});
-
 test('a server whose host hangs prints the location and exits', async () => {
   const watch = pathToFileURL(join(dirname(CLI), 'system/endlessWatch.js'));
   const program = join(directory, 'loop.mjs');

@@ -13,7 +13,7 @@
  * than the requests. See the example of {@link defineServer}.
  *
  * A request and a reply may each be up to 128 MiB. The leader sends a long request to the other replicas in chunks
- * before it proposes it, so that other clients hardly wait. With `data=` they wait until replicas have written it.
+ * before it proposes it, so that other clients hardly wait. They do wait until replicas have written it.
  *
  * Replicas keep each client's latest reply, up to 128 MiB altogether (`cachedbytes=`). If a client repeats a request
  * whose reply is larger or was evicted, it gets a ReplyUnavailableError: the request was executed.

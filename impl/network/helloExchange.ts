@@ -88,8 +88,8 @@ export class HelloExchange {
   readonly #refusals = new Map<EndPoint, Refusal>();
   readonly #acceptedProcesses = new Map<EndPoint, string | undefined>();
   #hasReportedMove = false;
-  /** The encoded hellos for servers and for clients, cached until their content changes. */
-  #toServers: readonly Uint8Array[] = [];
+  /** The encoded hellos for each server and for clients, cached until their content changes. */
+  readonly #toServers = new Map<EndPoint, readonly Uint8Array[]>();
   #toClients: readonly Uint8Array[] = [];
   #healthAt = Number.NEGATIVE_INFINITY;
   /** True to send servers a hello on connecting. Otherwise hellos are only sent in reply. */
@@ -133,7 +133,7 @@ export class HelloExchange {
     this.refresh();
   }
 
-  /** Includes the ids of this server's store and of known peer stores in later hellos to servers. */
+  /** Includes the ids of this server's store and of the recipient's in later hellos to servers. */
   set stores(stores: PeerStores) {
     this.#stores = stores;
     this.isOpening = false;
@@ -154,10 +154,16 @@ export class HelloExchange {
 
   /** Re-encodes the hellos after the service, the host or the known stores have changed. */
   refresh(): void {
-    const known = Object.entries(this.#stores?.knownIds ?? {}).filter(([server]) =>
-      this.#known.servers.has(server),
-    );
-    const stores = this.#stores && { stores: Object.fromEntries(known) };
+    this.#toServers.clear();
+    this.#refreshForClients();
+    this.#reportMove();
+    this.#knownStarts?.peers.recordVouched(this.#known.vouchedAddresses);
+  }
+
+  #helloForServer(server: EndPoint): readonly Uint8Array[] {
+    const cached = this.#toServers.get(server);
+    if (cached !== undefined) return cached;
+    const stores = this.#stores && { stores: this.#stores.idsFor(server) };
     const capabilities = {
       takesPieces: true,
       takesLong: true,
@@ -171,10 +177,9 @@ export class HelloExchange {
       ...(this.#stores && this.#knownStarts?.own),
     };
     const extra = { ...capabilities, ...stores, ...process, ...this.#members };
-    this.#toServers = this.#encode(extra, this.#limits.payloadBytes);
-    this.#refreshForClients();
-    this.#reportMove();
-    this.#knownStarts?.peers.recordVouched(this.#known.vouchedAddresses);
+    const hello = this.#encode(extra, this.#limits.payloadBytes);
+    this.#toServers.set(server, hello);
+    return hello;
   }
 
   /** For servers and administrators, who need the members even if the addresses are of no use. */
@@ -227,7 +232,7 @@ export class HelloExchange {
     },
     { successor }: Hello = {},
   ): readonly Uint8Array[] {
-    if (server !== undefined) return this.#toServers;
+    if (server !== undefined) return this.#helloForServer(endPoint);
     const status = this.#known.isAdministrator(endPoint) ? this.host.status?.() : undefined;
     if (status !== undefined) {
       return this.#encode({
@@ -266,10 +271,10 @@ export class HelloExchange {
     };
   }
 
-  /** Encodes a hello. Omits the service file, then the starts, and then the store ids, if it would be too long. */
+  /** Encodes a hello. Omits the service file, and then the starts, if it would be too long. */
   #encode(extra: Hello, maxBytes?: number): readonly Uint8Array[] {
     let hello: Hello = { ...this.terms, members: this.#known.fileForClients, ...extra };
-    for (const field of ['members', 'starts', 'stores'] as const) {
+    for (const field of ['members', 'starts'] as const) {
       const frames = encodeHello(hello, maxBytes);
       if (isReadable(frames)) return frames;
       hello = { ...hello, [field]: undefined };

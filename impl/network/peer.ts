@@ -89,6 +89,7 @@ export interface PeerContext {
   requestsAbandoned?(client: EndPoint, below: number): void;
   /** A member has sent a `compare` signal. */
   onCodeReport?(server: EndPoint, message: Uint8Array): void;
+  onLogEndMessage?(server: EndPoint, message: Uint8Array): void;
   onComparison?(server: EndPoint, message: Uint8Array): void;
   /** A server's reachability may have changed. */
   reachChanged(): void;
@@ -516,6 +517,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (!this.#hasMemberRights) return;
     this.#context.onComparison?.(this.endPoint, message);
     this.#context.onCodeReport?.(this.endPoint, message);
+    this.#context.onLogEndMessage?.(this.endPoint, message);
   }
 
   /** Writes a signal ahead of all queued messages. Drops it if the peer does not respond. */

@@ -67,6 +67,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   /** Called when {@link reached} or the servers themselves may have changed. */
   onReachChanged: () => void = () => {};
   onCodeReport: (server: EndPoint, message: Uint8Array) => void = () => {};
+  onLogEndMessage: (server: EndPoint, message: Uint8Array) => void = () => {};
   onComparison: (server: EndPoint, message: Uint8Array) => void = () => {};
   onServersChanged: () => void = () => {};
   onLimit: ((text: string) => void) | undefined;

@@ -17,6 +17,8 @@ export interface RestoreOptions {
   readonly restored?: string;
   readonly data?: string;
   readonly trace?: string;
+  /** Throws a {@link UsageError} if a new service must not begin with this state. */
+  readonly checkState?: ((state: Service) => void) | undefined;
 }
 
 interface InitialService {
@@ -34,7 +36,7 @@ interface InitialService {
 export function resolveInitialService(
   serviceClass: ServiceClass,
   serviceType: string,
-  { restore, restored, data, trace }: RestoreOptions,
+  { restore, restored, data, trace, checkState }: RestoreOptions,
   isFounder: boolean,
   suffix = '',
 ): InitialService {
@@ -43,7 +45,7 @@ export function resolveInitialService(
   if (manifest !== undefined && storedId === undefined && restore !== undefined) {
     throw new UsageError(
       `${data} has data that did not begin with a backup. restore= is for new services. If this is one, and the `
-        + 'server has served nothing yet, delete the folder and the note beside its private key file',
+        + 'server has served nothing yet, delete the folder and the marker beside its private key file',
     );
   }
   const needsBackup = isFounder && manifest?.state === undefined;
@@ -54,7 +56,7 @@ export function resolveInitialService(
       `This server begins with backup ${storedId ?? restored}: give restore= the file that has it`,
     );
   }
-  if (data === undefined) throw new UsageError('restore= needs data=, where the state is kept');
+  if (data === undefined) throw new UsageError('restore= needs a data folder, not data=:memory:');
   if (trace !== undefined) {
     throw new UsageError(
       'trace= cannot be used with restore=: a trace begins with an empty service',
@@ -70,7 +72,12 @@ export function resolveInitialService(
   }
   // With the plain id as restored=, a server takes part in a service that an earlier release has restored.
   const restoredId = storedId ?? (restored === id ? id : id + suffix);
-  return { serviceClass: withInitialState(serviceClass, backup), restored: restoredId };
+  const initialize = (): Service => {
+    const state = loadBackup(serviceClass, backup);
+    if (manifest === undefined) checkState?.(state);
+    return state;
+  };
+  return { serviceClass: withInitialState(serviceClass, initialize), restored: restoredId };
 }
 
 /**
@@ -97,11 +104,11 @@ const NO_BUMP =
 const isReadable = (from: string, to: string): boolean =>
   from === to || (from === 'IronRSLKV' && to === 'IronRSLStore');
 
-function withInitialState(serviceClass: ServiceClass, backup: Backup): ServiceClass {
+function withInitialState(serviceClass: ServiceClass, initialize: () => Service): ServiceClass {
   const { serviceName, deserializeInSteps, restore } = serviceClass;
   return {
     serviceName,
-    initialize: () => loadBackup(serviceClass, backup),
+    initialize,
     deserialize: (state) => serviceClass.deserialize(state),
     ...(deserializeInSteps && { deserializeInSteps: deserializeInSteps.bind(serviceClass) }),
     ...(restore && { restore: restore.bind(serviceClass) }),

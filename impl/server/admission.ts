@@ -1,11 +1,10 @@
 /**
  * # Admission of a new durable store
  *
- * If a server has a new durable store and could not record that next to its private key, it takes no step until enough
- * other servers have recorded the store; see ../storage/peerStores.ts.
+ * A server with a new durable store takes no step until enough other servers have recorded the store; see
+ * ../storage/peerStores.ts.
  */
 
-import { plural } from '../commandLine/counts.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { LOST_DATA_ADVICE } from '../storage/dataMarker.ts';
@@ -13,54 +12,53 @@ import type { PeerStores } from '../storage/peerStores.ts';
 
 export interface AdmissionContext {
   readonly stores: PeerStores;
-  /** The reason why the marker file could not be written next to the private key. */
-  readonly unnoted: string;
   /** Returns the service's other current servers. */
   others(): readonly ServerIdentity[];
-  /** True if servers exchange hellos, which identify their durable stores. */
-  readonly isGreeting: boolean;
+  /** Called with a sentence that names the awaited servers, whenever they change. */
+  onWaiting(reason: string): void;
 }
-
-const ADVICE = 'put the private key file into a folder that this user may write to';
 
 /**
  * Resolves when the host may take steps, or when `signal` aborts. Throws a {@link UsageError} if the server previously
- * had another durable store, or if there is no way to check that.
+ * had another durable store.
  */
 export async function awaitAdmission(
-  { stores, unnoted, others, isGreeting }: AdmissionContext,
+  { stores, others, onWaiting }: AdmissionContext,
   signal: AbortSignal,
-  print: (line: string) => void,
 ): Promise<void> {
-  const cause = `could not be recorded beside its private key file (${unnoted})`;
-  const count = others().length;
-  if (count === 0) {
-    print(
-      `WARNING - The existence of this server's data ${cause}. If the data is ever lost, the server starts empty `
-        + `without a warning; to prevent that, ${ADVICE}`,
-    );
-    stores.admit();
-    return;
+  let lastReason: string | undefined;
+  for (;;) {
+    const servers = others();
+    const peer = servers.find(({ endPoint }) => stores.conflictingPeers.includes(endPoint));
+    if (peer !== undefined) throw lostDataError(peer);
+    stores.admitBy(servers.map(({ endPoint }) => endPoint));
+    if (stores.isAdmitted || signal.aborted) return;
+    const reason = describeWait(stores, servers);
+    if (reason !== lastReason) onWaiting(reason);
+    lastReason = reason;
+    await nextReport(stores, signal);
   }
-  if (!isGreeting) throw new UsageError(`The existence of this server's data ${cause}: ${ADVICE}`);
-  print(
-    `The data of this server is new, which ${cause}. It begins once ${Math.floor(count / 2) + 1} of `
-      + `${plural(count, 'other server')} have recorded it: start them all. This is needed only once`,
-  );
-  await new Promise<void>((resolve, reject) => {
-    const check = (): void => {
-      const servers = others();
-      const peer = servers.find(({ endPoint }) => stores.conflictingPeers.includes(endPoint));
-      if (peer !== undefined) reject(lostDataError(peer));
-      else stores.admitBy(servers.map(({ endPoint }) => endPoint));
-      if (stores.isAdmitted || signal.aborted) resolve();
+}
+
+const nextReport = (stores: PeerStores, signal: AbortSignal): Promise<void> =>
+  new Promise((resolve) => {
+    const done = (): void => {
+      signal.removeEventListener('abort', done);
+      stores.onPeerReport = () => {};
+      resolve();
     };
-    signal.addEventListener('abort', check, { once: true });
-    stores.onPeerReport = check;
-    check();
+    signal.addEventListener('abort', done);
+    stores.onPeerReport = done;
   });
-  stores.onPeerReport = () => {};
-  if (stores.isAdmitted) print('Enough other servers know the data of this one now');
+
+function describeWait(stores: PeerStores, servers: readonly ServerIdentity[]): string {
+  const { missing, needed } = stores.missingAmong(servers.map(({ endPoint }) => endPoint));
+  const names = servers
+    .filter(({ endPoint }) => missing.includes(endPoint))
+    .map(({ friendlyName }) => friendlyName)
+    .join(', ');
+  const awaited = needed < missing.length ? `${needed} of ${names}` : names;
+  return `The data folder of this server is new, so it waits for ${awaited} to connect. This is needed only once`;
 }
 
 const lostDataError = (peer: ServerIdentity): UsageError =>

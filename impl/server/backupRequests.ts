@@ -9,9 +9,16 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Host } from '../framework/io.ts';
 import { type BackupHeader, encodeBackup } from '../storage/backup.ts';
+import type { StateConfirmation } from './stateConfirmation.ts';
 
-/** The request. The reply is either a backup or a one-line error message. */
+/** The requests. The reply is either a backup or a one-line error message. */
 export const BACKUP_REQUEST = 'backup\n';
+export const UNCONFIRMED_REQUEST = 'backup unconfirmed\n';
+const REQUESTS = [BACKUP_REQUEST, UNCONFIRMED_REQUEST];
+
+export const NO_MAJORITY =
+  'No majority has confirmed that this server has all acknowledged writes. Back up another server; if the majority '
+  + 'is lost, --unconfirmed saves what this one has';
 
 /** How long a client may take to send its request after connecting. */
 const REQUEST_TIMEOUT_MS = 5_000;
@@ -19,18 +26,24 @@ const REQUEST_TIMEOUT_MS = 5_000;
 type BackupNames = Pick<BackupHeader, 'service' | 'serviceType' | 'server'>;
 
 /** Returns a connection handler that replies with a backup of the host's state. */
-export function createBackupHandler(host: Host, names: BackupNames): (socket: Socket) => void {
+export function createBackupHandler(
+  host: Host,
+  names: BackupNames,
+  confirmation: Pick<StateConfirmation, 'confirm'> | undefined,
+): (socket: Socket) => void {
   let isBusy = false;
-  const sendBackup = async (socket: Socket): Promise<void> => {
-    const state = isBusy ? undefined : host.backup?.();
-    if (state === undefined) {
-      const reason = isBusy
-        ? 'The server is making another backup; try again later'
-        : `Only replicated services can be backed up while they run, and ${names.service} is not one`;
-      socket.end(`${reason}\n`);
+  const sendBackup = async (socket: Socket, needsMajority: boolean): Promise<void> => {
+    if (needsMajority && (await confirmation?.confirm()) === false) {
+      socket.end(`${NO_MAJORITY}\n`);
       return;
     }
-    isBusy = true;
+    const state = host.backup?.();
+    if (state === undefined) {
+      socket.end(
+        `Only replicated services can be backed up while they run, and ${names.service} is not one\n`,
+      );
+      return;
+    }
     const { pieces, ...progress } = state;
     const header: BackupHeader = {
       format: 'ironfleet-backup',
@@ -44,6 +57,16 @@ export function createBackupHandler(host: Host, names: BackupNames): (socket: So
       await pipeline(Readable.from(encodeBackup(header, pieces)), socket);
     } catch {
       // The client has disconnected, and will detect that its file is truncated.
+    }
+  };
+  const answer = async (socket: Socket, request: string): Promise<void> => {
+    if (isBusy) {
+      socket.end('The server is making another backup; try again later\n');
+      return;
+    }
+    isBusy = true;
+    try {
+      await sendBackup(socket, request === BACKUP_REQUEST);
     } finally {
       isBusy = false;
     }
@@ -54,10 +77,11 @@ export function createBackupHandler(host: Host, names: BackupNames): (socket: So
     let request = '';
     const onData = (bytes: Buffer): void => {
       request += bytes.toString();
-      if (request !== BACKUP_REQUEST && BACKUP_REQUEST.startsWith(request)) return;
+      const isComplete = REQUESTS.includes(request);
+      if (!isComplete && REQUESTS.some((each) => each.startsWith(request))) return;
       socket.off('data', onData);
       socket.setTimeout(0);
-      if (request === BACKUP_REQUEST) void sendBackup(socket);
+      if (isComplete) void answer(socket, request);
       else socket.destroy();
     };
     socket.on('data', onData);

@@ -29,6 +29,20 @@ export const PROFILE = {
   ),
 };
 
+/** As the value of `data=`, keeps a server's state in memory only. */
+export const MEMORY = ':memory:';
+
+/** For all servers whose hosts have durable state. */
+export const DATA = {
+  data: option(
+    text,
+    'DIR',
+    "this server's data folder: by default the one that it used last,\n"
+      + `or one beside its private key file. With data=${MEMORY} it\n`
+      + 'keeps nothing, and must never restart',
+  ),
+};
+
 export const COMMON_OPTIONS = {
   trace: option(text, 'FILE', 'record every step, for `ironfleet check-trace`'),
   overwrite: option(flag, 'BOOL', 'let trace= replace a file that exists (false)'),
@@ -47,7 +61,8 @@ export const COMMON_OPTIONS = {
     milliseconds(0),
     'MS',
     'how long to wait at the start for a name, an address, a port, a file or\n'
-      + 'the data folder to become available (for ever with data=, else 0)',
+      + 'the data folder to become available (for ever with data=DIR or\n'
+      + 'at a restart, else 0)',
   ),
   /** See optionSources.ts. */
   config: option(

@@ -194,6 +194,8 @@ export class ReplicaComparison {
         this.#detector.onOutvoted(message.server, message.operation);
         break;
       case 'codeReport':
+      case 'requestLogEnd':
+      case 'logEnd':
         break;
     }
   }

@@ -29,6 +29,9 @@ export const COMPARISON_MESSAGE = taggedUnion({
     voted: u64,
     executed: u64,
   },
+  /** See `stateConfirmation.ts`. */
+  requestLogEnd: { round: u64 },
+  logEnd: { round: u64, operation: u64 },
 });
 
 export type ComparisonMessage = CodecValue<typeof COMPARISON_MESSAGE>;

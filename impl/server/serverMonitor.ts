@@ -35,6 +35,7 @@ export class ServerMonitor {
   readonly #transport: Transport;
   readonly #signal: AbortSignal;
   #hasStarted = false;
+  #startingReason = STARTING;
   /** Set once the server is serving. */
   #host: Host | undefined;
   #disk: DiskWatch | undefined;
@@ -83,6 +84,11 @@ export class ServerMonitor {
     this.#hasStarted = true;
   }
 
+  /** Called while the server waits for its peers to admit its data. */
+  onWaiting(reason: string): void {
+    this.#startingReason = reason;
+  }
+
   onServing(host: Host, health: () => Health, disk?: DiskWatch): void {
     this.#disk = disk;
     this.#host = host;
@@ -96,7 +102,7 @@ export class ServerMonitor {
 
   #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
-    if (this.#host === undefined) return STARTING;
+    if (this.#host === undefined) return this.#startingReason;
     if (this.#transport.tableConflict !== undefined) return this.#transport.tableConflict;
     const stallSeconds = this.#disk?.stallSeconds ?? 0;
     if (stallSeconds > 0) return describeStall(stallSeconds);

@@ -16,6 +16,7 @@ import type { DataSettings } from '../storage/dataFolder.ts';
 import type { DurableStore } from '../storage/durableStore.ts';
 import type { TracedMembers } from '../trace/traceFormat.ts';
 import type { CommonOptions } from './commonOptions.ts';
+import type { StateConfirmation } from './stateConfirmation.ts';
 
 /** The common options, and the settings that each service's program adds. */
 export interface ServerSettings extends CommonOptions {
@@ -59,7 +60,7 @@ export interface ServerSettings extends CommonOptions {
   beforeReady?(print: (line: string) => void): void;
   /** How long to wait at start-up for unavailable resources; see startWait.ts. */
   readonly startWaitMs?: number;
-  /** The location of the durable state. Without it, the server cannot be restarted. */
+  /** The location of the durable state. Without it, the server runs in memory, and cannot be restarted. */
   readonly data?: DataSettings | undefined;
   /** The format of the durable state; see `impl/storage/manifest.ts`. */
   readonly dataFormat?: number;
@@ -75,6 +76,8 @@ export interface ServerSettings extends CommonOptions {
   ): Host;
   /** Creates the server's extension, before any client can connect. */
   createExtension?: ((transport: Transport) => ServerExtension) | undefined;
+  /** For the backups of a replicated service. */
+  createConfirmation?(host: Host, transport: Transport): StateConfirmation;
   /** Starts to watch the host, after its recovery. `wake` schedules a batch of its steps. */
   watchHost?:
     | ((

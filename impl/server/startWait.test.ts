@@ -57,7 +57,7 @@ test('a permanent error is not retried', async () => {
 });
 
 test('a server with data waits indefinitely by default', () => {
-  expect(startTimeout(undefined, '/var/lib/kv')).toBe(Number.POSITIVE_INFINITY);
-  expect(startTimeout(0, '/var/lib/kv')).toBe(0);
-  expect(startTimeout(undefined, undefined)).toBe(0);
+  expect(startTimeout(undefined, true)).toBe(Number.POSITIVE_INFINITY);
+  expect(startTimeout(0, true)).toBe(0);
+  expect(startTimeout(undefined, false)).toBe(0);
 });

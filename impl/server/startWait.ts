@@ -2,9 +2,9 @@
  * # Waiting for resources at start-up
  *
  * After a power cut, all machines of a site start together. A server may start before its name resolves, its address is
- * assigned or its disks are mounted, or while an earlier process still holds its port. A server with `data=` has worked
- * before, so it logs what is missing and waits. One without was probably started by hand with a typo, so it exits
- * immediately, unless `startwait=` is set.
+ * assigned or its disks are mounted, or while an earlier process still holds its port. A server that has kept data
+ * before, or is given a folder, logs what is missing and waits. Any other was probably started by hand with a typo, so
+ * it exits immediately, unless `startwait=` is set.
  */
 import { TransientUsageError } from '../commandLine/usageError.ts';
 
@@ -22,8 +22,8 @@ export interface StartWait {
 }
 
 /** How long a server with these options waits. */
-export const startTimeout = (startwait: number | undefined, data: unknown): number =>
-  startwait ?? (data === undefined ? 0 : Number.POSITIVE_INFINITY);
+export const startTimeout = (startwait: number | undefined, hasFolder: boolean): number =>
+  startwait ?? (hasFolder ? Number.POSITIVE_INFINITY : 0);
 
 /**
  * Retries `attempt` while it throws a {@link TransientUsageError}, and rethrows that error on timeout. Throws the

@@ -75,13 +75,15 @@ function run(index: number, { folder = `data${index}`, count = 3, compatible = f
   return { stdout, ended, stop };
 }
 
+const NO_MARKER =
+  /could not record beside its private key file .*put the private key file into a folder/;
 const ADMITTED = 'Enough other servers know';
 
 describe('a server that cannot write its data marker', () => {
   test('starts once its peers admit it, and is later rejected with an empty folder', async () => {
     const first = run(0);
     const second = run(1);
-    await first.stdout.waitFor('It begins once 2 of 2 other servers');
+    await first.stdout.waitFor(`waits for ${servers[2]?.friendlyName} to connect`);
     await second.stdout.waitFor('[[READY]]');
     const third = run(2);
     await Promise.all([first, second, third].map(({ stdout }) => stdout.waitFor(ADMITTED)));
@@ -93,19 +95,15 @@ describe('a server that cannot write its data marker', () => {
     );
     const restarted = run(0);
     await restarted.stdout.waitFor('Connected to 1 of 2');
-    expect(restarted.stdout.text).not.toContain('It begins once');
+    expect(restarted.stdout.text).not.toContain('waits for');
     await Promise.all([restarted.stop(), second.stop()]);
   });
 
-  test('warns if there is no other server', async () => {
-    const alone = run(0, { folder: 'alone', count: 1 });
-    await alone.stdout.waitFor('the server starts empty without a warning');
-    await alone.stop();
+  test('does not start if there is no other server', async () => {
+    await expect(run(0, { folder: 'alone', count: 1 }).ended).rejects.toThrow(NO_MARKER);
   });
 
   test('does not start if servers do not exchange store ids', async () => {
-    await expect(run(0, { folder: 'original', compatible: true }).ended).rejects.toThrow(
-      /could not be recorded beside its private key file .*: put the private key file into a folder/,
-    );
+    await expect(run(0, { folder: 'original', compatible: true }).ended).rejects.toThrow(NO_MARKER);
   });
 });

@@ -68,6 +68,7 @@ async function serveOnce(record: string): Promise<readonly string[]> {
   const data = await open();
   const ledger = new Ledger();
   data.recover(ledger, new FakeNetwork([]), (line) => printed.push(line));
+  data.admitByMarker();
   const records = [...ledger.records];
   data.store.write([Buffer.from(record)]);
   data.close();
@@ -219,11 +220,11 @@ describe('a data folder', () => {
 
   test('causes a retryable error while its disk is not mounted', async () => {
     const settings = { folder, keyFile: join(root, 'key') };
-    requireFolder(settings);
+    requireFolder(settings, IDENTITY.host);
     await serveOnce('a');
-    requireFolder(settings);
+    requireFolder(settings, IDENTITY.host);
     renameSync(folder, join(root, 'disk'));
-    const attempt = (): void => requireFolder(settings);
+    const attempt = (): void => requireFolder(settings, IDENTITY.host);
     expect(attempt).toThrow(TransientUsageError);
     expect(attempt).toThrow(`${folder} does not exist: is its disk mounted?`);
     expect(existsSync(folder)).toBe(false);
@@ -231,7 +232,7 @@ describe('a data folder', () => {
     expect(attempt).toThrow(`${folder} is empty: is its disk mounted?`);
     rmdirSync(folder);
     renameSync(join(root, 'disk'), folder);
-    requireFolder(settings);
+    requireFolder(settings, IDENTITY.host);
   });
 
   test('is rejected if the server has used another store since', async () => {
@@ -271,9 +272,9 @@ describe('a data folder', () => {
     const settings = { folder, keyFile: join(root, 'missing', 'key') };
     const data = await DataFolder.open(settings, IDENTITY, (line) => warnings.push(line));
     data.recover(new Ledger(), new FakeNetwork([]), () => {});
+    expect(() => data.admitByMarker()).toThrow('ENOENT');
     data.close();
     expect(data.peers.isAdmitted).toBe(false);
-    expect(data.markerError).toContain('ENOENT');
   });
 
   test('must be a folder', async () => {

@@ -3,12 +3,14 @@
  *
  * A server must never start without its promises, as it would with an empty folder or an outdated copy. So on each
  * start it writes a marker file next to its key, with the id of its durable store and the number of the last log, which
- * increases with each start.
+ * increases with each start. A new store gets its marker when it is admitted.
  *
- * The marker has the key file's name followed by `.data`. It is a JSON object with the fields `id`, `folder` and `log`.
+ * The marker has the key file's name followed by `.data`. It is a JSON object with the fields `id`, `folder`, `log`
+ * and `host`, the hash of the public key. A marker with another `host` is ignored: the key file has been replaced.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import { retryWhileHeld } from '../commandLine/heldFile.ts';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { replaceFile, runStepsSync } from './disk.ts';
@@ -22,15 +24,28 @@ export const LOST_DATA_ADVICE =
 
 interface MarkerContent {
   readonly id: string;
-  readonly folder: string;
+  /** Unknown if the marker is malformed. */
+  readonly folder?: string;
   readonly log: number;
 }
 
+const markerPath = (keyFile: string): string => resolve(`${keyFile}.data`);
+
+/** For a server that has not read its key yet. */
+export const hasMarker = (keyFile: string): boolean => existsSync(markerPath(keyFile));
+
 export class DataMarker {
   readonly #path: string;
+  readonly #host: EndPoint;
 
-  constructor(keyFile: string) {
-    this.#path = resolve(`${keyFile}.data`);
+  constructor(keyFile: string, host: EndPoint) {
+    this.#path = markerPath(keyFile);
+    this.#host = host;
+  }
+
+  /** The id of the store that the server last used, if any. */
+  get storeId(): string | undefined {
+    return this.#read()?.id;
   }
 
   /** The data folder that the server last used, if any. */
@@ -44,7 +59,7 @@ export class DataMarker {
     if (marker === undefined || (marker.id === store.id && marker.log <= store.lastLog)) return;
     const isOlder = marker.id === store.id;
     const problem = store.isNew ? 'is empty' : isOlder ? 'has an older copy' : 'has another store';
-    throw new UsageError(this.#formatError(marker, folder, `${problem}.`));
+    throw new UsageError(this.#formatError(marker, `${folder} ${problem}.`));
   }
 
   /**
@@ -56,13 +71,20 @@ export class DataMarker {
     if (marker === undefined) return;
     const problem = existsSync(folder) ? 'is empty' : 'does not exist';
     throw new TransientUsageError(
-      this.#formatError(marker, folder, `${problem}: is its disk mounted?`),
+      this.#formatError(marker, `${folder} ${problem}: is its disk mounted?`),
     );
   }
 
-  #formatError(marker: MarkerContent, folder: string, problem: string): string {
+  /** For a server in memory: throws a {@link UsageError} if a marker exists. */
+  requireNoData(): void {
+    const marker = this.#read();
+    if (marker !== undefined)
+      throw new UsageError(this.#formatError(marker, 'cannot run in memory only.'));
+  }
+
+  #formatError({ folder = 'a folder' }: MarkerContent, problem: string): string {
     return (
-      `This server has kept its data in ${marker.folder}, and ${folder} ${problem} ${LOST_DATA_ADVICE}. To start afresh `
+      `This server has kept its data in ${folder}, and ${problem} ${LOST_DATA_ADVICE}. To start afresh `
       + 'with all servers, or to go back to copies of all that were made while all were stopped, delete the '
       + `marker files beside their private key files; this server's is ${this.#path}`
     );
@@ -70,12 +92,12 @@ export class DataMarker {
 
   /** Throws if the marker cannot be written. */
   write(store: Pick<DurableStore, 'id' | 'lastLog'>, folder: string): void {
-    const marker: MarkerContent = { id: store.id, folder, log: store.lastLog };
+    const marker = { id: store.id, folder, log: store.lastLog, host: this.#host };
     const disk = new NodeDisk(dirname(this.#path));
     runStepsSync(replaceFile(disk, basename(this.#path), `${JSON.stringify(marker)}\n`));
   }
 
-  /** Returns `undefined` if there is no marker. A malformed one is treated as naming another store. */
+  /** Returns `undefined` if this key has no marker. A malformed one is treated as naming another store. */
   #read(): MarkerContent | undefined {
     if (!existsSync(this.#path)) return undefined;
     let text: string;
@@ -85,10 +107,11 @@ export class DataMarker {
       throw new TransientUsageError(`Could not read ${this.#path}: ${(error as Error).message}`);
     }
     try {
-      const { id, folder, log = 0 } = JSON.parse(text);
+      const { id, folder, log = 0, host = this.#host } = JSON.parse(text);
+      if (host !== this.#host) return undefined;
       return { id: `${id}`, folder: `${folder}`, log: Number(log) };
     } catch {
-      return { id: '', folder: 'a folder', log: 0 };
+      return { id: '', log: 0 };
     }
   }
 }

@@ -2,17 +2,21 @@
  * # The store ids of peers
  *
  * A server that lost its disk and starts with an empty folder has forgotten its promises. The marker next to its
- * private key detects this, but cannot be written if that folder is read-only, like a secret in a container. So servers
- * also remember each other's stores.
+ * private key detects this, but is lost with a machine that is reinstalled, and cannot be written into a read-only
+ * folder, like a secret in a container. So servers also remember each other's stores.
  *
  * Each store has an id. Servers send theirs in the hello, and persist a peer's id before accepting any message from it.
  * A server whose id has changed is rejected.
  *
  * That does not help with peers that never met the server before it lost its disk: together they could start from
- * scratch. So a new store must be *admitted* before its host takes a step, either by the marker or by a majority of the
- * other servers that have recorded its id and never another. Any two such majorities intersect, so they admit only one
- * store per server. The price is that three servers without markers must all run at the same time once.
+ * scratch. So a new store must be *admitted* before its host takes a step, by a majority of the other servers that have
+ * recorded its id and never another. Any two such majorities intersect, so they admit only one store per server. The
+ * price is that three servers must all run at the same time once.
+ *
+ * A server in memory gets a new id with each process, and needs no admission. So its peers reject it if it restarts, or
+ * has had data.
  */
+import { randomUUID } from 'node:crypto';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
 import { type Disk, runStepsSync } from './disk.ts';
@@ -33,7 +37,7 @@ interface PeersFile {
 const MAX_ID_LENGTH = 64;
 
 export class PeerStores {
-  readonly #disk: Disk;
+  readonly #disk: Disk | undefined;
   readonly #me: EndPoint;
   #state: PeersFile;
   /** This server's store id as each peer remembers it, according to its latest hello. */
@@ -43,13 +47,13 @@ export class PeerStores {
 
   /** Loads the ids recorded in this store. Throws a {@link UsageError} if the file belongs to another store. */
   constructor(
-    disk: Disk,
+    disk: Disk | undefined,
     me: EndPoint,
     { id, isNew }: { readonly id: string; readonly isNew: boolean },
   ) {
     this.#disk = disk;
     this.#me = me;
-    const file = readCheckedFile(disk, FILE);
+    const file = disk && readCheckedFile(disk, FILE);
     if (file === 'damaged') throw damaged(`the checksum of its file ${FILE} is wrong`);
     const state: PeersFile | undefined = file && JSON.parse(file.content);
     if (state?.isAdmitted && (isNew || state.stores[me] !== id)) {
@@ -58,6 +62,10 @@ export class PeerStores {
     // A store of an earlier release has no such file, and its host has taken steps.
     const initial = { isAdmitted: !isNew, stores: { [me]: id } };
     this.#state = state?.stores[me] === id ? state : initial;
+  }
+
+  static inMemory(me: EndPoint): PeerStores {
+    return new PeerStores(undefined, me, { id: randomUUID(), isNew: false });
   }
 
   /** Records that the store is new, before anything is written to it. */
@@ -70,9 +78,15 @@ export class PeerStores {
     return this.#state.isAdmitted;
   }
 
-  /** The ids to send to peers. */
   get knownIds(): StoreIds {
     return this.#state.stores;
+  }
+
+  /** The ids to send to a peer: this server's and its own. Those of all servers may not fit into a hello. */
+  idsFor(peer: EndPoint): StoreIds {
+    return Object.fromEntries(
+      Object.entries(this.knownIds).filter(([server]) => server === this.#me || server === peer),
+    );
   }
 
   admit(): void {
@@ -81,10 +95,15 @@ export class PeerStores {
 
   /** Admits the store if a majority of `others` have recorded its id. */
   admitBy(others: readonly EndPoint[]): void {
-    const confirming = others.filter(
-      (other) => this.#myIdByPeer.get(other) === this.knownIds[this.#me],
-    );
-    if (2 * confirming.length > others.length) this.admit();
+    if (this.missingAmong(others).needed <= 0) this.admit();
+  }
+
+  /** Those of `others` that have not recorded this store's id, and how many of them admission needs. */
+  missingAmong(others: readonly EndPoint[]) {
+    const id = this.knownIds[this.#me];
+    const missing = others.filter((other) => this.#myIdByPeer.get(other) !== id);
+    const majority = Math.floor(others.length / 2) + 1;
+    return { missing, needed: majority - (others.length - missing.length) };
   }
 
   /** Whether admission still needs this peer to report the id that it has recorded. */
@@ -127,7 +146,7 @@ export class PeerStores {
   }
 
   #persist(state: PeersFile): void {
-    runStepsSync(replaceCheckedFile(this.#disk, FILE, state));
+    if (this.#disk !== undefined) runStepsSync(replaceCheckedFile(this.#disk, FILE, state));
     this.#state = state;
   }
 }

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -83,7 +83,7 @@ describe.each([
     killServers();
   });
 
-  test('serves new keys and denies replaced ones, for clients that connect before a quorum forms without the first leader', async () => {
+  test('serves new keys and denies replaced ones, for clients that connect before the servers have met', async () => {
     const service = await withUsers(named('restored'), 3, ['shop', 'added'], to);
     const [port] = await freePorts(1);
     const restore = `restore=${backup}`;
@@ -103,7 +103,7 @@ describe.each([
     const poll = encodeRequest({ type: 'changes', prefix: '', since: 0 });
     expect(decodeReply(await replaced[0].client.poll(poll))).toEqual({ type: 'full' });
 
-    await start(service, 3, [restore]);
+    await Promise.all([1, 3].map((number) => start(service, number, [restore])));
     expect((await Promise.all(served)).map(String)).toEqual(['blue', 'blue', 'blue', 'blue']);
     expect(await Promise.all(denied)).toEqual(['denied', 'denied']);
     expect((await users).find(({ name }) => name === 'shop').key).toBe(
@@ -114,10 +114,12 @@ describe.each([
     expect((await shop.lock('report')).token).toBeGreaterThan(lostToken);
   });
 
-  test('serves everyone in a service without users', async () => {
+  test('is refused by a service without users', async () => {
     const service = await create(named('opened'), { useSsl: false });
-    await start(service, 1, [`restore=${backup}`]);
-    expect((await (await connect(service)).lock('report')).token).toBeGreaterThan(lostToken);
+    const options = [`data=${dataOf(service)}`, `restore=${backup}`];
+    const { code, stderr } = await service.start(1, options).ended;
+    expect([code, stderr]).toEqual([2, expect.stringContaining('The backup has users')]);
+    expect(readdirSync(dataOf(service))).toEqual([]);
   });
 });
 
@@ -126,6 +128,7 @@ test('a lagging server does not reject a newly added user', async () => {
   const servers = await Promise.all([1, 2, 3].map((number) => start(service, number)));
   const users = new StoreUsers((await connect(service, service.administratorFile(1))).client);
   await users.list();
+  await Promise.all(servers.map((server) => server.printed('Enough other servers')));
   await servers[2].stop();
   const key = await testCredentials();
   await users.add('late', key.endPoint);
@@ -175,13 +178,15 @@ describe('a backup without users', () => {
     }
   });
 
-  test('gets the same revisions on replicas that start later with different clocks', {
+  test('gets the same revisions on replicas that restart with different clocks', {
     tags: 'deep',
   }, async () => {
     const service = await create('three', { count: 3, useSsl: false });
     const startAhead = (number) =>
       start(service, number, [`restore=${backup}`], clockAhead(number * 3_600_000));
-    const early = await Promise.all([1, 2].map(startAhead));
+    const early = await Promise.all([1, 2, 3].map(startAhead));
+    await Promise.all(early.map((server) => server.printed('Enough other servers')));
+    await early[2].stop();
     const store = await connect(service);
     const since = await store.revision();
     await startAhead(3);
@@ -200,12 +205,15 @@ describe('a backup without users', () => {
   test('keeps its revisions if an earlier release restored it, and rejects a server that would bump them', async () => {
     const service = await create('earlier', { count: 3, useSsl: false });
     const { id } = JSON.parse(readFileSync(backup, 'latin1').split('\n')[0]);
-    const [first] = await Promise.all(
+    const [first, , third] = await Promise.all(
       [1, 2, 3].map((number) =>
         start(service, number, [`restore=${backup}`, ...(number < 3 ? [`restored=${id}`] : [])]),
       ),
     );
     await until(() => first.stderr.includes(`runs with restored=${id}.bump`));
+    await third.stop();
+    rmSync(dataOf(service, 3), { recursive: true });
+    await start(service, 3, [`restore=${backup}`, `restored=${id}`]);
     expect(await (await connect(service)).revision()).toBe(1);
     expect(readFileSync(join(dataOf(service), 'manifest'), 'utf8')).toContain(
       `"requestsVersion":${LATEST_VERSION}`,

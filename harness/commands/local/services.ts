@@ -46,7 +46,7 @@ export interface LocalService {
   readonly options: readonly string[];
   /** Replaces `options` in crash tests, to keep servers busy that have no clients. */
   readonly busyOptions?: readonly string[];
-  /** True if servers accept `data=DIR` and can be restarted. */
+  /** True if servers keep data, and can be restarted. */
   readonly isDurable: boolean;
   readonly role?: Role;
   /** The first port to try for the first server. */

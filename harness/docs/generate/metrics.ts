@@ -10,7 +10,7 @@ const TRANSPORT = 'impl/network/transportLimits.ts';
 /** The metrics, other than the gauges of hosts, that only some servers measure. */
 const CONDITIONS = [
   [/_redis_/, 'with `resp=`'],
-  [/_disk_|_flush_/, 'with `data=`'],
+  [/_disk_|_flush_/, 'with a data folder'],
   [/_request_duration_|_relayed_/, 'RSL'],
   [/_budget_/, 'RSL, SHT'],
   [/_events_/, 'RSL, SHT, lock'],

@@ -23,7 +23,6 @@ import {
   existsSync,
   fstatSync,
   ftruncateSync,
-  openSync,
   unlinkSync,
   writeSync,
 } from 'node:fs';
@@ -32,6 +31,7 @@ import { RequestError } from '../../../impl/client/errors.ts';
 import { bootId } from '../../../impl/commandLine/bootId.ts';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
+import { openPrivateFile } from '../../../impl/storage/privateFile.ts';
 import { MAX_LINE } from '../../../impl/trace/traceFormat.ts';
 
 export const HISTORY_FORMAT = 'ironfleet-history';
@@ -94,7 +94,7 @@ export class HistoryWriter {
     let file: number;
     try {
       if (!existed) makeFolder(dirname(path), constants.X_OK);
-      file = openSync(path, existed ? 'r+' : 'wx');
+      file = openPrivateFile(path, existed ? 'r+' : 'wx');
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
         throw new UsageError(

@@ -73,7 +73,7 @@ test.for([
   {
     bug: 'a request for a backup must arrive in one chunk',
     file: 'impl/server/backupRequests.ts',
-    find: 'BACKUP_REQUEST.startsWith(request)',
+    find: 'each.startsWith(request)',
     replace: 'false',
     behaviour: { calls: [BACKUPS], faults: [], rareResults: { shortSocketRead: 1 } },
     expected: /The backup is not complete/,

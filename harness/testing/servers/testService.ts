@@ -110,7 +110,7 @@ export class TestService {
     return readServiceIdentity(this.serviceFile);
   }
 
-  /** Servers are numbered from 1. A replica deletes this file once it is ready. */
+  /** Servers are numbered from 1. */
   privateKeyFile(number: number): string {
     return this.#file(`server${number}.private`);
   }
@@ -141,7 +141,10 @@ export class TestService {
     return [...this.#program, serviceFile, privateKeyFile, ...options];
   }
 
-  /** Starts a server with a copy of its private key, so that it can be started again. */
+  /**
+   * Starts a server. Unless given a folder, one of a built-in type runs in memory, so that tests can share the service.
+   * It gets a copy of its private key, which a replica in memory deletes.
+   */
   start(
     number: number,
     options: readonly string[] = [],
@@ -149,7 +152,9 @@ export class TestService {
   ): ServerProcess {
     const copy = join(this.directory, `${number}.key`);
     copyFileSync(this.privateKeyFile(number), copy);
-    return new ServerProcess(this.commandLine(copy, options, serviceFile), env, prefix);
+    const hasChosen = options.some((option) => /^(?:data=|compatible=true)/.test(option));
+    const all = this.type in COMMANDS && !hasChosen ? [...options, 'data=:memory:'] : options;
+    return new ServerProcess(this.commandLine(copy, all, serviceFile), env, prefix);
   }
 
   /** Starts all servers, and waits until they are ready. */

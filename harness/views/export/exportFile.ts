@@ -5,6 +5,7 @@
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { openPrivateFile } from '../../../impl/storage/privateFile.ts';
 import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
@@ -37,7 +38,8 @@ export function writeExport(path: string, record: BehaviourRecord, replay?: Camp
   const format = formatOf(path);
   let fd: number | undefined;
   try {
-    fd = openSync(path, 'w');
+    // A trace has the values of real users.
+    fd = record.source === 'trace' ? openPrivateFile(path, 'w') : openSync(path, 'w');
     for (const line of format(record, replay)) writeSync(fd, `${line}\n`);
   } catch (error) {
     if (!(error instanceof Error && 'code' in error)) throw error;

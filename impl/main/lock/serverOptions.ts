@@ -1,18 +1,13 @@
 /** # Options of the lock server */
-import { flag, text } from '../../commandLine/keyValue.ts';
+import { flag } from '../../commandLine/keyValue.ts';
 import { option } from '../../commandLine/optionHelp.ts';
 import { milliseconds } from '../../commandLine/quantity.ts';
-import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../../server/commonOptions.ts';
+import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS } from '../../server/commonOptions.ts';
 
 export const OWN = {
   ...ORIGINAL_OPTIONS,
   ...COMMON_OPTIONS,
-  data: option(
-    text,
-    'DIR',
-    'folder for durable state, so that the same command can restart the server;\n'
-      + 'not possible with compatible=true',
-  ),
+  ...DATA,
   hold: option(milliseconds(0), 'MS', 'how long to keep the lock before it is granted', '0'),
 };
 

@@ -133,6 +133,7 @@ test('a new version rolls out, and back until all servers have it', {
   const run = (number: number, requestsVersion: number) =>
     start(number, { requestsVersion }, `trace=${service.traceFile(number)}`);
   const servers = await Promise.all([1, 2, 3].map((number) => run(number, 1)));
+  await Promise.all(servers.map((server) => server.printed('Enough other servers')));
   const depositNew = () => deposit(0, { requestsVersion: 2 }).catch(({ name }) => name);
   let balance = 0;
   for (const [number, version] of [

@@ -58,7 +58,9 @@ export function dataFormatOf(
 ): number {
   if (isOwnService(service) && checksums && data !== undefined) return CHECKSUMS_FORMAT;
   if (acceptreplay === undefined) return BATCHED_FORMAT;
-  throw new UsageError('acceptreplay= is only for your own service, with data= and checksums=true');
+  throw new UsageError(
+    'acceptreplay= is only for your own service, with a data folder and checksums=true',
+  );
 }
 
 /** Throws a {@link UsageError} if a later version of the service has written the data. */

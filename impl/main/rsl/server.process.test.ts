@@ -22,7 +22,7 @@ test('servers with different request versions reject each other', async () => {
       {
         serviceFile: service.serviceFile,
         privateKeyFile: service.privateKeyFile(number),
-        options: ['safeguard=false'],
+        options: [],
       },
       { stdout: output, stderr: output, signal: stop.signal },
     );

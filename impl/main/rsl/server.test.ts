@@ -14,7 +14,7 @@ async function startupError(serviceClass: ServiceClass, budget: string): Promise
   const files = { serviceFile: 'no service', privateKeyFile: 'no key' };
   const output = { stdout: new PassThrough(), stderr: new PassThrough() };
   const surroundings = { ...output, signal: new AbortController().signal };
-  const options = [`storebytes=${budget}`];
+  const options = [`storebytes=${budget}`, 'data=:memory:'];
   const run = runRslServer(serviceClass, { ...files, options }, surroundings);
   return run.then(
     () => 'none',

@@ -1,8 +1,8 @@
 /**
  * # The server of a replicated service
  *
- * Runs one replica of any service on the network. Without a data folder, its promises are only in memory, and a restart
- * would break them. So the server deletes its private key as soon as startup can no longer fail.
+ * Runs one replica of any service on the network. If its promises are only in memory, as the original's are, a restart
+ * would break them. So such a server deletes its private key as soon as startup can no longer fail.
  *
  * The options are parsed three times: to wait for the files, to find the data folder, and with its state budget. Only
  * the store has an `extension`, and only a user's service has `own`.
@@ -14,7 +14,7 @@
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { REPLY_CACHE } from '../../../spec/apps/store.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { ServiceClass } from '../../apps/service.ts';
+import type { Service, ServiceClass } from '../../apps/service.ts';
 import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import {
@@ -27,7 +27,11 @@ import { respSettings } from '../../resp/options.ts';
 import type { MembershipOptions } from '../../rsl/membership.ts';
 import { NO_BUDGET, PARAMETERS, type ServiceParameters } from '../../rsl/parameters.ts';
 import { REPLICA_CREATED, Replica, type ReplicaObserver } from '../../rsl/replica.ts';
-import { resolveInitialService, restoreWarnings } from '../../rsl/restoreBackup.ts';
+import {
+  type RestoreOptions,
+  resolveInitialService,
+  restoreWarnings,
+} from '../../rsl/restoreBackup.ts';
 import { codeIdOf } from '../../server/codeId.ts';
 import { ReplicaComparison } from '../../server/comparison.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
@@ -41,12 +45,13 @@ import {
   memoryOfProcess,
   storedStateBytes,
 } from '../../server/stateBudget.ts';
+import { StateConfirmation } from '../../server/stateConfirmation.ts';
 import { limitWorkload } from '../../server/workload.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
 import { parseServerOptions } from './serverOptions.ts';
-import { storeExtension } from './storeExtension.ts';
+import { requireUsersKept, storeExtension } from './storeExtension.ts';
 
 export type { ServerArguments as RslServerArguments } from '../../server/serverArguments.ts';
 
@@ -107,11 +112,7 @@ export async function runRslServer(
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
   const extension = storeExtension(serviceClass, service, parameters, parsed.storeversion);
-  // `restored` below is the id of that backup. The suffix marks a store that bumps its revision after the restore.
-  const suffix = extension && BUMP_SUFFIX;
-  const initial = resolveInitialService(limitedClass, type, parsed, isFounder, suffix);
-  const hasChangedMembers = service.change !== undefined;
-  for (const warning of restoreWarnings(parsed, { hasChangedMembers, suffix })) warn(warning);
+  const initial = initialStateOf(limitedClass, service, parsed, { isFounder, extension }, warn);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
   const exceptions = exceptionLogger(serviceClass, parsed, warn);
@@ -133,6 +134,7 @@ export async function runRslServer(
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
       ...(own && ownSettings(own, warn)),
+      createConfirmation: (host, transport) => new StateConfirmation(host as Replica, transport),
       watchHost:
         checksums && !parameters.compatible ? compareReplicas(own, comparestates) : undefined,
       minCachedReplies: extension && REPLY_CACHE.clients,
@@ -153,6 +155,30 @@ export async function runRslServer(
     },
     surroundings,
   );
+}
+
+/** Returns the class that loads the backup, if there is one, and the id of that backup. */
+function initialStateOf(
+  serviceClass: ServiceClass,
+  service: ServiceIdentity,
+  options: RestoreOptions,
+  { isFounder, extension }: { readonly isFounder: boolean; readonly extension: object | undefined },
+  warn: (warning: string) => void,
+) {
+  // The suffix marks a store that bumps its revision after the restore.
+  const suffix = extension && BUMP_SUFFIX;
+  const checkState = extension && ((state: Service) => requireUsersKept(state, service));
+  const checked = { ...options, checkState };
+  const initial = resolveInitialService(
+    serviceClass,
+    service.serviceType,
+    checked,
+    isFounder,
+    suffix,
+  );
+  const hasChangedMembers = service.change !== undefined;
+  for (const warning of restoreWarnings(options, { hasChangedMembers, suffix })) warn(warning);
+  return initial;
 }
 
 /** The built-in services read their states in steps, and a user's may block. */

@@ -15,7 +15,13 @@ import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
-import { COMMON_OPTIONS, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
+import {
+  COMMON_OPTIONS,
+  DATA,
+  MEMORY,
+  ORIGINAL_OPTIONS,
+  PROFILE,
+} from '../../server/commonOptions.ts';
 import {
   asOptions,
   requireOriginal,
@@ -31,7 +37,7 @@ export const ORIGINAL = {
   safeguard: option(
     flag,
     'BOOL',
-    'delete the private key file once the server is ready to serve',
+    'a server in memory deletes its private key file once it is ready',
     'true',
   ),
 };
@@ -42,13 +48,7 @@ const EXCEPTION_HANDLING: ValueKind<'fail' | 'stop'> = {
 };
 
 export const OTHERS = {
-  data: option(
-    text,
-    'DIR',
-    'folder for the durable state of the replica, so that it can be\n'
-      + 'stopped, killed and started again; each replica has its own;\n'
-      + 'not possible with compatible=true',
-  ),
+  ...DATA,
   restore: option(
     text,
     'FILE',
@@ -65,7 +65,7 @@ export const OTHERS = {
     flag,
     'BOOL',
     'compare replies and states with the other replicas; for your\n'
-      + 'own service with data=, also check the log at each start, and\n'
+      + 'own service, also check the log at each start, and\n'
       + 'save the state at a clean stop',
     'true',
   ),
@@ -117,8 +117,13 @@ export const SERVER_KEYS = Object.keys(OPTIONS);
 export function parseServerOptions(args: readonly string[], stateBytes = DEFAULT.maxStateBytes) {
   const parsedOptions = parseKeyValues(args, OPTIONS);
   const base = parsedOptions.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
+  const folder = parsedOptions.data === MEMORY ? undefined : parsedOptions.data;
   if (parsedOptions.compatible)
-    requireOriginal(parsedOptions, PARAMETERS, ['data', 'restore', 'restored']);
+    requireOriginal({ ...parsedOptions, data: folder }, PARAMETERS, [
+      'data',
+      'restore',
+      'restored',
+    ]);
   return { ...parsedOptions, parameters: withOptions(base, parsedOptions, PARAMETERS) };
 }
 

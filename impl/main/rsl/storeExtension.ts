@@ -4,7 +4,7 @@
  * Runs beside the replica. It advances the store's time, negotiates the request version with the other servers, serves
  * watchers and authenticates users. The replica is unaware of it: every state change arrives as an ordinary request.
  */
-import type { ServiceClass } from '../../apps/service.ts';
+import type { Service, ServiceClass } from '../../apps/service.ts';
 import { StoreService, type StoreStateMachine } from '../../apps/store.ts';
 import { UsageError } from '../../commandLine/usageError.ts';
 import { systemTimers } from '../../framework/timers.ts';
@@ -46,6 +46,15 @@ export function storeExtension(
       : undefined;
   throw new UsageError(
     `Service ${friendlyName} has Clients, which only a store over TLS can check, and not with compatible=true`,
+  );
+}
+
+/** Throws a {@link UsageError} if the state from a backup has users, which the service would ignore. */
+export function requireUsersKept(state: Service, { clients, friendlyName }: ServiceIdentity): void {
+  if (clients !== undefined || (state as StoreStateMachine).users.enrolled === '') return;
+  throw new UsageError(
+    `The backup has users, and service ${friendlyName} has none, so every client could read and change all keys. `
+      + 'Create the service with clients= and admins=',
   );
 }
 

@@ -4,10 +4,9 @@
  * The original server's options, and those that this project adds. Options that set protocol parameters are defined in
  * `PARAMETERS`.
  */
-import { parseKeyValues, text } from '../../commandLine/keyValue.ts';
-import { option } from '../../commandLine/optionHelp.ts';
+import { parseKeyValues } from '../../commandLine/keyValue.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
-import { COMMON_OPTIONS, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
+import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
 import { requireOriginal, sharedOptions, withOptions } from '../../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
 
@@ -16,7 +15,7 @@ export const ORIGINAL = { ...ORIGINAL_OPTIONS, ...PROFILE };
 export const OTHERS = {
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,
-  data: option(text, 'DIR', 'store the table in this folder; restart with the same command'),
+  ...DATA,
 };
 
 /** Options that must be the same on all hosts of a service, unless they are tunable. */

@@ -65,6 +65,28 @@ test('one of two overlapping backups succeeds, and deletes only its unfinished p
   expect(readdirSync(folder).sort()).toEqual(['a', 'b.0123abcd.unfinished']);
 });
 
+test('a backup has every acknowledged write, or exits with 1', async () => {
+  const service = await createService('cut-off');
+  const options = (number: number) => [`data=${inFolder(`cut-off${number}`)}`];
+  const servers = await service.startAll(options);
+  await Promise.all(servers.map((server) => server.printed('Enough other servers')));
+  await servers[2]?.stop();
+  await withClient(service, (client) => client.set('colour', 'acknowledged'));
+  await Promise.all(servers.map((server) => server.stop()));
+  await service.start(3, options(3)).printed('[[READY]]');
+  const file = inFolder('cut-off.backup');
+  const save = (...flags: readonly string[]) =>
+    ironfleet('backup', inFolder('cut-off3'), file, '--overwrite', ...flags);
+
+  expect(await save()).toMatchObject({ code: 1, stderr: expect.stringContaining('No majority') });
+  expect(existsSync(file)).toBe(false);
+  expect((await save('--unconfirmed')).code).toBe(0);
+  expect(readFileSync(file, 'latin1')).not.toContain('acknowledged');
+  await service.start(2, options(2)).printed('[[READY]]');
+  expect((await save()).code).toBe(0);
+  expect(readFileSync(file, 'latin1')).toContain('acknowledged');
+});
+
 test('a server that starts without the backup is rejected by the others', async () => {
   const service = await createService('refusing');
   const restored = service.start(1, [`data=${inFolder('full')}`, `restore=${backup}`]);

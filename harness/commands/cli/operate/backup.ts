@@ -2,10 +2,9 @@ import { type Command, Option } from 'commander';
 import { wholeNumber } from '../keyValueArguments.ts';
 
 const HELP = `
-Run this on the machine of a server that was started with data=, as the same user. The service keeps running.
-The file holds a complete snapshot of the service. Back up the leader: other servers may lack the latest
-acknowledged writes, and the command warns about that. The target folder must exist, so that a backup is never
-written to the mount point of an unmounted disk.
+Run this on the machine of any server, as the same user. The service keeps running. The file holds a complete
+snapshot, with every write that was acknowledged before the command began: a majority of the servers confirms that
+first. The target folder must exist, so that a backup is never written to the mount point of an unmounted disk.
 
 With --keep, each run adds a dated file to a folder. When the new backup is verified and on disk, the command keeps
 the latest good backups of this data folder and deletes older ones. Damaged backups do not count. Files are ordered
@@ -25,8 +24,8 @@ Examples:
   $ ironfleet rsl-kv-server New.IronRSLKV.service.txt New.IronRSLKV.server1.private.txt \\
       data=/var/lib/new restore=kv.backup
 
-The exit code is 0 if the backup is complete, 1 if it is not or an old one could not be deleted, and 2 for wrong
-usage, such as a folder that no server uses.`;
+The exit code is 0 if the backup is complete, 1 if it is not, if no majority has confirmed it or if an old one could
+not be deleted, and 2 for wrong usage, such as a folder that no server uses.`;
 
 export function register(program: Command): void {
   program
@@ -42,6 +41,12 @@ export function register(program: Command): void {
       )
         .argParser(wholeNumber(1))
         .conflicts('overwrite'),
+    )
+    .addOption(
+      new Option(
+        '--unconfirmed',
+        'if the majority is lost: save what this server has, which may lack acknowledged writes',
+      ).conflicts('keep'),
     )
     .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', HELP)

@@ -16,7 +16,11 @@ import { plural } from '../../../../impl/commandLine/counts.ts';
 import { retryWhileHeld } from '../../../../impl/commandLine/heldFile.ts';
 import { terminalLine } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import { BACKUP_REQUEST } from '../../../../impl/server/backupRequests.ts';
+import {
+  BACKUP_REQUEST,
+  NO_MAJORITY,
+  UNCONFIRMED_REQUEST,
+} from '../../../../impl/server/backupRequests.ts';
 import { Backup, type BackupHeader, verifyBackupStream } from '../../../../impl/storage/backup.ts';
 import { manifestIn } from '../../../../impl/storage/dataFolder.ts';
 import { connectToHolder } from '../../../../impl/storage/folderLock.ts';
@@ -29,6 +33,7 @@ import { DatedBackup, type PrunedFile } from '../../data/backupSeries.ts';
 interface Options {
   readonly overwrite?: boolean;
   readonly keep?: number;
+  readonly unconfirmed?: boolean;
   readonly json?: boolean;
 }
 
@@ -45,7 +50,8 @@ export async function saveBackup(data: string, target: string, options: Options)
   if (options.keep !== undefined) return saveDated(data, target, options.keep, options);
   if (target !== '-') requireWritableTarget(target, options);
   // Two backups to one target may overlap, so each has its own temporary file.
-  const report = await save(data, target, `${target}.${randomBytes(4).toString('hex')}.unfinished`);
+  const tempFile = `${target}.${randomBytes(4).toString('hex')}.unfinished`;
+  const report = await save(data, target, tempFile, options);
   if (report === undefined) return 1;
   if (target !== '-') deleteUnfinished(target);
   printResult(report, target, options);
@@ -77,7 +83,7 @@ async function saveDated(
   const manifest = manifestIn(data);
   if (manifest === undefined) throw noServerError(data);
   const dated = new DatedBackup(folder, manifest);
-  const report = await save(data, dated.file, dated.tempFile);
+  const report = await save(data, dated.file, dated.tempFile, options);
   if (report === undefined) return 1;
   const files: Record<PrunedFile['outcome'], string[]> = { deleted: [], unusable: [] };
   let failure: string | undefined;
@@ -97,9 +103,10 @@ async function save(
   data: string,
   file: string,
   tempFile: string,
+  { unconfirmed }: Options,
 ): Promise<BackupReport | undefined> {
   const server = await connectTo(data);
-  server.write(BACKUP_REQUEST);
+  server.write(unconfirmed ? UNCONFIRMED_REQUEST : BACKUP_REQUEST);
   let report: BackupReport | undefined;
   const extractBackup = (reply: AsyncIterable<Buffer>) =>
     verifyBackupStream(reply, ({ format: _, version: _version, ...header }, bytes) => {
@@ -109,7 +116,7 @@ async function save(
     if (file === '-') await pipeline(server, extractBackup, process.stdout, { end: false });
     else await writeAtomically(file, tempFile, (output) => pipeline(server, extractBackup, output));
   } catch (error) {
-    if (error instanceof UsageError) throw error;
+    if (error instanceof UsageError && error.message !== NO_MAJORITY) throw error;
     process.stderr.write(`ERROR - The backup is not complete: ${reasonOf(error)}\n`);
     return undefined;
   }
@@ -172,7 +179,9 @@ function requireDataFolder(data: string): void {
       );
     }
   }
-  throw new UsageError(`${data} is not a folder; specify the folder of the server's data= option`);
+  throw new UsageError(
+    `${data} is not a folder; specify the data folder, which the server prints at its start`,
+  );
 }
 
 async function connectTo(data: string): Promise<Socket> {
@@ -189,27 +198,15 @@ const noServerError = (data: string): UsageError =>
   );
 
 function printResult(report: BackupReport, file: string, { json }: Options): void {
-  const {
-    service,
-    serviceType,
-    server,
-    operation,
-    leads,
-    bytes,
-    deleted = [],
-    unusable = [],
-  } = report;
-  const staleWarning =
-    `${server} is not the leader: the latest acknowledged writes may be missing. \`ironfleet status\` `
-    + 'shows which server leads\n';
+  const { service, serviceType, operation, bytes, deleted = [], unusable = [] } = report;
   if (file === '-') {
-    process.stderr.write(json ? `${JSON.stringify(report)}\n` : leads ? '' : staleWarning);
+    if (json) process.stderr.write(`${JSON.stringify(report)}\n`);
     return;
   }
   const saved =
     `${file} has the state of ${service} (${serviceType}) after ${plural(operation, 'operation')}: `
     + `${plural(bytes, 'byte')}\n`;
-  const lines = [saved, leads ? '' : staleWarning, ...deleted.map((old) => `Deleted ${old}\n`)];
+  const lines = [saved, ...deleted.map((old) => `Deleted ${old}\n`)];
   process.stdout.write(json ? `${JSON.stringify(report)}\n` : lines.join(''));
   for (const old of unusable) {
     process.stderr.write(

@@ -221,7 +221,7 @@ function printStartCommand(
   const program = SERVER_COMMANDS[serviceType] ?? 'node YOUR-SERVER.js';
   printReport(
     `Start the new server at ${hostAndPort(server)}; its files are in ${folder}:\n`
-      + `  ${[program, ...files.map(shellQuote), 'data=DIR', ...optionsFor(parameters)].join(' ')}`,
+      + `  ${[program, ...files.map(shellQuote), ...optionsFor(parameters)].join(' ')}`,
   );
 }
 

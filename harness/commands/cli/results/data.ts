@@ -3,7 +3,7 @@ import { printReport } from '../output/printReport.ts';
 import { inThread } from '../thread.ts';
 
 const HELP = `
-Servers started with data=DIR keep their durable state there. Both commands read a folder
+Servers keep their durable state in data folders. Both commands read a folder
 as the server would at its next start, and change nothing. The data of a running server
 can be inspected only in part, and cannot be verified.
 
@@ -16,7 +16,7 @@ The exit code is 0 if checks pass, 1 if a store is damaged or the stores contrad
 the specification, and 2 for wrong usage, such as a folder without data.`;
 
 const FOLDERS_HELP =
-  'the data= folders of servers, or their parent; for your own system, put its module first';
+  'the data folders of servers, or their parent; for your own system, put its module first';
 
 interface Options {
   readonly json?: boolean;

@@ -16,8 +16,8 @@ Times may have a unit: 500ms, 10s, 5m.
 
 Start it once for each server of the service, in any order, with that server's private key file. It
 prints [[READY]] when it listens, then the number of connected peers, and a line whenever it
-receives or grants the lock. Ctrl-C stops it. Without data=, a server that has stopped must not be
-restarted while others run.
+receives or grants the lock. Ctrl-C stops it. The same command restarts it, except with
+compatible=true, which keeps no data.
 
 Examples, after \`ironfleet create-certs name=My type=IronLock ...\`:
   $ ironfleet lock-server My.IronLock.service.txt My.IronLock.server1.private.txt hold=500

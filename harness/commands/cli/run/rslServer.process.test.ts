@@ -50,10 +50,12 @@ const bytes = (hex: string): Buffer => Buffer.from(hex.replaceAll(' ', ''), 'hex
 const INCREMENT = bytes('0000000000000000');
 
 describe('three replicas of a key-value store over TLS', () => {
-  test('serve a client of the original, byte for byte, and delete their keys', async () => {
+  test('serve a client of the original, byte for byte, and in memory delete their keys', async () => {
     const service = await TestService.create('IronRSLKV', join(directory, 'guarded'));
     const keyFiles = [1, 2, 3].map((number) => service.privateKeyFile(number));
-    const servers = keyFiles.map((file) => new ServerProcess(service.commandLine(file)));
+    const servers = keyFiles.map(
+      (file) => new ServerProcess(service.commandLine(file, ['data=:memory:'])),
+    );
     await Promise.all(servers.map((server) => server.printed('[[READY]]')));
     const client = await connectOriginal(service);
     const exchanges = [
@@ -130,7 +132,7 @@ describe('replicas of a counter without TLS', () => {
 
   test('keep their keys with safeguard=false, and print a warning', async () => {
     const server = new ServerProcess(
-      counter.commandLine(counter.privateKeyFile(1), ['safeguard=false']),
+      counter.commandLine(counter.privateKeyFile(1), ['data=:memory:', 'safeguard=false']),
     );
     await server.printed('[[READY]]');
     const { code, stdout } = await server.stop('SIGINT');

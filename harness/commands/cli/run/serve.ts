@@ -1,18 +1,12 @@
 import type { Command } from 'commander';
-import { text } from '../../../../impl/commandLine/keyValue.ts';
-import { NARROW, option, optionHelp } from '../../../../impl/commandLine/optionHelp.ts';
-import { COMMON_OPTIONS, ORIGINAL_OPTIONS } from '../../../../impl/server/commonOptions.ts';
+import { NARROW, optionHelp } from '../../../../impl/commandLine/optionHelp.ts';
+import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS } from '../../../../impl/server/commonOptions.ts';
 import { addKeyValueArguments } from '../keyValueArguments.ts';
 
 const OPTIONS = {
   ...ORIGINAL_OPTIONS,
   ...COMMON_OPTIONS,
-  data: option(
-    text,
-    'DIR',
-    "persist the system's `durable` fields in this folder, so that the\n"
-      + 'same command restarts the server; each server needs its own',
-  ),
+  ...DATA,
 };
 
 const HELP = `
@@ -21,8 +15,8 @@ ${optionHelp(OPTIONS, NARROW)}
 and the system's own settings, which must match on all servers of a service.
 
 The system must describe an \`implementation\`. Its service type is its name as one word:
-TwoPhaseCommit for "two-phase commit". If it has \`durable\` fields, a server without data= loses
-them when it stops, and must not be restarted while others are running.
+TwoPhaseCommit for "two-phase commit". A server keeps the \`durable\` fields in its data folder, and the
+same command restarts it. Without \`durable\` it has no folder, and its peers refuse it after a restart.
 
 Example:
   $ ironfleet create-certs name=My type=TwoPhaseCommit \\

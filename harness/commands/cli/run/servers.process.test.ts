@@ -170,7 +170,7 @@ describe.each([LOCK, RSL, SHT])('$command prints a one-line error if it cannot s
 
 // /dev/full is the only way to simulate a full disk here.
 describe.skipIf(!existsSync('/dev/full'))('if the disk for its trace is full', () => {
-  const options = ['trace=/dev/full', 'overwrite=true'];
+  const options = ['trace=/dev/full', 'overwrite=true', 'data=:memory:'];
 
   test('a replica does not start', async () => {
     const stderr = await startupError(RSL, ...filesOf(RSL), ...options);
@@ -186,13 +186,21 @@ describe.skipIf(!existsSync('/dev/full'))('if the disk for its trace is full', (
 });
 
 // Not even root can delete entries of /proc/self/fd, which exists only on Linux.
-test.skipIf(!existsSync('/proc/self/fd'))('a replica must be able to delete its key', async () => {
-  const [service, key] = filesOf(RSL);
-  const file = await open(key);
-  const stderr = await startupError(RSL, service, `/proc/${process.pid}/fd/${file.fd}`);
-  await file.close();
-  expect(stderr).toMatch(/Could not delete private key file .*safeguard=false/);
-});
+test.skipIf(!existsSync('/proc/self/fd'))(
+  'a replica in memory must be able to delete its key',
+  async () => {
+    const [service, key] = filesOf(RSL);
+    const file = await open(key);
+    const stderr = await startupError(
+      RSL,
+      service,
+      `/proc/${process.pid}/fd/${file.fd}`,
+      'data=:memory:',
+    );
+    await file.close();
+    expect(stderr).toMatch(/Could not delete private key file .*safeguard=false/);
+  },
+);
 
 test.each([LOCK, RSL, SHT])(
   '$command loads neither the protocol nor any checker',
@@ -216,8 +224,14 @@ test.each([LOCK, RSL, SHT])(
   },
 );
 
-test('a host of the hash table prints what the original prints, and keeps its key', async () => {
-  const server = new ServerProcess([CLI, SHT.command, ...filesOf(SHT), 'profile=true']);
+test('a host of the hash table in memory prints what the original prints, and keeps its key', async () => {
+  const server = new ServerProcess([
+    CLI,
+    SHT.command,
+    ...filesOf(SHT),
+    'profile=true',
+    'data=:memory:',
+  ]);
   await server.printed('[[READY]]');
   const { code, stdout } = await server.stop();
   const lines = stdout.trimEnd().split('\n');

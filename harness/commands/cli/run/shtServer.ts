@@ -45,13 +45,9 @@ prints [[READY]] when it is serving, and then the number of connected peers. Ctr
 first server in the service file initially owns all keys; \`ironfleet sht-admin\` moves ranges of
 them to others.
 
-With data= a host can be stopped or killed at any time: the same command restarts it from its saved
-state, and no acknowledged set is lost. Each server needs its own folder. A snapshot of the table is
-written periodically, so the folder needs several times the table's size.
-
-Without data= a host keeps everything in memory only. If it stops, its keys are lost, and it must
-never be restarted: it would accept old messages as new. In that case create a new service, which
-starts empty.
+A host can be stopped or killed at any time: the same command restarts it from its saved state, and
+no acknowledged set is lost. A snapshot of the table is written periodically, so the data folder
+needs several times the table's size. With compatible=true a host keeps data only if given data=.
 
 A host exits if it runs out of memory, so storebytes= must fit into the memory of each host. The
 default is 256 MiB or, if there is too little memory, 128 MiB, 64 MiB or less. A table uses the
@@ -66,9 +62,9 @@ Example, three servers on one machine, each in its own terminal:
   $ ironfleet create-certs name=My type=IronSHT \\
       addr1=127.0.0.1 port1=4001 addr2=127.0.0.1 port2=4002 \\
       addr3=127.0.0.1 port3=4003
-  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server1.private.txt data=data1
-  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server2.private.txt data=data2
-  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server3.private.txt data=data3
+  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server1.private.txt
+  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server2.private.txt
+  $ ironfleet sht-server My.IronSHT.service.txt My.IronSHT.server3.private.txt
 
 The exit code is 0 after Ctrl-C, 1 if the server had to stop because of a failure, and 2 for
 wrong usage, such as a file still missing or a port still in use after startwait=.`;

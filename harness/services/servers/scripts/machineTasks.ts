@@ -4,7 +4,7 @@ import { HOME, type SavedFiles } from '../../../programs/worldMessages.ts';
 import { type ServerView, viewsOf } from '../audit/serverView.ts';
 import { operationOf } from '../audit/states.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
-import { CLONE, copyOf, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
+import { CLONE, copyOf, dataFolder, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
 import { IS_REFUSED, staleNote } from '../refusalCheck.ts';
 import { ScriptedClient } from './client.ts';
 import type { Server } from './cluster.ts';
@@ -19,8 +19,20 @@ const REDIAL_MS = 1_200;
 /** A peer has recorded a start after this time, even if a slow disk has delayed an earlier flush. */
 const RECORDING_MS = 1_600;
 
+/** A new service needs all its servers until each has been admitted. So the operator loses none before that. */
+export async function awaitAdmission(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  const path = `${HOME}/${dataFolder(cluster.service)}/peers`;
+  const isAdmitted = (machine: string) => shell.read(machine, path)?.includes('"isAdmitted":true');
+  if (!script.setup.data || cluster.members.every(isAdmitted)) return;
+  await runner.task('wait until all servers are admitted', async () => {
+    while (!cluster.members.every(isAdmitted)) await sleep(POLL_MS);
+  });
+}
+
 /** Silences the largest minority, for the rest of the behaviour. */
 export async function silence(runner: TaskRunner): Promise<void> {
+  await awaitAdmission(runner);
   for (const machine of shuffled(runner.cluster.members))
     if (runner.cluster.canLoseMember) await silenceMachine(runner, machine, 'for good');
 }
