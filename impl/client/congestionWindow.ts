@@ -5,9 +5,11 @@
  * requests that are about to time out, and no call succeeds. So once a client has seen that, it keeps only as many in flight
  * as are answered in a share of their timeout. The others wait in the client, which can shed them.
  *
- * A slow route looks the same as a long queue. So without further signs of overload, that share keeps growing.
+ * Only the time in a queue counts, and not the fixed latency of the route. Without further signs of overload, the share
+ * keeps growing.
  */
 import { Probe } from '../framework/probes.ts';
+import { FixedLatency, type Sample } from './fixedLatency.ts';
 
 /** A request that has waited for half of its time is shed, so this leaves a margin of a factor of three. */
 const TIMEOUT_SHARE = 1 / 6;
@@ -18,12 +20,18 @@ const DOUBLING_TIMEOUTS = { unreported: 4, reported: 0.5 };
 /** After this many doublings, the overload is over. */
 const LAST_DOUBLING = 3;
 
+/** A missed timeout is no sign of overload for calls with this many times as long. A health check may miss its own anyway. */
+const LONGER_TIMEOUT = 1.25;
+
 const NARROWS = new Probe('overload', 'a client holds a request back from an overloaded service');
 
 export class CongestionWindow {
-  /** The time that a reply takes, divided by the requests that were in flight. It is 0 without overload. */
+  readonly #fixed = new FixedLatency();
+  /** The time that a request spends in a queue, divided by the requests that were in flight. It is 0 without overload. */
   #msPerRequest = 0;
   #overloadedAt = 0;
+  /** The longest timeout of the requests that have shown this overload. */
+  #missedTimeoutMs = 0;
   #doublingTimeouts = DOUBLING_TIMEOUTS.unreported;
 
   /** True if a request with this timeout may join those in flight. */
@@ -31,14 +39,20 @@ export class CongestionWindow {
     if (this.#msPerRequest === 0 || inFlight === 0) return true;
     const doublings = (now - this.#overloadedAt) / (this.#doublingTimeouts * timeoutMs);
     if (doublings > LAST_DOUBLING) this.reset();
+    if (timeoutMs > LONGER_TIMEOUT * this.#missedTimeoutMs) return true;
     const targetMs = TIMEOUT_SHARE * 2 ** doublings * timeoutMs;
     return !NARROWS.hitIf((inFlight + 1) * this.#msPerRequest > targetMs);
   }
 
-  /** `inFlight` counts the requests when this one was sent, itself included. */
-  onOverload(tookMs: number, inFlight: number, now: number): void {
-    this.#msPerRequest = Math.max(this.#msPerRequest, tookMs / inFlight);
+  onTimeout(sample: Sample, now: number): void {
+    this.#fixed.onTimeout(sample);
+    this.#advance(sample, now);
+  }
+
+  onOverload(sample: Sample, now: number): void {
+    this.#msPerRequest = Math.max(this.#msPerRequest, this.#queuedMsPerRequest(sample));
     this.#overloadedAt = now;
+    this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, sample.timeoutMs);
   }
 
   onBusy(at: number): void {
@@ -48,13 +62,26 @@ export class CongestionWindow {
   }
 
   /** The estimate moves about half way in a round trip. Other clients react at the same time, so more would oscillate. */
-  onReply(tookMs: number, inFlight: number, answered: number): void {
+  onReply(sample: Sample, answered: number, now: number): void {
+    this.#fixed.onReply(sample, answered);
+    this.#advance(sample, now);
     if (this.#msPerRequest === 0) return;
-    this.#msPerRequest += ((tookMs / inFlight - this.#msPerRequest) * answered) / (2 * inFlight);
+    const changeMs = this.#queuedMsPerRequest(sample) - this.#msPerRequest;
+    this.#msPerRequest += (changeMs * answered) / (2 * sample.inFlight);
   }
 
   reset(): void {
     this.#msPerRequest = 0;
+    this.#missedTimeoutMs = 0;
     this.#doublingTimeouts = DOUBLING_TIMEOUTS.unreported;
+  }
+
+  /** If the route turns out to be slower than was known, it was mistaken for a queue. */
+  #advance({ timeoutMs }: Sample, now: number): void {
+    if (this.#fixed.advance(now, TIMEOUT_SHARE * timeoutMs)) this.reset();
+  }
+
+  #queuedMsPerRequest({ tookMs, inFlight }: Sample): number {
+    return Math.max(tookMs - this.#fixed.ms, 0) / inFlight;
   }
 }

@@ -24,9 +24,8 @@ function overloaded() {
 }
 
 test('after a timeout under load, a client keeps a sixth of a timeout of work in flight', () => {
-  expect([windowOf(overloaded(), 1200), windowOf(overloaded(), 1200, 10 * TIMEOUT)]).toEqual([
-    4, 40,
-  ]);
+  expect(windowOf(overloaded(), 1200)).toBe(4);
+  expect(windowOf(overloaded(), 1200, 2 * TIMEOUT)).toBe(1000);
   expect(windowOf(overloaded(), 1200, Infinity)).toBe(1000);
 });
 

@@ -10,6 +10,7 @@
  * the time that a request has spent in an outage never counts.
  */
 import { CongestionWindow } from './congestionWindow.ts';
+import type { Sample } from './fixedLatency.ts';
 import { LinkedList, type ListNode } from './linkedList.ts';
 
 interface Waiting<Request> {
@@ -111,7 +112,9 @@ export class WaitingRequests<Request extends Waiting<Request>> {
       this.#measuredFrom = Number.POSITIVE_INFINITY;
       this.#window.reset();
     } else if (sentAt >= this.#measuredFrom && sentAt <= now) {
-      this.#onOverload(request, now - sentAt, now);
+      const sample = this.#sampleOf(request, sentAt, now);
+      this.#window.onTimeout(sample, now);
+      this.#onOverload(sample, now);
     }
   }
 
@@ -119,14 +122,15 @@ export class WaitingRequests<Request extends Waiting<Request>> {
    * `answered` counts the requests that share the reply. The estimate rises only once in a round trip, so that the replies
    * after a short outage hardly change it.
    */
-  onReply(sentAt: number, now: number, request?: Request, answered = 1): void {
+  onReply(sentAt: number, now: number, request: Waiting<Request> = {}, answered = 1): void {
     const inFlightMs = now - sentAt;
+    const sample = this.#sampleOf(request, sentAt, now);
     // A server that reports that it is busy has no outage, so a slow reply shows overload before any timeout.
-    if (request && this.#busyAt > sentAt && SAFETY_FACTOR * inFlightMs > timeoutOf(request))
-      this.#onOverload(request, inFlightMs, now);
+    if (sample.isBusy && SAFETY_FACTOR * inFlightMs > sample.timeoutMs)
+      this.#onOverload(sample, now);
     this.#onSignOfLife(now);
     this.#wasReplyLate = false;
-    this.#window.onReply(inFlightMs, request?.inFlight ?? 1, answered);
+    this.#window.onReply(sample, answered, now);
     if (inFlightMs <= this.#replyMs) {
       this.#replyMs = inFlightMs;
     } else if (this.#replyMs > 0 && sentAt >= this.#measuredFrom) {
@@ -154,9 +158,20 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     this.#measuredFrom = Math.min(this.#measuredFrom, at);
   }
 
-  #onOverload({ inFlight = 1 }: Request, tookMs: number, now: number): void {
-    this.#replyMs = Math.max(this.#replyMs, tookMs);
-    this.#window.onOverload(tookMs, inFlight, now);
+  #sampleOf(request: Waiting<Request>, sentAt: number, now: number): Sample {
+    const { inFlight = 1, submittedAt = sentAt } = request;
+    return {
+      waitedMs: sentAt - submittedAt,
+      tookMs: now - sentAt,
+      timeoutMs: timeoutOf(request),
+      inFlight,
+      isBusy: this.#busyAt > sentAt,
+    };
+  }
+
+  #onOverload(sample: Sample, now: number): void {
+    this.#replyMs = Math.max(this.#replyMs, sample.tookMs);
+    this.#window.onOverload(sample, now);
   }
 }
 

@@ -136,7 +136,8 @@ function* review(
   const excused = new Set<Load>();
   for (const regression of regressions) {
     const { load } = regression.call;
-    if (regression.clause !== CLAUSES.inTime) return later.violationOf(regression);
+    const isLate = regression.clause === CLAUSES.inTime || load.timeoutMs !== undefined;
+    if (!isLate) return later.violationOf(regression);
     if (excused.has(load)) continue;
     const delayed = { ...load, delayMs: load.delayMs + roundTripMs(scenario.setup) };
     const calls = scenario.calls.map((each) => (each === load ? delayed : each));

@@ -33,6 +33,7 @@ const formatLoad = (load: Load, { redisAt }: Setup): string =>
       ? `${plural(load.connections, 'Redis connection')} to the ${redisAt}`
       : load.client,
     `${formatPattern(load)} (${[...new Set(load.operations)].join(' ')})`,
+    load.timeoutMs !== undefined && `timeouts of ${formatMs(load.timeoutMs)}`,
     load.longShare > 0 && `${100 * load.longShare} % with ${showCount(load.longBytes)} bytes`,
     load.restrictedShare > 0 && `${100 * load.restrictedShare} % restricted`,
     load.operations.some((op) => op.endsWith('Many')) && `${load.width} keys in a batch`,

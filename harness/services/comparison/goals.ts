@@ -37,6 +37,7 @@ export function goalsOf(
     'long values cross a limited link': setup.megabits !== undefined && some(isLong),
     'a value has a megabyte': some(({ bytes }) => bytes >= MEGABYTE),
     'calls arrive steadily': some(({ load }) => load.pattern.type === 'arrivals'),
+    'calls have a timeout of a few round trips': some(({ load }) => load.timeoutMs !== undefined),
     'workers make calls in turn': some(({ load }) => load.pattern.type === 'workers'),
     'a lock is kept while its client makes other calls': kept.some(({ load: holder }) =>
       some(({ load }) => load.client === holder.client && load.round > holder.round),

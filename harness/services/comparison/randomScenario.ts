@@ -24,6 +24,12 @@ const ROUNDS = 4;
 const LAN_MS = 0.25;
 const FAR_MS = [10, 25, 40, 75];
 
+/** The length of a round with tight timeouts. */
+const TIGHT_ROUND_TRIPS = 20;
+
+/** Below this, the granularity of timers would decide whether a call meets a tight timeout. */
+const MIN_TIGHT_ROUND_TRIP_MS = 20;
+
 /** A lock's time to live leaves its renewals at least this many round trips. */
 const MIN_TTL_ROUND_TRIPS = 12;
 const LONG_TTL_MS = 10_000;
@@ -37,7 +43,29 @@ export function randomScenario(random: Random, options: ScenarioOptions): Compar
     randomRound(random, setup, index + 1),
   );
   const locks = random.happens(0.4) ? [randomHolder(random, setup)] : [];
-  return { latency: 1, healsAt: 0, faults: [], setup, calls: [...locks, ...rounds.flat()] };
+  const calls = [...locks, ...rounds.flat(), ...randomTightRound(random, setup, ROUNDS + 1)];
+  return { latency: 1, healsAt: 0, faults: [], setup, calls };
+}
+
+/** Steady calls with a timeout of a few round trips, beside health checks that often miss a shorter one. */
+function randomTightRound(random: Random, setup: Setup, round: number): readonly Load[] {
+  const roundTrip = roundTripMs(setup);
+  // Timeouts are the clients' business, so both runs would have the same code for them.
+  if (setup.upgraded === 'servers' || roundTrip < MIN_TIGHT_ROUND_TRIP_MS) return [];
+  const client = random.pick(['library1', 'library2'] as const);
+  const arrivals = (perRoundTrip: number, timeoutRoundTrips: number): Load => ({
+    ...randomLoad(random, setup, client, round),
+    pattern: { type: 'arrivals', gapMs: roundTrip / perRoundTrip },
+    count: Math.ceil(perRoundTrip * TIGHT_ROUND_TRIPS),
+    operations: ['get', 'set'],
+    longShare: 0,
+    restrictedShare: 0,
+    timeoutMs: timeoutRoundTrips * roundTrip,
+  });
+  return [
+    arrivals(random.pick([4, 8]), random.pick([3.3, 3.5, 4])),
+    arrivals(random.pick([0.3, 0.7]), random.pick([1.1, 1.3])),
+  ];
 }
 
 /** Takes locks before all other rounds, so that their renewals compete with every load. */

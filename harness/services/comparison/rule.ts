@@ -1,14 +1,15 @@
 /**
  * # When a release is worse than an earlier one
  *
- * Only a call that has succeeded in the earlier run is compared. It must succeed again, and keep its lock.
+ * Only a call that has succeeded in the earlier run is compared. It must succeed again, and keep its lock. Calls
+ * with a very tight timeout are not compared: they are there to disturb the others.
  *
  * A time may be twice the earlier one, plus one round trip. A burst or a set of workers has one time, from its first call
  * to its last reply, since a release may serve the calls in any order. Arrivals are compared at every percentile. Call
  * by call, a release would be worse than itself: jitter decides which call just misses a request.
  */
 import { type Call, callsOf, idOf, tenureIdOf } from './calls.ts';
-import { type ComparisonScenario, roundTripMs } from './scenario.ts';
+import { type ComparisonScenario, isTooTight, roundTripMs } from './scenario.ts';
 
 export const CLAUSES = {
   succeeds: 'a call succeeds if it does in the earlier release',
@@ -38,7 +39,7 @@ export interface Comparison {
   readonly compared: readonly Call[];
   /** The calls whose locks both releases have kept for longer than their time to live. */
   readonly kept: readonly Call[];
-  /** The calls that have not succeeded in the earlier release. */
+  /** The calls that have not succeeded in the earlier release, or have too tight a timeout. */
   readonly skipped: readonly Call[];
   /** Failures come first, since they distort times. */
   readonly regressions: readonly Regression[];
@@ -70,7 +71,7 @@ export function compare(
       return { call, earlier, later: laterRun.get(id(call)) ?? NEVER_MADE };
     });
   const calls = loads.flatMap(callsOf);
-  const pairs = pairsOf(calls, idOf);
+  const pairs = pairsOf(calls, idOf).filter(({ call }) => !isTooTight(call.load, setup));
   const tenures = pairsOf(calls, tenureIdOf);
   const timed = loads.flatMap((load) => {
     const own = pairs.filter(({ call }) => call.load === load);

@@ -62,6 +62,8 @@ const load = z.strictObject({
   width: z.int().min(1),
   /** The number of Redis connections that take turns. */
   connections: z.int().min(1),
+  /** The timeout of `get` and `set` in a library client, if it is not the default. */
+  timeoutMs: z.number().positive().optional(),
 });
 
 const setup = z.strictObject({
@@ -98,6 +100,13 @@ export const roundTripMs = ({
   serverMs,
   flushMs,
 }: Pick<Setup, 'clientMs' | 'serverMs' | 'flushMs'>): number => 2 * (clientMs + serverMs) + flushMs;
+
+/** A merged write waits for up to one round trip, and takes another. Jitter needs a margin beyond that. */
+const SAFE_TIMEOUT_ROUND_TRIPS = 3;
+
+/** True if luck decides whether the calls meet their timeout. */
+export const isTooTight = ({ timeoutMs }: Load, setup: Setup): boolean =>
+  timeoutMs !== undefined && timeoutMs < SAFE_TIMEOUT_ROUND_TRIPS * roundTripMs(setup);
 
 /** All servers are equally far, so times do not depend on which one a release elects. The last machine is the program's. */
 export function delaysOf({ servers, clientMs, serverMs, flushMs }: Setup): SteadyDelays {

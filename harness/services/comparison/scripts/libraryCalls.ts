@@ -1,7 +1,7 @@
 /** # Each kind of call, through the `StoreClient` of any release */
 import type { LockOptions, StoreClient, StoreLock } from '../../../../impl/client.ts';
 import { type Call, furtherKeys, TTL_MS } from '../calls.ts';
-import type { Operation } from '../scenario.ts';
+import type { Load, Operation } from '../scenario.ts';
 
 export interface LibraryContext {
   readonly store: StoreClient;
@@ -12,9 +12,11 @@ export interface LibraryContext {
 
 type Execute = (context: LibraryContext, call: Call, value: string) => Promise<unknown>;
 
+const timeoutOf = ({ timeoutMs }: Load) => (timeoutMs === undefined ? {} : { timeout: timeoutMs });
+
 export const LIBRARY_CALLS: Readonly<Record<Operation<'library'>, Execute>> = {
-  get: ({ store }, { storedKey }) => store.get(storedKey),
-  set: ({ store }, { key }, value) => store.set(key, value),
+  get: ({ store }, { storedKey, load }) => store.get(storedKey, timeoutOf(load)),
+  set: ({ store }, { key, load }, value) => store.set(key, value, timeoutOf(load)),
   delete: ({ store }, { key }) => store.delete(key),
   setWithTtl: ({ store }, { key }, value) => store.set(key, value, { ttl: TTL_MS }),
   expire: ({ store }, { key }) => store.expire(key, TTL_MS),
