@@ -54,3 +54,21 @@ test('requests for one key take effect in order, and only numeric keys are accep
   keys.close();
   expect(await execute('get')).toContain('stopping: the request was not executed');
 });
+
+test('of two connections that delete a key at the same time, only one has deleted it', async () => {
+  const timers = new VirtualTimers();
+  const hosts = new RunningShtHosts(timers);
+  const [first, second] = ['01', '02'].map((name) =>
+    new ShtKeyspace(ShtClient.over(HOST_NAMES, hosts.network(name), timers)).connect(),
+  );
+  const settle = async () => {
+    for (let step = 0; step < 12; step++) await turn(timers.pass(30));
+  };
+  first.execute({ type: 'set', key: '1', value: '' }, () => {});
+  await settle();
+  const replies = [];
+  for (const connection of [first, second])
+    connection.execute({ type: 'delete', key: '1' }, ({ type }) => replies.push(type));
+  await settle();
+  expect(replies.sort()).toEqual(['deleted', 'notDeleted']);
+});

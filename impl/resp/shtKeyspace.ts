@@ -5,7 +5,7 @@
  * it as a different key.
  */
 import type { Text } from '../apps/messages.ts';
-import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
+import type { StoreRequest } from '../apps/storeMessages.ts';
 import type { ShtClient } from '../sht/client/client.ts';
 import { getRequest, setRequest } from '../sht/client/messages.ts';
 import {
@@ -75,21 +75,26 @@ class TableConnection implements Keyspace {
 
   #dispatch(key: bigint, request: StoreRequest, done: ReplyCallback): void {
     if (request.type === 'set') {
-      this.#set(key, bytesOf(request.value), done, { type: 'stored' });
+      this.#submit(setRequest(key, bytesOf(request.value)), done, () => done({ type: 'stored' }));
       return;
     }
     const isDelete = request.type === 'delete';
     this.#submit(getRequest(key), done, (value) => {
       if (value === undefined) done({ type: isDelete ? 'notDeleted' : 'notFound' });
-      // A delete does not report whether the key existed, so the key is read first.
-      else if (isDelete) queueMicrotask(() => this.#set(key, undefined, done, { type: 'deleted' }));
+      // Not all hosts report that a deleted key was missing, so the key is read first.
+      else if (isDelete) queueMicrotask(() => this.#delete(key, done));
       else if (request.type === 'length') done({ type: 'number', number: BigInt(value.length) });
       else done({ type: 'found', value: bytesOf(value) });
     });
   }
 
-  #set(key: bigint, value: Uint8Array | undefined, done: ReplyCallback, reply: StoreReply): void {
-    this.#submit(setRequest(key, value), done, () => done(reply));
+  #delete(key: bigint, done: ReplyCallback): void {
+    this.#client.requestDeletion(
+      key,
+      (wasMissing) => done({ type: wasMissing ? 'notDeleted' : 'deleted' }),
+      (error) => done(errorFromException(error)),
+      this.#signal,
+    );
   }
 
   #submit(

@@ -7,6 +7,7 @@ import {
   marshal,
   type Request,
 } from './messages.ts';
+import { REPORT_MISSING } from './parameters.ts';
 
 const get = (key: bigint): Request => ({ type: 'get', key });
 const set = (key: bigint, value: string | undefined): Request => ({ type: 'set', key, value });
@@ -42,6 +43,13 @@ test('answers until the client’s window is full, and serves the rest when it i
   held.host.table.set(7n, '12345678');
   held.deliver('01', batch(7, 6, get(7n), get(7n), get(7n)));
   expect(held.sent()).toEqual([answer(7, reply(7n, '12345678'), reply(7n, '12345678'))]);
+});
+
+test('reports the deletion of a missing key only if the batch asks for that', () => {
+  const held = new SteppedShtHost();
+  held.deliver('01', batch(1, REPORT_MISSING, set(1n, ''), set(1n, undefined), set(1n, undefined)));
+  held.deliver('01', batch(4, 3, set(1n, undefined)));
+  expect(held.sent()).toEqual([answer(1, DONE, DONE, reply(1n, undefined)), answer(4, DONE)]);
 });
 
 test('does not execute a request if no sequence number is left for its answer', () => {

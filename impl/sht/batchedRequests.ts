@@ -8,6 +8,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import { type ForgettingHost, forgetClients } from './forgetting.ts';
 import { type BatchMessage, type Content, marshal, type Request, valueBytes } from './messages.ts';
+import { REPORT_MISSING } from './parameters.ts';
 import type { Peer } from './peer.ts';
 import { executeRequest, type ProcessingHost } from './processing.ts';
 import { canAdmit, isWindowOpen } from './senders.ts';
@@ -60,7 +61,8 @@ export function handleBatch(h: ServingHost, io: Io, src: EndPoint, batch: BatchM
     h.counters.resent += peer.resend(io, src, h.constants.parameters.maxResent);
     h.observer.answeredAgain?.(src, peer);
   }
-  serve(h, io, src, peer, seqno < next ? requests.slice(next - seqno) : requests);
+  const unserved = seqno < next ? requests.slice(next - seqno) : requests;
+  serve(h, io, src, peer, unserved, arrived === REPORT_MISSING);
   return 'serve';
 }
 
@@ -71,6 +73,7 @@ function serve(
   dst: EndPoint,
   peer: Peer,
   requests: readonly Request[],
+  reportsMissing: boolean,
 ): void {
   const { maxSeqno } = h.constants.parameters;
   const bytesBefore = peer.unackedBytes;
@@ -83,7 +86,7 @@ function serve(
     }
     if (peer.lastSent >= maxSeqno) break;
     peer.accepted++;
-    const content = executeRequest(h, request);
+    const content = executeRequest(h, request, reportsMissing);
     bytes += valueBytes(content);
     if (bytes > MAX_ANSWER_BYTES && contents.length > 0) {
       sendAnswers(io, dst, peer, contents);

@@ -6,6 +6,7 @@ export {
   DEFAULT,
   PARAMETERS,
   type Parameters,
+  REPORT_MISSING,
 } from '../../spec/sht/parameters.ts';
 
 /** The parameters with which a host runs. Hosts are never forgotten, so a lower `maxPeers` would lock out all clients. */

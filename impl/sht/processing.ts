@@ -67,8 +67,12 @@ export function processPending(h: ProcessingHost, io: Io, pending: PendingMessag
   }
 }
 
-/** Executes a get or a set and returns the answer. A successful set returns just `done`. */
-export function executeRequest(h: ProcessingHost, request: Request): Content {
+/** Executes a get or a set and returns the answer. A successful set returns just `done`, unless it is reported. */
+export function executeRequest(
+  h: ProcessingHost,
+  request: Request,
+  reportsMissing = false,
+): Content {
   const { key } = request;
   const { me, parameters } = h.constants;
   const value = request.type === 'set' ? request.value : undefined;
@@ -82,6 +86,8 @@ export function executeRequest(h: ProcessingHost, request: Request): Content {
     h.counters.writesRefused++;
     return { type: 'refusal', reason: 'the store is full' };
   }
+  if (reportsMissing && value === undefined && h.table.get(key) === undefined)
+    return { type: 'reply', key, value };
   if (value === undefined) h.table.delete(key);
   else h.table.set(key, value);
   return DONE;

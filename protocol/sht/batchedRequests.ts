@@ -23,10 +23,11 @@
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { withEntry } from '../../spec/framework/insertionOrderMap.ts';
 import { clause } from '../../spec/framework/verdict.ts';
+import { REPORT_MISSING } from '../../spec/sht/parameters.ts';
 import { evictClientsIfFull } from './forgetting.ts';
 import { type Host, maySendTo, peerAt } from './host.ts';
 import { bytesOf, type Message, type Request, type SingleMessage } from './messages.ts';
-import { get, redirect, setWithoutEcho } from './requests.ts';
+import { get, redirect, set, setWithoutEcho } from './requests.ts';
 import {
   canAdmit,
   isKnown,
@@ -44,18 +45,24 @@ const MAX_ANSWER_BYTES = 256 * 1024;
 /** Exactly one of these actions handles a request, if a sequence number is left for the answer. */
 const REQUEST_ACTIONS = [get, setWithoutEcho, redirect, refuse];
 
+/** Deletes a missing key, and reports that by a `reply` without a value. */
+const REPORTING_ACTIONS = [set, redirect, refuse];
+
 /** None of them reads the clock or makes a choice. */
 const NO_INPUT = { now: 0, choice: undefined };
 
 /** Executes a client's next request as if it had arrived individually. */
-function executeRequest(h: Host, src: EndPoint, content: Request): Host {
+function executeRequest(h: Host, src: EndPoint, content: Request, reportsMissing: boolean): Host {
   const { me: dst } = h.constants;
   const before = peerAt(h, src);
   const seqno = before.accepted + 1;
   const msg: SingleMessage = { type: 'single', seqno, dst, content };
   const peers = withEntry(h.peers, src, { ...before, accepted: seqno });
   const withPending: Host = { ...h, peers, received: { src, dst, msg } };
-  const action = REQUEST_ACTIONS.find(({ guard }) => guard(withPending, NO_INPUT) === undefined);
+  const isDelete = content.type === 'set' && content.value === undefined;
+  const isReported = reportsMissing && isDelete && h.table.get(content.key) === undefined;
+  const isEnabled = ({ guard }: typeof get): boolean => guard(withPending, NO_INPUT) === undefined;
+  const action = isReported ? REPORTING_ACTIONS.find(isEnabled) : REQUEST_ACTIONS.find(isEnabled);
   return action === undefined ? h : action.step(withPending, NO_INPUT).state;
 }
 
@@ -112,7 +119,7 @@ export const serve: ReceiveAction = receiveAction(['ask'], {
     let state: Host = { ...admitted, peers: withEntry(admitted.peers, src, peer) };
     for (const request of requests.slice(peer.accepted + 1 - seqno)) {
       if (!isWindowOpen(state, src) || !maySendTo(state, src)) break;
-      state = executeRequest(state, src, request);
+      state = executeRequest(state, src, request, arrived === REPORT_MISSING);
     }
     const resent = seqno <= peer.accepted ? packetsToResend(me, src, peer, parameters) : [];
     const answers = peerAt(state, src).unacked.slice(peer.unacked.length);

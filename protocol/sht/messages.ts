@@ -105,7 +105,7 @@ export type Message =
    * numbers, in both directions, are those after `last`.
    */
   | { readonly type: 'beginAfter'; readonly seqno: number; readonly last: number }
-  /** A batch of requests, numbered from `seqno`. It acknowledges all answers up to number `arrived`. */
+  /** A batch of requests, numbered from `seqno`. It acknowledges all answers up to `arrived`; see also `REPORT_MISSING`. */
   | {
       readonly type: 'ask';
       readonly seqno: number;

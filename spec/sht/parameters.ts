@@ -123,6 +123,12 @@ export interface Parameters extends NumericParameters {
   readonly compatible: boolean;
 }
 
+/**
+ * A batch with this `arrived` acknowledges nothing. It asks that the deletion of a missing key be answered with a `reply`
+ * instead of `done`. A host that does not know this ignores the number, like any other that it has never sent.
+ */
+export const REPORT_MISSING = Number.MAX_SAFE_INTEGER;
+
 /** How many bytes a host keeps for all its clients before it may forget them. */
 export function clientBudget({
   maxStoreBytes,

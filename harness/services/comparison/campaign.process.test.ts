@@ -37,9 +37,14 @@ const WRITES = {
 };
 
 /** Takes the main modules of two releases. */
-function violationOf(earlier: string, later: string): string | undefined {
-  const setup = { ...SETUP, earlier, later };
-  const program = scenario.parse({ latency: 1, healsAt: 0, faults: [], setup, calls: [WRITES] });
+function violationOf(
+  earlier: string,
+  later: string,
+  calls: object[] = [WRITES],
+  clientMs = 3,
+): string | undefined {
+  const setup = { ...SETUP, clientMs, earlier, later };
+  const program = scenario.parse({ latency: 1, healsAt: 0, faults: [], setup, calls });
   return run(comparisonPrograms, program, 1, undefined).violation?.message;
 }
 
@@ -50,5 +55,30 @@ test('a slower client is a regression, and a faster or an equal one is not', asy
     expect(violationOf(CLI, slower)).toContain(CLAUSES.inTime);
     expect(violationOf(slower, CLI)).toBeUndefined();
     expect(violationOf(CLI, CLI)).toBeUndefined();
+  });
+});
+
+/** A round trip takes 100 ms. */
+const FAR_MS = 48;
+
+const arrivals = (seed: number, gapMs: number, timeoutMs: number) => ({
+  ...WRITES,
+  seed,
+  pattern: { type: 'arrivals', gapMs },
+  count: Math.ceil(2_000 / gapMs),
+  timeoutMs,
+});
+
+test('a distant client that throttles itself after a timeout is a regression', async () => {
+  const file = 'impl/client/congestionWindow.ts';
+  const patches = [
+    { file, find: 'tookMs - this.#fixed.ms', replace: 'tookMs' },
+    { file, find: 'timeoutMs > LONGER_TIMEOUT * this.#missedTimeoutMs', replace: 'false' },
+    { file, find: 'this.#fixed.advance(now, TIMEOUT_SHARE * timeoutMs)', replace: 'false' },
+  ];
+  const calls = [arrivals(1, 12.5, 350), arrivals(2, 143, 130)];
+  await new PatchedBuild('harness/cli.js', 'impl/client.js').with(patches, async (main) => {
+    expect(violationOf(CLI, fileURLToPath(main), calls, FAR_MS)).toContain(CLAUSES.succeeds);
+    expect(violationOf(CLI, CLI, calls, FAR_MS)).toBeUndefined();
   });
 });

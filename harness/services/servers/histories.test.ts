@@ -35,3 +35,24 @@ test('an export has the writes that were acknowledged before it', () => {
   expect(exports(['1', 'w'])).toBe(false);
   expect(exports()).toBe(false);
 });
+
+test('only one deletion of a key of the hash table reports that it existed', () => {
+  const accepts = (reply, hasEarlierHosts) =>
+    histories(
+      DEPLOYMENTS.sht,
+      [
+        call('set', 'Main', 1, 2),
+        call('delete', 'Main', 3, 6, true),
+        call('delete', 'Main', 4, 5, reply),
+      ],
+      1,
+      {},
+      hasEarlierHosts,
+    ).every((history) => historyOf(history, (step) => step).check().verdict === 'linearizable');
+  expect([false, undefined, true].map((reply) => accepts(reply, false))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(accepts(true, true)).toBe(true);
+});

@@ -1,13 +1,11 @@
 /**
  * # Client histories of server campaigns
  *
- * Translates each call into the messages of the service, whichever kind of client made it. A scan is not atomic: for
+ * Translates each call into the messages of the store, whichever kind of client made it. A scan is not atomic: for
  * each key it reports whether the key had a value at some time during the scan.
  */
-import { getRequest, replyTo, setRequest } from '../../../impl/sht/client/messages.ts';
 import { KeyValueCalls } from '../../../refinement/rsl/histories/keyValue.ts';
 import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
-import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import {
   encodeReply,
   encodeRequest,
@@ -34,6 +32,7 @@ export function histories(
   allCalls: readonly ClientCall[],
   fastest: number,
   { changedValueBytes }: SmallLimits = {},
+  hasEarlierHosts = false,
 ): readonly EncodedHistory[] {
   if (operations.length === 0) return [];
   const isSht = type === 'IronSHT';
@@ -58,27 +57,30 @@ export function histories(
   return [main, ...(restored.length > 0 ? [[...backedUp, ...lost, ...restored]] : [])].map(
     (calls) => ({
       newModel: () =>
-        type === 'IronRSLStore'
-          ? new StoreCalls(1 / fastest, changedValueBytes)
-          : new (isSht ? HashTableCalls : KeyValueCalls)(),
-      calls: calls.flatMap(isSht ? encodeShtCall : encodeStoreCall),
+        type === 'IronRSLKV' ? new KeyValueCalls() : new StoreCalls(1 / fastest, changedValueBytes),
+      calls: calls.flatMap((call) =>
+        isSht ? encodeShtCall(call, hasEarlierHosts) : encodeStoreCall(call),
+      ),
     }),
   );
 }
 
-function encodeShtCall(call: ClientCall<ScriptRequest>): EncodedCall {
-  const { op, key, value } = call.request;
-  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-  const setTo = (found: unknown) =>
-    setRequest(BigInt(key), typeof found === 'string' ? Buffer.from(found) : undefined);
-  const request = op === 'get' ? getRequest(BigInt(key)) : setTo(op === 'set' && value);
-  // A reply carries the key's current value.
-  const reply = replyTo(op === 'get' ? setTo(call.reply) : request, { type: 'done' });
-  return {
-    original: call,
-    request: text(request),
-    reply: call.endStep === undefined ? undefined : text(reply),
-  };
+/** The hash table's library does not say whether a deleted key existed, and hosts of 0.7.0 may say so wrongly. */
+function encodeShtCall(
+  call: ClientCall<ScriptRequest>,
+  hasEarlierHosts: boolean,
+): readonly EncodedCall[] {
+  const { op, key } = call.request;
+  const isExact = call.reply === false || (call.reply === true && !hasEarlierHosts);
+  if (op !== 'delete' || isExact) return encodeStoreCall(call);
+  const operations = [
+    { type: 'set', key, value: '' },
+    { type: 'delete', key },
+  ] as const;
+  const replies = [{ type: 'stored' }, { type: 'deleted' }] as const;
+  const request = encodeRequest({ type: 'transaction', conditions: [], operations, otherwise: [] });
+  const reply = encodeReply({ type: 'committed', holds: true, replies });
+  return [{ original: call, request, reply: call.endStep === undefined ? undefined : reply }];
 }
 
 const encodeStoreCall = (call: ClientCall<ScriptRequest>): readonly EncodedCall[] =>

@@ -38,6 +38,8 @@ export interface CallSettlement {
   /** Called when the call has taken effect. The reply's bytes belong to a message and must be copied. */
   readonly replied: (reply: ShtReply) => void;
   readonly reject: (error: RequestError) => void;
+  /** For a deletion: called instead of `replied` if the host reports that the key was missing. */
+  readonly missing?: () => void;
 }
 
 /** The request and the options of a call. */
@@ -57,6 +59,7 @@ export class ShtCall implements QueuedRequest, Abortable {
   readonly signal: AbortSignal | undefined;
   sentAt: number | undefined;
   isShed = false;
+  wasSentSingly = false;
   entry: ListNode<QueuedRequest> | undefined;
   /** The call's entry in the client's list of unsettled calls. */
   openEntry: ListNode<ShtCall> | undefined;
@@ -90,6 +93,10 @@ export class ShtCall implements QueuedRequest, Abortable {
     return Number.isFinite(this.deadline) ? this.deadline - this.#timeout : 0;
   }
 
+  get reportsMissing(): boolean {
+    return this.#settlement.missing !== undefined;
+  }
+
   /** True if the call may have taken effect, or still may. */
   get isInFlight(): boolean {
     return this.#isInFlight;
@@ -121,7 +128,9 @@ export class ShtCall implements QueuedRequest, Abortable {
     if (!this.isOpen) return;
     if (outcome.type === 'reply' || outcome.type === 'done') {
       this.#markSettled();
-      this.#settlement.replied(outcome);
+      const { missing } = this.#settlement;
+      if (missing && outcome.type === 'reply' && !this.wasSentSingly) missing();
+      else this.#settlement.replied(outcome);
       return;
     }
     const host = this.#context.nameOf(this.host);

@@ -60,6 +60,10 @@ export interface QueuedRequest {
   readonly content: Uint8Array;
   /** True for the get that replaces an abandoned set. The host may have accepted that set, and then answers it instead. */
   readonly replacesSet?: boolean;
+  /** True for a deletion that is to be answered with a `reply` if its key is missing, and otherwise with `done`. */
+  readonly reportsMissing?: boolean;
+  /** Set once it was sent outside a batch. Such a set always gets a `reply`. */
+  wasSentSingly?: boolean;
   readonly submittedAt?: number;
   readonly deadline?: number;
   /** When the request left the waiting list. Set by the queue. */
@@ -189,9 +193,13 @@ export class ShtRequestQueue {
 
   /** Returns the payload of a request in flight. */
   contentOf(seqno: number): Uint8Array {
+    return this.requestAt(seqno).content;
+  }
+
+  requestAt(seqno: number): QueuedRequest {
     const request = this.#inFlight.at(seqno);
     if (request === undefined) throw new Error(`request ${seqno} is not in flight`);
-    return request.content;
+    return request;
   }
 
   /** True if the request in flight is a shard command, which a host answers only to reject it. */

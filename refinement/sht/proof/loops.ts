@@ -63,10 +63,10 @@ function hasServed({ state, admitted, src, peer }: Serving, count: number): bool
   );
 }
 
-/** A `reply` must answer a get of the same key, and a `done` must answer a set. Other answers fit any request. */
+/** A `reply` must answer a request for the same key, and a `done` must answer a set. Other answers fit any request. */
 function fits(answer: Content, request: Request | undefined): boolean {
   const reply = ofType(answer, 'reply');
-  if (reply !== undefined) return request?.type === 'get' && request.key === reply.key;
+  if (reply !== undefined) return request !== undefined && request.key === reply.key;
   return implies(answer.type === 'done', request?.type === 'set');
 }
 

@@ -149,8 +149,8 @@ const batches = plant(BUG, {
       'answers.slice(0, end)',
     ],
     'a request does not see the earlier sets of its batch': [
-      'executeRequest(state, src, request)',
-      'executeRequest({ ...state, table: h.table }, src, request)',
+      'executeRequest(state, src, request,',
+      'executeRequest({ ...state, table: h.table }, src, request,',
     ],
     'does not count batched request 1000': [
       '{ ...before, accepted: seqno }',
