@@ -2,7 +2,8 @@
 import type { RequestError } from '../../../impl/client/errors.ts';
 import { ShtClient, type ShtClientOptions } from '../../../impl/sht/client/client.ts';
 import { ShtHosts, sendShardCommand } from '../../../impl/sht/client/hosts.ts';
-import { type Bound, shardCommand } from '../../../impl/sht/client/messages.ts';
+import { shardCommand } from '../../../impl/sht/client/messages.ts';
+import type { Bound } from '../../../impl/sht/messages.ts';
 import { VirtualTimers } from '../../simulation/clients/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts, type RunningShtOptions } from './runningShtHosts.ts';
 

@@ -6,6 +6,7 @@ import {
   requireServiceType,
   type ServiceIdentity,
 } from '../../identity/identity.ts';
+import { KEY_INF, type KeyRange, type Reason, type Status } from '../messages.ts';
 import { type Arrangement, type ArrangeOptions, arrange } from './arrange.ts';
 import { OrderRefusedError, SilentHostError } from './errors.ts';
 import { type HostResponse, requestFromHost, ShtHosts, sendShardCommand } from './hosts.ts';
@@ -19,15 +20,7 @@ import {
   overlapOf,
   reportOf,
 } from './keyLayout.ts';
-import {
-  getRequest,
-  KEY_INF,
-  type KeyRange,
-  type Reason,
-  type Status,
-  shardCommand,
-  statusRequest,
-} from './messages.ts';
+import { getRequest, shardCommand, statusRequest } from './messages.ts';
 import { moveAsOriginal, type OriginalMoveOptions } from './originalMoves.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
+import { KEY_INF, type KeyRange, type Reason } from '../messages.ts';
 import { arrange, type ShardAdmin } from './arrange.ts';
 import { type HostReport, type KeyLayout, mergeReports } from './keyLayout.ts';
-import { KEY_INF, type KeyRange, type Reason } from './messages.ts';
 
 const range = (low: number, high: number): KeyRange => ({ low: BigInt(low), high: BigInt(high) });
 

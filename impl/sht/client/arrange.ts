@@ -7,9 +7,9 @@
  */
 
 import { StuckError } from '../../client/errors.ts';
+import type { KeyRange, Reason } from '../messages.ts';
 import { OrderRefusedError } from './errors.ts';
 import { intersection, type KeyLayout, keysIn, type MoveTarget } from './keyLayout.ts';
-import type { KeyRange, Reason } from './messages.ts';
 
 /** The operations of an administrator that {@link arrange} needs. */
 export interface ShardAdmin {

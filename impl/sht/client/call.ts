@@ -14,8 +14,9 @@ import {
   RequestTimeoutError,
 } from '../../client/errors.ts';
 import type { ListNode } from '../../client/linkedList.ts';
+import { REASONS } from '../messages.ts';
 import { AnswerLostError, CutOffError, RefusedError, UnansweredError } from './errors.ts';
-import { KIND, kindOf, REASONS, type ShtReply, valueIn } from './messages.ts';
+import { KIND, kindOf, type ShtReply, valueIn } from './messages.ts';
 import type { QueuedRequest, RequestRejection, ShtOutcome } from './requestQueue.ts';
 
 /** The part of the client that a call needs. */

@@ -7,11 +7,11 @@ import {
 } from '../../../harness/testing/sht/runningShtHosts.ts';
 import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
-import { MAX_STATUS_RANGES } from '../messages.ts';
+import { KEY_INF, KEY_ZERO, MAX_STATUS_RANGES } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';
 import { ShtClient, type ShtClientOptions } from './client.ts';
 import { requestFromHost, ShtHosts } from './hosts.ts';
-import { KEY_INF, KEY_ZERO, shardCommand } from './messages.ts';
+import { shardCommand } from './messages.ts';
 import { OwnerCache } from './owners.ts';
 
 describe('a client of a hash table', () => {

@@ -5,10 +5,11 @@ import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
 import { byTier } from '../../../harness/testing/tiers.ts';
 import { RequestError } from '../../client/errors.ts';
+import { type Bound, KEY_INF, KEY_ZERO } from '../messages.ts';
 import { COMPATIBLE, DEFAULT } from '../parameters.ts';
 import { ShtClient } from './client.ts';
 import { ShtHosts, sendShardCommand } from './hosts.ts';
-import { type Bound, KEY_INF, KEY_ZERO, shardCommand } from './messages.ts';
+import { shardCommand } from './messages.ts';
 
 const host = fc.nat(HOST_NAMES.length - 1);
 const KEY_COUNT = 12n;

@@ -2,18 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
 import type { Hello } from '../../network/hello.ts';
-import { type Content, type Message, marshal, parse } from '../messages.ts';
+import { type Content, KEY_INF, KEY_ZERO, type Message, marshal, parse } from '../messages.ts';
 import { HostSession } from './hostSession.ts';
 import { type HostResponse, requestFromHost, ShtHosts } from './hosts.ts';
-import {
-  getRequest,
-  KEY_INF,
-  KEY_ZERO,
-  keyOf,
-  setRequest,
-  shardCommand,
-  statusRequest,
-} from './messages.ts';
+import { getRequest, keyOf, setRequest, shardCommand, statusRequest } from './messages.ts';
 
 const ME = 'ad';
 const SETTINGS = { inFlight: 9, inFlightBytes: 1000, retry: 100 };

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { KEY_INF } from '../messages.ts';
 import {
   evenTargets,
   type HostReport,
@@ -11,7 +12,6 @@ import {
   overlapOf,
   reportOf,
 } from './keyLayout.ts';
-import { KEY_INF } from './messages.ts';
 
 /** Returns the report of a host with these keys and ranges. */
 function host(keys: readonly bigint[], own: HostReport['own'], samples = 1024): HostReport {

@@ -8,7 +8,7 @@
  * Rebalancing assigns each host one range, with about the same number of keys. The bounds are estimated from the hosts'
  * key samples, and ranges are matched to hosts so that few keys move.
  */
-import { type Bound, KEY_INF, type KeyRange, type Status } from './messages.ts';
+import { type Bound, KEY_INF, type KeyRange, type Status } from '../messages.ts';
 
 /** The status of one host. Hosts are numbered from 0, as in the service file. */
 export interface HostReport {

@@ -23,13 +23,7 @@ import {
   type Message,
   marshalContent,
   parse,
-  REASONS,
-  type Reason,
-  type Status,
 } from '../messages.ts';
-
-export type { Bound, KeyRange, Reason, Status };
-export { KEY_INF, KEY_ZERO, REASONS };
 
 /** The tags that identify a payload, in its first word. */
 export const KIND = { get: 0, set: 1, reply: 2, shard: 4, statusRequest: 6, done: 9 } as const;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import { StuckError } from '../../client/errors.ts';
+import { KEY_INF } from '../messages.ts';
 import { OrderRefusedError } from './errors.ts';
-import { KEY_INF } from './messages.ts';
 import { moveAsOriginal } from './originalMoves.ts';
 
 const reply = { type: 'reply', content: new Uint8Array() };

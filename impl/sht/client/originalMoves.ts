@@ -12,11 +12,11 @@
  */
 
 import { StuckError } from '../../client/errors.ts';
+import type { KeyRange } from '../messages.ts';
 import type { ArrangeOptions } from './arrange.ts';
 import { OrderRefusedError } from './errors.ts';
 import type { HostResponse } from './hosts.ts';
 import type { MoveTarget } from './keyLayout.ts';
-import type { KeyRange } from './messages.ts';
 
 /** Direct access to each host, without following redirects. */
 export interface OriginalHosts {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { KEY_INF, KEY_ZERO } from './messages.ts';
+import { KEY_INF, KEY_ZERO } from '../messages.ts';
 import { OwnerCache } from './owners.ts';
 
 const owner = fc.nat(3);

@@ -7,17 +7,11 @@
  * dead host nor crowd out the calls to a healthy one.
  */
 import { Probe } from '../../framework/probes.ts';
+import { type Bound, KEY_INF, KEY_ZERO, type Status } from '../messages.ts';
 import type { ShtCall } from './call.ts';
 import type { HostSession } from './hostSession.ts';
 import type { ShtHosts } from './hosts.ts';
-import {
-  type Bound,
-  getRequest,
-  KEY_INF,
-  KEY_ZERO,
-  type Status,
-  statusRequest,
-} from './messages.ts';
+import { getRequest, statusRequest } from './messages.ts';
 import { ownerIn, type Range } from './owners.ts';
 import type { ShtOutcome } from './requestQueue.ts';
 

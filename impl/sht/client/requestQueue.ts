@@ -11,12 +11,12 @@ import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Knob, Limit, Probe } from '../../framework/probes.ts';
 import type { Hello } from '../../network/hello.ts';
+import type { Reason } from '../messages.ts';
 import {
   getRequest,
   KIND,
   keyOf,
   kindOf,
-  type Reason,
   type ShtAnswer,
   setRequest,
   valueIn,

@@ -7,8 +7,8 @@ import { ShtAdministrator } from '../../../../impl/sht/client/administrator.ts';
 import type { Arrangement, ArrangeOptions } from '../../../../impl/sht/client/arrange.ts';
 import { OrderRefusedError, SilentHostError } from '../../../../impl/sht/client/errors.ts';
 import type { MoveTarget } from '../../../../impl/sht/client/keyLayout.ts';
-import { KEY_INF, type KeyRange } from '../../../../impl/sht/client/messages.ts';
 import { MAX_PROBED_KEYS } from '../../../../impl/sht/client/originalMoves.ts';
+import { KEY_INF, type KeyRange } from '../../../../impl/sht/messages.ts';
 import { printReport } from '../output/printReport.ts';
 import { type ProgressDisplay, showProgress } from '../output/progress.ts';
 import {

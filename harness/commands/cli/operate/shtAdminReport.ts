@@ -9,7 +9,7 @@ import {
   mergeReports,
   type Segment,
 } from '../../../../impl/sht/client/keyLayout.ts';
-import { KEY_INF, type KeyRange } from '../../../../impl/sht/client/messages.ts';
+import { KEY_INF, type KeyRange } from '../../../../impl/sht/messages.ts';
 
 /** Each host's report, or the error that explains why it is missing. */
 export interface ShtReports {

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import {
   batchMessage,
   getRequest,
-  KEY_INF,
   keyOf,
   readAnswer,
   readMessage,
@@ -12,7 +11,13 @@ import {
   singleMessage,
   valueIn,
 } from '../../../../impl/sht/client/messages.ts';
-import { marshal, marshalContent, parse, parseContent } from '../../../../impl/sht/messages.ts';
+import {
+  KEY_INF,
+  marshal,
+  marshalContent,
+  parse,
+  parseContent,
+} from '../../../../impl/sht/messages.ts';
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
 
