@@ -16,7 +16,7 @@ export class EncodingError extends Error {}
 /** Decodes a file or a pipe in chunks of any size, and removes its byte-order mark. */
 export class UserTextDecoder {
   #decoder: TextDecoder | undefined;
-  /** The input so far, while it may be the beginning of a mark. */
+  /** The input so far, while it may be the start of a mark. */
   #start = Buffer.alloc(0);
   #line = 1;
 
