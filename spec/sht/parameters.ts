@@ -82,8 +82,8 @@ export const PARAMETERS = {
   }),
   maxPeers: count(
     'maximum number of remembered clients and hosts; then a new client makes\n'
-      + 'the host forget the other clients, which recover unless they are older\n'
-      + 'than release 0.2: those get no answer from then on. A lower value than\n'
+      + 'the host forget the other clients, which recover unless they are the\n'
+      + "original's: those get no answer from then on. A lower value than\n"
       + 'the number of hosts is raised to it',
     1_000_000,
     { name: 'peers', most: 1_000_000 },
