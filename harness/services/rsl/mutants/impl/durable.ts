@@ -24,7 +24,7 @@ const BAD_RECOVERY_ALONE = killedBy([RECOVERS, CAN_RECOVER], SINGLE_REPLICA);
 export const durable: readonly ServiceMutant[] = [
   ...bugsIn(PEERS, BAD_RECOVERY, {
     'a server with an empty disk needs no other server to begin': [
-      '2 * confirming.length > others.length',
+      'this.missingAmong(others).needed <= 0',
       'others.length > 0',
     ],
     'loses the store identities of its peers in a power cut': [
