@@ -230,6 +230,8 @@ export interface Host {
   status?(): HostStatus;
   /** A snapshot of the service. Present only if each host holds the complete state. */
   backup?(): ServiceState;
+  /** Why the state must not be backed up now, if so. */
+  backupRefusal?(): string | undefined;
   /** The state to record in a trace, as a JSON-serialisable object. */
   snapshot(): unknown;
 }

@@ -33,6 +33,7 @@ import {
 import { CatchUp, fetchTime, requestDecisions } from './catchUp.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
+import { distrustReason, hasDiverged, withoutReplies } from './distrust.ts';
 import { EarlyVotes } from './earlyVotes.ts';
 import { Election, endEpoch, epochDeadline, isLeading, leadAnew, mayLeadAnew } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
@@ -258,7 +259,8 @@ export class Replica implements DurableHost, ReplicaState {
     this.replayCheck = storage && replay && new ReplayCheck(this, replay);
   }
 
-  step(io: Io, wake: WakeReason): string {
+  step(network: Io, wake: WakeReason): string {
+    const io = hasDiverged(this) ? withoutReplies(this, network) : network;
     if (wake === 'packet') return receive(this, io);
     const action = this.#urgentAction();
     return action === undefined ? this.#runTimedAction(io) : action(this, io);
@@ -301,7 +303,9 @@ export class Replica implements DurableHost, ReplicaState {
 
   /** Absent in compatible mode, where a replica has no failure detector. */
   get notReadyReason(): (() => string | undefined) | undefined {
-    return this.constants.parameters.compatible ? undefined : () => notReadyReason(this);
+    return this.constants.parameters.compatible
+      ? undefined
+      : () => distrustReason(this) ?? notReadyReason(this);
   }
 
   get unreachable(): readonly EndPoint[] {
@@ -341,6 +345,10 @@ export class Replica implements DurableHost, ReplicaState {
 
   status(): ReplicaStatus {
     return statusOf(this);
+  }
+
+  backupRefusal(): string | undefined {
+    return distrustReason(this);
   }
 
   backup(): ServiceState {

@@ -32,9 +32,17 @@ export function createBackupHandler(
   confirmation: Pick<StateConfirmation, 'confirm'> | undefined,
 ): (socket: Socket) => void {
   let isBusy = false;
+  const findRefusal = async (): Promise<string | undefined> => {
+    const isConfirmed = host.backupRefusal?.() === undefined && (await confirmation?.confirm());
+    const reason = host.backupRefusal?.();
+    if (reason !== undefined)
+      return `${reason}. Back up another server; --unconfirmed saves what this one has`;
+    return isConfirmed === false ? NO_MAJORITY : undefined;
+  };
   const sendBackup = async (socket: Socket, needsMajority: boolean): Promise<void> => {
-    if (needsMajority && (await confirmation?.confirm()) === false) {
-      socket.end(`${NO_MAJORITY}\n`);
+    const refusal = needsMajority ? await findRefusal() : undefined;
+    if (refusal !== undefined) {
+      socket.end(`${refusal}\n`);
       return;
     }
     const state = host.backup?.();

@@ -147,6 +147,26 @@ test('an outvoted replica supplies its state only if no other can, also after it
   expect([isSupplied(false), isSupplied(true)]).toEqual([false, true]);
 });
 
+test('an outvoted replica serves no client until it agrees again, unless all are outvoted', () => {
+  const { cluster, deposit } = compare({}, {}, {});
+  const [, replica] = cluster.hosts;
+  const serves = () => {
+    const before = cluster.replies().length;
+    cluster.send('01', 'b0', { type: 'request', seqno: 0, request: Buffer.from('5') });
+    cluster.advance(300);
+    return [cluster.replies().length > before, !replica.notReadyReason(), !replica.backupRefusal()];
+  };
+  deposit(5);
+  replica.executor.app.balance++;
+  seconds(2);
+  expect(serves()).toEqual([false, false, false]);
+  replica.executor.app.balance--;
+  seconds(1);
+  expect(serves()).toEqual([true, true, true]);
+  replica.policy.isOutvoted = () => true;
+  expect(serves()).toEqual([true, true, true]);
+});
+
 test('an exception on one replica is a divergence', () => {
   const { cluster, deposit, health } = compare({}, {}, { reply: () => fail('only here') });
   cluster.hosts[2].observer.requestFailed = () => {};

@@ -10,6 +10,7 @@ import { UsageError } from '../../commandLine/usageError.ts';
 import { systemTimers } from '../../framework/timers.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import type { Transport } from '../../network/transport.ts';
+import { hasDiverged } from '../../rsl/distrust.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import type { ServerExtension } from '../../server/serverSettings.ts';
 import { StoreGate } from '../../store/gate.ts';
@@ -74,7 +75,8 @@ function createExtension(
   const setup = new StoreSetup(transport.service, restored);
   const upgrade = new Upgrade(transport, requests, { store, leads }, setup, version);
   const readiness = new Readiness(transport, requests, setup, () => replica);
-  const servedStore = () => (readiness.isServing ? store() : undefined);
+  const isTrusted = (): boolean => replica !== undefined && !hasDiverged(replica);
+  const servedStore = () => (readiness.isServing && isTrusted() ? store() : undefined);
   const currentStore = () => (readiness.isCurrent ? store() : undefined);
   const timekeeper = new Timekeeper(requests, { store, leads, isLeaderGone }, systemTimers);
   const watchers = new Watchers(transport, servedStore);

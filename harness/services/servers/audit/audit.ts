@@ -9,11 +9,14 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chunksChecksum } from '../../../../impl/apps/checksum.ts';
 import type { StoreStateMachine } from '../../../../impl/apps/store.ts';
+import { marshal } from '../../../../impl/rsl/messages.ts';
+import type { Replica } from '../../../../impl/rsl/replica.ts';
 import { ROUND_INTERVAL_MS } from '../../../../impl/server/comparison.ts';
 import type { SimProgram } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulation/smallLimits.ts';
 import { RECOVERY_MS } from '../deployments.ts';
+import { offlineIo } from '../twins/hostTwin.ts';
 import { leakedHandles, resetHalfOpen } from './handles.ts';
 import { type ServerView, unobserved, viewsOf } from './serverView.ts';
 import {
@@ -149,6 +152,9 @@ export class Audit {
         .filter(({ plantedDivergence }) => !plantedDivergence?.isReported)
         .map(({ name }) => `${name} has not reported it.`),
     );
+    await this.#eventually('a replica that has diverged serves no client and no backup', () =>
+      unobserved(this.#shell, () => [...servicesOf(replica)]),
+    );
   }
 
   /** The servers must stay idle for `durationMs`. */
@@ -203,6 +209,19 @@ export class Audit {
       ...this.#views.map(formatActions),
     ]);
   }
+}
+
+/** What the replica still does for clients and operators. A repeated request changes nothing, and bypasses the twin. */
+function* servicesOf(replica: Replica): Generator<string> {
+  if (replica.notReadyReason?.() === undefined) yield 'It is ready.';
+  if (replica.backupRefusal() === undefined) yield 'It would make a backup.';
+  const [cached] = replica.executor.replyCache;
+  if (cached === undefined) return;
+  const [src, { seqno }] = cached;
+  const bytes = marshal({ type: 'request', seqno, request: new Uint8Array(0) });
+  const io = offlineIo({ src, bytes });
+  Object.getPrototypeOf(replica).step.call(replica, io, 'packet');
+  if (io.sent.length > 0) yield 'It answers from its reply cache.';
 }
 
 function hasTimers({ replica }: ServerView): boolean {

@@ -1,0 +1,35 @@
+/**
+ * # A replica whose state is in doubt
+ *
+ * It still votes. But it is not ready, and refuses backups. If it is outvoted, it also sends clients nothing, so that they
+ * turn to the other replicas.
+ */
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { Io } from '../framework/io.ts';
+import type { RoleContext } from './roleContext.ts';
+
+/** If each replica has been outvoted in turn, none is known to be better, and all keep serving. */
+export const hasDiverged = ({ policy, constants, membership }: RoleContext): boolean =>
+  policy?.isOutvoted?.(constants.me) === true
+  && membership.others.some((other) => !policy.isOutvoted?.(other));
+
+export function distrustReason(r: RoleContext): string | undefined {
+  if (hasDiverged(r)) return 'This server has diverged from the majority';
+  return undefined;
+}
+
+/** Loses all messages to clients, as the network may. */
+export function withoutReplies({ membership }: RoleContext, io: Io): Io {
+  const isReplica = (dst: EndPoint): boolean =>
+    membership.indices.has(dst) || membership.newcomers.has(dst);
+  return {
+    receive: () => io.receive(),
+    readClock: () => io.readClock(),
+    send(dst, bytes) {
+      if (isReplica(dst)) io.send(dst, bytes);
+      else io.lose?.(dst, () => ({ pieces: [].values(), header: () => bytes }));
+    },
+    ...(io.sendInPieces && { sendInPieces: io.sendInPieces.bind(io) }),
+    ...(io.lose && { lose: io.lose.bind(io) }),
+  };
+}
