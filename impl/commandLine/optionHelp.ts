@@ -43,8 +43,10 @@ export const optionHelp = (
 ): string =>
   Object.entries(options)
     .map(([key, { value, about, usual }]) => {
-      const lines = about.replaceAll('\n', `\n${' '.repeat(column)}`);
-      const text = `  ${key}=${value}`.padEnd(column) + lines;
+      const lineBreak = `\n${' '.repeat(column)}`;
+      const name = `  ${key}=${value}`;
+      const start = name.length < column ? name.padEnd(column) : name + lineBreak;
+      const text = start + about.replaceAll('\n', lineBreak);
       if (usual === undefined) return text;
       const end = text.length - text.lastIndexOf('\n') - 1;
       const startColumn = Math.min(usualColumn, width - usual.length - 2);

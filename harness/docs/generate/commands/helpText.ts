@@ -16,7 +16,7 @@ export interface HelpBlock {
   readonly verbatim: string;
 }
 
-const KEY_VALUE_ROW = /^([a-z]\S*=\S+) +(.*)/s;
+const KEY_VALUE_ROW = /^([a-z]\S*=\S+)\s+(.*)/s;
 const TWO_COLUMN_ROW = /^([\w.-][^\n]*?) {2,}(.*)/s;
 const DEFAULT = / +\(([^()]*)\)$/m;
 
