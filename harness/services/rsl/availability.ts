@@ -147,7 +147,8 @@ class Traffic {
   add({ src, dst, msg }: Packet<Message>): void {
     const isBetweenReplicas = src !== dst && [src, dst].every((id) => this.#replicas.includes(id));
     if (!isBetweenReplicas || msg.type === 'heartbeat' || msg.type === '1b') return;
-    if ((msg.type === '2a' || msg.type === '2b') && msg.operation < this.#firstOperation) return;
+    const isOfPhase2 = msg.type === '2a' || msg.type === '2b' || msg.type === 'accepted';
+    if (isOfPhase2 && msg.operation < this.#firstOperation) return;
     const { length: bytes } = WIRE.write(msg);
     this.bytes += bytes;
     if (bytes <= this.#largest.bytes) return;

@@ -128,7 +128,7 @@ export const liveness: readonly ServiceMutant[] = [
       ),
     ],
   },
-  ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, IDLE, REQUESTS_COMPLETE]), {
+  ...bugsIn(IN_FLIGHT, killedBy([...PROGRESS, IDLE, REQUESTS_COMPLETE, PROPOSES]), {
     'never releases a client whose requests were in flight': [
       [
         'this.#operations.get(client) ?? -1;\n      if (this.#blockingOperation >= complete) return true;',
