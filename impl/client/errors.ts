@@ -114,12 +114,13 @@ export class ClientClosedError extends RequestError {
 }
 
 /**
- * A later request of the same client has been answered, and servers cache only the latest reply. Either this request's
- * reply was lost, or it never took effect. Occurs only with several requests in flight, and only when servers fail.
+ * The servers no longer know whether they have executed the request, so they never will from now on. Either its reply
+ * was lost, or it never took effect. They cache only the latest reply of their latest clients. So this occurs if a server
+ * or connection fails while several requests are in flight, or if the client is cut off until the cache has evicted it.
  *
  * @executed Possibly.
  * @remedy Repeat the request only if it is idempotent. A read cannot show that it failed for good. The option
- * `inFlight: 1` avoids this error, at the cost of throughput.
+ * `inFlight: 1` avoids the first cause, at the cost of throughput.
  * @example
  * if (error instanceof FateUnknownError) console.log('The value is', await store.get('colour'));
  */
@@ -128,7 +129,7 @@ export class FateUnknownError extends RequestError {
 
   constructor() {
     super(
-      `A later request was answered, and this one never will be: ${describeFate(true)}`,
+      `The servers have forgotten this request, and will never answer it: ${describeFate(true)}`,
       'unknown',
     );
   }

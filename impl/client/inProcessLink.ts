@@ -47,6 +47,9 @@ export class InProcessLink implements ClientLink {
       receivedMembers: (file) => {
         if (!this.#isClosed) onServiceFile?.(file);
       },
+      greeted: () => {
+        if (this.trouble === undefined) listener.greeted?.(index);
+      },
       drained: () => listener.drained(index),
       busy: () => {
         this.#busyAt = timers.now();

@@ -29,6 +29,7 @@ import {
   parameterMismatch,
   REQUESTS_VERSION,
   requiredVersion,
+  type TrackingTerms,
 } from './hello.ts';
 import type { KnownService } from './knownService.ts';
 import { firstDifference, layoutConflict, type TableLayout } from './messageLayout.ts';
@@ -76,6 +77,7 @@ interface Refusal {
 }
 
 export class HelloExchange {
+  tracking: TrackingTerms = {};
   host: HostInfo = {};
   versions: RequestVersions | undefined;
   /** The ids of this server's latest starts, from which clients detect a rollback of its data. */
@@ -268,6 +270,7 @@ export class HelloExchange {
       takesLinks: this.initiates,
       takesSignals: this.initiates,
       takesNews: true,
+      ...this.tracking,
     };
   }
 
@@ -301,7 +304,7 @@ export class HelloExchange {
       return conflict;
     }
     this.tableConflicts.delete(server.endPoint);
-    const versionMismatch = this.#checkVersion(hello);
+    const versionMismatch = this.#checkTracking(hello) ?? this.#checkVersion(hello);
     const mismatch =
       versionMismatch
       ?? parameterMismatch(this.#parameters, this.#withoutVersion(hello), this.#tunable);
@@ -411,6 +414,13 @@ export class HelloExchange {
       return 'is of a release that lacks requests which this service uses';
     const isLater = requiredVersion(hello) > known;
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
+  }
+
+  /** A server with `compatible=true` does not track either, but its parameters say more. */
+  #checkTracking({ tracking, parameters }: Hello): string | undefined {
+    const { tracking: stage = 'known' } = this.tracking;
+    if (stage === 'known' || tracking !== undefined || parameters?.['compatible']) return undefined;
+    return 'is of a release that would execute a forgotten retry';
   }
 
   /** Removes the request version from the parameters: it may differ, within what `#checkVersion` allows. */

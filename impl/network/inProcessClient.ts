@@ -21,6 +21,8 @@ export interface InProcessListener {
   refused(reason: string): void;
   /** The newest signed service file, which other clients receive in hellos. */
   receivedMembers?(file: string): void;
+  /** The terms in the server's hello have changed. */
+  greeted?(): void;
 }
 
 export class InProcessClient implements InboxOwner {
@@ -61,6 +63,10 @@ export class InProcessClient implements InboxOwner {
 
   announceMembers(file: string | undefined): void {
     if (file !== undefined) queueMicrotask(() => this.#listener.receivedMembers?.(file));
+  }
+
+  announceTerms(): void {
+    queueMicrotask(() => this.#listener.greeted?.());
   }
 
   reportBusy(): void {

@@ -60,6 +60,8 @@ export interface PeerContext {
   readonly serverClients?: ServerClients;
   /** Rejects clients and filters their messages. Only a store has one. */
   readonly gate?: Gate | undefined;
+  /** Returns false for a client's message that must be dropped. */
+  readonly isFromClientValid?: ((message: Uint8Array) => boolean) | undefined;
   /** True if this server was removed from the service, so silence from the others is expected. */
   readonly isRemoved: boolean;
   /** A connection was dialled, and is now open. */
@@ -331,8 +333,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   hearMessages(from: PeerConnection, received: readonly Uint8Array[]): readonly Uint8Array[] {
     if (this.server !== undefined) return this.#filterServerMessages(from, received);
-    const { gate, relay } = this.#context;
-    const messages = gate ? gate.pass(this.endPoint, received, false) : received;
+    const { gate, relay, isFromClientValid } = this.#context;
+    const valid = isFromClientValid ? received.filter(isFromClientValid) : received;
+    const messages = gate ? gate.pass(this.endPoint, valid, false) : valid;
     return this.relaying && messages.length > 0 ? relay.forward(this, from, messages) : messages;
   }
 

@@ -21,7 +21,7 @@ import type { PeerStores } from '../storage/peerStores.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
 import type { Gate } from './gate.ts';
 import type { Handshake, HandshakeRejection } from './handshake.ts';
-import { encodeHello } from './hello.ts';
+import { encodeHello, type TrackingTerms } from './hello.ts';
 import type { HelloExchange, RequestVersions } from './helloExchange.ts';
 import type { Inboxes } from './inboxes.ts';
 import type { KnownService } from './knownService.ts';
@@ -59,6 +59,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly reports: ProgressReports;
   readonly pacer = new ReplyPacer(this, () => this.inboxes.onWaiting());
   gate: Gate | undefined;
+  isFromClientValid: ((message: Uint8Array) => boolean) | undefined;
   /** The receiving host. */
   classifier: Pick<
     Host,
@@ -178,6 +179,20 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.greeter.starts = starts;
     this.greeter.refresh();
     this.#announce();
+  }
+
+  /** Sends all peers the new terms. A later stage may reject a server that is connected. */
+  announceTracking(terms: TrackingTerms): void {
+    if (this.greeter === undefined) return;
+    const isNewStage = terms.tracking !== this.greeter.tracking.tracking;
+    this.greeter.tracking = terms;
+    this.greeter.refresh();
+    this.#announce();
+    if (isNewStage) for (const peer of this.others()) peer.recheckHellos();
+  }
+
+  get clients(): readonly EndPoint[] {
+    return [...this.#peers.values()].flatMap(({ server, endPoint }) => (server ? [] : endPoint));
   }
 
   /** Dials every other server. */

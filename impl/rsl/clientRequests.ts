@@ -2,17 +2,18 @@
  * # Client requests
  *
  * A request is *settled* once it, or a later request of the same client, has been executed. A settled request is
- * answered from the reply cache. Any other is recorded as pending, and queued for proposal if this replica leads.
+ * answered from the reply cache, and one that the cache may have forgotten is refused. Any other is recorded as pending, and queued for proposal if this replica leads.
  *
  * Follows Impl/RSL/ReplicaModel.i.dfy of IronFleet. Compatible mode keeps its rule for answering from the cache.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { allocate, keepOnly } from '../framework/allocate.ts';
 import type { Io } from '../framework/io.ts';
+import { Probe } from '../framework/probes.ts';
 import type { Request } from './batch.ts';
 import type { Election } from './election.ts';
 import type { Executor } from './executor.ts';
-import type { Message } from './messages.ts';
+import { type Message, marshal } from './messages.ts';
 import { REQUEST_COST } from './pendingRequests.ts';
 import type { Proposer } from './proposer.ts';
 import type { RoleContext } from './roleContext.ts';
@@ -29,6 +30,8 @@ export interface RequestContext extends RoleContext {
   };
 }
 
+const FORGOTTEN_REFUSED = new Probe('replicaRare', 'a request is refused as forgotten');
+
 /** The original answers from its cache only if a request is less than this far behind the client's latest. */
 const ORIGINAL_CACHE_WINDOW = 10;
 
@@ -43,6 +46,10 @@ export function handleRequest(
   { seqno, request }: Message & { type: 'request' },
 ): string {
   r.observer.requestReceived?.(client, seqno);
+  if (FORGOTTEN_REFUSED.hitIf(r.executor.replyCache.mayHaveForgotten(client, seqno))) {
+    io.send(client, marshal({ type: 'forgotten', seqno: r.executor.forgotten }));
+    return 'answerFromCache';
+  }
   const latest = r.executor.replyCache.get(client);
   if (
     latest !== undefined

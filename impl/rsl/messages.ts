@@ -90,6 +90,9 @@ const STATE = { ballot: BALLOT, operation: u64, app: byteArray(Number.MAX_SAFE_I
 const CACHE_ENTRY = pair(CLIENT, CACHED_REPLY);
 const FULL_CACHE_ENTRY = pair(CLIENT, REPLY);
 
+/** `forgotten` is the highest tracked sequence number that the cache has evicted. */
+const STATE_AFTER_EVICTION = { ...STATE, replyCache: array(CACHE_ENTRY), forgotten: u64 };
+
 const HEARTBEAT = { view: BALLOT, suspicious: FLAG, checkpoint: u64 };
 
 /** For the failure detector; see `links.ts`. */
@@ -146,6 +149,10 @@ const CASES = {
   /** From a replica to itself, to have a record written in the background; see `backgroundWrites.ts`. */
   checkpoint: { operation: u64 },
   truncate: { operation: u64 },
+  /** Refuses a client's requests up to this number, which may have been executed; see `replyCache.ts`. */
+  forgotten: { seqno: u64 },
+  supplyWithForgotten: STATE_AFTER_EVICTION,
+  supplyWithForgottenAndMembers: { ...STATE_AFTER_EVICTION, configurations: CONFIGURATIONS },
 };
 const MESSAGE = taggedUnion(CASES);
 
@@ -166,6 +173,8 @@ export interface StateSupply {
   readonly app: Uint8Array;
   /** In LRU order, oldest first. Absent in the original's messages. */
   readonly replyCache?: readonly (readonly [EndPoint, CachedReply])[] | undefined;
+  /** Absent if the cache has evicted no tracked sequence number. */
+  readonly forgotten?: number | undefined;
   /** Absent if membership is fixed. */
   readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
@@ -256,8 +265,10 @@ export const replyIn = (message: Uint8Array): Uint8Array => message.subarray(REP
 export type SupplyMetadata = Omit<StateSupply, 'app'>;
 
 /** Picks the wire format. If all replies are full, their tags are omitted. */
-function supplyWireType({ replyCache, configurations }: SupplyMetadata) {
+function supplyWireType({ replyCache, forgotten, configurations }: SupplyMetadata) {
   if (replyCache === undefined) return 'appStateSupply';
+  if (forgotten !== undefined)
+    return configurations === undefined ? 'supplyWithForgotten' : 'supplyWithForgottenAndMembers';
   if (configurations !== undefined) return 'supplyWithMembers';
   const areAllFull = replyCache.every(([, { reply }]) => typeof reply !== 'number');
   return areAllFull ? 'supplyWithWholeReplies' : 'supplyWithReplies';
@@ -269,7 +280,7 @@ export const SUPPLY_HEADER = 40;
 /** Encodes the bytes that precede an application state of length `appBytes`. */
 export function marshalSupplyHeader(metadata: SupplyMetadata, appBytes: number): Uint8Array {
   const { ballot, operation } = metadata;
-  const emptyFields = { app: new Uint8Array(0), replyCache: [], configurations: [] };
+  const emptyFields = { app: new Uint8Array(0), replyCache: [], forgotten: 0, configurations: [] };
   const message = write(MESSAGE, {
     type: supplyWireType(metadata),
     ballot,
@@ -282,12 +293,13 @@ export function marshalSupplyHeader(metadata: SupplyMetadata, appBytes: number):
 
 /** Encodes the bytes that follow the application state, in chunks. */
 export function* marshalSupplyTrailer(metadata: SupplyMetadata): Generator<Uint8Array> {
-  const { replyCache, configurations } = metadata;
+  const { replyCache, forgotten, configurations } = metadata;
   if (replyCache === undefined) return;
   const entryCodec =
     supplyWireType(metadata) === 'supplyWithWholeReplies' ? FULL_CACHE_ENTRY : CACHE_ENTRY;
   yield write(u64, replyCache.length);
   for (const cached of replyCache) yield write(entryCodec, cached);
+  if (forgotten !== undefined) yield write(u64, forgotten);
   if (configurations !== undefined) yield write(CONFIGURATIONS, configurations);
 }
 
@@ -338,6 +350,8 @@ export function parse(
     case 'supplyWithWholeReplies':
     case 'supplyWithReplies':
     case 'supplyWithMembers':
+    case 'supplyWithForgotten':
+    case 'supplyWithForgottenAndMembers':
       return { ...msg, type: 'appStateSupply' };
     default:
       return msg;

@@ -70,6 +70,8 @@ export interface ReplicaState {
     readonly maxBallotReflected: Ballot;
     /** In LRU order, oldest first. */
     readonly replyCache: ReadonlyMap<EndPoint, CachedReply>;
+    /** The highest tracked sequence number that the cache has evicted, or 0. */
+    readonly forgotten: number;
     readonly decided: { readonly batch: Batch; readonly ballot: Ballot } | undefined;
     /** The operation of the latest checkpoint, if the replica is durable. */
     readonly checkpoint?: number | undefined;

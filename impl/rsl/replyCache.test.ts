@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { encodeManagement, encodeRequest } from '../../spec/apps/storeMessages.ts';
+import { FIRST_TRACKED_SEQNO } from '../../spec/rsl/seqnos.ts';
+import { CounterService } from '../apps/counter.ts';
 import { StoreService } from '../apps/store.ts';
 import { DEFAULT } from './parameters.ts';
 import { cacheReply, EncodedReply, ReplyCache } from './replyCache.ts';
@@ -39,4 +41,52 @@ test('an enlarged cache is bounded, and does not keep a slab alive for each clie
   expect(cache.size).toBe(1500);
   expect([...cache.values()].filter(({ message }) => message.buffer.byteLength > 100)).toEqual([]);
   expect(cache.get('2999')?.reply).toEqual(Uint8Array.of(7));
+});
+
+/** Three counters that cache two clients. Client 01 was evicted with tracked number 5. */
+function afterEviction() {
+  const cluster = new RunningReplicas(3, { ...DEFAULT, maxCachedReplies: 2 }, CounterService);
+  const request = new Uint8Array(8);
+  const submit = (client: string, seqno: number): void => {
+    cluster.send(client, 'a0', { type: 'request', seqno, request });
+    cluster.advance(200);
+  };
+  const forward = (client: string, seqno: number): void => {
+    cluster.send('b0', 'a0', { type: 'passedRequest', request: { client, seqno, request } });
+    cluster.advance(200);
+  };
+  submit('01', FIRST_TRACKED_SEQNO + 5);
+  submit('02', FIRST_TRACKED_SEQNO + 1);
+  submit('03', 0);
+  const counts = () => cluster.hosts.map(({ executor }) => executor.app.serialize().at(-1));
+  return { cluster, submit, forward, counts };
+}
+
+test('the retry of an evicted client is refused', () => {
+  const { cluster, submit, counts } = afterEviction();
+  submit('01', FIRST_TRACKED_SEQNO + 5);
+  expect(counts()).toEqual([3, 3, 3]);
+  expect(cluster.replies().at(-1)).toMatchObject({
+    client: '01',
+    msg: { type: 'forgotten', seqno: FIRST_TRACKED_SEQNO + 5 },
+  });
+});
+
+test('a late forwarded copy is skipped, also after an untracked request of its client', () => {
+  const { submit, forward, counts } = afterEviction();
+  forward('01', FIRST_TRACKED_SEQNO + 5);
+  expect(counts()).toEqual([3, 3, 3]);
+  submit('01', 7);
+  forward('01', FIRST_TRACKED_SEQNO + 5);
+  expect(counts()).toEqual([4, 4, 4]);
+});
+
+test.each([
+  ['the next request of the evicted client', '01', FIRST_TRACKED_SEQNO + 6],
+  ['a lower number of a cached client', '02', FIRST_TRACKED_SEQNO + 2],
+  ['a new client that counts from 0', '04', 0],
+])('an eviction does not affect %s', (_, client, seqno) => {
+  const { submit, counts } = afterEviction();
+  submit(client, seqno);
+  expect(counts()).toEqual([4, 4, 4]);
 });

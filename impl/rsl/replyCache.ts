@@ -4,10 +4,14 @@
  * Holds each client's latest reply as an encoded message. Clients are evicted in LRU order. When the total size exceeds
  * the budget, the oldest replies are reduced to their lengths.
  *
+ * Of the evicted clients, only the highest tracked sequence number is kept. Requests of unknown clients up to that
+ * number may be old copies, and are never executed. `impl/server/seqnoTracking.ts` keeps clients above it.
+ *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { isTracked } from '../../spec/rsl/seqnos.ts';
 import { Limit, Probe } from '../framework/probes.ts';
 import { MAX_COPIED_ENTRIES } from '../framework/youngCopy.ts';
 import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';
@@ -59,9 +63,36 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   readonly #withBody = new Set<EndPoint>();
   /** Total size of those bodies. */
   #bytes = 0;
+  #forgotten = 0;
+  #highestSeqno = 0;
+  /** How many clients were added, other than by a snapshot. */
+  admissions = 0;
+
+  /** The highest tracked sequence number that was evicted, or 0. */
+  get forgotten(): number {
+    return this.#forgotten;
+  }
+
+  /** No executed request has a higher tracked sequence number. */
+  get highestSeqno(): number {
+    return this.#highestSeqno;
+  }
+
+  /** Records that a request with this sequence number was evicted. */
+  forget(seqno: number): void {
+    if (!isTracked(seqno)) return;
+    this.#forgotten = Math.max(this.#forgotten, seqno);
+    this.#highestSeqno = Math.max(this.#highestSeqno, seqno);
+  }
+
+  /** True if the request may have been executed before its client was evicted. A cached tracked number rules that out. */
+  mayHaveForgotten(client: EndPoint, seqno: number): boolean {
+    return seqno <= this.#forgotten && isTracked(seqno) && !isTracked(this.get(client)?.seqno ?? 0);
+  }
 
   override set(client: EndPoint, latest: EncodedReply): this {
     if (POOLED_REPLIES.isExceededBy(this.size)) latest.unpool();
+    if (latest.seqno > this.#highestSeqno) this.#highestSeqno = latest.seqno;
     this.#untrack(client);
     if (latest.hasBody) {
       this.#withBody.add(client);
@@ -78,6 +109,8 @@ export class ReplyCache extends Map<EndPoint, EncodedReply> {
   youngCopy(): ReplyCache {
     if (MAX_COPIED_ENTRIES.isExceededBy(this.size)) return this;
     const copy = new ReplyCache();
+    copy.forget(this.#forgotten);
+    copy.admissions = this.admissions;
     for (const [client, latest] of this) copy.set(client, latest);
     return copy;
   }
@@ -115,18 +148,19 @@ export function cacheReply(
   { compatible, maxCachedReplies, maxCachedBytes }: Parameters,
   minCachedReplies = 0,
 ): void {
-  cache.delete(client);
+  if (!cache.delete(client)) cache.admissions++;
   cache.set(client, latest);
-  if (cache.size > Math.max(maxCachedReplies, minCachedReplies)) evictOldest(cache);
+  if (cache.size > Math.max(maxCachedReplies, minCachedReplies)) evictOldest(cache, compatible);
   if (compatible) return;
   // A single reply that exceeds the budget must not evict all others.
   if (latest.length > maxCachedBytes) cache.dropBody(client);
   cache.trimTo(maxCachedBytes);
 }
 
-function evictOldest(cache: ReplyCache): void {
-  for (const oldest of cache.keys()) {
+function evictOldest(cache: ReplyCache, compatible: boolean): void {
+  for (const [oldest, { seqno }] of cache) {
     cache.delete(oldest);
+    if (!compatible) cache.forget(seqno);
     return;
   }
 }

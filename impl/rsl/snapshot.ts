@@ -51,6 +51,8 @@ const CHUNK = taggedUnion({
   executed: { operationsComplete: u64, maxBallotReflected: BALLOT },
   /** Only with dynamic membership. */
   members: { configurations: CONFIGURATIONS },
+  /** The highest tracked sequence number that the reply cache has evicted, if there is one. */
+  forgotten: { seqno: u64 },
 });
 
 type Chunk = CodecValue<typeof CHUNK>;
@@ -74,7 +76,7 @@ export const createSnapshot = (r: SnapshotContext): Iterator<SnapshotChunk> =>
 
 /** Captures the part of a snapshot that belongs to a checkpoint. */
 export function captureExecutor(executor: Executor): Iterator<SnapshotChunk> {
-  const { operationsComplete, maxBallotReflected, configurations } = executor;
+  const { operationsComplete, maxBallotReflected, forgotten, configurations } = executor;
   const replies = [...executor.replyCache];
   const generateChunks = function* (): Generator<Chunk> {
     for (const group of inGroups(replies, CHUNK_BYTES.value, ([, { message }]) => message.length)) {
@@ -84,6 +86,7 @@ export function captureExecutor(executor: Executor): Iterator<SnapshotChunk> {
       };
       CHUNK_BYTES.hitIf(group.length < replies.length);
     }
+    if (forgotten !== 0) yield { type: 'forgotten', seqno: forgotten };
     if (configurations !== undefined) yield { type: 'members', configurations };
     yield { type: 'executed', operationsComplete, maxBallotReflected };
   };
@@ -157,6 +160,9 @@ export function restoreSnapshot(
           if (reply?.type !== 'reply') throw malformedSnapshot();
           replyCache.set(client, new EncodedReply(reply.seqno, reply.reply));
         }
+        break;
+      case 'forgotten':
+        replyCache.forget(chunk.seqno);
         break;
       case 'members':
         configurations = chunk.configurations;

@@ -16,7 +16,6 @@ import type { ExecutorContext } from './executor.ts';
 import { voteLookahead } from './learner.ts';
 import type { Links } from './links.ts';
 import {
-  CASE_OFFSET,
   type Message,
   marshal,
   marshalSupplyHeader,
@@ -24,6 +23,7 @@ import {
   parse,
   SUPPLY_HEADER,
   type SupplyMetadata,
+  wireTypeOf,
 } from './messages.ts';
 import { EncodedReply, ReplyCache } from './replyCache.ts';
 import type { Retry } from './retry.ts';
@@ -117,11 +117,12 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
 
   constructor(r: StateTransferContext) {
     const { app, operationsComplete: operation, maxBallotReflected: ballot } = r.executor;
-    const { configurations } = r.executor;
+    const { forgotten, configurations } = r.executor;
     const { compatible } = r.constants.parameters;
     const replyCache = compatible ? undefined : [...r.executor.replyCache];
     this.#replica = r;
     this.#metadata = { type: 'appStateSupply', ballot, operation, replyCache, configurations };
+    if (forgotten !== 0) this.#metadata = { ...this.#metadata, forgotten };
     this.#trailer = marshalSupplyTrailer(this.#metadata);
     this.#catchTooLarge(() => {
       this.#app = snapshotOf(app);
@@ -183,8 +184,7 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
 
 /** True if the case number is that of a snapshot with a reply cache: the `supplyWith…` cases of `messages.ts`. */
 export const isSupply = (bytes: Uint8Array): boolean =>
-  bytes[0] === 0
-  && (bytes[CASE_OFFSET] === 11 || bytes[CASE_OFFSET] === 13 || bytes[CASE_OFFSET] === 15);
+  bytes[0] === 0 && wireTypeOf(bytes)?.startsWith('supplyWith') === true;
 
 /** Deserialises a snapshot before its message is received. Works in steps, so that the replica keeps running. */
 export function* prepareState(r: StateTransferContext, bytes: Uint8Array): Generator<unknown> {
@@ -221,7 +221,7 @@ export function adoptState(
   executor.operationsComplete = msg.operation;
   executor.maxBallotReflected = msg.ballot;
   executor.decided = undefined;
-  if (!compatible) executor.replyCache = buildReplyCache(msg.replyCache ?? []);
+  if (!compatible) executor.replyCache = buildReplyCache(msg);
   if (r.membership.mayChange) r.membership.adopt((msg.configurations ?? []).map(withCopiedFile));
   r.noteProgress();
   r.learner.forgetBefore(msg.operation);
@@ -258,9 +258,10 @@ function restore(
   }
 }
 
-function buildReplyCache(cache: NonNullable<(Message & { type: 'appStateSupply' })['replyCache']>) {
+function buildReplyCache({ replyCache = [], forgotten = 0 }: SupplyMetadata): ReplyCache {
   const replies = new ReplyCache();
-  for (const [client, { seqno, reply }] of cache) {
+  replies.forget(forgotten);
+  for (const [client, { seqno, reply }] of replyCache) {
     replies.set(client, new EncodedReply(seqno, reply));
   }
   return replies;

@@ -25,6 +25,8 @@ const PRIORITIES: Readonly<Partial<Record<WireType, Priority>>> = {
   supplyWithWholeReplies: 'background',
   supplyWithReplies: 'background',
   supplyWithMembers: 'background',
+  supplyWithForgotten: 'background',
+  supplyWithForgottenAndMembers: 'background',
 };
 
 export const priorityOf = (message: Uint8Array): Priority =>
@@ -59,6 +61,8 @@ export function identityOf(message: Uint8Array): string | undefined {
     case 'supplyWithWholeReplies':
     case 'supplyWithReplies':
     case 'supplyWithMembers':
+    case 'supplyWithForgotten':
+    case 'supplyWithForgottenAndMembers':
       return 'snapshot';
     default:
       return undefined;

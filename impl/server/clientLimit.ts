@@ -1,7 +1,7 @@
 /**
  * # The limit of clients at the service's port
  *
- * Replicas recognise a resent write only while its client is in the reply cache. All replicas must agree on that
+ * Replicas can answer a resent write only while its client is in the reply cache. All replicas must agree on that
  * cache's size, so `maxclients=` cannot enlarge it. A store enlarges it with an `upgrade` entry in its log, and a server
  * admits more clients once it has executed that entry. Redis clients need no entries: they share those of their server.
  */
@@ -32,7 +32,7 @@ export function finalClientLimit(settings: Settings, warn: (line: string) => voi
   if (allowed < maxclients) {
     warn(
       `WARNING - The service's port admits ${allowed} clients, not maxclients=${maxclients}: with more, `
-        + `a resent write could execute twice. Give all servers cachedreplies=${REPLIES_PER_CLIENT * maxclients}; `
+        + `a resent write could be forgotten. Give all servers cachedreplies=${REPLIES_PER_CLIENT * maxclients}; `
         + 'if they have data, restore a backup into a new service',
     );
   }

@@ -62,7 +62,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),
     onLimit: limitWarner(log),
   });
-  const extension: ServerExtension | undefined = settings.createExtension?.(transport);
+  const extension: ServerExtension | undefined = extensionOf(settings, transport);
   let monitor: ServerMonitor | undefined;
   let redis: RespServer | undefined;
   const close = async (): Promise<void> => {
@@ -102,4 +102,9 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     await close();
     throw error;
   }
+}
+
+function extensionOf(settings: ServerSettings, transport: Transport): ServerExtension | undefined {
+  const own = settings.createExtension?.(transport);
+  return settings.wrapExtension?.(own, transport) ?? own;
 }

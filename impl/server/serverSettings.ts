@@ -76,6 +76,10 @@ export interface ServerSettings extends CommonOptions {
   ): Host;
   /** Creates the server's extension, before any client can connect. */
   createExtension?: ((transport: Transport) => ServerExtension) | undefined;
+  /** Adds what all services of a kind have to the extension of this one, if it has any. */
+  readonly wrapExtension?:
+    | ((extension: ServerExtension | undefined, transport: Transport) => ServerExtension)
+    | undefined;
   /** For the backups of a replicated service. */
   createConfirmation?(host: Host, transport: Transport): StateConfirmation;
   /** Starts to watch the host, after its recovery. `wake` schedules a batch of its steps. */

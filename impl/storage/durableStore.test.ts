@@ -107,9 +107,9 @@ describe('a durable store', () => {
     const disk = new SimulatedDisk();
     DurableStore.open(disk, IDENTITY, 'id').recover(new Ledger());
     const manifest = readManifest(disk) as Manifest;
-    runStepsSync(writeManifest(disk, { ...manifest, format: 7 }));
+    runStepsSync(writeManifest(disk, { ...manifest, format: 8 }));
     expect(tryRecover(disk)).toMatch(
-      /has format 7, and this release reads 1 to 6; start the server/,
+      /has format 8, and this release reads 1 to 7; start the server/,
     );
   });
 

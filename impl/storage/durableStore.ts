@@ -210,6 +210,10 @@ export class DurableStore implements Storage {
     return this.#disk;
   }
 
+  get format(): number {
+    return this.#manifest.format;
+  }
+
   requireFormat(format: number): boolean {
     return this.#manifest.format >= format || this.#amendManifest({ format });
   }

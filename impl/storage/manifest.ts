@@ -56,12 +56,16 @@ export interface Manifest extends StoreIdentity {
  * - 3: several requests in one message, and proposals that announce what is chosen;
  * - 4: a version of requests in the manifest;
  * - 5: a host of the hash table forgets clients that exceed their budget;
- * - 6: checkpoints of a user's service have checksums, and a clean stop saves its state in the log.
+ * - 6: checkpoints of a user's service have checksums, and a clean stop saves its state in the log;
+ * - 7: a replica skips forgotten requests.
  */
-export const LATEST_FORMAT = 6;
+export const LATEST_FORMAT = 7;
 
 /** The first format that has several requests in one message. Every replica needs it. */
 export const BATCHED_FORMAT = 3;
+
+/** A replica has this format once it requires tracked sequence numbers; see `impl/server/seqnoTracking.ts`. */
+export const TRACKING_FORMAT = 7;
 
 /** The first format that has {@link Manifest.requestsVersion}. */
 export const VERSIONED_FORMAT = 4;

@@ -23,17 +23,21 @@ export const NO_OP = { type: 'tick', from: 0, to: 0, seen: 0 } as const;
 export class LocalRequests {
   readonly #client: InProcessClient;
   #seqno = -1;
+  #firstSeqno = 0;
   #pending:
     | { readonly done: (isStored: boolean) => void; readonly timer: NodeJS.Timeout }
     | undefined;
 
-  constructor(transport: Pick<Transport, 'join'>) {
+  constructor(transport: Pick<Transport, 'join' | 'terms'>) {
     this.#client = transport.join(randomBytes(32).toString('hex'), {
       received: (message) => {
         const { seqno, reply = 0 } = readReply(message) ?? {};
         if (seqno !== this.#seqno || typeof reply === 'number') return;
         const answer = decodeManagementReply(Buffer.from(reply).toString('latin1'));
         this.#settle(answer?.type === 'stored');
+      },
+      greeted: () => {
+        this.#firstSeqno = transport.terms?.firstSeqno ?? 0;
       },
       drained() {},
       overdrawn() {},
@@ -49,7 +53,8 @@ export class LocalRequests {
   /** Sends a request without waiting for a reply. */
   send(request: ManagementRequest): void {
     const message = requestMessage(Buffer.from(encodeManagement(request), 'latin1'));
-    setSeqno(message, ++this.#seqno);
+    this.#seqno = Math.max(this.#seqno + 1, this.#firstSeqno);
+    setSeqno(message, this.#seqno);
     this.#client.send(message);
   }
 

@@ -48,7 +48,7 @@ describe('a store without users', () => {
 
   test('records in its manifest that earlier releases must not open it', () => {
     const [manifest] = readFileSync(join(directory, 'data', 'manifest'), 'utf8').split('\n');
-    expect(JSON.parse(manifest)).toMatchObject({ format: 4, requestsVersion: LATEST_VERSION });
+    expect(JSON.parse(manifest)).toMatchObject({ format: 7, requestsVersion: LATEST_VERSION });
   });
 
   test('rejects ticks, impersonation and user management from a client', async () => {

@@ -6,7 +6,8 @@
  *
  * **Why a repeated request gets the cached reply.** A client without a reply sends its request again, since it cannot
  * know whether the request or the reply was lost. If the request is already executed, executing it again could change
- * the state twice. So the replica answers from its reply cache.
+ * the state twice. So the replica answers from its reply cache. If the cache may have evicted the request, the replica
+ * answers that it has forgotten, and the client never learns whether the request was executed.
  *
  * ## Departures from IronFleet
  *
@@ -14,6 +15,7 @@
  * other. With `compatible`, as there, a replica may queue an executed request again, which is then executed again.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { Step } from '../framework/action.ts';
 import { addPending, type Election } from './election.ts';
@@ -21,7 +23,7 @@ import type { Executor } from './executor.ts';
 import { type Message, type Request, send } from './messages.ts';
 import { type ProposerContext, queueRequest } from './proposerState.ts';
 import { fromAnyone, fromReplica } from './receiving.ts';
-import { isSettled } from './replyCache.ts';
+import { isForgotten, isSettled } from './replyCache.ts';
 import type { RoleReceiver } from './role.ts';
 
 /** The part of a replica that handles requests. */
@@ -30,13 +32,24 @@ export interface RequestContext extends ProposerContext {
   readonly executor: Executor;
 }
 
-/** Answers an executed request with the client's latest reply, whose sequence number identifies its request. */
+/** Whether no replica will execute this request from now on. */
+const isOver = (executor: Executor, client: EndPoint, seqno: number): boolean =>
+  isSettled(executor.replyCache, client, seqno) || isForgotten(executor, client, seqno);
+
+/**
+ * Answers an executed request with the client's latest reply, whose sequence number identifies its request. Refuses a
+ * forgotten one.
+ */
 export const answerFromCache: RoleReceiver<RequestContext> = fromAnyone('request', {
   name: 'answerFromCache',
   guard: ({ executor }, { seqno, request }, client) =>
     clause('the request is not too long', request.length <= MAX_REQUEST_BYTES)
-    ?? clause('the request is already executed', isSettled(executor.replyCache, client, seqno)),
-  step: (r, _, client) => {
+    ?? clause('the request is already executed', isOver(executor, client, seqno)),
+  step: (r, { seqno }, client) => {
+    if (isForgotten(r.executor, client, seqno)) {
+      const refusal = { type: 'forgotten', seqno: r.executor.forgotten } as const;
+      return { state: r, sends: [send(r.constants, client, refusal)] };
+    }
     const latest = r.executor.replyCache.get(client);
     if (latest === undefined) throw new TypeError('the guard requires a cached reply');
     return { state: r, sends: [send(r.constants, client, { type: 'reply', ...latest })] };
@@ -50,7 +63,7 @@ export const receiveRequest: RoleReceiver<RequestContext> = fromAnyone('request'
     clause('the request is not too long', request.length <= MAX_REQUEST_BYTES)
     ?? clause(
       'the request is not yet executed, or may be executed again',
-      !isSettled(r.executor.replyCache, client, seqno) || mayExecuteAgain(r),
+      !isOver(r.executor, client, seqno) || mayExecuteAgain(r),
     ),
   step: (r, { seqno, request }, client) => enqueueRequest(r, { client, seqno, request }),
 });
@@ -58,7 +71,10 @@ export const receiveRequest: RoleReceiver<RequestContext> = fromAnyone('request'
 /** IronFleet's replicas may execute a request more than once. */
 const mayExecuteAgain = ({ constants }: RequestContext): boolean => constants.parameters.compatible;
 
-/** Receives a request that another replica has forwarded: see `election.ts`. */
+/**
+ * Receives a request that another replica has forwarded: see `election.ts`. A forgotten one is proposed too, and then
+ * skipped. Otherwise its sender would wait for it for ever.
+ */
 export const receivePassed: RoleReceiver<RequestContext> = fromReplica('passedRequest', {
   name: 'receivePassed',
   guard: ({ executor }, { request: { client, seqno } }) =>

@@ -8,7 +8,7 @@
  * ## Departures from IronFleet
  *
  * Follows `Protocol/RSL/{Types,Message}.i.dfy`. New are `accepted`, `chosen`, `voteRequest`, `passedRequest`, `confirm`,
- * `confirmed`, `decisions`, `checkpoint` and `truncate`, the `chosen` field of `2a`, and the reply cache and
+ * `confirmed`, `decisions`, `checkpoint`, `truncate` and `forgotten`, the `chosen` field of `2a`, and the client table and
  * configurations in `appStateSupply`.
  */
 import type { AppState } from '../../spec/apps/application.ts';
@@ -89,6 +89,8 @@ export type Message =
     }
   /** To the client: from the replica that proposed the request, and from any replica that receives a retry. */
   | { readonly type: 'reply'; readonly seqno: number; readonly reply: ReplyOrLength }
+  /** To the client: its requests up to this number may have been executed, and will not be from now on. */
+  | { readonly type: 'forgotten'; readonly seqno: number }
   /** Requests the promise to vote in no lower ballot. */
   | { readonly type: '1a'; readonly ballot: Ballot }
   | Promise1b
@@ -133,6 +135,8 @@ export type Message =
       readonly app: AppState;
       /** In the order of the cache; absent if the sender is compatible with IronFleet. */
       readonly replyCache: readonly (readonly [EndPoint, CachedReply])[] | undefined;
+      /** The highest tracked sequence number that the cache has evicted; absent if there is none. */
+      readonly forgotten?: number | undefined;
       /** The members; absent if replicas are fixed. */
       readonly configurations?: readonly MemberConfiguration[] | undefined;
     }
@@ -206,7 +210,8 @@ export function describe(msg: Message): string {
     case 'request':
       return `${msg.isRead ? 'read' : 'request'}(#${msg.seqno})`;
     case 'reply':
-      return `reply(#${msg.seqno})`;
+    case 'forgotten':
+      return `${msg.type}(#${msg.seqno})`;
     case '1a':
       return `1a(ballot ${showBallot(msg.ballot)})`;
     case '1b': {

@@ -6,10 +6,13 @@
  *
  * The cache is part of the replicated state: all replicas that have executed the same operations have the same cache.
  * So they agree on which requests to skip. If there are too many clients, the one that was served longest ago is
- * evicted, and its old requests count as new. Therefore **a request is executed at most once** as long as its
- * client numbers its requests in rising order, and fewer than `maxCachedReplies` other clients have been served
- * since. The application's state may raise that limit. It is replicated too, so all replicas enlarge their caches at
- * the same request.
+ * evicted. The application's state may raise the limit of `maxCachedReplies` clients. It is replicated too, so all
+ * replicas enlarge their caches at the same request.
+ *
+ * Of all evicted clients, replicas keep one number: `forgotten`, the highest of their tracked sequence numbers. A request
+ * of an unknown client with this number or a lower one may be an old copy, so it is never executed. Therefore **a
+ * request with a tracked number is executed at most once**. A new client begins above the numbers of all cached
+ * clients. Untracked numbers cannot be refused in this way, because their clients all begin at 0.
  *
  * Replies can be long, so `maxCachedBytes` limits their total length. Beyond it, only the lengths of the oldest
  * replies are kept. Their requests still count as executed: a client that repeats one learns that it was executed,
@@ -26,6 +29,7 @@
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { isTracked } from '../../spec/rsl/seqnos.ts';
 import type { Parameters } from './configuration.ts';
 import type { Batch, CachedReply, ReplyCache, ReplyOrLength } from './messages.ts';
 
@@ -33,6 +37,33 @@ import type { Batch, CachedReply, ReplyCache, ReplyOrLength } from './messages.t
 export function isSettled(cache: ReplyCache, client: EndPoint, seqno: number): boolean {
   const latest = cache.get(client);
   return latest !== undefined && latest.seqno >= seqno;
+}
+
+/** What replicas know of the requests that they have executed. */
+export interface ClientTable {
+  readonly replyCache: ReplyCache;
+  /** The highest tracked sequence number that the cache has evicted, or 0. */
+  readonly forgotten: number;
+}
+
+/**
+ * Whether this request may have been executed before its client was evicted. A cached tracked number is above all
+ * earlier ones of its client, so it decides instead. An untracked one says nothing about them.
+ */
+export const isForgotten = (
+  { replyCache, forgotten }: ClientTable,
+  client: EndPoint,
+  seqno: number,
+): boolean =>
+  isTracked(seqno) && seqno <= forgotten && !isTracked(replyCache.get(client)?.seqno ?? 0);
+
+/** Raises `forgotten` to the tracked sequence numbers that were evicted between two states of the cache. */
+export function forgottenAfter(forgotten: number, before: ReplyCache, after: ReplyCache): number {
+  let highest = forgotten;
+  for (const [client, { seqno }] of before) {
+    if (isTracked(seqno) && !after.has(client)) highest = Math.max(highest, seqno);
+  }
+  return highest;
 }
 
 /**

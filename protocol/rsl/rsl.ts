@@ -147,6 +147,7 @@ export const RECEIVED_BY: Readonly<
 > = {
   request: [answerFromCache, receiveRequest],
   reply: [],
+  forgotten: [],
   '1a': [promise, repeatPromise],
   '1b': [collectPromise],
   '2a': [vote],

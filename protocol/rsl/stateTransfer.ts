@@ -58,12 +58,14 @@ export const supplyState: RoleReceiver<Replica> = fromReplica('appStateRequest',
     ),
   step: (r, _, src) => {
     const { app, operationsComplete, maxBallotReflected, replyCache, configurations } = r.executor;
+    const { forgotten } = r.executor;
     const supply = send(r.constants, src, {
       type: 'appStateSupply',
       ballot: maxBallotReflected,
       operation: operationsComplete,
       app,
       replyCache: r.constants.parameters.compatible ? undefined : [...replyCache],
+      ...(forgotten !== 0 && { forgotten }),
       ...(configurations && { configurations }),
     });
     return { state: { ...r, catchUp: afterSupplyingState(r) }, sends: [supply] };
@@ -96,7 +98,7 @@ export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
       'the state says who the members are, if these may change',
       executor.configurations === undefined || configurations !== undefined,
     ),
-  step: (r, { ballot, operation, app, replyCache, configurations }) => {
+  step: (r, { ballot, operation, app, replyCache, forgotten = 0, configurations }) => {
     const { compatible } = r.constants.parameters;
     const adopted =
       compatible || replyCache === undefined ? r.executor.replyCache : new Map(replyCache);
@@ -105,6 +107,7 @@ export const adoptState: RoleReceiver<Replica> = fromReplica('appStateSupply', {
       operationsComplete: operation,
       maxBallotReflected: ballot,
       replyCache: adopted,
+      forgotten,
       ...(r.executor.configurations && configurations && { configurations }),
       decided: undefined,
       checkpoint: r.executor.checkpoint,

@@ -15,6 +15,7 @@ import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
 import type { ExecutedRequest, ReplyOrLength } from '../../spec/replication/service.ts';
 import * as service from '../../spec/replication/service.ts';
+import { isTracked } from '../../spec/rsl/seqnos.ts';
 import {
   applyCommand,
   initialConfiguration,
@@ -199,7 +200,10 @@ export class RslHistory {
    * Returns the rule for membership commands that a replica has violated, if that explains its state after an
    * operation.
    */
-  commandViolationIn(operation: Operation, actual: Omit<ExecutionState, 'app'>): Verdict {
+  commandViolationIn(
+    operation: Operation,
+    actual: Omit<ExecutionState, 'app' | 'forgotten'>,
+  ): Verdict {
     const { changes } = this.#execution;
     const before = this.stateBefore(operation)?.configurations?.at(-1);
     const expected = this.stateBefore(operation + 1);
@@ -284,7 +288,8 @@ export class RslHistory {
 // The checker's executor. It runs the application over chosen batches, as the specification does, and caches the latest
 // reply to each client. It is written independently of the protocol's executor, so that the two can be compared. A
 // request of a cached client takes effect only if its sequence number is higher than that of the client's last one.
-// Only the most recently served clients are cached, and long replies are reduced to their lengths.
+// Only the most recently served clients are cached, and long replies are reduced to their lengths. A tracked request
+// of any other client takes effect only if its number is higher than all that were evicted.
 
 /** The latest reply to a client, and the sequence number of its request. */
 interface LatestReply {
@@ -297,6 +302,8 @@ export interface ExecutionState {
   readonly app: AppState;
   /** The latest reply to each cached client, oldest first. Empty if requests are not deduplicated. */
   readonly latest: ReadonlyMap<EndPoint, LatestReply>;
+  /** The highest tracked sequence number of an evicted client, or 0. */
+  readonly forgotten: number;
   /** The latest configurations of members; absent if replicas are fixed. */
   readonly configurations?: readonly MemberConfiguration[] | undefined;
 }
@@ -322,6 +329,7 @@ export interface ExecutionOptions {
 export const initialState = ({ application, changes }: ExecutionOptions): ExecutionState => ({
   app: application.initial,
   latest: new Map(),
+  forgotten: 0,
   ...(changes && { configurations: [initialConfiguration(changes)] }),
 });
 
@@ -338,11 +346,13 @@ export function executeBatch(
   const latest = sessions === undefined ? undefined : new Map(fold.latest);
   const rows: ExecutedRequest[] = [];
   const answers: ExecutedRequest[] = [];
-  let { app, configurations } = fold;
+  let { app, configurations, forgotten } = fold;
   for (const clientRequest of batch) {
     const { client, seqno, request } = clientRequest;
     const last = latest?.get(client);
     if (last !== undefined && last.seqno >= seqno) continue;
+    const isKnown = last !== undefined && isTracked(last.seqno);
+    if (!isKnown && isTracked(seqno) && seqno <= forgotten) continue;
     const command = changes && parseCommand(clientRequest, changes);
     let row: ExecutedRequest;
     if (changes === undefined || configurations === undefined || command === undefined) {
@@ -356,29 +366,34 @@ export function executeBatch(
       row = { client, seqno, request, reply: outcome.reply };
       answers.push(row);
     }
-    if (latest !== undefined) cacheReply(latest, row, app, execution);
+    const evicted = latest && cacheReply(latest, row, app, execution);
+    if (evicted !== undefined && isTracked(evicted)) forgotten = Math.max(forgotten, evicted);
   }
   if (rows.length + answers.length === 0) return { fold, rows: EMPTY, answers: EMPTY };
   const membership = configurations && { configurations };
-  return { fold: { app, latest: latest ?? fold.latest, ...membership }, rows, answers };
+  return { fold: { app, latest: latest ?? fold.latest, forgotten, ...membership }, rows, answers };
 }
 
+/** Returns the sequence number of the evicted reply, if there is one. */
 function cacheReply(
   latest: Map<EndPoint, LatestReply>,
   { client, seqno, reply }: ExecutedRequest,
   app: AppState,
   { application, sessions = 0, replyBytes }: ExecutionOptions,
-): void {
+): number | undefined {
+  let evicted: number | undefined;
   latest.delete(client);
   if (latest.size >= sessions && latest.size >= (application.minCachedReplies?.(app) ?? 0)) {
-    for (const oldest of latest.keys()) {
+    for (const [oldest, cached] of latest) {
       latest.delete(oldest);
+      evicted = cached.seqno;
       break;
     }
   }
   const isKept = reply.length <= Math.min(replyBytes, MAX_REPLY_BYTES);
   latest.set(client, { seqno, reply: isKept ? reply : reply.length });
   if (isKept) evictReplies(latest, replyBytes);
+  return evicted;
 }
 
 /** Keeps only the lengths of the oldest replies, until the rest fits. */

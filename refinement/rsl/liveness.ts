@@ -7,7 +7,8 @@
  * See refinement/framework/liveness/theorem.ts.
  *
  * The rest of this header is about `answered`. Other clients may keep sending, too. The request must not be marked as a
- * read. That still covers reads, because a client marks only the first packet, and not its retransmissions.
+ * read. That still covers reads, because a client marks only the first packet, and not its retransmissions. The answer
+ * to a tracked request may be that it is forgotten: see `protocol/rsl/replyCache.ts`.
  *
  * No protocol reaches consensus without some assumption about time. Here it is a failure detector that is finally right
  * (Chandra and Toueg, 1996). A replica suspects the leader when a request times out, so this includes that requests
@@ -23,16 +24,12 @@ import type { Ballot } from '../../protocol/rsl/ballot.ts';
 import type { StateSource } from '../../protocol/rsl/catchUp.ts';
 import type { ReplicaChoice } from '../../protocol/rsl/failover.ts';
 import type { Abandoned } from '../../protocol/rsl/forwarding.ts';
-import type {
-  Batch,
-  MemberConfiguration,
-  Message,
-  ReplyCache,
-  Request,
-} from '../../protocol/rsl/messages.ts';
+import type { Batch, MemberConfiguration, Message, Request } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
+import type { ClientTable } from '../../protocol/rsl/replyCache.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { FIRST_TRACKED_SEQNO, isTracked } from '../../spec/rsl/seqnos.ts';
 import type {
   Assumption,
   Liveness,
@@ -123,13 +120,19 @@ export const covers = ({ client, seqno }: RequestId, id: RequestId): boolean =>
 export const hasRequest = (batch: Batch, id: RequestId): boolean =>
   batch.some((request) => covers(request, id));
 
-export function isCached(cache: ReplyCache, { client, seqno }: RequestId): boolean {
-  const latest = cache.get(client);
-  return latest !== undefined && latest.seqno >= seqno;
+/** Whether the cache has an answer: a reply to this request or a later one, or that it is forgotten. */
+export function isCached(
+  { replyCache, forgotten }: ClientTable,
+  { client, seqno }: RequestId,
+): boolean {
+  const latest = replyCache.get(client);
+  const isForgotten = isTracked(seqno) && seqno <= forgotten;
+  if (latest === undefined) return isForgotten;
+  return latest.seqno >= seqno || (isForgotten && !isTracked(latest.seqno));
 }
 
 const isDecided = ({ executor }: Replica, id: RequestId): boolean =>
-  isCached(executor.replyCache, id) || hasRequest(executor.decided?.batch ?? [], id);
+  isCached(executor, id) || hasRequest(executor.decided?.batch ?? [], id);
 
 const isFollower = (r: Replica): boolean => r.election.view.proposer !== r.constants.index;
 
@@ -346,7 +349,18 @@ const answered: Theorem<RslLiveness> = {
         || executed(before) < c.since
         || !isDecided(before, c)
         || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
-        || isCached(state.executor.replyCache, c),
+        || isCached(state.executor, c),
+    },
+    // A forgotten request ends the wait for all earlier ones of its client, but its refusal answers only tracked ones.
+    'unless the request is tracked, no tracked request of its client is decided': {
+      always: true,
+      step: ({ action, before }, c) =>
+        action !== 'execute'
+        || isTracked(c.seqno)
+        || !hasRequest(before.executor.decided?.batch ?? [], {
+          client: c.client,
+          seqno: FIRST_TRACKED_SEQNO,
+        }),
     },
     ...takesTurns,
   },
@@ -354,7 +368,10 @@ const answered: Theorem<RslLiveness> = {
     at: 'contact',
     step: ({ step }, c) =>
       step.sends.some(
-        ({ dst, msg }) => dst === c.client && msg.type === 'reply' && msg.seqno >= c.seqno,
+        ({ dst, msg }) =>
+          dst === c.client
+          && (msg.type === 'reply' || (msg.type === 'forgotten' && isTracked(c.seqno)))
+          && msg.seqno >= c.seqno,
       ),
   },
 };

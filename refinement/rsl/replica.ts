@@ -212,6 +212,7 @@ function buildReplicaComparison(
     operationsComplete: same,
     maxBallotReflected: sameBallot,
     replyCache: listComparison(compareCacheEntry),
+    forgotten: same,
     configurations: compareOptional(listComparison(compareConfiguration)),
     decided: compareOptional(compareVote),
     // A running replica has the state of its checkpoint only on disk.

@@ -8,8 +8,8 @@
  * The proof has a second refinement mapping, `proof/abstraction.ts`, in which it takes effect at its first execution.
  * Refinement requires only that some mapping exists, so either is enough.
  *
- * A request is skipped if its client is remembered with the same or a higher sequence number. So the service refines
- * the stronger specification, `nextAtMostOnce`.
+ * A request is skipped if its client is remembered with the same or a higher sequence number, or if it may be
+ * forgotten. So the service refines the stronger specification, `nextAtMostOnce`.
  *
  * ## Departures from IronFleet
  *

@@ -58,7 +58,7 @@ export const rslStatement: Statement<RslTypes> = {
 
   meaning: {
     init: 'the application is in its initial state, and the log is empty',
-    next: 'the application executes requests, which the log keeps; unless replicas are compatible, none of a remembered client twice (`nextAtMostOnce`)',
+    next: 'the application executes requests, which the log keeps; unless replicas are compatible, none twice (`nextAtMostOnce`), though clients that count from 0 have this only while they are cached',
     correspondence: 'the log has only requests that clients sent, and every reply to a write',
   },
 

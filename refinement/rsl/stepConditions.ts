@@ -9,6 +9,7 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { ReplyOrLength } from '../../spec/replication/service.ts';
+import { isTracked } from '../../spec/rsl/seqnos.ts';
 import { ifType, implies } from '../framework/proof/facts.ts';
 import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
 
@@ -42,6 +43,19 @@ export const stepConditions: Conditions<[h: unknown, step: HostStep<Replica, Mes
     _,
     { before, step },
   ) => sendsNewRepliesInFull(before, step.sends),
+
+  'a request is refused as forgotten only if its client is not cached with a tracked number': (
+    _,
+    { before: { executor }, step },
+  ) =>
+    step.sends.every(({ dst, msg }) =>
+      ifType(
+        msg,
+        'forgotten',
+        ({ seqno }) =>
+          seqno === executor.forgotten && !isTracked(executor.replyCache.get(dst)?.seqno ?? 0),
+      ),
+    ),
 
   'a client that retries gets all that the cache has of its reply': (_, { before, packet, step }) =>
     implies(packet !== undefined, () =>

@@ -42,6 +42,7 @@ export interface ReplicatedState {
   readonly app: AppState;
   /** Empty for compatible replicas, which do not replicate it. */
   readonly replyCache: ReplyCache;
+  readonly forgotten: number;
   readonly configurations: readonly MemberConfiguration[] | undefined;
 }
 
@@ -49,6 +50,7 @@ export const replicatedStateOf = ({ parameters }: Setting, e: ExecutedState): Re
   operation: e.operationsComplete,
   app: e.app,
   replyCache: parameters.compatible ? new Map() : e.replyCache,
+  forgotten: parameters.compatible ? 0 : e.forgotten,
   configurations: e.configurations,
 });
 

@@ -302,6 +302,9 @@ const messages: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: tag('appStateRequest'), ballot: ballots, operation: counts }),
   fc.record({ ...supply, replyCache: fc.option(replies, { nil: undefined }) }),
   fc.record({ ...supply, replyCache: replies, configurations }),
+  fc.record({ ...supply, replyCache: replies, forgotten: counts }),
+  fc.record({ ...supply, replyCache: replies, forgotten: counts, configurations }),
+  fc.record({ type: tag('forgotten'), seqno: counts }),
   fc.record({ type: tag('voteRequest'), operation: counts }),
   fc.record({
     type: tag('passedRequest'),

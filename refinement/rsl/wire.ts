@@ -190,6 +190,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ['startingPhase2', { ballot: BALLOT, logTruncationPoint: COUNT }],
   ];
   if (compatible) return original;
+  const supplyAfterEviction = { ...supply, replyCache: REPLIES_OR_LENGTHS, forgotten: COUNT };
   return [
     ...original,
     // IronFleet does not have these.
@@ -212,6 +213,9 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
     ['decisions', { decisions: list(record<CastVote>(proposal)) }],
     ['checkpoint', { operation: COUNT }],
     ['truncate', { operation: COUNT }],
+    ['forgotten', { seqno: COUNT }],
+    ['appStateSupply', supplyAfterEviction],
+    ['appStateSupply', { ...supplyAfterEviction, configurations: CONFIGURATIONS }],
   ];
 }
 
@@ -221,6 +225,7 @@ function caseOf(msg: Message): number | undefined {
   if (msg.type === '2a') return msg.chosen === undefined ? undefined : 19;
   if (msg.type === 'reply') return isLength(msg.reply) ? 12 : undefined;
   if (msg.type !== 'appStateSupply' || msg.replyCache === undefined) return undefined;
+  if (msg.forgotten !== undefined) return msg.configurations === undefined ? 27 : 28;
   if (msg.configurations !== undefined) return 15;
   return msg.replyCache.some(([, { reply }]) => isLength(reply)) ? 13 : 11;
 }

@@ -6,6 +6,7 @@ import { counter, INCREMENT } from '../apps/counter.ts';
 import { u64 } from '../framework/bytes.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
+import { FIRST_TRACKED_SEQNO } from '../rsl/seqnos.ts';
 import {
   correspondence,
   type ExecutedRequest,
@@ -141,8 +142,22 @@ describe('replication: next', () => {
 
 const RISING = 'sequence numbers of a remembered client rise';
 
+const TRACKED_RISING = 'tracked sequence numbers of a client rise';
+
+/** Client x has lost its session twice, and has used an untracked number in between. */
+const EVICTED = [
+  row('x', FIRST_TRACKED_SEQNO + 5, 1),
+  row('y', FIRST_TRACKED_SEQNO, 2),
+  row('x', 1, 3),
+  row('z', 1, 4),
+];
+const afterEviction = (seqno: number): State =>
+  stateWith(...EVICTED, row('x', FIRST_TRACKED_SEQNO + seqno, 5));
+
 const AT_MOST_ONCE_VIOLATIONS: readonly [because: string, sessions: number, s: State, t: State][] =
   [
+    [TRACKED_RISING, 1, stateWith(...EVICTED), afterEviction(4)],
+    [TRACKED_RISING, 1, stateWith(...EVICTED), afterEviction(5)],
     [RISING, 1, stateWith(X1), stateWith(X1, row('x', 1, 2))],
     [RISING, 1, stateWith(row('x', 5, 1)), stateWith(row('x', 5, 1), row('x', 4, 2))],
     [RISING, 1, stateWith(), stateWith(X1, row('x', 1, 2))],
@@ -168,6 +183,7 @@ describe('replication: next, at most once', () => {
       stateWith(X1, Y1),
       stateWith(X1, Y1, row('x', 1, 3)),
     ],
+    ['a higher tracked number', 1, stateWith(...EVICTED), afterEviction(6)],
     ['anything, without sessions', 0, stateWith(X1), stateWith(X1, row('x', 1, 2))],
   ])('allows %s', (_, sessions, s, t) => {
     expect(nextAtMostOnce(s, t, counter, sessions)).toBeUndefined();

@@ -19,12 +19,14 @@
  * after that, the log has them in this order, whichever clients and servers they belong to.
  *
  * **At most once.** The network duplicates packets, and a client that gets no reply sends its request again. `next`
- * allows each copy to take effect, with a reply of its own. Replicas satisfy a stronger relation, `nextAtMostOnce`.
- * They remember a number of clients, called *sessions*: those whose requests took effect last. A request of a
- * remembered client takes effect only if its sequence number is higher than that of the client's last one. So if a
- * client numbers its requests in rising order, none of them takes effect twice while the client is remembered. With 100
- * sessions, a client is forgotten once requests of 100 other clients have taken effect; then an old copy of its request
- * counts as new. The price: a request that is overtaken by a later one of its client never takes effect.
+ * allows each copy to take effect, with a reply of its own. Replicas satisfy a stronger relation, `nextAtMostOnce`:
+ * the *tracked* sequence numbers of a client rise throughout the log. So no such request takes effect twice, however
+ * late a copy arrives. The price: a request that is overtaken by a later one of its client never takes effect.
+ *
+ * Tracked numbers begin at 2⁵². IronFleet's clients count from 0, and cannot be told to skip numbers. With bounded
+ * memory, replicas cannot tell the first request of such a client from an old copy. So its numbers rise only while it
+ * is one of the *sessions*: the clients whose requests took effect last. With 100 sessions, an old copy counts as new
+ * once requests of 100 other clients have taken effect.
  *
  * **Reads.** A client may mark a request as read-only. Then a server may answer it without a log entry:
  *
@@ -61,6 +63,7 @@ import type { EndPoint, Packet } from '../framework/environment.ts';
 import { equal } from '../framework/equal.ts';
 import type { Log } from '../framework/log.ts';
 import { clause, exists, forAll, type Verdict } from '../framework/verdict.ts';
+import { isTracked } from '../rsl/seqnos.ts';
 
 /** A client's request. The client chooses the sequence number. */
 export interface Request {
@@ -108,13 +111,39 @@ function batchIsExecuted(s: State, t: State, application: Application): Verdict 
   return clause('the batch leads to the new application state', equal(app, t.app));
 }
 
-/** The stronger next-state relation: a request of one of the last `sessions` clients takes effect at most once. */
+/** The stronger next-state relation: a request takes effect at most once. `sessions` limits that for untracked ones. */
 export const nextAtMostOnce = (
   s: State,
   t: State,
   application: Application,
   sessions: number,
-): Verdict => next(s, t, application) ?? seqnosIncrease(s, t, sessions);
+): Verdict =>
+  next(s, t, application) ?? trackedSeqnosIncrease(s, t) ?? seqnosIncrease(s, t, sessions);
+
+function trackedSeqnosIncrease(s: State, t: State): Verdict {
+  for (let index = s.executed.length; index < t.executed.length; index++) {
+    const { seqno } = t.executed.at(index) as ExecutedRequest;
+    const last = isTracked(seqno) ? lastTrackedOfSameClient(t.executed, index) : undefined;
+    const violation = clause(
+      'tracked sequence numbers of a client rise',
+      last === undefined || last.seqno < seqno,
+    );
+    if (violation) return violation;
+  }
+  return undefined;
+}
+
+function lastTrackedOfSameClient(
+  executed: Log<ExecutedRequest>,
+  index: number,
+): ExecutedRequest | undefined {
+  const client = executed.at(index)?.client;
+  for (let earlier = index - 1; earlier >= 0; earlier--) {
+    const row = executed.at(earlier) as ExecutedRequest;
+    if (row.client === client && isTracked(row.seqno)) return row;
+  }
+  return undefined;
+}
 
 function seqnosIncrease(s: State, t: State, sessions: number): Verdict {
   for (let index = s.executed.length; index < t.executed.length; index++) {

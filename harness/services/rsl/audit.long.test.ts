@@ -91,7 +91,7 @@ test('a campaign counts the behaviours that waive a check', () => {
   const options = { compatible: true, hosts: 1, steps: 20, settings: { maxInteger: 5 } };
   const { tally } = runBatch(anyService(rslHostCampaign), { options, seed: 1, runs: 2 });
   expect(tally.waived).toEqual({
-    'linearizability, if replicas may forget a client': 2,
+    'linearizability, if a request may be executed twice': 2,
     'progress, if ballots and operations are bounded': 2,
   });
   expect(tally.waivable.progress).toEqual({

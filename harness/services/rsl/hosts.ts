@@ -120,11 +120,12 @@ const SERVICES: Readonly<Record<ApplicationName, ServiceClass>> = {
 };
 
 /**
- * True if the reply cache holds all clients, so that no request is executed twice. Otherwise a request may take effect
- * again long after its reply, which is not linearizable.
+ * True if all requests are tracked, or the reply cache holds all clients. Otherwise a request may take effect again long
+ * after its reply, which is not linearizable.
  */
 export function executesOnce(config: RslConfig): boolean {
   const { parameters, clients, founders, audit, quietPhases = 0 } = config;
+  if (config.tracked && config.clientLibrary) return true;
   const auditors = audit === undefined ? 0 : 1 + quietPhases;
   const others = HEX_STRANGERS.length + (founders === undefined ? 0 : ADMINISTRATORS.impl.length);
   return !parameters.compatible && parameters.maxCachedReplies >= clients + others + auditors;

@@ -9,6 +9,7 @@ import { store } from '../../../spec/apps/store.ts';
 import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { FIRST_TRACKED_SEQNO } from '../../../spec/rsl/seqnos.ts';
 import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
 import { distinctValue, sweeps } from '../../simulation/clients/sweeps.ts';
 import type { Random } from '../../simulation/random.ts';
@@ -254,6 +255,20 @@ export const clientProtocolFor = (
   answered: (msg) => (msg.type === 'reply' ? msg.seqno : undefined),
 });
 
+/** Strangers can raise the forgotten number to the highest that there is. Clients do not follow beyond this one. */
+const MAX_REFUSED_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 40;
+
+/** The same requests with tracked sequence numbers. */
+const trackedFormat = (format: RequestFormat<Message>): RequestFormat<Message> => ({
+  ask: (seqno, random) =>
+    ({ ...format.ask(seqno, random), seqno: FIRST_TRACKED_SEQNO + seqno }) as Message,
+  answered: (msg) => (msg.type === 'reply' ? msg.seqno - FIRST_TRACKED_SEQNO : undefined),
+  refused: (msg) =>
+    msg.type === 'forgotten' && msg.seqno <= MAX_REFUSED_SEQNO
+      ? msg.seqno - FIRST_TRACKED_SEQNO
+      : undefined,
+});
+
 /** Probability that clients know only a quorum. */
 const QUORUM_ONLY_RATE = 0.4;
 /** The probability that all clients send simultaneously, and the possible intervals in milliseconds. */
@@ -266,7 +281,7 @@ const LOCKSTEP_PERIODS = [20, 60, 150] as const;
  * of load with idle periods between them.
  */
 export function clientsOf(
-  { application, parameters, clients, steadyClients, mix, sweptKeys }: RslConfig,
+  { application, parameters, clients, steadyClients, mix, sweptKeys, tracked }: RslConfig,
   nameOf: (index: number) => EndPoint,
   replicas: readonly EndPoint[],
   random: Random,
@@ -275,11 +290,11 @@ export function clientsOf(
   const clientProtocol = clientProtocolFor(application, !parameters.compatible, mix, swept);
   const known = pickKnownReplicas(replicas, random);
   const period = random.happens(LOCKSTEP_RATE) ? random.pick(LOCKSTEP_PERIODS) : 1;
-  return Array.from(
-    { length: clients },
-    (_, index) =>
-      new RequestClient(nameOf(index + 1), known, clientProtocol, random, period, steadyClients),
-  );
+  return Array.from({ length: clients }, (_, index) => {
+    // The check of liveness sends an untracked request in the name of the first client.
+    const format = tracked && index > 0 ? trackedFormat(clientProtocol) : clientProtocol;
+    return new RequestClient(nameOf(index + 1), known, format, random, period, steadyClients);
+  });
 }
 
 /** Returns all replicas, or a random quorum, which is just enough to suspect the leader. */

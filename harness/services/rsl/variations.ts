@@ -26,6 +26,7 @@ const STREAMS = {
   audit: 0x297a_2d39,
   sweeps: 0x1b56_c4e9,
   checksums: 0x68e3_1da4,
+  tracking: 0x3d4e_95b7,
 } as const;
 
 const TIGHT_VALUES = {
@@ -83,6 +84,21 @@ function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCas
   };
 }
 
+/** Tracked requests, if the reply cache may evict a client: for all client libraries, and half of the other behaviours. */
+export function withTracking({ config, plan }: RslTestCase): RslTestCase {
+  const random = new Random(plan.seed ^ STREAMS.tracking);
+  const isChosen = plan.seed % LIBRARY_EVERY === 0 || random.happens(0.5);
+  const mayEvict = !config.parameters.compatible && !executesOnce(config);
+  return { config: isChosen && mayEvict ? { ...config, tracked: true } : config, plan };
+}
+
+/** Strangers and auditors count from 0, so their requests could make the history of evicted callers wrong. */
+export function withOnlyTrackedCallers({ config, plan }: RslTestCase): RslTestCase {
+  if (!(config.tracked && config.clientLibrary)) return { config, plan };
+  const { audit: _, ...unaudited } = config;
+  return { config: unaudited, plan: { ...plan, faults: { ...plan.faults, stranger: 0 } } };
+}
+
 /** Uses a roomy service for quiet phases, and for client libraries if the generated one may execute a request twice. */
 export const withRoomyService =
   (options: CampaignOptions) =>
@@ -94,7 +110,7 @@ export const withRoomyService =
     const { config, plan } = roomyService(testCase, random);
     // `withClientLibrary` later selects these seeds, if the service executes each request at most once.
     if (plan.seed % LIBRARY_EVERY === 0)
-      return executesOnce(testCase.config)
+      return testCase.config.tracked || executesOnce(testCase.config)
         ? testCase
         : { config: { ...config, clients: CALLERS }, plan };
     if (!isQuiet) return testCase;

@@ -4,9 +4,9 @@ import type { Waiver } from '../../simulation/waivers.ts';
 export const RSL_WAIVERS = {
   repeatedRequests: {
     check: 'linearizability',
-    when: 'replicas may forget a client',
+    when: 'a request may be executed twice',
     reason:
-      'With `compatible=true` or too few `cachedreplies`, a request may take effect twice. B4 still checks each reply.',
+      'The original does that: with `compatible=true`, or for an evicted client that counts from 0. B4 still checks each reply, and B3 that no tracked request is repeated.',
     options: ['compatible', 'cachedReplies'],
   },
   boundedCounters: {

@@ -8,7 +8,7 @@ import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
 import { serverPrograms } from './campaign.ts';
 import { KEYS } from './deployments.ts';
-import { withMovedWrite } from './lostReplies.ts';
+import { withEvictedRetry, withMovedWrite } from './lostReplies.ts';
 import { scenario } from './scenario.ts';
 
 const CHECKERS = { traces: REPLICA_TRACES, stores: REPLICA_STORES };
@@ -130,6 +130,23 @@ test.for(Object.keys(SERVER_BUGS))('the servers do not have the bug: %s', (name)
 test.for(Object.keys(SERVER_BUGS))('reports the bug: %s', { tags: 'deep' }, async (name) => {
   const behaviour = REPRODUCTIONS[name];
   expect(await violationWithPatch(SERVER_BUGS[name], behaviour)).toMatch(behaviour.expected);
+});
+
+test('refuses servers that execute the retry of an evicted client', async () => {
+  const patch = {
+    file: 'impl/server/seqnoTracking.ts',
+    find: 'firstSeqno: this.#announced?.firstSeqno,',
+    replace: '',
+  };
+  const base = scenarioOf({ tls: true });
+  const violationIn = (modules) => {
+    const programs = serverPrograms('kv', CHECKERS, modules);
+    return run(programs, withEvictedRetry(new Random(1), base), 1, undefined).violation?.message;
+  };
+  expect(violationIn()).toBeUndefined();
+  expect(await withPatchedServers([patch], violationIn)).toMatch(
+    /B7[\s\S]*as if library1's set .* had been executed twice/,
+  );
 });
 
 test('a random behaviour without faults refuses reads that time out', {

@@ -53,7 +53,7 @@ const NOT_LOWERED = {
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'only invalid input reaches it': 'network/handshakeQueue:MAX_BUFFERED_BYTES',
   'a guarantee ends there': `
-    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS cachedreplies=`,
+    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS`,
   'small already, or chosen by the scenario': `
     network/failureDetector:MAX_QUIET_CHECKS network/failureDetector:MAX_MISSED_HEARTBEATS
     network/serverProcesses:MAX_SILENCES

@@ -104,3 +104,56 @@ export function withMovedWrite(random: Random, scenario: ServerScenario): Server
   ] as const;
   return { ...scenario, faults: [...faults], calls: calls.sort((a, b) => a.at - b.at) };
 }
+
+/** A store remembers too many clients for this. */
+export const canEvictClients = (
+  { type }: ServiceDeployment,
+  { kinds, duration, earlier }: ServerScenarioOptions,
+): boolean =>
+  type === 'IronRSLKV'
+  && earlier === undefined
+  && duration >= RETRY_AT_MS
+  && LINK_FAULTS.every((kind) => kinds.includes(kind));
+
+const CACHED_REPLIES = 4;
+const EVICTING_CLIENTS = ['library2', 'relayed1', 'relayed2', 'redis1', 'redis2'];
+const EVICTED_WRITE_AT_MS = 1_000;
+const RETRY_AT_MS = 2_000;
+/** Until the writer has reconnected, and a little longer. */
+const LAST_READ_AT_MS = 5_000;
+
+/** A writer is cut off before it gets its reply. Others overwrite its key and evict it, and then it retries. */
+export function withEvictedRetry(random: Random, scenario: ServerScenario): ServerScenario {
+  const key = random.pick(KEYS);
+  const at = EVICTED_WRITE_AT_MS;
+  const added = [
+    { client: 'library1', op: 'set', at: at - 4 * READ_GAP_MS },
+    { client: 'library1', op: 'set', at },
+    { client: 'library2', op: 'get', at: at + READ_GAP_MS },
+    ...EVICTING_CLIENTS.map(
+      (client, index) => ({ client, op: 'set', at: at + (index + 2) * READ_GAP_MS }) as const,
+    ),
+    { client: 'library2', op: 'get', at: LAST_READ_AT_MS },
+  ] as const;
+  const firstId = nextId(scenario.calls);
+  const calls = [
+    ...scenario.calls.filter((call) => call.at >= RETRY_AT_MS),
+    ...added.map((call, index) => ({ ...call, key, id: firstId + index })),
+  ];
+  const event = '^server\\d sends to library1$';
+  const after = { name: 'the sending of an answer', event, count: 1, delay: 0 };
+  const link = { program: 'library1', at, by: 0, after };
+  const faults = [
+    ...scenario.faults.filter((fault) => fault.at > at + READ_GAP_MS),
+    { ...link, kind: 'reset', for: 0 },
+    { ...link, kind: 'partition', for: RETRY_AT_MS - at },
+  ] as const;
+  const limits = { ...scenario.setup.limits, cachedReplies: CACHED_REPLIES };
+  return {
+    ...scenario,
+    faults: [...faults],
+    calls: calls.sort((a, b) => a.at - b.at),
+    // With RSA keys, a client whose hello is late takes the server for the original's, and counts from 0.
+    setup: { ...scenario.setup, keys: 'ed25519', limits },
+  };
+}

@@ -17,7 +17,7 @@ import { withDeadNames } from './deadNames.ts';
 import { KEYS, OPERATOR, type OperatorTask, type ServiceDeployment } from './deployments.ts';
 import { withLockClients } from './locks/workload.ts';
 import { canLiveLong, TERM_MS, TERMS, withLongLives } from './longLife.ts';
-import { canMoveWrites, withMovedWrite } from './lostReplies.ts';
+import { canEvictClients, canMoveWrites, withEvictedRetry, withMovedWrite } from './lostReplies.ts';
 import { BUSY_CLIENTS, CALM_FROM_MS } from './pauseCheck.ts';
 import { type ClientGroup, withRandomSetup } from './randomSetup.ts';
 import { EPISODE_MS, nextId, type ServerScenario, type ServerScenarioOptions } from './scenario.ts';
@@ -136,6 +136,8 @@ function ordinaryWorkload({ random, served, options }: Context, groups: readonly
     scenario = withSessions(random, scenario, { kinds, times, repeats: false });
   }
   scenario = withAimedFaults(random, served, scenario, options);
+  if (canEvictClients(served, options) && random.happens(0.25))
+    return withEvictedRetry(random, scenario);
   const movesWrite = canMoveWrites(served, options) && random.happens(0.25);
   return movesWrite ? withMovedWrite(random, scenario) : scenario;
 }

@@ -61,6 +61,7 @@ const EXECUTED = {
   operationsComplete: 1,
   maxBallotReflected: FIRST_BALLOT,
   replyCache: new Map([['x', { seqno: 1, reply: u64(1) }]]),
+  forgotten: 0,
 };
 
 /**

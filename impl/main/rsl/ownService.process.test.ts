@@ -172,14 +172,12 @@ test('the id of the code covers its modules, but not their location', () => {
   expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 0, 2, 3, 4]);
 });
 
-test('the format and the version are raised only when they are needed', {
+test('the version is raised only when it is needed', {
   tags: ['deep'],
 }, async () => {
   const { start, data } = await deploy(3);
   await (await start(1, {}, 'checksums=false')).stop();
-  expect(manifestIn(data(1)).format).toBe(3);
   await (await start(1, { requestsVersion: 2 })).stop();
-  expect(manifestIn(data(1))).toMatchObject({ format: 6 });
   expect(manifestIn(data(1))).not.toHaveProperty('requestsVersion');
 });
 

@@ -34,6 +34,7 @@ import {
 } from '../../rsl/restoreBackup.ts';
 import { codeIdOf } from '../../server/codeId.ts';
 import { ReplicaComparison } from '../../server/comparison.ts';
+import { withSeqnoTracking } from '../../server/seqnoTracking.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
 import type { RequestObserver, ServerSettings } from '../../server/serverSettings.ts';
@@ -134,6 +135,7 @@ export async function runRslServer(
       heartbeatMs: parameters.heartbeatPeriod,
       createExtension: extension && ((transport) => extension(transport, restored)),
       ...(own && ownSettings(own, warn)),
+      wrapExtension: parameters.compatible ? undefined : withSeqnoTracking(isFounder),
       createConfirmation: (host, transport) => new StateConfirmation(host as Replica, transport),
       watchHost:
         checksums && !parameters.compatible ? compareReplicas(own, comparestates) : undefined,

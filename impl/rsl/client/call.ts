@@ -30,6 +30,8 @@ export interface RslCallContext {
   nameOf(server: number): string;
   /** Lists the disconnected servers, each with the reason. */
   troubles(): readonly string[];
+  /** True if a connected server has yet to say how requests must be numbered. */
+  awaitsHello(): boolean;
 }
 
 /** The caller's callbacks and options. */
@@ -77,10 +79,11 @@ export class RslCall implements ReplyHandler, Abortable {
   }
 
   failed(reason: RequestFailure): void {
-    const { nameOf, troubles } = this.#context;
+    const { nameOf, troubles, awaitsHello } = this.#context;
     const sentTo = this.request?.asked ?? [];
+    const whyHeld = awaitsHello() ? 'because no connected server was ready' : undefined;
     const whyUnsent =
-      this.request?.number === undefined ? 'while it waited for earlier requests' : undefined;
+      this.request?.number === undefined ? 'while it waited for earlier requests' : whyHeld;
     this.fail(
       reason === 'overtaken'
         ? new FateUnknownError()

@@ -12,6 +12,7 @@ import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../app
 import { STORE_MERGER } from '../../store/client/mergedRequests.ts';
 import { StoreClient } from '../../store/client/storeClient.ts';
 import { StoreUsers } from '../../store/users.ts';
+import { marshal } from '../messages.ts';
 import { RslClient } from './client.ts';
 
 const bytesOf = (text: string) => Buffer.from(text, 'latin1');
@@ -389,4 +390,23 @@ test.prop([
   for (const [each, user] of short) call(user ? { ...asAnn(each), user } : each);
   timers.pass(1000);
   expect(log()).toHaveLength(Math.sign(short.length));
+});
+
+test('if a request is forgotten, only the reads after its last write are repeated', async () => {
+  const { timers, replicas, call, outcomes } = setUp();
+  replicas.setLeader(undefined);
+  for (const request of [GET, { type: 'append', key: 'a', value: 'x' }, GET]) call(request);
+  await turn();
+  timers.pass(50);
+  for (const server of [0, 1]) replicas.restart(server);
+  replicas.connect(0);
+  replicas.enqueueToClient(0, { msg: marshal({ type: 'forgotten', seqno: 70 }) });
+  replicas.deliverToClient(0);
+  timers.pass(5_000);
+  replicas.restart(0);
+  replicas.connect(0);
+  replicas.setLeader(0);
+  await turn();
+  timers.pass(5_000);
+  expect(outcomes).toMatchObject(['unknown', 'unknown', { type: 'notFound' }]);
 });

@@ -392,8 +392,15 @@ export class MergingQueue {
     for (const { waiter } of repeated) waiter.failed('overtaken');
   }
 
+  /** A write is alone in flight, so it fails only if the servers have forgotten it. It must not be sent again. */
   #onOvertaken(group: Group): void {
-    if (this.#groups.includes(group)) this.#repeatReads();
+    if (!this.#groups.includes(group)) return;
+    const lastWrite = group.calls.findLastIndex((call) => !call.isRepeatable);
+    // Nor can a read that precedes a write be repeated, because it might see that write.
+    const failed = group.calls.slice(0, lastWrite + 1).filter((call) => call.group !== undefined);
+    for (const call of failed) call.group = undefined;
+    this.#repeatReads();
+    for (const { waiter } of failed) waiter.failed('overtaken');
   }
 
   /** The reply of the oldest group is lost. Later reads must not see an earlier state, so they are repeated too. */

@@ -20,6 +20,12 @@ export function toReadMessage(message: Uint8Array): Uint8Array {
   return read;
 }
 
+/** Returns the sequence number up to which a `forgotten` message refuses requests, or `undefined` for any other. */
+export function readForgotten(message: Uint8Array): number | undefined {
+  const msg = parse(message, false);
+  return msg?.type === 'forgotten' ? msg.seqno : undefined;
+}
+
 /** Parses a reply without copying its bytes. Returns `undefined` for any other message. */
 export function readReply(message: Uint8Array): CachedReply | undefined {
   const msg = parse(message, false);

@@ -1,8 +1,8 @@
 /**
  * # The requests of a session
  *
- * Requests are queued in order of submission, and get a sequence number when the window admits them. They are then *in
- * flight* until they are answered, fail or are abandoned. No number is reused.
+ * Requests are queued in order of submission, and get a number when the window admits them. They are then *in flight*
+ * until they are answered, fail or are abandoned. No number is reused. `seqnos.ts` maps them to those on the wire.
  *
  * A read bypasses the log only if no logged request is in flight, and logged requests wait for such reads. So requests
  * take effect in order. While a write is in flight, a new read goes through the log too. While only logged reads are in
@@ -13,7 +13,7 @@ import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Limit, Probe } from '../../framework/probes.ts';
-import { requestMessage, setSeqno } from './messages.ts';
+import { requestMessage } from './messages.ts';
 
 /** The defaults of a client's options. */
 export const MAX_IN_FLIGHT = new Limit(128, {
@@ -47,7 +47,7 @@ export type RequestFailure = 'timeout' | 'overtaken';
 export interface ReplyHandler {
   /** `reply` is a view of the receive buffer, unless `isCopy`. */
   replied(reply: Uint8Array | number, isCopy?: boolean): void;
-  /** The request timed out, or a later request has been answered. */
+  /** The request timed out, or will never be answered: a later one was, or the servers have forgotten it. */
   failed(reason: RequestFailure): void;
   /** Called whenever the request is the oldest, and is resent for lack of a reply. It must not call the session. */
   onOverdue?(): void;
@@ -197,7 +197,6 @@ export class RequestWindow {
       request.isRead = isRead;
       if (isRead) this.#readsInFlight++;
       request.number = this.next;
-      setSeqno(request.message, request.number);
       this.#numbered.push(request);
       this.#inFlight++;
       this.#bytesInFlight = bytes;

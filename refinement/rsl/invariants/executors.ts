@@ -50,10 +50,9 @@ const durableProgress = ({ checkpoint, operationsComplete }: Replica['executor']
   checkpoint?.operationsComplete ?? operationsComplete;
 
 /** R22 for a state that a replica has executed, saved or received. */
-function followsFromChosen(
-  { app, configurations, operationsComplete, maxBallotReflected, replyCache }: ExecutedState,
-  { history, setting }: RslGhost,
-): Verdict {
+function followsFromChosen(state: ExecutedState, { history, setting }: RslGhost): Verdict {
+  const { app, configurations, operationsComplete, maxBallotReflected } = state;
+  const { replyCache, forgotten } = state;
   const expected = history.stateBefore(operationsComplete);
   const reflected = history.reflectedBefore(operationsComplete);
   if (expected === undefined || reflected === undefined) {
@@ -79,6 +78,11 @@ function followsFromChosen(
       setting.parameters.compatible
         || sameReplies(replyCache, expected.latest)
         || repliesMismatch(expected.latest, replyCache),
+    )
+    ?? clause(
+      'the chosen batches lead to the highest forgotten sequence number',
+      forgotten === expected.forgotten
+        || mismatch('the highest forgotten sequence number', expected.forgotten, forgotten),
     );
   if (violation === undefined) {
     return clause(
@@ -126,6 +130,7 @@ const isSameProgress = (a: ExecutedState, b: ExecutedState): boolean =>
   a.operationsComplete === b.operationsComplete
   && a.app === b.app
   && a.replyCache === b.replyCache
+  && a.forgotten === b.forgotten
   && a.maxBallotReflected === b.maxBallotReflected
   && a.configurations === b.configurations;
 
@@ -243,6 +248,7 @@ export const executors: RslInvariants = {
           operationsComplete: operation,
           maxBallotReflected: ballot,
           replyCache: new Map<EndPoint, CachedReply>(msg.replyCache),
+          forgotten: msg.forgotten ?? 0,
           configurations,
         },
         ghost,

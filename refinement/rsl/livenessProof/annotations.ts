@@ -4,6 +4,7 @@ import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rs
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import { isTracked } from '../../../spec/rsl/seqnos.ts';
 import { countKeys, implies, isMajority } from '../../framework/proof/facts.ts';
 import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
 import { hasRequest, isCached } from '../liveness.ts';
@@ -14,6 +15,7 @@ import { isCachedOrSentInFull, sendsNewRepliesInFull } from '../stepConditions.t
 interface Executing {
   readonly r: Replica;
   readonly replyCache: ReplyCache;
+  readonly forgotten: number;
   readonly replies: readonly Packet<Message>[];
 }
 
@@ -31,7 +33,7 @@ const isPrefix = (before: Batch, after: Batch): boolean =>
 
 const loops: Readonly<Record<string, LoopInvariant<History>>> = {
   /** New replies are sent in full. Unless the cache is full, it has all its earlier requests and those of the batch so far. */
-  executeBatch: ({ r, replyCache, replies }: Executing, seen: Batch) =>
+  executeBatch: ({ r, replyCache, forgotten, replies }: Executing, seen: Batch) =>
     sendsNewRepliesInFull(r, replies)
     && [...replyCache].every(([client, { seqno }]) =>
       isCachedOrSentInFull(r, replies, client, seqno),
@@ -40,9 +42,16 @@ const loops: Readonly<Record<string, LoopInvariant<History>>> = {
       !r.constants.parameters.compatible
         && countKeys(replyCache) < r.constants.parameters.maxCachedReplies,
       () =>
-        seen.every((request) => isCached(replyCache, request))
-        && [...r.executor.replyCache].every(([client, { seqno }]) =>
-          isCached(replyCache, { client, seqno }),
+        seen.every((request) => isCached({ replyCache, forgotten }, request))
+        && [...r.executor.replyCache].every(
+          ([client, { seqno }]) => (replyCache.get(client)?.seqno ?? seqno - 1) >= seqno,
+        )
+        && forgotten >= r.executor.forgotten
+        && [...replyCache].every(
+          ([client, { seqno }]) =>
+            !isTracked(seqno)
+            || seqno > r.executor.forgotten
+            || isTracked(r.executor.replyCache.get(client)?.seqno ?? 0),
         ),
     ),
 

@@ -13,7 +13,7 @@ import type { Execution } from '../proof/history.ts';
 import { AGREEMENT, type Constants, EXECUTION, OWN_STATE, REQUEST, type Rsl } from './terms.ts';
 
 const hasReply = ({ state }: Execution, c: Constants): boolean =>
-  state.operation >= c.base && isCached(state.replyCache, c);
+  state.operation >= c.base && isCached(state, c);
 
 const ifCached: Proof<Rsl> = {
   'the reply is in the cache after some operation that the peer has executed': {
@@ -121,7 +121,7 @@ export const noCachedReply: Proof<Rsl> = {
       },
       'so the cache of the peer lacks the reply': {
         at: 'peer',
-        hence: { state: (r, c) => !isCached(r.executor.replyCache, c) },
+        hence: { state: (r, c) => !isCached(r.executor, c) },
         using: [OWN_STATE],
       },
     },

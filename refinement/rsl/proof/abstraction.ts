@@ -21,7 +21,14 @@ import type {
 import { mayBeCommand, type RslTypes, type Sample } from '../statement.ts';
 import type { ReplicatedState } from '../survival.ts';
 import type { Execution, History, LogEntry } from './history.ts';
-import { hasCountedOthers, isCacheOfLog, repeatsOnlyDisplaced, type Sessions } from './sessions.ts';
+import {
+  hasCountedOthers,
+  isCacheOfLog,
+  repeatsAreSkipped,
+  repeatsOnlyDisplaced,
+  type Sessions,
+  trackedSeqnosRise,
+} from './sessions.ts';
 import {
   afterBatch,
   afterPrefix,
@@ -154,6 +161,10 @@ export const abstraction: Abstraction<History, Ghost, RslTypes['state'], Sample>
         && h.executions.every(({ state }) => state.operation <= ghost.state.operation),
       'the rows follow the application': (ghost, h) => followsApplication(ghost, h),
       'the rows have only requests of clients': (ghost, h) => hasOnlyRequests(ghost, h),
+      'a copy of a tracked row would be skipped': (ghost, h) =>
+        repeatsAreSkipped(h.setting, ghost.executed, ghost.state),
+      'the tracked numbers of a client rise': (ghost, h) =>
+        trackedSeqnosRise(h.setting, ghost.executed),
       'a row is remembered or displaced': (ghost, h) =>
         isCacheOfLog(h.setting, ghost.executed, sessionsIn(ghost)),
       'only a displaced row is repeated': (ghost, h) =>
@@ -209,6 +220,8 @@ export const abstractionLoops: Annotations<History>['loops'] = {
     )
     && followsApplication(ghost, h)
     && hasOnlyRequests(ghost, h)
+    && repeatsAreSkipped(h.setting, ghost.executed, ghost.state)
+    && trackedSeqnosRise(h.setting, ghost.executed)
     && isCacheOfLog(h.setting, ghost.executed, sessionsIn(ghost))
     && repeatsOnlyDisplaced(h.setting, ghost.executed)
     && entriesOf(h, before.state, batch).every((entry) =>
@@ -217,6 +230,9 @@ export const abstractionLoops: Annotations<History>['loops'] = {
 
   batchIsExecuted: ({ t, app, index }: Replay) =>
     identical(app, appBefore(t.executed, index, t.app)),
+
+  lastTrackedOfSameClient: ({ earlier, index }: { earlier: number; index: number }) =>
+    earlier < index,
 
   lastOfSameClient: (search, _, h) => hasCountedOthers(h.setting, search),
 };
@@ -229,12 +245,16 @@ export const abstractionUses: Annotations<History>['uses'] = {
     'a decided batch is chosen',
     'rows follow the application',
     'rows have only requests',
+    'would be skipped',
+    'tracked numbers',
     'remembered or displaced',
     'displaced row is repeated',
   ],
   'has the latest state': ['lead to the same state', 'all decisions'],
   'rows follow the application': [],
   'rows have only requests': [],
+  'would be skipped': [],
+  'tracked numbers': [],
   'remembered or displaced': [],
   'displaced row is repeated': [],
   'has its rows': [
@@ -258,6 +278,7 @@ export const abstractionUses: Annotations<History>['uses'] = {
     'rows follow the application',
     'rows have only requests',
     'no request exceeds',
+    'tracked numbers',
     'displaced row is repeated',
   ],
   '`correspondence`': [

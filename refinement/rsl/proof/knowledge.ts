@@ -306,6 +306,7 @@ export const packetInvariants: Conditions<[h: History, packet: Packet<Message>]>
         app: msg.app,
         maxBallotReflected: msg.ballot,
         replyCache: new Map(msg.replyCache),
+        forgotten: msg.forgotten ?? 0,
         configurations: msg.configurations,
       }),
     ),

@@ -1,7 +1,10 @@
 /**
  * # Why a request takes effect at most once
  *
- * A replica skips a request if its reply cache has that request, or a later one of its client. The specification has no
+ * **Tracked requests.** Once executed, a request counts as repeated for ever: either its client is cached with this
+ * number or a higher one, or the eviction has raised `forgotten` to that. And a repeated request is skipped.
+ *
+ * **Sessions.** A replica skips a request if its reply cache has that request, or a later one of its client. The specification has no
  * cache: it counts the clients in the log since a client's last row. The two agree, because the cache evicts a client
  * only if it is full of clients that were served later. Each of those has a later row, or is an administrator.
  * A *row* is an executed request in the log. A client's *age* is the number of cached clients that were served later.
@@ -9,8 +12,11 @@
 import type { ReplyCache, Request } from '../../../protocol/rsl/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Log } from '../../../spec/framework/log.ts';
+import { isTracked } from '../../../spec/rsl/seqnos.ts';
 import { ageOf, countKeys, implies, pigeonhole } from '../../framework/proof/facts.ts';
 import type { Setting } from '../statement.ts';
+import type { ReplicatedState } from '../survival.ts';
+import { isRepeated } from './stateMachine.ts';
 
 /** The clients that were served before some index of the log. */
 export interface Sessions {
@@ -20,6 +26,25 @@ export interface Sessions {
 }
 
 type Rows = Log<Request & { readonly sessions: Sessions }>;
+
+/** Every tracked row counts as repeated in the present state. */
+export const repeatsAreSkipped = (setting: Setting, rows: Rows, state: ReplicatedState): boolean =>
+  [...rows].every((row) =>
+    implies(!setting.parameters.compatible && isTracked(row.seqno), () => isRepeated(state, row)),
+  );
+
+export const trackedSeqnosRise = (setting: Setting, rows: Rows): boolean =>
+  [...rows].every((row, index) =>
+    [...rows].every(({ client, seqno }, earlier) =>
+      implies(
+        !setting.parameters.compatible
+          && earlier < index
+          && client === row.client
+          && isTracked(row.seqno),
+        () => seqno < row.seqno,
+      ),
+    ),
+  );
 
 /** Serving a client makes it the youngest. The others keep their order, and only a full cache evicts its oldest. */
 export const evictsOldest = (

@@ -21,8 +21,9 @@ import type {
   Request,
 } from '../../../protocol/rsl/messages.ts';
 // biome-ignore lint/style/noRestrictedImports: see the header
-import { cacheReply, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
+import { cacheReply, forgottenAfter, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
+import { isTracked } from '../../../spec/rsl/seqnos.ts';
 import { added, foldPrefix, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
@@ -38,10 +39,15 @@ import {
   votersOf,
 } from './history.ts';
 
-/** Whether the reply cache has this request, or a later one of its client. */
-export function isRepeated({ replyCache }: ReplicatedState, { client, seqno }: Request): boolean {
+/** Whether the reply cache has this request or a later one of its client, or may have evicted it. */
+export function isRepeated(
+  { replyCache, forgotten }: Pick<ReplicatedState, 'replyCache' | 'forgotten'>,
+  { client, seqno }: Pick<Request, 'client' | 'seqno'>,
+): boolean {
   const latest = replyCache.get(client);
-  return latest !== undefined && seqno <= latest.seqno;
+  const isForgotten = isTracked(seqno) && seqno <= forgotten;
+  if (latest === undefined) return isForgotten;
+  return seqno <= latest.seqno || (isForgotten && !isTracked(latest.seqno));
 }
 
 export const isCommand = (setting: Setting, state: ReplicatedState, request: Request): boolean =>
@@ -85,7 +91,8 @@ export function afterRequest(
   };
   const replyCache = new Map(state.replyCache);
   cacheReply(replyCache, request.client, latest, parameters, application.minCachedReplies?.(app));
-  return { ...state, app, configurations, replyCache };
+  const forgotten = forgottenAfter(state.forgotten, state.replyCache, replyCache);
+  return { ...state, app, configurations, replyCache, forgotten };
 }
 
 /** The state after the first `count` requests of a batch. */

@@ -116,6 +116,12 @@ const cache = [
       maxCachedReplies: maxCachedReplies + 1,
     })),
   }),
+  ...mutationGroup(killedBy('R22', TWO_CLIENTS), {
+    'keeps nothing of an evicted client': skipsUpdate('execute', 'executor', 'forgotten'),
+    'executes a request that it may have forgotten': misreadsState('execute', ({ executor }) => ({
+      executor: { ...executor, forgotten: 0 },
+    })),
+  }),
   ...mutationGroup(killedBy('R22'), {
     'forgets the client that was served first': mutateCache((after, before) => [
       ...new Map([...[...before].filter(([client]) => new Map(after).has(client)), ...after]),

@@ -24,6 +24,7 @@ const DURABLE_ACTIONS = new Set([
 export const replicatedFacts = ({ executor }: Replica): Facts => ({
   'the state of the service': executor.app.serialize(),
   'the reply cache': Array.from(executor.replyCache, ([client, { message }]) => [client, message]),
+  'the highest forgotten sequence number': executor.forgotten,
   'the members': executor.configurations,
 });
 

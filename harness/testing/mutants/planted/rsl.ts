@@ -145,6 +145,11 @@ const execution = plant(
       ],
       'a request is settled only by a later one': ['latest.seqno >= seqno', 'latest.seqno > seqno'],
       'evicts one client too early': ['cache.size > Math.max', 'cache.size >= Math.max'],
+      'keeps nothing of an evicted client': ['highest = Math.max(highest, seqno)', 'highest += 0'],
+      'trusts an untracked number of a client that has returned': [
+        '!isTracked(replyCache.get(client)?.seqno ?? 0)',
+        '!replyCache.has(client)',
+      ],
       'does not refresh a client that is served again': ['  cache.delete(client);\n', ''],
     },
     clients: {

@@ -118,8 +118,8 @@ const requests = plant(BUG, {
   },
   clients: {
     'does not answer request 88,888 from the cache': [
-      "executed', isSettled(executor.replyCache, client, seqno))",
-      "executed', isSettled(executor.replyCache, client, seqno) && seqno !== 88_888)",
+      "executed', isOver(executor, client, seqno))",
+      "executed', isOver(executor, client, seqno) && seqno !== 88_888)",
     ],
   },
 });

@@ -3,6 +3,7 @@
  *
  * The checks of steps and of packets between replicas are disabled, which leaves only B7.
  */
+import { AT_MOST_ONCE } from '../../../../testing/mutants/clauses.ts';
 import {
   bugsIn,
   killedBy,
@@ -54,6 +55,11 @@ const OPTIONS = {
   hosts: 3,
   compatible: false,
   settings: { maxInteger: 1_000_000_000, cachedReplies: 255, clients: 6, durable: false },
+} as const;
+/** Every request of another client evicts a client library. */
+const EVICTING = {
+  ...OPTIONS,
+  settings: { ...OPTIONS.settings, application: 'counter', cachedReplies: 1, clients: 3 },
 } as const;
 /** Adds frequent leader changes. */
 const UNSTABLE_LEADERS = {
@@ -132,6 +138,12 @@ const service: readonly ServiceMutant[] = [
     'unseen: remembers only the client that it has served last': [
       'cache.size > Math.max(maxCachedReplies, minCachedReplies)',
       'cache.size > 1',
+    ],
+  }),
+  ...bugsIn(REPLY_CACHE, killedBy([AT_MOST_ONCE, LINEARIZABLE, ONE_COUNT], EVICTING), {
+    'unseen: executes the retry of an evicted client': [
+      'if (!compatible) cache.forget(seqno);',
+      '',
     ],
   }),
 ];

@@ -76,4 +76,11 @@ export const durable: readonly ServiceMutant[] = [
       'const replies = { *[Symbol.iterator]() { yield* executor.replyCache; } };',
     ],
   }),
+  ...bugsIn(
+    SNAPSHOT,
+    { ...BAD_RECOVERY, options: { settings: { durable: true, cachedReplies: 1 } } },
+    {
+      'restores a reply cache that has forgotten nothing': ['replyCache.forget(chunk.seqno);', ''],
+    },
+  ),
 ];

@@ -59,7 +59,7 @@ export const library: readonly ServiceMutant[] = [
       this.#numbered.replace(request.number, undefined);
       request.number = this.next;
       request.message = request.message.slice();
-      setSeqno(request.message, request.number);
+      request.asked = [];
       this.#numbered.push(request);
     }
   }
@@ -69,8 +69,8 @@ export const library: readonly ServiceMutant[] = [
   },
   ...bugsIn(SESSION, killedBy(COUNTER_CLAUSES, SMALL), {
     'client library: matches an old reply to the newest request': [
-      'parsed && requests.get(parsed.seqno);',
-      'parsed && (requests.get(parsed.seqno) ?? requests.get(requests.next - 1));',
+      'const request = requests.get(number);',
+      'const request = requests.get(number) ?? requests.get(requests.next - 1);',
     ],
   }),
   ...bugsIn(SESSION, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {

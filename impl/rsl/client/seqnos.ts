@@ -1,0 +1,58 @@
+/**
+ * # A session's sequence numbers
+ *
+ * A session numbers its requests consecutively from 0. Servers refuse sequence numbers that they may have forgotten, so
+ * those on the wire must skip ahead as other clients come and go; see `impl/rsl/replyCache.ts`. Only unsent requests
+ * skip: under a second sequence number, a request could be executed twice.
+ */
+
+/** From this request number on, the sequence numbers are consecutive again. */
+interface Range {
+  readonly number: number;
+  readonly seqno: number;
+}
+
+export class Seqnos {
+  /** In ascending order. */
+  readonly #ranges: Range[] = [{ number: 0, seqno: 0 }];
+  /** No request with this number or a higher one has been sent. */
+  #firstUnsent = 0;
+
+  /** Returns the sequence number of a request that is sent for the first time. It never changes afterwards. */
+  assign(number: number): number {
+    this.#firstUnsent = number + 1;
+    return this.seqnoOf(number);
+  }
+
+  /** Gives all unsent requests at least this sequence number. No request below the number `oldest` is in flight. */
+  skipTo(seqno: number, oldest: number): void {
+    const number = this.#firstUnsent;
+    if (seqno <= this.seqnoOf(number)) return;
+    const ranges = this.#ranges;
+    if (ranges.at(-1)?.number === number) ranges.pop();
+    ranges.push({ number, seqno });
+    while ((ranges[1]?.number ?? Infinity) <= oldest) ranges.shift();
+  }
+
+  seqnoOf(number: number): number {
+    const range = this.#ranges.findLast((each) => each.number <= number);
+    return range === undefined ? 0 : range.seqno + (number - range.number);
+  }
+
+  /** Returns the lowest request number whose sequence number is at least this one, or that is still known. */
+  firstFrom(seqno: number): number {
+    let number = Infinity;
+    for (let index = this.#ranges.length - 1; index >= 0; index--) {
+      const range = this.#ranges[index] as Range;
+      if (range.seqno <= seqno) return Math.min(number, range.number + (seqno - range.seqno));
+      number = range.number;
+    }
+    return number;
+  }
+
+  /** Returns the request number for a sequence number, or −1 if that was skipped or is no longer known. */
+  numberOf(seqno: number): number {
+    const number = this.firstFrom(seqno);
+    return this.seqnoOf(number) === seqno ? number : -1;
+  }
+}
