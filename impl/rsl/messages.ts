@@ -194,7 +194,7 @@ export interface Heartbeat {
   readonly view: Ballot;
   readonly suspicious: boolean;
   readonly checkpoint: number;
-  /** Absent in the messages of earlier releases, and in those to them. */
+  /** Absent with `compatible=true`. Release 0.7.0 also omits it until it has the receiver's hello. */
   readonly report?: LinkReport | undefined;
 }
 

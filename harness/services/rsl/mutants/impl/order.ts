@@ -118,7 +118,7 @@ export const liveness: readonly ServiceMutant[] = [
   },
   {
     name: 'counts bytes of the proposals of a view that is over',
-    clauses: [...PROGRESS, QUIESCENT, PROPOSES],
+    clauses: [...PROGRESS, QUIESCENT, PROPOSES, REQUESTS_COMPLETE],
     options: DEFAULT,
     patches: [
       patch(
