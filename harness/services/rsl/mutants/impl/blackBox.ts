@@ -27,6 +27,7 @@ const LINEARIZABLE = 'the history is linearizable';
 const ONE_ANSWER = 'a request has one answer';
 const WAS_REQUESTED = 'every reply answers a request';
 const ONE_COUNT = 'no two increments come to the same count';
+const EACH_COUNT = 'some increment comes to each count before more is counted';
 
 /** Disables the checks of all steps, including those from arbitrary states. */
 const DISABLE_STEP_CHECKS: readonly Patch[] = [
@@ -140,7 +141,7 @@ const service: readonly ServiceMutant[] = [
       'cache.size > 1',
     ],
   }),
-  ...bugsIn(REPLY_CACHE, killedBy([AT_MOST_ONCE, LINEARIZABLE, ONE_COUNT], EVICTING), {
+  ...bugsIn(REPLY_CACHE, killedBy([AT_MOST_ONCE, ONE_COUNT, EACH_COUNT], EVICTING), {
     'unseen: executes the retry of an evicted client': [
       'if (!compatible) cache.forget(seqno);',
       '',
