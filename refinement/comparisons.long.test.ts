@@ -17,7 +17,7 @@ import { difference, show } from '../spec/framework/difference.ts';
 import { kindOf } from '../spec/framework/kind.ts';
 
 const STATES = 500;
-const ALTERATIONS_PER_STATE = 20;
+const ALTERATIONS_PER_STATE = 40;
 const BEHAVIOURS = 12;
 
 const configsOf = (campaign) =>

@@ -71,7 +71,7 @@ describe('a leader without the state, whose successor has been removed', () => {
     jump: 0.0025,
     restartAfterSending: 0.006,
   };
-  const run = () => rslHostCampaign.behaviours(config).run({ seed: 15, steps: 1_000, faults });
+  const run = () => rslHostCampaign.behaviours(config).run({ seed: 159, steps: 1_000, faults });
 
   test('fetches the state', () => {
     expect(run()).toMatchObject({ refusal: undefined, promise: 'kept' });
