@@ -63,7 +63,7 @@ describe('the invariants of the replicated service', () => {
     ['R3', 'R8', 'vote'],
     ['R4', 'R5', 'repeat2a'],
     ['R18', 'R19', 'promise'],
-    ['R21', 'R5', 'proposeBatch'],
+    ['R21', 'R5', 'proposeVoted'],
     ['R23', 'R24', 'decide'],
     ['R24', 'B4', 'execute'],
     ['R25', 'B4', 'answerFromCache'],
