@@ -27,7 +27,8 @@ test.for([
   [{ joining: 1 }, { reports: { 0: DOWN } }, 'done'],
   [{ leaving: 4 }, {}, 'done'],
   [{ leaving: 4 }, { reports: { 0: DOWN } }, 'wait hand-over 0,1'],
-  [{ leaving: 4 }, { reports: { 0: DOWN, 4: DOWN } }, 'done'],
+  [{ leaving: 4 }, { reports: { 4: DOWN } }, 'done'],
+  [{ leaving: 4 }, { reports: { 0: { status: { checkpoint: 4 } }, 4: DOWN } }, 'wait force 0,1'],
 ])('the step towards %j with %j is %s', ([goal, state, expected]) => {
   expect(Object.values(nextStep(cluster(state), goal)).join(' ')).toBe(expected);
 });

@@ -88,9 +88,9 @@ export function nextStep(
   } else {
     if (operation < from) return wait('force');
     if (leaving === undefined || maySwitchOff(cluster)) return { type: 'done' };
-    // If it is gone already there is nothing to wait for.
+    // Even if it is gone: until the others have saved the change, they would not survive another failure.
     const isGone = servers.get(leaving)?.trouble !== undefined;
-    return isGone ? { type: 'done' } : wait('hand-over');
+    return wait(isGone ? 'force' : 'hand-over');
   }
   if (target.voters.length === 0) {
     throw new ImpossibleMembersError(
