@@ -37,7 +37,8 @@ export interface Service {
   /**
    * Executes a request of arbitrary bytes and returns the reply, which may be at most 128 MiB.
    *
-   * If it throws, the call fails with a {@link ServiceError}, and changes to the state before the exception stay.
+   * If it throws, the call fails with a {@link ServiceError}, and has no effect: the replica restores a snapshot, and
+   * repeats the writes since. That is slow for a large state, so return expected errors as replies.
    * `request` is part of a message that was voted for, so it must not be modified, and any part that is retained must be
    * copied unless it is the bulk of a request over 1 MiB. The method must be synchronous: the next request is executed as
    * soon as it returns.

@@ -56,6 +56,7 @@ export interface RequestVersions {
   /** See {@link Hello.allowsRequests} and {@link Hello.executesRequests}. */
   readonly allowed?: number;
   readonly executed?: number;
+  readonly keepsFailedChanges?: boolean | undefined;
 }
 
 /** How long the refusal of a second process is reported to clients, while the first one is connected. */
@@ -257,12 +258,13 @@ export class HelloExchange {
   /** The fields common to all hellos. The capabilities set to `initiates` are off with `compatible=true`. */
   get terms(): Hello {
     const { clientPayloadBytes } = this.#limits;
-    const { known, required = 1, allowed, executed } = this.versions ?? {};
+    const { known, required = 1, allowed, executed, keepsFailedChanges } = this.versions ?? {};
     return {
       parameters: { ...this.#parameters, ...(required > 1 && { [REQUESTS_VERSION]: required }) },
       knowsRequests: known,
       allowsRequests: allowed,
       executesRequests: executed,
+      keepsFailedChanges,
       longestRequest: clientPayloadBytes,
       takesReads: this.initiates,
       takesAsks: this.initiates,

@@ -15,7 +15,7 @@
  * The host is *saturated* while it has more requests than it can soon execute. All clients are then held, and afterwards
  * take turns with one frame each.
  *
- * A client is also held while its next request waits for its turn in `replyPacer.ts`.
+ * A client is also held while its next request waits for its turn in `replyPacer.ts`, or in {@link ClientTurns}.
  *
  * If the inboxes exceed their total limit, peers are evicted and lose all queued frames: clients before servers, and
  * the largest first.
@@ -76,6 +76,12 @@ const THROTTLED = new Probe('replicaServer', 'a client with much data waits for 
 
 const RATIONED = new Probe('overload', 'a client waits because the leader has enough work');
 
+/** Delays the messages of some clients; see `impl/server/failurePacer.ts`. */
+export interface ClientTurns {
+  mustWait(packet: ReceivedPacket): boolean;
+  enqueue(release: () => void): void;
+}
+
 interface QueuedFrame extends ReceivedPacket {
   readonly inbox: Inbox;
   /** True once it has been passed to the pacer. */
@@ -126,6 +132,7 @@ export class Inboxes implements FlowControl {
   /** True from their release until the host has had a turn without being saturated. */
   #isRationing = false;
   pacer: Pick<ReplyPacer, 'excessOf' | 'enqueue'> | undefined;
+  turns: ClientTurns | undefined;
   readonly #limits: TransportLimits;
   readonly #counters: TransportCounters;
   readonly #readyQueue = new Fifo<Sender>();
@@ -213,6 +220,12 @@ export class Inboxes implements FlowControl {
   #pace(sender: Sender): void {
     const { first } = sender.frames;
     if (first === undefined || first.isPaced) return;
+    if (this.turns?.mustWait(first)) {
+      first.isPaced = true;
+      this.#hold(sender);
+      this.turns.enqueue(() => this.#release(sender));
+      return;
+    }
     const replyBytes = this.pacer?.excessOf(first);
     if (replyBytes === undefined) return;
     first.isPaced = true;

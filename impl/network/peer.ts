@@ -137,7 +137,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   #rejectionTimer: NodeJS.Timeout | undefined;
   #helloTimer: NodeJS.Timeout | undefined;
   #closed = false;
-  #wasConnected = false;
+  /** How many connections the peer has had. */
+  connectionsOpened = 0;
   #isGone = false;
   /** A server's latest hello. Empty if it sent a message first. */
   #hello: Hello | undefined;
@@ -405,7 +406,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     const tookSignals = this.#hello?.takesSignals === true && this.#rejection === undefined;
     if (this.takesSignals && tookSignals) connection.flow.expectSignals();
     this.#connections.unshift(connection);
-    this.#wasConnected = true;
+    this.connectionsOpened++;
     this.#isGone = false;
     this.#surplusConnection()?.retire(limits);
     if (this.server && helloExchange?.initiates) connection.sendHello(helloExchange.helloFor(this));
@@ -675,7 +676,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#context.counters.dialsFailed++;
     this.#context.greeter?.tableConflicts.delete(this.endPoint);
     this.#context.dialFailed(failure, isRepeat);
-    if (failure.isRefused && this.#wasConnected && !this.isConnected && !this.#isGone) {
+    if (failure.isRefused && this.connectionsOpened > 0 && !this.isConnected && !this.#isGone) {
       this.#isGone = true;
       this.#context.inboxes.onWaiting(); // Wakes the host, so that it notices.
     }

@@ -18,6 +18,8 @@ export interface VersionTerms {
   readonly min?: number;
   /** The version that the replicated state has reached, if it has one. */
   readonly executed?: number;
+  /** It is only passed on to the hello. */
+  readonly keepsFailedChanges?: boolean | undefined;
 }
 
 export interface VersionedService {

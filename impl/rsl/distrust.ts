@@ -15,6 +15,8 @@ export const hasDiverged = ({ policy, constants, membership }: RoleContext): boo
 
 export function distrustReason(r: RoleContext): string | undefined {
   if (hasDiverged(r)) return 'This server has diverged from the majority';
+  if (r.policy?.isProvisional?.())
+    return 'The code of this server has changed, and it waits for the state of the others';
   return undefined;
 }
 

@@ -16,13 +16,15 @@ export interface ReplicaPolicy {
   /** Called before and after a batch is executed; see `impl/server/workload.ts`. */
   beforeExecution?(): void;
   afterExecution?(batch: Batch): void;
+  /** Called after the service has handled a request; see `impl/server/failurePacer.ts`. */
+  afterRequest?(client: EndPoint): void;
   /** True if the batch takes much longer to execute than to send. */
   isSlow?(batch: Batch): boolean;
   /** True while the leader has all the requests that it can soon execute. */
   isSaturated?: () => boolean;
   /** True if that replica would not execute the operations that it lacks. */
   needsSnapshot?(replica: EndPoint): boolean;
-  /** True while the state may still be discarded, so that no snapshot of it is sent or saved. */
+  /** True while the state may still be discarded, so that the replica is not ready, and no snapshot of it is sent or saved. */
   isProvisional?(): boolean;
   /** Why a clean stop must not save the state, if so. */
   notSavedReason?(): string | undefined;

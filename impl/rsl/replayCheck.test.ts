@@ -7,7 +7,6 @@ import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { DEFAULT } from './parameters.ts';
 
 const PARAMETERS = { ...DEFAULT, maxLogLength: 8, maxCatchUpBytes: 0 };
-const UNCLEAN = 'does not end with a clean stop';
 const STRICT = { limit: 500 };
 const SILENT = { reply: () => 'ok' };
 const FORGETFUL = { save: () => '' };
@@ -68,7 +67,7 @@ describe('after a crash', () => {
   test('a changed rule is refused, and the previous code still starts', () => {
     const bank = withDeposits();
     expect(() => bank.start(STRICT)).toThrow(/differently in operation 1 .* acceptreplay=1$/);
-    expect(bank.start({})).toEqual(warns(1050, UNCLEAN));
+    expect(bank.start({})).toEqual(warns(1050));
   });
 
   test('an exception names its operation', () => {
@@ -79,7 +78,7 @@ describe('after a crash', () => {
   test('an exception that the client has received is replayed, and its repair is refused', () => {
     const reply = (balance) => (balance === 1000 ? fail('no such account') : `${balance}`);
     const bank = withDeposits({ reply });
-    expect(bank.start({ reply })).toEqual(warns(1050, UNCLEAN));
+    expect(bank.start({ reply })).toEqual(warns(1050));
     expect(() => bank.start({})).toThrow('replies differently in operation 1');
   });
 
@@ -96,7 +95,7 @@ describe('after a crash', () => {
     bank.storage.snapshotThreshold = Infinity;
     bank.deposit(400);
     expect(() => bank.start({ limit: 10 }, { acceptFrom: 1 })).toThrow('replies differently');
-    expect(bank.start(STRICT, { acceptFrom: 1 })).toEqual(warns(950, 'has no effect', UNCLEAN));
+    expect(bank.start(STRICT, { acceptFrom: 1 })).toEqual(warns(950, 'has no effect'));
   });
 
   test('if the value for an operation is used up, the message names one that works once', () => {
@@ -108,14 +107,6 @@ describe('after a crash', () => {
     bank.deposit(400);
     expect(() => bank.start({ limit: 10 }, { acceptFrom: 4 })).toThrow(/acceptreplay=5$/);
     expect(bank.start({ limit: 10 }, { acceptFrom: 5 }).balance).toBe(1050);
-  });
-
-  test('a reply after the last checkpoint is named as not confirmed', () => {
-    const bank = deploy();
-    bank.send(900);
-    bank.cluster.advance(20);
-    expect(bank.cluster.replies()).toHaveLength(1);
-    expect(bank.start(STRICT)).toEqual(warns(0, 'before operation 0 are confirmed, but not'));
   });
 
   test('a log without checksums opens with a warning, until a clean stop', () => {
@@ -134,7 +125,7 @@ describe('after a crash', () => {
     bank.cluster.advance(3000);
     expect(bank.cluster.count('adoptState', 2)).toBe(1);
     bank.deposit(1, 1, 0, 0);
-    expect(bank.start(STRICT, {}, 2)).toEqual(warns(923, UNCLEAN));
+    expect(bank.start(STRICT, {}, 2)).toEqual(warns(923));
     const { warnings } = bank.start(STRICT, { acceptFrom: 0 }, 2);
     expect(warnings).toEqual([
       expect.stringMatching(/from operation 22 on .* another server's snapshot$/),

@@ -13,7 +13,7 @@
  * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
  * lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=`.
  *
- * `impl/server/codeChange.ts` covers the operations after the last checkpoint.
+ * `impl/server/codeChange.ts` covers the operations after the last checkpoint, and changed code whose replies are the same.
  */
 import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
@@ -144,6 +144,11 @@ export class ReplayCheck {
     return this.#savedAt >= operationsComplete && this.#pendingVotes <= this.#votesAtCleanStop;
   }
 
+  /** The operation of the latest state on disk. Recovery has replayed the later ones. */
+  get savedAt(): number {
+    return this.#savedAt;
+  }
+
   /** The operation of the latest saved state that shows a change of the code, or 0. */
   get changedAt(): number {
     return this.#discarded?.to ?? 0;
@@ -248,7 +253,7 @@ export class ReplayCheck {
       );
     }
     if (app instanceof InvalidState) throw new UsageError(app.reason);
-    for (const warning of this.#warnings(end)) this.#options.warn(warning);
+    for (const warning of this.#warnings()) this.#options.warn(warning);
     this.#checksums = [];
   }
 
@@ -318,7 +323,7 @@ export class ReplayCheck {
     return haveSameResult(stateChecksum(saved), stateChecksum(replayed)) ? replayed : saved;
   }
 
-  *#warnings(end: number): Generator<string> {
+  *#warnings(): Generator<string> {
     const { acceptFrom } = this.#options;
     if (this.#acceptFrom !== undefined) {
       const from = Math.max(this.#acceptFrom, this.#adoptedAt);
@@ -340,9 +345,6 @@ export class ReplayCheck {
     if (this.#unchecked !== undefined) {
       yield `The replay of ${formatRange(this.#unchecked)} is not checked, because the log has no checksums there. `
         + `If the code of the service has changed, so may results that clients have received${this.#exception ?? ''}`;
-    } else if (!this.endsWithCleanStop) {
-      yield `The log does not end with a clean stop. Its replies before operation ${end} are confirmed, but not the state. `
-        + 'This matters only if the code of the service has changed';
     }
   }
 }

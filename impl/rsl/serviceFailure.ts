@@ -1,8 +1,8 @@
 /**
  * # Exceptions of a service
  *
- * A deterministic service throws at the same point on all replicas, which thus keep the same partial changes. So an
- * exception need fail only its request. The failure counts as the reply, and is cached, checksummed and compared like one.
+ * A deterministic service throws on all replicas, and each undoes the request; see `impl/server/undoingService.ts`. So
+ * an exception need fail only its request. The failure counts as the reply, and is cached, checksummed and compared like one.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
@@ -34,6 +34,9 @@ const describe = (value: unknown): string =>
     ? `an object of ${value.constructor?.name ?? 'no class'}`
     : `${typeof value === 'string' ? JSON.stringify(value.slice(0, 40)) : String(value)}`;
 
+/** A failed request could not be undone, so the state is unknown. */
+export class UndoError extends Error {}
+
 /** Matches entire messages, because others may quote a request. */
 const EXHAUSTION =
   /^(?:Maximum call stack size exceeded|Array buffer allocation failed|Failed to allocate memory|WebAssembly\.\S+ .*(?:allocate|grow).*)$/;
@@ -42,11 +45,12 @@ const EXHAUSTION =
 const INSPECTED_CAUSES = 8;
 
 /**
- * True if the replica must stop, because others may have another state: they may have more memory or stack, and an async
- * method continues at any time.
+ * True if the replica must stop, because others may have another state: they may have more memory or stack, an async
+ * method continues at any time, and an undo may have failed only here.
  */
 export function isFatal(thrown: unknown): boolean {
   if (thrown instanceof InvalidReplyError) return thrown.isPromise;
+  if (thrown instanceof UndoError) return true;
   let error = thrown;
   for (let depth = 0; depth < INSPECTED_CAUSES && error !== undefined; depth++) {
     const { name, code, message, cause } = Object(error);

@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import type { Host } from '../framework/io.ts';
 import { type BackupHeader, encodeBackup } from '../storage/backup.ts';
 import type { StateConfirmation } from './stateConfirmation.ts';
+import { splitSnapshot } from './undoingService.ts';
 
 /** The requests. The reply is either a backup or a one-line error message. */
 export const BACKUP_REQUEST = 'backup\n';
@@ -53,6 +54,8 @@ export function createBackupHandler(
       return;
     }
     const { pieces, ...progress } = state;
+    // A restored service has its own log, and thus its own switch.
+    const { own } = splitSnapshot(pieces);
     const header: BackupHeader = {
       format: 'ironfleet-backup',
       version: 1,
@@ -62,7 +65,7 @@ export function createBackupHandler(
       time: new Date().toISOString(),
     };
     try {
-      await pipeline(Readable.from(encodeBackup(header, pieces)), socket);
+      await pipeline(Readable.from(encodeBackup(header, own)), socket);
     } catch {
       // The client has disconnected, and will detect that its file is truncated.
     }

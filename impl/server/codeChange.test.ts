@@ -7,6 +7,7 @@ import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { DEFAULT } from '../rsl/parameters.ts';
 import { ExecutionRecord } from '../storage/executionRecord.ts';
+import { Absences } from './absences.ts';
 import { CodeChange } from './codeChange.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -25,6 +26,8 @@ const TICK_MS = 25;
 class Deployment {
   readonly running = new Map<number, { change; network }>();
   readonly refusals: string[] = [];
+  readonly warnings: string[] = [];
+  readonly #starts = ALL.map(() => []);
   readonly #disks = ALL.map(() => new SimulatedDisk());
   readonly #versions = new Map<string, number>();
   readonly #boots = ALL.map(() => 0);
@@ -61,7 +64,16 @@ class Deployment {
         const checkpoint = replica.executor.operationsComplete;
         const record = new ExecutionRecord(this.#disks[index], checkpoint, `${this.#boots[index]}`);
         const network = this.#networkOf(index);
-        const change = new CodeChange(replica, network, { code, record, warn() {}, wake() {} });
+        const starts = this.#starts[index];
+        starts.push(`${starts.length}`);
+        const change = new CodeChange(replica, network, {
+          code,
+          record,
+          absences: new Absences(network, { disk: this.#disks[index], starts }),
+          advanceLog: () => this.#advanceLog(replica.constants.me),
+          warn: (warning) => this.warnings.push(warning),
+          wake() {},
+        });
         replica.policy.notSavedReason = () => change.notSavedReason;
         this.running.set(index, { change, network });
       });
@@ -121,6 +133,15 @@ class Deployment {
     ];
   }
 
+  #advanceLog(server: string) {
+    const seqno = Math.floor(this.#cluster.now / 1000);
+    this.#cluster.send('02', server, { type: 'request', seqno, request: Buffer.from('0') });
+  }
+
+  get ready() {
+    return [...this.running.keys()].filter((index) => !this.#cluster.hosts[index].notReadyReason());
+  }
+
   #attempt(index: number, action: () => void) {
     try {
       action();
@@ -134,11 +155,19 @@ class Deployment {
 
   #networkOf(index: number) {
     const { running } = this;
+    const starts = this.#starts;
+    const earlier = ALL.map((other) => starts[other].length - Number(running.has(other)));
     const { ids } = this.#cluster;
     const servers = ids.map((id) => ({ endPoint: id, friendlyName: id }));
     return {
       service: { servers },
-      others: servers.toSpliced(index, 1),
+      get others() {
+        return ALL.toSpliced(index, 1).map((other) => ({
+          endPoint: ids[other],
+          isConnected: running.has(other),
+          connectionsOpened: starts[other].length - earlier[other],
+        }));
+      },
       get reached() {
         return new Set(ids.filter((_, other) => other !== index && running.has(other)));
       },
@@ -158,7 +187,7 @@ function stoppedUnderLoad(how) {
 test.each([
   ['cleanly', STRICT, ALL],
   ['cleanly', STRICT, [0, 2]],
-  ['kill', HARMLESS, ALL],
+  ['kill', OLD, ALL],
   ['power', OLD, [1, 2]],
 ])('after a stop (%s), code %i on %j serves the same balance', (how, code, indices) => {
   const servers = stoppedUnderLoad(how);
@@ -169,23 +198,60 @@ test.each([
   ]);
 });
 
-test.each([
-  ['cleanly', [1, 2], /cannot execute operation 1.* Start a0 too.* acceptreplay=1$/],
-  ['kill', ALL, /replies differently in operation 1.* acceptreplay=1$/],
-  ['power', ALL, /cannot execute operation 1.* acceptreplay=1$/],
-])(
-  'after a stop (%s), a new rule on %j is refused until it is accepted',
-  (how, indices, refusal) => {
+test.each(['kill', 'power'])(
+  'after a stop (%s), a new rule is refused until it is accepted',
+  (how) => {
     const servers = stoppedUnderLoad(how);
-    servers.start(indices, STRICT);
+    servers.start(ALL, STRICT);
     expect(servers.deposit(0)).toBeUndefined();
-    expect(servers.refusals[0]).toMatch(refusal);
-    servers.start(
-      indices.filter((index) => !servers.running.has(index)),
-      STRICT,
-      1,
+    expect(servers.refusals).toEqual(
+      Array(3).fill(expect.stringMatching(/no saved state after operation 0.* acceptreplay=0$/)),
     );
-    expect(servers.balances()).toEqual(Array(indices.length + 1).fill(100));
+    servers.start(ALL, STRICT, 0);
+    expect(servers.balances()).toEqual(Array(4).fill(100));
+  },
+);
+
+test('after a crash, changed code is ready only with the state of a peer, even without requests', () => {
+  const servers = new Deployment();
+  servers.stop([2], 'kill');
+  servers.start([2], HARMLESS);
+  servers.run(200);
+  expect(servers.ready).toEqual([0, 1]);
+  servers.run(8000);
+  expect([servers.ready, servers.refusals]).toEqual([ALL, []]);
+});
+
+test('servers wait for a late one that may have answered, and repeat their warning', () => {
+  const servers = stoppedUnderLoad('cleanly');
+  servers.start([1, 2], STRICT);
+  servers.run(40_000);
+  expect([servers.ready, servers.refusals, servers.warnings]).toEqual([
+    [],
+    [],
+    Array(4).fill(expect.stringMatching(/cannot execute operation 1.* Start a0 too/)),
+  ]);
+  servers.start([0], STRICT);
+  expect(servers.balances()).toEqual(Array(4).fill(1000));
+});
+
+test.each([1, 2])(
+  'a server that was down is not needed, after %i starts of the others',
+  (count) => {
+    const servers = new Deployment();
+    servers.stop([2], 'cleanly');
+    servers.deposit(900);
+    servers.stop([1], 'cleanly');
+    // Only the leader votes for this one.
+    expect(servers.deposit(900)).toBeUndefined();
+    servers.stop([0], 'cleanly');
+    for (let start = 1; start < count; start++) {
+      servers.start([0], STRICT);
+      servers.run(100);
+      servers.stop([0], 'cleanly');
+    }
+    servers.start([0, 1], STRICT);
+    expect(servers.balances()).toEqual([1000, 1000, 1000]);
   },
 );
 

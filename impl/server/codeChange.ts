@@ -5,13 +5,15 @@
  * operations may have been answered already. A replica of a user's service votes at once, but executes nothing until
  * the others have reported their code and progress.
  *
- * If its code has changed, it waits until it has reached a *bound*, from which nothing was answered. Either will do:
+ * If its code has changed, it waits until it has reached a *bound*, from which nothing was answered. Any of these will do:
  *
  * - the highest operation that a *majority* had voted for, since an answered operation is chosen;
- * - the highest that *any member* has executed, if all of them wait and know that; see `impl/storage/executionRecord.ts`.
+ * - the highest that *any member* has executed, if all of them wait and know that; see `impl/storage/executionRecord.ts`;
+ * - the same for a majority, and the highest whose votes have reached the others; see `absences.ts`.
  *
- * It gets there with a snapshot. If no replica has one, it executes again what it has executed before, and compares the
- * replies before it sends them. It stops if they differ, or if nothing leads to the bound.
+ * It gets there only with a snapshot, because equal replies do not prove an equal state. For the same reason, a state is
+ * *unproven* if changed code has replayed it after a crash, and a snapshot must replace it. The server stops if no member
+ * can supply one. While a member is missing, it waits.
  *
  * With `acceptreplay=` after a crash, each server replays from its own last state, so their results may differ. Each is
  * only a *candidate*, and takes a snapshot from a running server. If none runs, the best candidate begins. A server is
@@ -29,9 +31,11 @@ import { CLEAN_STOP_ADVICE, formatRange } from '../rsl/replayCheck.ts';
 import type { Replica } from '../rsl/replica.ts';
 import { stableCheckpoint } from '../rsl/snapshot.ts';
 import { type CodeRecord, type ExecutionRecord, UNBOUNDED } from '../storage/executionRecord.ts';
+import type { Absences } from './absences.ts';
 import { COMPARISON_MESSAGE, type ComparisonMessage } from './comparisonMessages.ts';
 
 type Report = Extract<ComparisonMessage, { type: 'codeReport' }>;
+type WaitReport = Extract<ComparisonMessage, { type: 'waitReport' }>;
 
 /** Unchanged code is `starting` until it has reports, and `behind` while it waits for a snapshot. */
 const STATUS = { running: 0, starting: 1, behind: 2, changed: 3 } as const;
@@ -42,9 +46,10 @@ const REPORT_INTERVAL_MS = 50;
 /** How long unchanged code waits for the reports of a majority. An older report asks for no snapshot. */
 const REPORT_TIMEOUT_MS = 1000;
 
-/** After this long without progress, a waiting replica warns, and then gives up. */
+/** After this long without progress, a waiting replica warns, and then gives up if no member is missing. */
 const WARNING_MS = 5000;
 const TIMEOUT_MS = 20_000;
+const WARNING_INTERVAL_MS = 30_000;
 
 /** A candidate leaves this much time for other servers to connect, or to take over. */
 const CANDIDATE_WAIT_MS = 2000;
@@ -67,6 +72,9 @@ export interface CodeChangeOptions {
   readonly code: number;
   /** Without it, the replica only reports to the others. */
   readonly record: ExecutionRecord | undefined;
+  readonly absences: Absences | undefined;
+  /** Sends a request without an effect. A replica adopts only a snapshot that is ahead, which an idle service lacks. */
+  advanceLog(): void;
   warn(warning: string): void;
   /** Schedules a batch of steps, after which {@link CodeChange.check} must be called. */
   wake(): void;
@@ -82,7 +90,11 @@ export class CodeChange {
   readonly #network: Network;
   readonly #options: CodeChangeOptions;
   readonly #peers = new Map<EndPoint, Peer>();
+  /** Each is valid while its server's latest report is `changed`. */
+  readonly #waitReports = new Map<EndPoint, WaitReport>();
   readonly #votedAtStart: number;
+  /** The operation of the unproven state that recovery has produced, or −1. */
+  #unprovenAt = -1;
   /** What has produced this replica's state. */
   #origin: CodeRecord;
   #status: number = STATUS.running;
@@ -92,6 +104,8 @@ export class CodeChange {
   #bestCandidateMs = 0;
   /** The operation that the replica lacks, and for how long it has. */
   #stall = { operation: 0, ms: 0 };
+  /** For how long of that time no member has been missing. */
+  #completeMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
   /** Call between the replica's recovery and its first step. */
@@ -105,6 +119,7 @@ export class CodeChange {
     network.onCodeReport = (server, bytes) => {
       const message = parse(COMPARISON_MESSAGE, bytes);
       if (message?.type === 'codeReport') this.#receive(server, message);
+      if (message?.type === 'waitReport') this.#waitReports.set(server, message);
     };
     replica.policy.needsSnapshot = (server) => {
       const peer = this.#peers.get(server);
@@ -119,19 +134,14 @@ export class CodeChange {
     return this.#status === STATUS.running;
   }
 
-  /** A saved state would hide the wrong checksums by which new code is refused at its start. It is harmless if a snapshot follows. */
+  /** A saved state would pass for one that the previous code has computed. */
   get notSavedReason(): string | undefined {
-    if (this.#status === STATUS.changed) return 'because this code has not taken over yet';
-    const range = { from: this.#operation, to: this.#options.record?.end ?? 0 };
-    const isCovered = [...this.#peers.values()].some(
-      ({ latest }) => latest.status === STATUS.running && latest.operation >= range.to,
-    );
-    if (range.from >= range.to || isCovered) return undefined;
-    return `because it lacks ${formatRange(range)} from before the crash. Run this code on a majority of the servers until this one is ready`;
+    return this.#status === STATUS.changed ? 'because this code has not taken over yet' : undefined;
   }
 
   /** Call after each batch of steps. Throws a {@link UsageError} if the server must stop. */
   check(): void {
+    this.#options.absences?.update(this.#voted);
     if (this.#besideVersion > (this.#origin.besideVersion ?? 0))
       this.#setOrigin({ ...this.#origin, besideVersion: this.#besideVersion });
     if (this.hasTakenOver) return;
@@ -142,7 +152,10 @@ export class CodeChange {
   close(): void {
     clearInterval(this.#timer);
     this.#network.onCodeReport = () => {};
-    this.#options.record?.close();
+    const { record, absences } = this.#options;
+    record?.close();
+    absences?.update(this.#voted);
+    absences?.save();
   }
 
   #beginWaiting(record: ExecutionRecord): void {
@@ -169,12 +182,17 @@ export class CodeChange {
     if (this.#origin.code === code) this.#bound = from;
     if (this.#origin.isCandidate) this.#bound = operation + 1;
     this.#status = operation < this.#bound ? STATUS.changed : STATUS.starting;
+    const hasReplayed = (replayCheck?.savedAt ?? operation) < operation;
+    if (this.#status === STATUS.changed && hasReplayed && !this.#origin.isCandidate)
+      this.#unprovenAt = operation;
     // A state of a higher version would keep the previous code from starting, which a refusal advises.
     const isHigherVersion = () =>
       (policy.versionOf?.(constants.me) ?? 1) > (journal?.storage.requestsVersion ?? 1);
     policy.isProvisional = () =>
-      this.#status === STATUS.changed && (this.#origin.isCandidate || isHigherVersion());
-    policy.mayExecute = () => this.hasTakenOver || this.#mayExecuteAgain(record);
+      this.#status === STATUS.changed && (this.#needsOtherState || isHigherVersion());
+    policy.mayExecute = () =>
+      this.hasTakenOver
+      || (this.#status !== STATUS.changed && record.checksums.has(this.#operation));
     policy.beforeReplies = (executedOperation, checksum) => {
       const expected = record.checksums.get(executedOperation);
       if (expected === undefined)
@@ -187,6 +205,14 @@ export class CodeChange {
 
   get #operation(): number {
     return this.#replica.executor.operationsComplete;
+  }
+
+  get #isUnproven(): boolean {
+    return this.#operation === this.#unprovenAt;
+  }
+
+  get #needsOtherState(): boolean {
+    return this.#isUnproven || this.#origin.isCandidate === true;
   }
 
   get #voted(): number {
@@ -211,15 +237,41 @@ export class CodeChange {
     return [this.#votedAtStart, ...voted].sort((a, b) => a - b)[this.#neededPeers] ?? UNBOUNDED;
   }
 
-  /** Changed code prefers a snapshot, because equal replies do not prove an equal state. */
-  #mayExecuteAgain({ checksums, end }: ExecutionRecord): boolean {
-    if (!checksums.has(this.#operation)) return false;
-    if (this.#status !== STATUS.changed) return true;
-    const peers = this.#reachedPeers;
-    return (
-      peers.length >= Math.max(this.#neededPeers, this.#network.reached.size)
-      && peers.every(({ latest }) => latest.status === STATUS.changed && latest.operation < end)
-    );
+  /** No member has executed an operation from this one on, as far as a waiting majority can tell. */
+  get #executedByAny(): number {
+    const { others } = this.#network;
+    const executed = ({ endPoint }: (typeof others)[number]): number =>
+      this.#peers.get(endPoint)?.latest.executed ?? UNBOUNDED;
+    const waiting = others.filter((other) => executed(other) < UNBOUNDED);
+    if (waiting.length < this.#neededPeers) return UNBOUNDED;
+    const absences = [
+      this.#options.absences?.all,
+      ...waiting.map(({ endPoint }) => this.#waitReports.get(endPoint)?.absences),
+    ];
+    const voted = others
+      .filter((other) => !waiting.includes(other))
+      .flatMap(({ endPoint }) =>
+        absences.map((all) => all?.find(({ server }) => server === endPoint)?.voted ?? UNBOUNDED),
+      );
+    return Math.max(this.#origin.executed, ...waiting.map(executed), ...voted);
+  }
+
+  #hasUnprovenState(server: EndPoint): boolean {
+    const isWaiting = this.#peers.get(server)?.latest.status === STATUS.changed;
+    return isWaiting && this.#waitReports.get(server)?.isUnproven === 1;
+  }
+
+  /** The members that are not connected, unless they have reported that they cannot supply a snapshot either. */
+  get #missing(): readonly EndPoint[] {
+    const isOfNoHelp = (server: EndPoint): boolean => {
+      const { status, isCandidate, operation = 0 } = this.#peers.get(server)?.latest ?? {};
+      const isLevel = status === STATUS.changed && !isCandidate && operation <= this.#operation;
+      return isLevel || this.#hasUnprovenState(server);
+    };
+    const present = this.#reachedPeers.map(({ server }) => server);
+    return this.#network.others
+      .map(({ endPoint }) => endPoint)
+      .filter((server) => !present.includes(server) && !isOfNoHelp(server));
   }
 
   get #allWait(): boolean {
@@ -237,7 +289,6 @@ export class CodeChange {
     return peers.length >= this.#neededPeers && this.#allWait && !hasRival;
   }
 
-  /** A replica adopts only a snapshot that is ahead, so it may have to wait for the next request. */
   #checkCandidate(): boolean {
     if (this.#neededPeers === 0) return true;
     if (!this.#allWait) return this.#operation >= this.#bound && this.#peersAhead.length === 0;
@@ -247,13 +298,14 @@ export class CodeChange {
 
   #checkChanged(): boolean {
     if (this.#origin.isCandidate) return this.#checkCandidate();
-    const executed = this.#network.others.map(
-      ({ endPoint }) => this.#peers.get(endPoint)?.latest.executed ?? UNBOUNDED,
-    );
-    const executedByAny = Math.max(this.#origin.executed, ...executed);
-    this.#bound = Math.min(this.#bound, this.#votedByMajority, executedByAny);
-    if (this.#operation >= this.#bound) return true;
-    if (this.#allWait && this.#stall.ms >= TIMEOUT_MS) throw new UsageError(this.#waitMessage());
+    this.#bound = Math.min(this.#bound, this.#votedByMajority, this.#executedByAny);
+    if (this.#operation >= this.#bound && !this.#isUnproven) return true;
+    const isHopeless =
+      this.#isUnproven
+      && this.#network.others.every(({ endPoint }) => this.#hasUnprovenState(endPoint));
+    // Even then, the others must receive this server's report first.
+    const isOverdue = this.#completeMs >= (isHopeless ? REPORT_TIMEOUT_MS : TIMEOUT_MS);
+    if (isOverdue && this.#allWait) throw new UsageError(this.#waitMessage());
     return false;
   }
 
@@ -300,7 +352,7 @@ export class CodeChange {
     this.#setOrigin({
       code,
       besideVersion: this.#origin.code === code ? this.#origin.besideVersion : undefined,
-      from: Math.max(Math.min(this.#bound, this.#operation), changedAt),
+      from: Math.max(Math.min(this.#bound, this.#operation), changedAt, this.#unprovenAt + 1),
       executed: this.#origin.executed < UNBOUNDED ? this.#origin.executed : voted,
     });
     this.#status = STATUS.running;
@@ -311,17 +363,25 @@ export class CodeChange {
   #tick(): void {
     const { flow, retry } = this.#replica;
     const isReceiving = flow.isReceivingLong === true || retry.isSnapshotPending;
-    const isStalled = this.#stall.operation === this.#operation && lacksOperations(this.#replica);
+    const isStalled =
+      this.#stall.operation === this.#operation
+      && (this.#isUnproven || lacksOperations(this.#replica));
     // Without a majority, no code would serve.
     const isAlone =
       this.#status === STATUS.changed && this.#reachedPeers.length < this.#neededPeers;
     if (isStalled && !isReceiving && !isAlone) this.#stall.ms += REPORT_INTERVAL_MS;
     else this.#stall = { operation: this.#operation, ms: 0 };
+    const isComplete = this.#stall.ms > 0 && this.#missing.length === 0;
+    this.#completeMs = isComplete ? this.#completeMs + REPORT_INTERVAL_MS : 0;
     this.#bestCandidateMs = this.#isBestCandidate ? this.#bestCandidateMs + REPORT_INTERVAL_MS : 0;
-    if (this.#stall.ms === WARNING_MS) {
+    if (this.#stall.ms % WARNING_INTERVAL_MS === WARNING_MS) {
       if (this.#isOutdated) this.#options.warn(OUTDATED_WARNING);
       else if (this.#status === STATUS.changed) this.#options.warn(this.#waitMessage());
     }
+    const hasIdlePeer = this.#reachedPeers.some(
+      ({ latest }) => latest.status === STATUS.running && latest.operation === this.#operation,
+    );
+    if (this.#needsOtherState && hasIdlePeer) this.#options.advanceLog();
     this.#sendReport();
     this.#options.wake();
   }
@@ -329,7 +389,16 @@ export class CodeChange {
   #sendReport(): void {
     const status = this.#status;
     const isChanged = status === STATUS.changed;
-    const report: Report = {
+    if (isChanged) {
+      const { absences } = this.#options;
+      absences?.update(this.#voted);
+      this.#send({
+        type: 'waitReport',
+        isUnproven: Number(this.#isUnproven),
+        absences: absences?.all ?? [],
+      });
+    }
+    this.#send({
       type: 'codeReport',
       status,
       isCandidate: Number(this.#origin.isCandidate === true),
@@ -339,7 +408,10 @@ export class CodeChange {
       operation: this.#operation,
       voted: isChanged ? this.#votedAtStart : this.#voted,
       executed: isChanged ? Math.max(this.#origin.executed, this.#operation) : UNBOUNDED,
-    };
+    });
+  }
+
+  #send(report: Report | WaitReport): void {
     this.#network.sendComparison(marshal(COMPARISON_MESSAGE, report));
   }
 
@@ -369,20 +441,27 @@ export class CodeChange {
   }
 
   #waitMessage(): string {
-    const { service, reached } = this.#network;
-    const missing = service.servers
-      .filter(({ endPoint }) => endPoint !== this.#replica.constants.me && !reached.has(endPoint))
+    const missing = this.#network.service.servers
+      .filter(({ endPoint }) => this.#missing.includes(endPoint))
       .map(({ friendlyName }) => friendlyName);
     const start =
       missing.length === 0 ? '' : `Start ${missing.join(', ')} too, unless that was refused. `;
-    return (
-      `The service ${this.#replica.service.serviceName} cannot execute operation ${this.#operation}: its previous code may `
-      + `have answered that to clients, and no server has supplied the result. ${start}${this.#advice()}`
-    );
+    const problem = this.#isUnproven
+      ? `has no saved state after ${formatRange({ from: this.#firstInDoubt, to: this.#operation })}, which its previous code `
+        + 'has executed before a crash. This code may compute another state, and no server has supplied one'
+      : `cannot execute operation ${this.#operation}: its previous code may have answered that to clients, and no `
+        + 'server has supplied the result';
+    return `The service ${this.#replica.service.serviceName} ${problem}. ${start}${this.#advice()}`;
+  }
+
+  /** The first operation whose result this code could change. */
+  get #firstInDoubt(): number {
+    const savedAt = this.#isUnproven ? this.#replica.replayCheck?.savedAt : undefined;
+    return savedAt ?? stableCheckpoint(this.#replica);
   }
 
   #advice(): string {
-    const from = stableCheckpoint(this.#replica);
+    const from = this.#firstInDoubt;
     const option = this.#replica.replayCheck?.optionToAccept(from) ?? `acceptreplay=${from}`;
     return `${CLEAN_STOP_ADVICE}. To accept the results of this code instead, start once with ${option}`;
   }

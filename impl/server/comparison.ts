@@ -194,6 +194,7 @@ export class ReplicaComparison {
         this.#detector.onOutvoted(message.server, message.operation);
         break;
       case 'codeReport':
+      case 'waitReport':
       case 'requestLogEnd':
       case 'logEnd':
         break;

@@ -1,6 +1,6 @@
 /** # The messages by which servers compare their results and their code. */
 import { endPoint } from '../framework/endPoints.ts';
-import { type CodecValue, taggedUnion, u64 } from '../framework/marshal.ts';
+import { array, type CodecValue, taggedUnion, tuple, u64 } from '../framework/marshal.ts';
 
 export const COMPARISON_MESSAGE = taggedUnion({
   compareReplies: { operation: u64 },
@@ -32,6 +32,8 @@ export const COMPARISON_MESSAGE = taggedUnion({
   /** See `stateConfirmation.ts`. */
   requestLogEnd: { round: u64 },
   logEnd: { round: u64, operation: u64 },
+  /** Precedes each report of changed code that waits. */
+  waitReport: { isUnproven: u64, absences: array(tuple({ server: endPoint, voted: u64 })) },
 });
 
 export type ComparisonMessage = CodecValue<typeof COMPARISON_MESSAGE>;

@@ -57,7 +57,7 @@ export interface Manifest extends StoreIdentity {
  * - 4: a version of requests in the manifest;
  * - 5: a host of the hash table forgets clients that exceed their budget;
  * - 6: checkpoints of a user's service have checksums, and a clean stop saves its state in the log;
- * - 7: a replica skips forgotten requests.
+ * - 7: a replica skips forgotten requests, and a user's service undoes failed calls.
  */
 export const LATEST_FORMAT = 7;
 

@@ -52,7 +52,12 @@ export class LocalRequests {
 
   /** Sends a request without waiting for a reply. */
   send(request: ManagementRequest): void {
-    const message = requestMessage(Buffer.from(encodeManagement(request), 'latin1'));
+    this.sendBytes(Buffer.from(encodeManagement(request), 'latin1'));
+  }
+
+  /** The same for any service. */
+  sendBytes(request: Uint8Array): void {
+    const message = requestMessage(request);
     this.#seqno = Math.max(this.#seqno + 1, this.#firstSeqno);
     setSeqno(message, this.#seqno);
     this.#client.send(message);

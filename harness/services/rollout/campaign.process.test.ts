@@ -27,6 +27,12 @@ test('a service survives a deployment with downtime, one after a crash, a rollba
   });
 });
 
+test('a service survives a late server, one that is down, and a client whose calls throw', () => {
+  const behaviour = scenarioOf(['late', 'serverDown', 'throwing']);
+  const { refusal } = behavioursOf(rolloutPrograms(), behaviour).run({ seed: 1 });
+  expect(refusal?.message).toBeUndefined();
+});
+
 const DIVERGED = 'no server reports that replicas have diverged';
 
 /** Each has its episode, the clauses that may report it, and its patches. */
@@ -36,16 +42,58 @@ const BUGS = {
     [CLAUSES.exit],
     ['impl/rsl/executor.ts', 'if (isFatal(cause))', 'if (cause)'],
   ],
+  'a failed call keeps its changes': [
+    'rolling',
+    [CLAUSES.noEffect],
+    ['impl/server/undoingService.ts', 'if (!isFatal(error))', 'if (false)'],
+  ],
+  'a snapshot forgets the switch to the undo': [
+    'rolling',
+    [CLAUSES.noEffect, DIVERGED, CLAUSES.exit, CLAUSES.refusal],
+    ['impl/server/undoingService.ts', 'return withFirst(SWITCH_BYTES, rest)', 'return rest'],
+  ],
+  'a client whose calls throw is not paced': [
+    'throwing',
+    [CLAUSES.isolation],
+    ['impl/main/rsl/ownExtension.ts', 'transport.turns = pacer;', ''],
+  ],
+  'changed code keeps the state that it has replayed after a crash': [
+    'crash',
+    [CLAUSES.staysTrue, DIVERGED],
+    ['impl/server/codeChange.ts', 'this.#operation === this.#unprovenAt', 'false'],
+  ],
+  'a server gives up on a late one': [
+    'late',
+    [CLAUSES.refusal],
+    ['impl/server/codeChange.ts', '&& this.#missing.length === 0', ''],
+  ],
+  'a deployment needs every server': [
+    'serverDown',
+    [CLAUSES.majority],
+    [
+      'impl/server/codeChange.ts',
+      'waiting.length < this.#neededPeers',
+      'waiting.length < others.length',
+    ],
+  ],
+  'a majority ignores what an absent server may have answered': [
+    'late',
+    [CLAUSES.staysTrue, DIVERGED],
+    [
+      'impl/server/codeChange.ts',
+      '...waiting.map(executed), ...voted)',
+      '...waiting.map(executed))',
+    ],
+  ],
   'changed code executes what old code has answered': [
     'downtime',
     [CLAUSES.staysTrue, DIVERGED],
     ['impl/server/codeChange.ts', 'if (isDone)', 'if (true)'],
   ],
-  'a server saves its state before it has caught up with its crash': [
+  'changed code saves the state that it has replayed': [
     'crash',
     [CLAUSES.staysTrue, DIVERGED],
-    ['impl/server/codeChange.ts', 'if (range.from >= range.to || isCovered)', 'if (true)'],
-    ['impl/server/codeChange.ts', 'else if (expected !== checksum)', 'else if (false)'],
+    ['impl/server/codeChange.ts', "? 'because this code has not taken over yet'", '? undefined'],
   ],
   'the servers never agree on a version': [
     'newRequest',
@@ -82,12 +130,14 @@ const SERVER = 'harness/services/rollout/scripts/server.js';
 const OPERATOR = 'harness/services/rollout/scripts/operator.js';
 const PROBES = 'harness/services/servers/scripts/probes.js';
 
+const build = new PatchedBuild(SERVER, OPERATOR, PROBES);
+
 test.for(Object.keys(BUGS))('reports the bug: %s', { tags: 'deep' }, (name) => {
   const [episode, clauses, ...edits] = BUGS[name];
   const violationIn = (modules, seed) =>
     run(rolloutPrograms(modules), scenarioOf([episode]), seed, undefined).violation;
   const patches = edits.map(([file, find, replace]) => ({ file, find, replace }));
-  return new PatchedBuild(SERVER, OPERATOR, PROBES).with(patches, async (server) => {
+  return build.with(patches, async (server) => {
     const pathOf = (script: string): string =>
       fileURLToPath(new URL(`../../../../${script}`, server));
     const modules = { cli: pathOf(SERVER), client: pathOf(OPERATOR), probes: pathOf(PROBES) };

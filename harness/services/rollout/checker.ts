@@ -73,8 +73,8 @@ export class RolloutChecker extends ProgramChecker {
       if (output.hadNoEffect) yield* this.#ledger.onNotExecuted(request);
     } else if (throws(request) !== (output.value === THROWN)) {
       yield { clause: CLAUSES.exception, detail: `${text}: ${JSON.stringify(output.value)}` };
-    } else if (output.value === THROWN) this.#ledger.onException(request, step);
-    else yield* this.#ledger.onReply(request, output.value as LedgerReply, before, step);
+    } else if (output.value !== THROWN)
+      yield* this.#ledger.onReply(request, output.value as LedgerReply, before, step);
   }
 
   #violationOf({ clause, detail, step }: LedgerConflict): Error {

@@ -9,6 +9,8 @@ import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
 export interface Release {
   /** The rule: each deposit costs this much. */
   readonly fee: number;
+  /** A rule that no reply to a write shows: each deposit earns this many points. */
+  readonly points: number;
   /** Each version adds a request, and changes the snapshot. */
   readonly version: number;
   /** Stands for changes of the code that have no effect. */
@@ -21,13 +23,15 @@ export type LedgerRequest =
       readonly op: 'deposit' | 'fail';
       readonly id: number;
       readonly costMs?: number;
+      /** From now on, loading a snapshot takes this long. */
+      readonly loadMs?: number;
       /** The first version that has this kind of deposit. */
       readonly version?: number;
     }
   | { readonly op: 'balance' | 'failToRead' | 'list' };
 
-/** The id of a request, and the balance after it. */
-export type Entry = readonly [id: number, balance: number];
+/** The id of a request, the balance after it, and its points. */
+export type Entry = readonly [id: number, balance: number, points: number];
 
 export interface LedgerReply {
   readonly length: number;
@@ -44,17 +48,30 @@ export const decode = <Value>(bytes: Uint8Array): Value =>
 export const isRead = (request: LedgerRequest): boolean => !('id' in request);
 export const throws = ({ op }: LedgerRequest): boolean => op === 'fail' || op === 'failToRead';
 
+interface Snapshot {
+  readonly version: number;
+  readonly entries: Entry[];
+  readonly loadMs: number;
+}
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
 class Ledger implements Service {
   readonly #release: Release;
   readonly #entries: Entry[];
+  #loadMs: number;
 
-  constructor(release: Release, entries: Entry[]) {
+  constructor(release: Release, entries: Entry[], loadMs: number) {
     this.#release = release;
     this.#entries = entries;
+    this.#loadMs = loadMs;
   }
 
   serialize(): Uint8Array {
-    return encode({ version: this.#release.version, entries: this.#entries });
+    const { version } = this.#release;
+    return encode({ version, entries: this.#entries, loadMs: this.#loadMs } satisfies Snapshot);
   }
 
   reads(bytes: Uint8Array): boolean {
@@ -65,10 +82,11 @@ class Ledger implements Service {
     const request = decode<LedgerRequest>(bytes);
     const entries = this.#entries;
     if ('id' in request) {
-      const { op, id, costMs = 0, version = 1 } = request;
+      const { id, costMs = 0, loadMs = this.#loadMs, version = 1 } = request;
       if (version > this.#release.version) throw new Error(`version ${version} is unknown`);
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, costMs);
-      entries.push([id, this.#balance + (op === 'fail' ? 1 : DEPOSIT - this.#release.fee)]);
+      block(costMs);
+      this.#loadMs = loadMs;
+      entries.push([id, this.#balance + DEPOSIT - this.#release.fee, this.#release.points]);
     }
     if (throws(request)) throw new TypeError('the ledger has a bug');
     const reply = { length: entries.length, balance: this.#balance };
@@ -84,10 +102,11 @@ export const ledgerOf = (release: Release): ServiceClass => ({
   serviceName: 'Ledger',
   requestsVersion: release.version,
   codeVersion: JSON.stringify(release),
-  initialize: () => new Ledger(release, []),
+  initialize: () => new Ledger(release, [], 0),
   deserialize(bytes) {
-    const { version, entries } = decode<{ version: number; entries: Entry[] }>(bytes);
+    const { version, entries, loadMs } = decode<Snapshot>(bytes);
     if (version > release.version) throw new Error(`the snapshot has version ${version}`);
-    return new Ledger(release, entries);
+    block(loadMs);
+    return new Ledger(release, entries, loadMs);
   },
 });

@@ -2,7 +2,7 @@
  * # The check of the ledger's replies
  *
  * Each reply shows the balance at one index of the ledger. That of a deposit also shows the request there, and a list shows
- * both for all indices. No two replies may disagree. With the order of the calls, that makes the history linearizable.
+ * both and the points for all indices. No two replies may disagree. With the order of the calls, that makes the history linearizable.
  */
 import type { LedgerReply, LedgerRequest } from './ledger.ts';
 import { CLAUSES } from './requirements.ts';
@@ -22,26 +22,23 @@ export interface LedgerConflict {
 /** What was acknowledged when a call began. */
 export interface Acknowledged {
   readonly length: number;
-  readonly failures: number;
 }
 
 export class LedgerCheck {
   /** By the length of the ledger. */
   readonly #balances = new Map<number, Observation>();
+  readonly #points = new Map<number, Observation>();
   readonly #ids = new Map<number, Observation>();
-  /** The requests that may have been executed, and those that have thrown after their change. */
+  /** The requests that may have been executed, and those that throw after their change. */
   readonly #possible = new Set<number>();
-  readonly #failures: Observation[] = [];
+  readonly #failing = new Set<number>();
   readonly #executed = new Set<number>();
   #length = 0;
 
   onCall(request: LedgerRequest): Acknowledged {
     if ('id' in request) this.#possible.add(request.id);
-    return { length: this.#length, failures: this.#failures.length };
-  }
-
-  onException(request: LedgerRequest, step: number): void {
-    if ('id' in request) this.#failures.push({ value: request.id, step });
+    if (request.op === 'fail') this.#failing.add(request.id);
+    return { length: this.#length };
   }
 
   *onNotExecuted(request: LedgerRequest): Iterable<LedgerConflict> {
@@ -57,23 +54,21 @@ export class LedgerCheck {
     before: Acknowledged,
     step: number,
   ): Iterable<LedgerConflict> {
-    yield* this.#record(length, 'id' in request ? request.id : undefined, balance, step);
+    yield* this.#record(length, ['id' in request ? request.id : undefined, balance], step);
     for (const [index, entry] of entries?.entries() ?? [])
-      yield* this.#record(index + 1, ...entry, step);
+      yield* this.#record(index + 1, entry, step);
     if (length < before.length + Number('id' in request)) {
       const detail = `The ledger had ${before.length} entries before the call, and has ${length} after it.`;
       yield { clause: CLAUSES.current, detail };
     }
     this.#length = Math.max(this.#length, length);
-    for (const { value, step } of entries ? this.#failures.slice(0, before.failures) : [])
-      if (!this.#executed.has(value))
-        yield { clause: CLAUSES.staysTrue, detail: `Request ${value} has left no entry.`, step };
   }
 
   /** The requests and their order must stay. Returns how many balances need not. */
   forgetBalances(): number {
     const { size } = this.#balances;
     this.#balances.clear();
+    this.#points.clear();
     return size;
   }
 
@@ -83,18 +78,20 @@ export class LedgerCheck {
 
   *#record(
     length: number,
-    id: number | undefined,
-    balance: number,
+    [id, balance, points]: readonly [id: number | undefined, balance: number, points?: number],
     step: number,
   ): Iterable<LedgerConflict> {
     if (id !== undefined && !this.#ids.has(length)) {
-      if (this.#executed.has(id) || !this.#possible.has(id))
-        yield { clause: CLAUSES.once, detail: `Entry ${length} is of request ${id}.` };
+      const detail = `Entry ${length} is of request ${id}.`;
+      if (this.#failing.has(id)) yield { clause: CLAUSES.noEffect, detail };
+      else if (this.#executed.has(id) || !this.#possible.has(id))
+        yield { clause: CLAUSES.once, detail };
       this.#executed.add(id);
     }
     const facts = [
       ['request', this.#ids, id],
       ['balance', this.#balances, balance],
+      ['number of points', this.#points, points],
     ] as const;
     for (const [name, observations, value] of facts) {
       if (value === undefined) continue;

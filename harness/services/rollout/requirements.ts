@@ -6,6 +6,9 @@ export const CLAUSES = {
   current: 'a reply includes all that was acknowledged before its call',
   once: 'a request takes effect at most once, and only if it may have been sent',
   exception: 'a call fails with a ServiceError exactly if the class throws',
+  noEffect: 'a call that throws has no effect',
+  isolation: 'beside a client whose calls throw, the others keep half their rate',
+  majority: 'a deployment needs no server that had stopped before it',
   exit: 'a server ends only after SIGTERM, or with a refusal that advises a way out',
   refusal: 'a deployment without a crash is not refused',
   wayOut: 'the advice of a refusal leads to a running service',
@@ -28,12 +31,17 @@ export const ACCEPTS = 'accepts the results of the new code';
 export const GOALS: Readonly<Record<string, { text: string; needs: readonly EpisodeKind[] }>> = {
   'new code continues from a saved state': {
     text: 'continues from its saved state',
-    needs: ['downtime', 'quiet', 'crash'],
+    needs: ['downtime', 'late', 'serverDown', 'quiet', 'crash'],
   },
   'new code is refused because its replies differ': {
     text: 'now replies differently',
     needs: ['crash', 'accept'],
   },
+  'new code is refused because it may compute another state': {
+    text: 'has no saved state after',
+    needs: ['crash', 'accept'],
+  },
+  'servers wait for a late one': { text: 'too, unless that was refused', needs: ['late'] },
   'the operator returns to the previous code': {
     text: 'starts the previous code',
     needs: ['crash'],

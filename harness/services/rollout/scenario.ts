@@ -13,6 +13,8 @@ import { OPERATOR, type ServiceDeployment, serverNames } from '../servers/deploy
 /** `scripts/episodes.ts` describes them. */
 export const EPISODES = [
   'downtime',
+  'late',
+  'serverDown',
   'crash',
   'accept',
   'quiet',
@@ -20,6 +22,7 @@ export const EPISODES = [
   'newRequest',
   'rollback',
   'lateRollback',
+  'throwing',
   'peak',
 ] as const;
 export type EpisodeKind = (typeof EPISODES)[number];
@@ -73,10 +76,11 @@ export const MAX_FAULT_DELAY_MS = 400;
 
 export function randomScenario(random: Random, options: ScenarioOptions): RolloutScenario {
   const servers = options.servers ?? random.pick([3, 3, 3, 3, 5]);
-  const deployments = EPISODES.filter((kind) => kind !== 'peak');
+  const deployments = EPISODES.filter((kind) => kind !== 'peak' && kind !== 'throwing');
   // A later start would replay all the work of the peak.
   const episodes = options.episodes ?? [
     ...Array.from({ length: 1 + random.below(3) }, () => random.pick(deployments)),
+    ...(random.happens(0.1) ? (['throwing'] as const) : []),
     ...(random.happens(0.15) ? (['peak'] as const) : []),
   ];
   const kinds = options.kinds.flatMap((kind) => Array(FREQUENCIES[kind] ?? 1).fill(kind));

@@ -30,8 +30,15 @@ interface Execution {
   readonly service: ServiceClass;
   readonly state: Bytes;
   readonly request: Bytes;
+  /** False before the switch of `spec/apps/undoSwitch.ts`. */
+  readonly undoes: boolean;
   /** Absent if the class threw an exception that stops a server. */
   result?: HandleResult<Bytes>;
+}
+
+export interface UserApplication extends Application {
+  /** The application before the switch, if it differs. */
+  readonly beforeUndo?: Application;
 }
 
 const RECENT_EXECUTIONS = 32;
@@ -39,7 +46,7 @@ const RECENT_EXECUTIONS = 32;
 /** The reply to a request that throws. Only its length is read, so the runtime need not allocate it. */
 const FAILURE_REPLY = '\0'.repeat(FAILURE_REPLY_BYTES);
 
-/** A user's specification throws where the class may. The state must then stay unchanged. */
+/** A user's specification throws where the class does. The state then stays unchanged. */
 export const withFailures = (spec: Application): Application =>
   Object.assign(
     withHandler(spec, (state, request) => {
@@ -62,13 +69,18 @@ export class ClassAsSpecification {
     this.#service = service;
   }
 
-  application(service = this.#service): Application {
+  application(service = this.#service): UserApplication {
+    const beforeUndo = this.#applicationOf(service, false);
+    return { ...this.#applicationOf(service, true), beforeUndo };
+  }
+
+  #applicationOf(service: ServiceClass, undoes: boolean): Application {
     const initial = service.initialize();
     return application<Bytes>({
       name: service.serviceName,
       initial: toBytes(initial.serialize()),
       handle: (state, request) => {
-        const execution: Execution = { service, state, request };
+        const execution: Execution = { service, state, request, undoes };
         if (this.#recent.push(execution) > RECENT_EXECUTIONS) this.#recent.shift();
         execution.result = execute(execution);
         return execution.result;
@@ -120,13 +132,14 @@ export function blameDeviation(error: unknown): BoundaryViolation | undefined {
 const concernsService = (error: unknown): error is BoundaryViolation =>
   error instanceof BoundaryViolation && /\.(?:reply|app)\b/.test(error.difference?.path ?? '');
 
-function execute({ service, state, request }: Execution): HandleResult<Bytes> {
+function execute({ service, state, request, undoes }: Execution): HandleResult<Bytes> {
   const instance = service.deserialize(ofBytes(state));
   let reply = FAILURE_REPLY;
   try {
     reply = toBytes(replyOf(instance, ofBytes(request)));
   } catch (error) {
     if (isFatal(error)) throw error;
+    if (undoes) return { state, reply };
   }
   return { state: toBytes(instance.serialize()), reply };
 }

@@ -1,10 +1,13 @@
+import { fail } from 'node:assert';
 import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { Service } from '../../../impl/apps/service.ts';
 import { DEFAULT } from '../../../impl/rsl/parameters.ts';
+import { withUndo } from '../../../impl/server/undoingService.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import { CallHistory } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
+import { UNDO_SWITCH } from '../../../spec/apps/undoSwitch.ts';
 import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
 import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
 import { withDirectory } from '../../testing/hosts/traces.ts';
@@ -58,6 +61,39 @@ test('traces are checked against the given application, or else the class itself
     expect(check()).toMatchObject({ refusal: undefined, specSteps: 5 });
     expect(check(userService(Diary, forgetful)).refusal?.cause).toMatchObject({ boundary: 'B6' });
   });
+});
+
+test('in a trace, a failed call keeps its changes only before the switch', () => {
+  const handle = (state, request) => {
+    state.items.push(request);
+    return request === 'fail' ? fail() : state.items;
+  };
+  const verdictOf = (service, ...requests) =>
+    withDirectory((directory) => {
+      const replicas = new RecordedReplicas(directory, service, DEFAULT);
+      for (const replica of replicas.hosts) replica.observer.requestFailed = () => {};
+      for (const [seqno, request] of requests.entries()) {
+        replicas.request(endPoint('1'), seqno, ofBytes(request));
+        replicas.advance(40);
+      }
+      replicas.close();
+      return checkTracesOf(userService(jsonService({ handle })).traces ?? {}, replicas.paths);
+    });
+  const undoing = withUndo(jsonService({ handle }));
+  expect(verdictOf(undoing, '"fail"', UNDO_SWITCH, '"fail"', '"add"')).toMatchObject({
+    refusal: undefined,
+    specSteps: 4,
+  });
+  const keeping = {
+    ...undoing,
+    initialize() {
+      const app = jsonService({ handle }).initialize();
+      const handleRequest = (request) =>
+        toBytes(request) === UNDO_SWITCH ? ofBytes('') : app.handleRequest(request);
+      return { serialize: () => app.serialize(), handleRequest };
+    },
+  };
+  expect(verdictOf(keeping, UNDO_SWITCH, '"fail"', '"add"').refusal).toBeDefined();
 });
 
 const throwAfterRestart: JsonOptions['handle'] = (state) => state.items.push('a');

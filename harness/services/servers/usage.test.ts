@@ -72,7 +72,6 @@ const UNUSED_OPTIONS = {
   checksums: 'it only turns off a check that the audit relies on',
   comparestates: 'it only turns off a part of that check',
   compatible: 'it excludes data=; host campaigns have --compatible',
-  onexception: "it is only for a user's service",
   overwrite: 'it would discard a trace that the checker needs',
 };
 

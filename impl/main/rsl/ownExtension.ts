@@ -1,8 +1,8 @@
 /**
  * # The server extension of a user's service
  *
- * Runs beside the replica, and lets servers with different code work together. It negotiates the version of requests, and
- * keeps changed code from executing what other code has answered.
+ * Runs beside the replica, and lets servers with different code work together. It negotiates the version of requests,
+ * switches the undo on, keeps changed code from executing what other code has answered, and paces clients whose calls throw.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceClass } from '../../apps/service.ts';
@@ -11,8 +11,11 @@ import { knownVersion } from '../../network/hello.ts';
 import type { Transport } from '../../network/transport.ts';
 import { VersionAgreement } from '../../network/versionAgreement.ts';
 import type { Replica } from '../../rsl/replica.ts';
+import { Absences } from '../../server/absences.ts';
 import { CodeChange } from '../../server/codeChange.ts';
+import { FailurePacer } from '../../server/failurePacer.ts';
 import type { ServerExtension, ServerSettings } from '../../server/serverSettings.ts';
+import { UndoSwitch } from '../../server/undoSwitch.ts';
 import { readCheckedFile, replaceCheckedFile } from '../../storage/checkedFile.ts';
 import { manifestIn } from '../../storage/dataFolder.ts';
 import { type Disk, runStepsSync } from '../../storage/disk.ts';
@@ -74,11 +77,14 @@ function ownExtension(
 ): ServerExtension {
   let data: DurableStore | undefined;
   let change: CodeChange | undefined;
+  let pacer: FailurePacer | undefined;
   let checkVersion = (): void => {};
+  let checkUndo = (): void => {};
+  const undo = new UndoSwitch(transport, () => agreement.announce());
   // A server allows no upgrade until its code has taken over: it may still need the previous code.
   let allowed = agreedVersion;
-  const agreement = new VersionAgreement(transport, {
-    terms: () => ({ known, allowed }),
+  const agreement: VersionAgreement = new VersionAgreement(transport, {
+    terms: () => ({ known, allowed, keepsFailedChanges: undo.keepsFailedChanges || undefined }),
     persist: (version) => writeVersion(data?.disk, version),
   });
   agreement.announce(agreedVersion);
@@ -104,7 +110,14 @@ function ownExtension(
         data && journal?.hasChecksums
           ? new ExecutionRecord(data.disk, executor.operationsComplete, bootId())
           : undefined;
-      change = new CodeChange(replica, transport, { code, record, warn, wake });
+      const absences = data && record && new Absences(transport, data);
+      const advanceLog = (): void => undo.send();
+      const options = { code, record, absences, advanceLog, warn, wake };
+      change = new CodeChange(replica, transport, options);
+      pacer = new FailurePacer(replica);
+      transport.turns = pacer;
+      checkUndo = () => undo.check(replica, print);
+      checkUndo();
       policy.versionOf = versionOf;
       policy.notSavedReason = () => change?.notSavedReason ?? rollbackReason();
       checkVersion = () => {
@@ -118,8 +131,12 @@ function ownExtension(
     },
     afterBatch() {
       change?.check();
+      checkUndo();
       if (Math.min(allowed, agreement.required) < known) checkVersion();
     },
-    close: () => change?.close(),
+    close() {
+      change?.close();
+      pacer?.close();
+    },
   };
 }

@@ -9,6 +9,7 @@ import { removeFolder } from '../../../harness/testing/platform.ts';
 import { CLI, ironfleet, killServers } from '../../../harness/testing/serverProcess.ts';
 import { TestService } from '../../../harness/testing/servers/testService.ts';
 import { RslClient } from '../../rsl/client/client.ts';
+import { Backup } from '../../storage/backup.ts';
 import { manifestIn } from '../../storage/dataFolder.ts';
 
 afterEach(killServers);
@@ -69,7 +70,7 @@ test('a refused start changes no file, and the way out keeps the balance', async
   await server.stop('SIGKILL');
   const before = contentsOf(data(1));
   const refusal = (text: string) => ({ code: 2, stderr: expect.stringContaining(text) });
-  expect(await launch(1, strict, 'window=4').ended).toMatchObject(refusal('acceptreplay=0'));
+  expect(await launch(1, strict, 'window=4').ended).toMatchObject(refusal('acceptreplay=1'));
   expect(contentsOf(data(1))).toEqual(before);
 
   server = await start(1, {}, 'window=4');
@@ -81,19 +82,36 @@ test('a refused start changes no file, and the way out keeps the balance', async
   expect(await launch(1, {}, 'window=4').ended).toMatchObject(refusal('a state of version 2'));
 });
 
-test('an exception fails its call, and recovery, traces and data agree', async () => {
+test('an exception undoes its call, and recovery, traces and data agree', async () => {
   const { start, deposit, service, program, data } = await deploy(1);
   const trace = `trace=${service.traceFile(1)}`;
   let server = await start(1, {}, trace);
   await expect(deposit(-13)).rejects.toMatchObject({ name: 'ServiceError', fate: 'unknown' });
   expect((await server.stop()).stderr).toMatch(/call has failed at .*bank\.mjs:3:.*unlucky/);
   server = await start(1, {}, trace);
-  expect(await deposit(1)).toBe(-12);
+  expect(await deposit(1)).toBe(1);
   await server.stop();
   expect(await ironfleet('check-trace', program, service.traceFile(1))).toMatchObject({ code: 0 });
   expect(await ironfleet('data', 'verify', program, data(1))).toMatchObject({ code: 0 });
-  server = await start(1, {}, 'onexception=stop');
-  deposit(-1).catch(() => {});
+});
+
+test('a backup has the snapshot of the class, and the restored service undoes calls too', async () => {
+  const [original, restored] = [await deploy(1), await deploy(1)];
+  const file = `${original.data(1)}.backup`;
+  await original.start(1, {});
+  await original.deposit(7);
+  expect(await ironfleet('backup', original.data(1), file)).toMatchObject({ code: 0 });
+  expect(Buffer.concat([...Backup.open(file).chunks()]).toString()).toBe('7');
+  await restored.start(1, {}, `restore=${file}`);
+  await expect(restored.deposit(-20)).rejects.toMatchObject({ name: 'ServiceError' });
+  expect(await restored.deposit(0)).toBe(7);
+});
+
+test('with compatible=true, an exception stops the server', async () => {
+  const { service, deposit } = await deploy(1);
+  const server = service.start(1, ['compatible=true']);
+  await server.printed('[[READY]]');
+  deposit(-13).catch(() => {});
   expect(await server.ended).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/unlucky is not a function\. Repair the code at .*bank\.mjs:3:/),

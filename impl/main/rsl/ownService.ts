@@ -23,30 +23,15 @@ interface Options {
   readonly data?: string;
   readonly checksums?: boolean;
   readonly acceptreplay?: number;
-  readonly onexception?: 'fail' | 'stop';
-  readonly compatible?: boolean;
 }
 
-/**
- * Logs the exceptions of a user's service, unless they stop the server. The original's wire format cannot report them.
- * Throws a {@link UsageError} if `onexception=fail` is not possible.
- */
-export function exceptionLogger(
-  service: ServiceClass,
-  { onexception, compatible }: Options,
-  warn: (warning: string) => void,
-): ReplicaObserver {
-  const canFail = isOwnService(service) && !compatible;
-  if (onexception === 'fail' && !canFail)
-    throw new UsageError(
-      'onexception=fail is only for your own service, and not with compatible=true',
-    );
-  if (onexception === 'stop' || !canFail) return {};
+/** Logs the exceptions of a user's service. Without this, they stop the server. */
+export function exceptionLogger(warn: (warning: string) => void): ReplicaObserver {
   const log = new RateLimitedLog(warn);
   return {
     requestFailed: (failure) =>
       log.line(
-        `A call has failed ${locationOf(failure) ?? 'in handleRequest'}, and its earlier changes stay: ${failure.message}`,
+        `A call has failed ${locationOf(failure) ?? 'in handleRequest'}: ${failure.message}`,
       ),
   };
 }

@@ -47,6 +47,7 @@ import {
   storedStateBytes,
 } from '../../server/stateBudget.ts';
 import { StateConfirmation } from '../../server/stateConfirmation.ts';
+import { withUndo } from '../../server/undoingService.ts';
 import { limitWorkload } from '../../server/workload.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
@@ -116,8 +117,8 @@ export async function runRslServer(
   const initial = initialStateOf(limitedClass, service, parsed, { isFounder, extension }, warn);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
-  const exceptions = exceptionLogger(serviceClass, parsed, warn);
   const own = ownCode(serviceClass, code, parsed, isFounder);
+  const replicated = own ? withUndo(initial.serviceClass) : initial.serviceClass;
   return serve(
     {
       ...common,
@@ -144,11 +145,11 @@ export async function runRslServer(
       createHost: (announce, flow, storage, requests) => {
         const logger = progress ? progressLogger(service, announce) : undefined;
         const observer = { ...combineObservers(logger, requests), ...eventLogger(announce) };
-        Object.assign(observer, exceptions);
+        if (own) Object.assign(observer, exceptionLogger(warn));
         const replay =
           storage && replayOptions(serviceClass, storage, parsed, warn, own?.agreedVersion);
         const context = { flow, observer, longestMessage, members, replay, storage };
-        const args = [me.endPoint, replicas, parameters, initial.serviceClass, context] as const;
+        const args = [me.endPoint, replicas, parameters, replicated, context] as const;
         const replica = new Replica(...args);
         if (!parameters.compatible) limitWorkload(replica);
         REPLICA_CREATED.emit(replica, args, service.friendlyName);

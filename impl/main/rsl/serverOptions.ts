@@ -4,13 +4,7 @@
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
 import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
-import {
-  flag,
-  parseKeyValues,
-  text,
-  type ValueKind,
-  wholeNumber,
-} from '../../commandLine/keyValue.ts';
+import { flag, parseKeyValues, text, wholeNumber } from '../../commandLine/keyValue.ts';
 import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
@@ -40,11 +34,6 @@ export const ORIGINAL = {
     'a server in memory deletes its private key file once it is ready',
     'true',
   ),
-};
-
-const EXCEPTION_HANDLING: ValueKind<'fail' | 'stop'> = {
-  mustBe: 'must be fail or stop',
-  read: (value) => (value === 'fail' || value === 'stop' ? value : undefined),
 };
 
 export const OTHERS = {
@@ -82,13 +71,6 @@ export const OTHERS = {
     'accept, once, what the current code of your own service makes\n'
       + 'of the log from operation N on, even if clients have received\n'
       + 'other results; a refused start names N',
-  ),
-  onexception: option(
-    EXCEPTION_HANDLING,
-    'MODE',
-    'if your own service throws: `fail` that call, and keep what it\n'
-      + 'has changed, or `stop` the server',
-    'fail',
   ),
   ...COMMON_OPTIONS,
   ...RESP_OPTIONS,

@@ -40,7 +40,7 @@ export const RULES = {
   throws: {
     clause: 'the service does not throw',
     advice:
-      'A request would fail with ServiceError, and keep its partial changes. Reply to any bytes, and accept each snapshot that was written.',
+      'A request would fail with ServiceError, and each replica would reload its state to undo it. Reply to any bytes, and accept each snapshot that was written.',
   },
   hangs: {
     clause: 'each method of the service returns',

@@ -22,6 +22,9 @@ const NORMAL = { load: 0.5, recovery: 2, duration: 1 };
 const MIN_GOODPUT = 0.5;
 const OFFER_INTERVAL_MS = 20;
 
+/** An undo takes `loadMs`. The failing client has `calls` in flight, and the rates are measured after its first ones. */
+const THROWING = { loadMs: 50, calls: 8, warmUpMs: 1_500, measuredMs: 1_500, gapMs: 20 };
+
 export class Clients {
   /** Some deposits need this version. */
   version = 1;
@@ -102,6 +105,31 @@ export class Clients {
         count < needed ? [`${count} of ${calls.length} have succeeded.`] : [],
       );
     }
+  }
+
+  /** Compares the rate of one client alone, and beside one whose calls all throw. No fault may strike meanwhile. */
+  async callBesideFailures(): Promise<void> {
+    const [healthy, failing] = this.#connected as readonly [RslClient, RslClient];
+    const deposit = (loadMs: number) =>
+      this.#call(healthy, { op: 'deposit', id: ++this.#lastId, loadMs });
+    const countDeposits = async (durationMs: number): Promise<number> => {
+      let count = 0;
+      const end = performance.now() + durationMs;
+      for (; performance.now() < end; await sleep(THROWING.gapMs))
+        count += Number(await deposit(THROWING.loadMs));
+      return count;
+    };
+    const alone = await countDeposits(THROWING.measuredMs);
+    let isFailing = true;
+    const failures = Array.from({ length: THROWING.calls }, async () => {
+      while (isFailing) await this.#call(failing, { op: 'fail', id: ++this.#lastId });
+    });
+    await countDeposits(THROWING.warmUpMs);
+    const beside = await countDeposits(THROWING.measuredMs);
+    isFailing = false;
+    await Promise.all([...failures, deposit(0)]);
+    const problem = `${beside} calls have succeeded beside it, and ${alone} without it.`;
+    refuseIfAny(this.#shell, CLAUSES.isolation, 2 * beside < alone ? [problem] : []);
   }
 
   async #offer(costMs: number, load: number, durationMs: number): Promise<Promise<boolean>[]> {

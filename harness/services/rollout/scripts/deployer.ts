@@ -27,7 +27,7 @@ export class Deployer {
   readonly clients: Clients;
   readonly servers: readonly string[];
   /** The release that all servers run between two episodes. */
-  release: Release = { fee: 0, version: 1, build: 1 };
+  release: Release = { fee: 0, points: 0, version: 1, build: 1 };
   /** By server, the refusal since the operator has last started it. */
   readonly #refusals = new Map<string, string>();
   /** The number of faults before the current episode. */
@@ -144,10 +144,20 @@ export class Deployer {
     await this.runner.task(`wait for ${servers.join(' and ')}`, async () => {
       do {
         await sleep(POLL_MS);
-        const areReady = await Promise.all(servers.map(isReady));
-        unready = servers.filter((_, index) => !areReady[index]);
+        unready = await unreadyOf(servers);
       } while (unready.length > 0 && !unready.some((server) => this.#refusals.has(server)));
     });
+    return unready;
+  }
+
+  /** Waits until all these servers are ready, for at most this long. Returns those that are not. */
+  async awaitReadiness(servers: readonly string[], ms: number): Promise<readonly string[]> {
+    const deadline = performance.now() + ms;
+    let unready = servers;
+    while (unready.length > 0 && performance.now() < deadline) {
+      await sleep(POLL_MS);
+      unready = await unreadyOf(servers);
+    }
     return unready;
   }
 
@@ -174,6 +184,11 @@ export class Deployer {
     }
     await Promise.all(steps);
   }
+}
+
+async function unreadyOf(servers: readonly string[]): Promise<readonly string[]> {
+  const areReady = await Promise.all(servers.map(isReady));
+  return servers.filter((_, index) => !areReady[index]);
 }
 
 const isReady = (server: string): Promise<boolean> =>

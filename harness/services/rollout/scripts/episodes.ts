@@ -1,4 +1,5 @@
 /** # The ways to deploy that `harness/docs/develop/change-service.md` describes. Clients keep calling, unless it says otherwise. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { refuseIfAny, waivesIf } from '../../servers/audit/verdicts.ts';
 import { randomBelow, shuffled } from '../../servers/scripts/script.ts';
 import type { Release } from '../ledger.ts';
@@ -11,6 +12,8 @@ type Episode = (deployer: Deployer, scenario: RolloutScenario) => Promise<Releas
 
 export const EPISODE_SCRIPTS: Readonly<Record<EpisodeKind, Episode>> = {
   downtime,
+  late,
+  serverDown,
   crash,
   accept,
   quiet,
@@ -18,8 +21,15 @@ export const EPISODE_SCRIPTS: Readonly<Record<EpisodeKind, Episode>> = {
   newRequest,
   rollback,
   lateRollback,
+  throwing,
   peak,
 };
+
+/** Longer than a server waits for a snapshot. */
+const LATE_MS = 23_000;
+
+/** Time for an election, and for calls after it. */
+const FAILOVER_MS = 4_000;
 
 const rebuilt = (release: Release): Release => ({ ...release, build: release.build + 1 });
 
@@ -29,6 +39,10 @@ const withNewRule = (release: Release): Release => ({
   fee: release.fee + 1,
   version: release.version + Number(randomBelow(4) === 0),
 });
+
+/** Sometimes the replies to writes stay the same. */
+const withAnyNewRule = (release: Release): Release =>
+  randomBelow(2) === 0 ? withNewRule(release) : { ...rebuilt(release), points: release.points + 1 };
 
 const withNewRequest = (release: Release): Release => ({
   ...rebuilt(release),
@@ -43,9 +57,39 @@ async function downtime(deployer: Deployer): Promise<Release> {
   return next;
 }
 
+/** The same, but one server starts much later than the others. It may have answered the last calls. */
+async function late(deployer: Deployer): Promise<Release> {
+  const next = withNewRule(deployer.release);
+  const [last = '', ...others] = shuffled(deployer.servers);
+  await deployer.stop(deployer.servers);
+  await deployer.start(others, next);
+  await deployer.awaitReadiness(others, LATE_MS);
+  await deployer.start([last], next);
+  await deployer.follow(deployer.servers, next, deployer.release);
+  return next;
+}
+
+/** The same while one server is down, which the others do not need. */
+async function serverDown(deployer: Deployer): Promise<Release> {
+  const next = withNewRule(deployer.release);
+  const [down = '', ...others] = shuffled(deployer.servers);
+  await deployer.stop([down]);
+  await sleep(FAILOVER_MS);
+  await deployer.stop(others);
+  await deployer.start(others, next);
+  const unready = await deployer.awaitReadiness(others, LATE_MS);
+  if (deployer.episodeFaults.length === 0) {
+    const problems = unready.map((server) => `${server} is not ready without ${down}.`);
+    refuseIfAny(deployer.runner.shell, CLAUSES.majority, problems);
+  }
+  await deployer.start([down], next);
+  await deployer.follow(deployer.servers, next, deployer.release);
+  return next;
+}
+
 /** All servers crash, and return with a new rule. */
 async function crash(deployer: Deployer): Promise<Release> {
-  const next = withNewRule(deployer.release);
+  const next = withAnyNewRule(deployer.release);
   await deployer.crashAll();
   await deployer.deploy(deployer.servers, next, deployer.release);
   return next;
@@ -53,7 +97,7 @@ async function crash(deployer: Deployer): Promise<Release> {
 
 /** The same, but the operator accepts the new results. */
 async function accept(deployer: Deployer): Promise<Release> {
-  const next = withNewRule(deployer.release);
+  const next = withAnyNewRule(deployer.release);
   await deployer.crashAll();
   await deployer.start(deployer.servers, next);
   await deployer.accept(next);
@@ -145,6 +189,12 @@ async function rollForward(deployer: Deployer, refused: string, newer: Release):
   await restartInTurn(deployer, [refused], newer);
   await restartInTurn(deployer, shuffled(deployer.servers), rebuilt(newer));
   return rebuilt(newer);
+}
+
+async function throwing({ clients, release }: Deployer): Promise<Release> {
+  await clients.stop();
+  await clients.callBesideFailures();
+  return release;
 }
 
 async function peak({ clients, release }: Deployer, { setup }: RolloutScenario): Promise<Release> {

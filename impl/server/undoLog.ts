@@ -1,0 +1,144 @@
+/**
+ * # Undoing a request that has thrown
+ *
+ * A class may keep its state in any objects, so only its snapshot can restore that. A replica keeps an earlier snapshot,
+ * the *base*, and the writes since. After an exception it loads the base and repeats the writes. The result does not depend
+ * on the age of the base, so each replica renews it when it likes.
+ */
+
+import { replyChecksum } from '../apps/checksum.ts';
+import type { Service, ServiceClass } from '../apps/service.ts';
+import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
+import { UndoError } from '../rsl/serviceFailure.ts';
+import { messageOf } from '../trace/traceFile.ts';
+
+/** The base is renewed when the writes have taken this many times as long as the last renewal, and the minimum. */
+const REDO_FACTOR = 20;
+const MIN_REDO_MS = 5;
+
+/** It is also renewed when the writes need more memory than the state, and the minimum. */
+const MIN_WRITES_BYTES = 32 * 2 ** 20;
+
+/** An entry has the length of a request, the checksum of its reply, and the request. */
+const CHECKSUM_OFFSET = 4;
+const HEADER_BYTES = 8;
+
+/** Requests in one buffer, which costs the garbage collector nothing. */
+class WriteLog {
+  #buffer = Buffer.allocUnsafeSlow(1024);
+  bytes = 0;
+
+  append(request: Uint8Array, checksum: number): void {
+    const end = this.bytes + HEADER_BYTES + request.length;
+    if (end > this.#buffer.length) {
+      const larger = Buffer.allocUnsafeSlow(Math.max(end, 2 * this.#buffer.length));
+      this.#buffer.copy(larger, 0, 0, this.bytes);
+      this.#buffer = larger;
+    }
+    this.#buffer.writeUInt32LE(request.length, this.bytes);
+    this.#buffer.writeUInt32LE(checksum, this.bytes + CHECKSUM_OFFSET);
+    this.#buffer.set(request, this.bytes + HEADER_BYTES);
+    this.bytes = end;
+  }
+
+  /** Yields copies, because a service may keep a long request. */
+  *[Symbol.iterator](): Generator<readonly [request: Uint8Array, checksum: number]> {
+    for (let offset = 0; offset < this.bytes; ) {
+      const start = offset + HEADER_BYTES;
+      const checksum = this.#buffer.readUInt32LE(offset + CHECKSUM_OFFSET);
+      offset = start + this.#buffer.readUInt32LE(offset);
+      yield [new Uint8Array(this.#buffer.subarray(start, offset)), checksum];
+    }
+  }
+}
+
+const checksumOf = (reply: Uint8Array): number => replyChecksum(reply) >>> 0;
+
+export class UndoLog {
+  /** The size of the base, when it was last read. */
+  stateBytes = 0;
+  /** The chunks of the base that have been read. */
+  #chunks: Uint8Array[] = [];
+  /** The others. Later requests do not affect a class's `snapshot`, so it is read only for an undo. */
+  #unread: Iterator<Uint8Array> | undefined;
+  /** Why there is no base. The service still runs, until it throws. */
+  #problem: string | undefined;
+  #writes = new WriteLog();
+  #renewalMs = 0;
+  #redoMs = Number.POSITIVE_INFINITY;
+  #writeStartedAt = 0;
+
+  /** Call before each write. */
+  beforeWrite(app: Service): void {
+    const isDue =
+      this.#redoMs > Math.max(MIN_REDO_MS, REDO_FACTOR * this.#renewalMs)
+      || this.#writes.bytes > Math.max(MIN_WRITES_BYTES, this.stateBytes);
+    if (isDue) this.#renew(app);
+    this.#writeStartedAt = performance.now();
+  }
+
+  /** Call after a write that has succeeded. */
+  afterWrite(request: Uint8Array, reply: Uint8Array): void {
+    this.#redoMs += performance.now() - this.#writeStartedAt;
+    this.#writes.append(request, checksumOf(reply));
+  }
+
+  /** Serialises the state, and makes that the base. So a replica that needs the bytes anyway saves a renewal. */
+  serialize(app: Service): Uint8Array {
+    const startedAt = performance.now();
+    const state = app.serialize();
+    this.#setBase([state].values(), startedAt);
+    this.#readBase();
+    return state;
+  }
+
+  /** Returns the service as it was before the write that has thrown. Throws an {@link UndoError} if it cannot. */
+  undo(service: ServiceClass): Service {
+    try {
+      if (this.#problem !== undefined) throw new Error(this.#problem);
+      this.#readBase();
+      const app = restoreFrom(service, this.#chunks.map(copyOf));
+      for (const [request, checksum] of this.#writes) {
+        if (checksumOf(app.handleRequest(request)) !== checksum)
+          throw new Error('it is not deterministic, or its snapshot lacks some state');
+      }
+      // Further exceptions should not repeat many writes again.
+      if (this.#redoMs > this.#renewalMs) this.#renew(app);
+      return app;
+    } catch (cause) {
+      throw new UndoError(`the failed call cannot be undone: ${messageOf(cause)}`, { cause });
+    }
+  }
+
+  #renew(app: Service): void {
+    const startedAt = performance.now();
+    try {
+      if (app.snapshot === undefined) this.serialize(app);
+      else this.#setBase(snapshotOf(app), startedAt);
+    } catch (error) {
+      this.#setBase(undefined, startedAt);
+      this.#problem = messageOf(error);
+    }
+  }
+
+  #setBase(chunks: Iterator<Uint8Array> | undefined, startedAt: number): void {
+    this.#unread?.return?.();
+    this.#unread = chunks;
+    this.#chunks = [];
+    this.#problem = undefined;
+    this.#writes = new WriteLog();
+    this.#renewalMs = performance.now() - startedAt;
+    this.#redoMs = 0;
+  }
+
+  #readBase(): void {
+    const unread = this.#unread;
+    if (unread === undefined) return;
+    this.#unread = undefined;
+    this.#chunks = Array.from({ [Symbol.iterator]: () => unread }, copyOf);
+    this.stateBytes = this.#chunks.reduce((sum, { length }) => sum + length, 0);
+  }
+}
+
+/** An instance must share no memory with the base. */
+const copyOf = (chunk: Uint8Array): Uint8Array => Buffer.from(chunk);

@@ -1,0 +1,149 @@
+import { fc, test } from '@fast-check/vitest';
+import { afterEach, expect, vi } from 'vitest';
+import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
+import { deserializeInSteps, restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
+import { isFatal } from '../rsl/serviceFailure.ts';
+import { SWITCH_BYTES, withUndo } from './undoingService.ts';
+
+afterEach(() => {
+  vi.restoreAllMocks();
+  vi.useRealTimers();
+});
+
+/** Appends each request to a private list, and throws afterwards on `!`. `?` only reads, and `?!` throws too. */
+class List {
+  static serviceName = 'List';
+  static initialize = () => new List([]);
+  static deserialize = (state) => new List(JSON.parse(Buffer.from(state).toString()));
+  #items;
+
+  constructor(items) {
+    this.#items = items;
+  }
+
+  serialize() {
+    return Buffer.from(JSON.stringify(this.#items));
+  }
+
+  reads(request) {
+    return Buffer.from(request).toString().startsWith('?');
+  }
+
+  handleRequest(request) {
+    const text = Buffer.from(request).toString();
+    if (!this.reads(request)) this.#items.push(text.slice(0, 3));
+    if (text.endsWith('!')) throw new Error('after the change');
+    return text === 'void' ? undefined : this.serialize();
+  }
+}
+
+/** The same class with other methods. */
+function listWith(methods) {
+  const extend = (list) => Object.assign(list, methods);
+  return {
+    serviceName: 'List',
+    initialize: () => extend(List.initialize()),
+    deserialize: (state) => extend(List.deserialize(state)),
+  };
+}
+
+const CHUNKED = listWith({
+  snapshot() {
+    return Array.from(this.serialize(), (byte) => Uint8Array.of(byte)).values();
+  },
+});
+
+function send(app, text) {
+  try {
+    return Buffer.from(app.handleRequest(Buffer.from(text, 'latin1'))).toString();
+  } catch (error) {
+    return isFatal(error) ? error.message : 'failed';
+  }
+}
+
+function switched(service) {
+  const app = withUndo(service).initialize();
+  app.handleRequest(SWITCH_BYTES);
+  return app;
+}
+
+const chunksOf = (app) => Array.from({ [Symbol.iterator]: () => snapshotOf(app) });
+
+const RESTARTS = {
+  serialize: (service, app) => service.deserialize(app.serialize()),
+  transfer: (service, app) =>
+    runToCompletion(deserializeInSteps(service, Buffer.concat(chunksOf(app)))),
+  disk: (service, app) => restoreFrom(service, chunksOf(app)),
+  compare: (_, app) => runToCompletion(app.checksumInSteps()) >= 0 && app,
+};
+
+const REQUESTS = ['a', 'b', '', '!', 'void', '?', '?!', UNDO_SWITCH];
+
+test.prop([
+  fc.constantFrom(List, CHUNKED),
+  fc.array(fc.constantFrom(...REQUESTS, ...Object.keys(RESTARTS)), { maxLength: 30, size: 'max' }),
+  fc.constantFrom(0, 3),
+])('a failed write keeps its changes until the switch, and none after it', (list, events, ms) => {
+  // Slow requests renew the base.
+  let now = 0;
+  vi.spyOn(performance, 'now').mockImplementation(() => (now += ms));
+  const service = withUndo(list);
+  let app = service.initialize();
+  const expected = [];
+  let isSwitched = false;
+  for (const event of events) {
+    if (event in RESTARTS) app = RESTARTS[event](service, app);
+    else {
+      const fails = event.endsWith('!') || event === 'void';
+      expect(send(app, event) === 'failed').toBe(fails);
+      if (event === UNDO_SWITCH) isSwitched = true;
+      else if (!event.startsWith('?') && !(fails && isSwitched)) expected.push(event.slice(0, 3));
+    }
+    expect(Buffer.from(app.userInstance.serialize()).toString()).toBe(JSON.stringify(expected));
+  }
+});
+
+test('before the switch, snapshots are those of the class', () => {
+  const app = withUndo(CHUNKED).initialize();
+  send(app, 'a');
+  expect([chunksOf(app), app.serialize()]).toEqual([
+    chunksOf(app.userInstance),
+    app.userInstance.serialize(),
+  ]);
+});
+
+test('writes are kept only up to a limit, and a failed read loads nothing', () => {
+  vi.useFakeTimers();
+  const handleRequest = vi.fn(List.prototype.handleRequest);
+  const app = switched(listWith({ handleRequest }));
+  for (let count = 0; count < 10; count++) send(app, 'x'.repeat(9 * 2 ** 20));
+  handleRequest.mockClear();
+  send(app, '?!');
+  expect(handleRequest).toHaveBeenCalledTimes(1);
+  send(app, '!');
+  expect(handleRequest).toHaveBeenCalledTimes(2 + (10 % 4));
+});
+
+test('the undos of a large state bring the next snapshot on disk closer', () => {
+  const app = switched({ ...listWith({}), initialize: () => new List(['x'.repeat(1e6)]) });
+  send(app, '!');
+  expect(app.operationsExecuted).toBe(250);
+});
+
+test('the replica stops if the repeated writes reply differently', () => {
+  vi.useFakeTimers();
+  const app = switched({ ...listWith({}), deserialize: () => new List(['other']) });
+  send(app, 'a');
+  expect(send(app, '!')).toMatch(/cannot be undone: .* snapshot lacks some state/);
+});
+
+test('a class that cannot serialise its state runs until it throws', () => {
+  const app = switched({
+    ...listWith({}),
+    initialize: () => ({
+      serialize: () => JSON.parse('{'),
+      handleRequest: (request) => (request.length > 0 ? request : undefined),
+    }),
+  });
+  expect([send(app, 'a'), send(app, '')]).toEqual(['a', expect.stringMatching(/cannot be undone/)]);
+});

@@ -1,0 +1,160 @@
+/**
+ * # A user's service whose failed calls have no effect
+ *
+ * Replicas run a user's class inside this one, which undoes each write that throws; see `undoLog.ts`.
+ *
+ * The logs of 0.7.0 keep the changes of such a write, and clients have seen them. So the undo begins at the *switch*, a
+ * request in the log that servers send; see `undoSwitch.ts`. Later snapshots begin with the same bytes.
+ */
+import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
+import { chunksChecksum } from '../apps/checksum.ts';
+import type { Service, ServiceClass } from '../apps/service.ts';
+import { deserializeInSteps, restoreFrom, snapshotOf } from '../apps/snapshots.ts';
+import { isReadOnly } from '../rsl/reads.ts';
+import { isFatal, replyOf } from '../rsl/serviceFailure.ts';
+import { UndoLog } from './undoLog.ts';
+
+export const SWITCH_BYTES: Uint8Array = Buffer.from(UNDO_SWITCH, 'latin1');
+
+export const NOT_UNDONE = -1;
+
+const NO_BYTES = new Uint8Array(0);
+
+/** Recovery repeats an undo. That takes at least as long as one request for this many bytes of the state. */
+const STATE_BYTES_PER_OPERATION = 4000;
+
+const beginsWithSwitch = (bytes: Uint8Array): boolean =>
+  SWITCH_BYTES.every((byte, index) => bytes[index] === byte);
+
+const isSwitch = (bytes: Uint8Array): boolean =>
+  bytes.length === SWITCH_BYTES.length && beginsWithSwitch(bytes);
+
+export class UndoingService implements Service {
+  /** An undo replaces it. */
+  userInstance: Service;
+  /** How long the undo of the latest request took. It is {@link NOT_UNDONE} after a write that has succeeded. */
+  undoMs: number | undefined;
+  readonly #service: ServiceClass;
+  /** Absent before the switch. */
+  #log: UndoLog | undefined;
+  #undoOperations = 0;
+
+  constructor(service: ServiceClass, app: Service, isSwitched: boolean) {
+    this.#service = service;
+    this.userInstance = app;
+    this.#log = isSwitched ? new UndoLog() : undefined;
+  }
+
+  get isSwitched(): boolean {
+    return this.#log !== undefined;
+  }
+
+  handleRequest(request: Uint8Array): Uint8Array {
+    this.undoMs = undefined;
+    if (isSwitch(request)) {
+      this.#log ??= new UndoLog();
+      return NO_BYTES;
+    }
+    const log = this.#log;
+    if (log === undefined || isReadOnly(this.userInstance, request))
+      return replyOf(this.userInstance, request);
+    log.beforeWrite(this.userInstance);
+    let reply: Uint8Array;
+    try {
+      reply = replyOf(this.userInstance, request);
+    } catch (error) {
+      if (!isFatal(error)) this.#undo(log);
+      throw error;
+    }
+    log.afterWrite(request, reply);
+    this.undoMs = NOT_UNDONE;
+    return reply;
+  }
+
+  #undo(log: UndoLog): void {
+    const startedAt = performance.now();
+    this.userInstance = log.undo(this.#service);
+    this.undoMs = performance.now() - startedAt;
+    this.#undoOperations += Math.floor(log.stateBytes / STATE_BYTES_PER_OPERATION);
+  }
+
+  serialize(): Uint8Array {
+    const state = this.userInstance.serialize();
+    return this.isSwitched ? Buffer.concat([SWITCH_BYTES, state]) : state;
+  }
+
+  snapshot(): Iterator<Uint8Array> {
+    const app = this.userInstance;
+    if (this.#log === undefined) return snapshotOf(app);
+    const rest = app.snapshot ? snapshotOf(app) : [this.#log.serialize(app)].values();
+    return withFirst(SWITCH_BYTES, rest);
+  }
+
+  checksumInSteps(): Iterator<unknown, number> {
+    return this.userInstance.checksumInSteps?.() ?? chunksChecksum(this.snapshot());
+  }
+
+  reads(request: Uint8Array): boolean {
+    return !isSwitch(request) && isReadOnly(this.userInstance, request);
+  }
+
+  estimateReply(request: Uint8Array): number {
+    return this.userInstance.estimateReply?.(request) ?? 0;
+  }
+
+  get usedBytes(): number {
+    return this.userInstance.usedBytes ?? Number.NaN;
+  }
+
+  get requestsRefused(): number {
+    return this.userInstance.requestsRefused ?? 0;
+  }
+
+  get operationsExecuted(): number {
+    return (this.userInstance.operationsExecuted ?? 0) + this.#undoOperations;
+  }
+
+  get minCachedReplies(): number {
+    return this.userInstance.minCachedReplies ?? 0;
+  }
+}
+
+function withFirst(first: Uint8Array, rest: Iterator<Uint8Array>): Iterator<Uint8Array> {
+  let isFirst = true;
+  return {
+    next(...args) {
+      if (!isFirst) return rest.next(...args);
+      isFirst = false;
+      return { done: false, value: first };
+    },
+    return: () => rest.return?.() ?? { done: true, value: undefined },
+  };
+}
+
+/** Separates the switch from the class's own chunks. Reads the first chunk. */
+export function splitSnapshot(chunks: Iterator<Uint8Array>) {
+  const first = chunks.next();
+  const isSwitched = !first.done && isSwitch(first.value);
+  return { isSwitched, own: first.done || isSwitched ? chunks : withFirst(first.value, chunks) };
+}
+
+/** Apply `limitedTo` first: the result does not have it. */
+export function withUndo(service: ServiceClass): ServiceClass<UndoingService> {
+  const userState = (state: Uint8Array): Uint8Array =>
+    beginsWithSwitch(state) ? state.subarray(SWITCH_BYTES.length) : state;
+  return {
+    serviceName: service.serviceName,
+    initialize: () => new UndoingService(service, service.initialize(), false),
+    deserialize: (state) =>
+      new UndoingService(service, service.deserialize(userState(state)), beginsWithSwitch(state)),
+    *deserializeInSteps(state) {
+      const app = yield* deserializeInSteps(service, userState(state));
+      return new UndoingService(service, app, beginsWithSwitch(state));
+    },
+    restore(chunks) {
+      const { isSwitched, own } = splitSnapshot(chunks[Symbol.iterator]());
+      const app = restoreFrom(service, { [Symbol.iterator]: () => own });
+      return new UndoingService(service, app, isSwitched);
+    },
+  };
+}
