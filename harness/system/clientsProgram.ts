@@ -34,7 +34,8 @@ import { Random } from '../simulation/random.ts';
 export interface ClientWorkload {
   readonly count: number;
   request(id: number, random: Random): Uint8Array;
-  connect(service: ServiceIdentity): Promise<ConnectedClient>;
+  /** `key` is the path of a private key file. */
+  connect(service: ServiceIdentity, key: string | undefined): Promise<ConnectedClient>;
 }
 
 /** A client that sends one request at a time and resolves to the reply. */
@@ -50,6 +51,7 @@ const OPTIONS = {
   seed: wholeNumber(0, 2 ** 32),
   history: typedPath,
   overwrite: flag,
+  key: typedPath,
 };
 
 /**
@@ -94,7 +96,7 @@ export async function runClients(
   };
   try {
     while (connected.length < clients && !signal.aborted) {
-      connected.push(await workload.connect(service));
+      connected.push(await workload.connect(service, parsed.key));
     }
     const limits = duration === 0 ? [] : [abortAfter(duration * 1_000)];
     const stopSignal = AbortSignal.any([signal, ...limits]);

@@ -13,7 +13,7 @@ const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** The options for connecting to a described system. See the example of {@link SystemClient}. */
 export interface SystemClientOptions
-  extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log'> {
+  extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log' | 'key'> {
   /** Default request timeout, in milliseconds: 30,000. `Infinity` waits indefinitely. */
   readonly timeout?: number | undefined;
 }

@@ -62,6 +62,16 @@ export const SERVER_BUGS = {
     find: 'new EndOfTurn(timers, () => this.#send());',
     replace: 'new EndOfTurn(timers, () => void timers.after(200, () => this.#send()));',
   },
+  'a service without client keys serves everyone': {
+    file: 'impl/server/access.ts',
+    find: '(hasClientKeys || !isLoopback(address))',
+    replace: 'hasClientKeys',
+  },
+  'a Redis port without a login serves everyone': {
+    file: 'impl/resp/respServer.ts',
+    find: 'if (!this.access.admits(connection.peer.host))',
+    replace: 'if (false)',
+  },
   'rsl-admin does not wait for servers that start': {
     file: 'harness/commands/cli/operate/rslAdminCommand.ts',
     find: 'await waitUntilServing(administrator, signal);\n    const leaving',

@@ -20,6 +20,11 @@ export interface ConnectionOptions {
   readonly connectTimeout?: number | undefined;
   /** Aborts the connection attempt. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * The private key of a user or an administrator, or the path of its file. Any number of clients may share a key. A
+   * service with client keys needs it, except from the networks of its servers' `allow=`.
+   */
+  readonly key?: Credentials | string | undefined;
   /** Credentials that no client has ever used. By default, new ones are generated. */
   readonly identity?: Credentials | undefined;
   /** Receives a line for each server that is unreachable or whose connection breaks. */

@@ -12,6 +12,7 @@ import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { TableLayout } from '../network/messageLayout.ts';
 import { AbortListeners } from './abortListeners.ts';
 import type { ConnectionOptions, SubmitOptions } from './caller.ts';
+import { proofFor } from './clientKey.ts';
 import {
   ClientClosedError,
   ClientRefusedError,
@@ -30,7 +31,8 @@ const RETRY_MS = 200;
 
 type ReplyPredicate = (reply: Uint8Array, request: Uint8Array) => boolean;
 
-interface ServerClientOptions extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log'> {
+interface ServerClientOptions
+  extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log' | 'key'> {
   /** Servers that would misread these messages reject the client. */
   readonly messages?: TableLayout;
 }
@@ -59,6 +61,7 @@ export class ServerClient {
   private constructor(
     service: ServiceIdentity,
     me: Credentials,
+    proof: string | undefined,
     isReplyTo: ReplyPredicate,
     { log, messages }: ServerClientOptions,
   ) {
@@ -84,6 +87,7 @@ export class ServerClient {
     };
     this.#network = new ServerLinks(service, me, systemTimers, listener, log, undefined, {
       messages,
+      proof,
     });
   }
 
@@ -95,8 +99,9 @@ export class ServerClient {
   ): Promise<ServerClient> {
     const { connectTimeout = CONNECT_TIMEOUT_MS, signal } = options;
     const me = await transientIdentity(service);
+    const proof = await proofFor(service, me, options.key);
     signal?.throwIfAborted();
-    const client = new ServerClient(service, me, isReplyTo, options);
+    const client = new ServerClient(service, me, proof, isReplyTo, options);
     try {
       await client.#firstConnections.wait(
         service.friendlyName,

@@ -1,12 +1,13 @@
 # Three servers of a replicated key-value store on one machine. In a folder with this file:
 #
-#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore admins=1 \
+#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore \
 #     addr1=kv1 port1=4011 addr2=kv2 port2=4011 addr3=kv3 port3=4011
-#   chmod a+r certs/*.server?.private.txt    # The servers run as another user. Protect the folder instead.
+#   chmod 700 certs && chmod a+r certs/*.server?.private.txt    # The servers run as another user.
 #   chcon -t container_file_t certs/*.txt    # Only where SELinux is enforced: Compose does not label secrets.
 #   docker compose up
 #
-# Other containers of this network are clients: they need the service file, and find the servers by their names.
+# Other containers of this network are clients: they need the service file and MyKV.IronRSLStore.client.private.txt, and
+# find the servers by their names.
 #
 # Restart one server at a time, and wait until its /readyz succeeds. A server that loses its volume cannot start again:
 # replace it with `ironfleet rsl-admin replace` and the administrator's key. harness/docs/operate/replace.md has the steps.

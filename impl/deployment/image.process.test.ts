@@ -2,6 +2,7 @@
 /** Builds the Dockerfile, and runs the servers of compose.yaml from that image. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { ComposeProject } from '../../harness/testing/containers/compose.ts';
@@ -34,7 +35,9 @@ describe.skipIf(LACKS.containers)('the servers of the Compose file', () => {
   }
 
   async function kv(command: string, ...args: string[]): Promise<string> {
-    const admin = compose.start('admin', ['kv', command, SERVICE_FILE, ...args, '--timeout=60']);
+    const options = ['--timeout=60', '--key=MyKV.IronRSLStore.client.private.txt'];
+    const owner = `${userInfo().uid}`;
+    const admin = compose.start('admin', ['kv', command, SERVICE_FILE, ...args, ...options], owner);
     expect(await admin.ended).toMatchObject({ code: 0 });
     return admin.stdout;
   }
@@ -90,9 +93,14 @@ describe.skipIf(LACKS.containers)('the servers of the Compose file', () => {
     };
     const backup = await vi.waitFor(backUpLeader, PATIENT);
 
-    const restored = await TestService.create('IronRSLStore', join(directory, 'new'), { count: 1 });
+    const restored = await TestService.create('IronRSLStore', join(directory, 'new'), {
+      count: 1,
+      administrators: 1,
+      users: ['client'],
+    });
     await restored.startAll([`data=${join(restored.directory, 'data')}`, `restore=${backup}`]);
-    const read = await ironfleet('kv', 'get', restored.serviceFile, 'saved', '--timeout=60');
+    const options = ['--timeout=60', `--key=${restored.userFile('client')}`];
+    const read = await ironfleet('kv', 'get', restored.serviceFile, 'saved', ...options);
     expect(read).toMatchObject({ code: 0, stdout: 'before' });
   });
 

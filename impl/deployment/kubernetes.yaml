@@ -1,22 +1,21 @@
 # Three servers of a replicated key-value store. First make their keys, and store them:
 #
-#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore admins=1 \
+#   npx ironfleet create-certs outputdir=certs name=MyKV type=IronRSLStore \
 #     addr1=kv-0.kv port1=4011 addr2=kv-1.kv port2=4011 addr3=kv-2.kv port3=4011
 #   kubectl create configmap kv-service --from-file=service.txt=certs/MyKV.IronRSLStore.service.txt
 #   kubectl create secret generic kv-keys \
 #     --from-file=kv-0=certs/MyKV.IronRSLStore.server1.private.txt \
 #     --from-file=kv-1=certs/MyKV.IronRSLStore.server2.private.txt \
 #     --from-file=kv-2=certs/MyKV.IronRSLStore.server3.private.txt
+#   kubectl create secret generic kv-client --from-file=key.txt=certs/MyKV.IronRSLStore.client.private.txt
 #   kubectl apply -f kubernetes.yaml
 #
 # Keep the folder certs outside the cluster. A pod that loses its volume cannot start again: replace it with
 # `ironfleet rsl-admin replace` and the administrator's key. harness/docs/operate/replace.md has the steps.
 #
-# WARNING: a change to the pod template starts a rollout, which deletes a healthy pod even while another is down. The
-# service then stops, and the disruption budget does not prevent it. Turn rollouts off before you apply such a change:
-# harness/docs/operate/upgrade.md has the steps.
+# A change to the pod template takes effect as you restart the pods: harness/docs/operate/upgrade.md has the steps.
 #
-# Clients in the same namespace use the service file. In other namespaces, write the names as kv-0.kv.NAMESPACE.
+# Clients mount kv-service and kv-client. For clients in other namespaces, write the names as kv-0.kv.NAMESPACE.
 
 apiVersion: v1
 kind: Service
@@ -47,6 +46,8 @@ spec:
   replicas: 3
   # On their first start, all servers must run at the same time. And a pod is recreated although others are not ready.
   podManagementPolicy: Parallel
+  # A rollout would delete a healthy pod even while another is down. The null clears the default of an existing set.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app: kv }
   template:
@@ -98,9 +99,8 @@ spec:
             timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: http }
-            # A new pod has a new address, and DNS caches may return the old one for 30 s. A rollout or drain must not
-            # stop the next pod until clients have found this one. Drains ignore minReadySeconds, and with Parallel so
-            # do the rollouts of many Kubernetes versions.
+            # A new pod has a new address, and DNS caches may return the old one for 30 s. An upgrade or a drain must
+            # not stop the next pod until clients have found this one. Drains ignore minReadySeconds.
             initialDelaySeconds: 45
             periodSeconds: 5
           resources:

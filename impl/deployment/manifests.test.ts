@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
+import { parseCertSettings } from '../identity/certSettings.ts';
 
 const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
@@ -14,9 +15,19 @@ const DNS_CACHE_SECONDS = 30;
 const HANDSHAKE_SECONDS = 10;
 
 test.each(['kubernetes.yaml', 'compose.yaml', 'ironfleet.service'])(
-  'the instructions of %s create an administrator',
-  (name) => expect(read(name)).toMatch(/create-certs .* admins=1 /),
+  'the instructions of %s create the keys of an administrator and a client',
+  (name) => {
+    const command = /create-certs (.*\\\n.*)/.exec(read(name))[1];
+    expect(parseCertSettings(command.match(/\S+=\S+/g))).toMatchObject({
+      administrators: 1,
+      clients: ['client'],
+    });
+  },
 );
+
+test('a change of the template deletes no pod', () => {
+  expect(resource('StatefulSet').spec.updateStrategy.type).toBe('OnDelete');
+});
 
 test('pods start and resolve although none is ready', () => {
   expect(resource('Service').spec.publishNotReadyAddresses).toBe(true);

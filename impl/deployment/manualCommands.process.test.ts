@@ -158,11 +158,8 @@ class Kubelet {
   /** Waits until all pods are ready, and the controller has nothing left to do. */
   async settle() {
     const isSettled = async () => {
-      const { metadata, spec, status } = await get('statefulset kv');
-      const isRolledOut = status.updatedReplicas === 3 || spec.updateStrategy.type === 'OnDelete';
-      return (
-        status.observedGeneration === metadata.generation && isRolledOut && this.ready.size === 3
-      );
+      const { metadata, status } = await get('statefulset kv');
+      return status.observedGeneration === metadata.generation && this.ready.size === 3;
     };
     await expect.poll(isSettled, PATIENT).toBe(true);
   }
@@ -187,7 +184,7 @@ async function deploy() {
 }
 
 async function expectRolledOut(container) {
-  expect((await get('statefulset kv')).spec.updateStrategy.type).toBe('RollingUpdate');
+  expect((await get('statefulset kv')).spec.updateStrategy.type).toBe('OnDelete');
   for (const pod of PODS)
     expect((await get(`pod ${pod}`)).spec.containers).toMatchObject([container]);
 }
@@ -225,11 +222,17 @@ describe.skipIf(!isOnPath('kube-apiserver'))('Kubernetes', () => {
     expect(output).toContain('statefulset.apps/kv configured');
   });
 
-  test('a rollout deletes a healthy pod while another is down, as the manifest warns', async () => {
+  test('a new image deletes no healthy pod while another is down', async () => {
     const kubelet = await deploy();
     await kubelet.loseVolume('kv-1');
     await run('kubectl set image statefulset/kv server=ironfleet:new');
-    await expect.poll(() => kubelet.fewestReady, PATIENT).toBe(1);
+    const isObserved = async () => {
+      const { metadata, status } = await get('statefulset kv');
+      return status.observedGeneration === metadata.generation;
+    };
+    await expect.poll(isObserved, PATIENT).toBe(true);
+    await sleep(START_MS);
+    expect([kubelet.fewestReady, kubelet.created]).toEqual([2, []]);
   });
 
   test('a replacement keeps the majority', async () => {

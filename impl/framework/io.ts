@@ -218,7 +218,7 @@ export interface Host {
   readonly leader?: EndPoint | undefined;
   /** True if only the leader needs this relayed request. */
   isForLeader?(request: Uint8Array): boolean;
-  /** True for a client's request, direct or forwarded. A removed server may not send those. */
+  /** True for a client's request, direct or forwarded. A removed server may not send those, and a client nothing else. */
   carriesRequest?(message: Uint8Array): boolean;
   /** Returns why a request to this host would not be answered now. Absent if the host cannot tell. */
   readonly notReadyReason?: (() => string | undefined) | undefined;

@@ -14,7 +14,7 @@ beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'administrators-'));
   path = join(directory, 'S.IronSHT.service.txt');
   await createCerts(
-    ['name=S', 'type=IronSHT', `outputdir=${directory}`, 'addr1=h', 'port1=1', 'admins=2'],
+    ['name=S', 'type=IronSHT', `outputdir=${directory}`, 'addr1=localhost', 'port1=1', 'admins=2'],
     { now: new Date(), print: () => undefined, keyBits: 2048 },
   );
 });

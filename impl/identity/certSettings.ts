@@ -17,6 +17,7 @@ import { typedPath } from '../commandLine/typedPath.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import { hostAddress } from './hostAddress.ts';
 import { KEY_KINDS, type KeyKind } from './keyKinds.ts';
+import { isLocalhost, isLoopback } from './networks.ts';
 
 export interface CertSettings {
   readonly name: string;
@@ -26,7 +27,7 @@ export interface CertSettings {
   readonly addresses: readonly Address[];
   /** The number of administrators. With 0, every client has an administrator's rights. */
   readonly administrators: number;
-  /** The names of the initial users. If empty, the service accepts every client. */
+  /** The names of the initial users. If empty, the service has no client keys. */
   readonly clients: readonly string[];
   readonly keys: KeyKind;
   readonly useSsl: boolean;
@@ -53,16 +54,18 @@ export function parseCertSettings(args: readonly string[]): CertSettings {
     port: required(options[`port${index + 1}`], `port${index + 1}`),
   }));
   requireDistinct(addresses);
-  const { name = 'MyIronfleetService', outputdir = '.', clients = [] } = options;
-  const hasUsers = clients.length > 0;
-  const { type = hasUsers ? TYPE_WITH_USERS : 'IronRSLKV' } = options;
+  const { name = 'MyIronfleetService', outputdir = '.' } = options;
+  const { type = options.clients ? 'IronRSLStore' : 'IronRSLKV' } = options;
   const { keys = TYPES_OF_THE_ORIGINAL.includes(type) ? 'rsa' : 'ed25519' } = options;
   requireShort(serverName({ name, type }, count));
-  const { admins = Number(hasUsers), usessl = true, verbose = false, overwrite = false } = options;
-  if (hasUsers && (type !== TYPE_WITH_USERS || !usessl || admins === 0)) {
-    throw new UsageError(
-      `clients= needs type=${TYPE_WITH_USERS}, TLS and at least one administrator`,
-    );
+  const { usessl = true, verbose = false, overwrite = false } = options;
+  const isLocal = addresses.every(({ host }) => isLoopback(host) || isLocalhost(host));
+  const { clients = usessl && !isLocal ? [DEFAULT_USER] : [] } = options;
+  const hasUsers = clients.length > 0;
+  const { admins = Number(hasUsers) } = options;
+  if (hasUsers && (!usessl || admins === 0)) {
+    const subject = options.clients ? 'clients=' : 'A service that other machines reach';
+    throw new UsageError(`${subject} needs TLS and at least one administrator`);
   }
   return {
     name,
@@ -109,8 +112,8 @@ const MAX_ADMINISTRATORS = 99;
 /** The original's servers can run these types, and read only RSA keys. */
 const TYPES_OF_THE_ORIGINAL = ['IronLock', 'IronRSLCounter', 'IronRSLKV', 'IronSHT'];
 
-/** The only type of service that has users. */
-const TYPE_WITH_USERS = 'IronRSLStore';
+/** The user of a service that other machines reach, unless `clients=` names others. */
+const DEFAULT_USER = 'client';
 
 /** The name is part of the user's key file name, so it must not clash with those of servers and administrators. */
 export const isUserName = (name: string): boolean =>

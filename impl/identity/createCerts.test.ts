@@ -93,7 +93,13 @@ describe('create-certs', () => {
   });
 
   test('creates a key file for each administrator', async () => {
-    const lines = await create(['name=My', outputDirArg(), 'addr1=h', 'port1=1', 'admins=2']);
+    const lines = await create([
+      'name=My',
+      outputDirArg(),
+      'addr1=localhost',
+      'port1=1',
+      'admins=2',
+    ]);
     const privateFile = (n: number) => inDirectory(`My.IronRSLKV.admin${n}.private.txt`);
     expect(lines[2]).toBe(
       `Successfully wrote private key for administrator 2 to ${privateFile(2)}`,
@@ -111,21 +117,22 @@ describe('create-certs', () => {
     const keys = readFileSync(path, 'utf8').match(/"PublicKey":"[^"]+"/g) ?? [];
     expect(readFileSync(path, 'utf8')).toBe(
       '{"FriendlyName":"My","ServiceType":"IronRSLKV","Servers":'
-        + `[{"FriendlyName":"My.IronRSLKV.server1",${keys[0]},"HostNameOrAddress":"h","Port":1}],`
+        + `[{"FriendlyName":"My.IronRSLKV.server1",${keys[0]},"HostNameOrAddress":"localhost","Port":1}],`
         + '"UseSsl":true,"Administrators":'
         + `[{"FriendlyName":"My.IronRSLKV.admin1",${keys[1]}},`
         + `{"FriendlyName":"My.IronRSLKV.admin2",${keys[2]}}]}`,
     );
     await expect(
-      create(['name=My', outputDirArg(), 'addr1=h', 'port1=1', 'admins=1']),
+      create(['name=My', outputDirArg(), 'addr1=localhost', 'port1=1', 'admins=1']),
     ).rejects.toThrow('exists already');
   });
 
   test('creates the directory, leaves no temporary files, and restricts access to private keys', async () => {
-    await create([outputDirArg('new/deep'), 'addr1=h', 'port1=1']);
+    await create([outputDirArg('new/deep'), 'addr1=localhost', 'port1=1']);
     expect(readdirSync(inDirectory('new/deep')).sort()).toEqual([DEFAULT_PRIVATE, DEFAULT_SERVICE]);
-    if (!LACKS.fileModes)
-      expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
+    if (LACKS.fileModes) return;
+    expect(statSync(inDirectory('new/deep')).mode & 0o777).toBe(0o700);
+    expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
   });
 
   test('reports progress, and lists the keys with verbose=true', async () => {
@@ -145,7 +152,7 @@ describe('create-certs', () => {
 
   test('keeps existing files unless overwrite=true', async () => {
     writeFileSync(inDirectory(DEFAULT_PRIVATE), 'precious');
-    const args = [outputDirArg(), 'addr1=h', 'port1=1'];
+    const args = [outputDirArg(), 'addr1=localhost', 'port1=1'];
     await expect(create(args)).rejects.toThrow(`${inDirectory(DEFAULT_PRIVATE)} exists already`);
     expect(readdirSync(directory)).toEqual([DEFAULT_PRIVATE]);
     expect(readFileSync(inDirectory(DEFAULT_PRIVATE), 'utf8')).toBe('precious');
@@ -177,13 +184,13 @@ describe('create-certs', () => {
 
   test('flushes the directory, so that the files survive a power cut', async () => {
     const names = vi.spyOn(NodeDisk.prototype, 'names', 'get');
-    await create([outputDirArg(), 'addr1=h', 'port1=1']);
+    await create([outputDirArg(), 'addr1=localhost', 'port1=1']);
     expect(names).toHaveBeenCalledOnce();
     names.mockRestore();
   });
 
   test('writes no file unless it can write all of them', async () => {
-    const args = ['addr1=h', 'port1=1', 'overwrite=true'];
+    const args = ['addr1=localhost', 'port1=1', 'overwrite=true'];
     mkdirSync(inDirectory(DEFAULT_SERVICE));
     await expect(create([...args, outputDirArg()])).rejects.toThrow(UsageError);
     expect(readdirSync(directory)).toEqual([DEFAULT_SERVICE]);
@@ -202,7 +209,7 @@ describe('the settings', () => {
       administrators: 1,
       clients: ['a', 'b'],
     });
-    for (const other of ['usessl=false', 'admins=0', 'type=IronSHT'])
+    for (const other of ['usessl=false', 'admins=0'])
       expect(() => parse('clients=a', other)).toThrow('clients= needs');
     for (const names of ['a,A', 'server1', '../a', 'a,', '3'])
       expect(() => parse(`clients=${names}`)).toThrow('different names');
@@ -220,12 +227,24 @@ describe('the settings', () => {
     expect(parseCertSettings([`type=${type}`, 'addr1=h', 'port1=1'])).toMatchObject({ keys });
   });
 
+  test.for([
+    [['addr2=10.0.0.2'], 1],
+    [['addr2=0.0.0.0', 'type=IronLock'], 1],
+    [['addr2=127.example.org', 'type=TwoPhaseCommit'], 1],
+    [['addr2=10.0.0.2', 'usessl=false'], 0],
+    [['addr2=::1'], 0],
+    [['addr2=kv.localhost'], 0],
+  ])('with %j include %d client and administrator', ([args, count]) => {
+    const settings = parseCertSettings(['addr1=127.0.0.1', 'port1=1', 'port2=2', ...args]);
+    expect([settings.clients.length, settings.administrators]).toEqual([count, count]);
+  });
+
   test('have the defaults of the original', () => {
-    expect(parseCertSettings(['addr1=h', 'port1=65535'])).toEqual({
+    expect(parseCertSettings(['addr1=127.0.0.1', 'port1=65535'])).toEqual({
       name: 'MyIronfleetService',
       type: 'IronRSLKV',
       outputDir: '.',
-      addresses: [{ host: 'h', port: 65_535 }],
+      addresses: [{ host: '127.0.0.1', port: 65_535 }],
       administrators: 0,
       clients: [],
       keys: 'rsa',

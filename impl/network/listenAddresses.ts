@@ -9,6 +9,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { TransientUsageError } from '../commandLine/usageError.ts';
+import { isLocalhost, isLoopback } from '../identity/networks.ts';
 import { resolveName } from './sharedLookups.ts';
 
 export interface ListenAddresses {
@@ -69,7 +70,7 @@ export async function listenAddresses(
       `Cannot listen on ${host}: no such host; check the name, or give addr=`,
     );
   }
-  if (/^(?:.*\.)?localhost\.?$/i.test(host)) return { addresses: [address] };
+  if (isLocalhost(host)) return { addresses: [address] };
   const problem = `WARNING - The name ${host} leads to ${address} on this machine, where no other machine reaches it`;
   const advice = 'correct /etc/hosts, or give the right address with addr=';
   const outbound = await outboundAddress(others, routes);
@@ -120,5 +121,3 @@ export const isTransientListenError = (code: string | undefined): boolean =>
 /** The first IPv4 address, or else the first. */
 const preferred = (addresses: readonly string[]): string | undefined =>
   addresses.find((address) => isIP(address) === 4) ?? addresses[0];
-
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';

@@ -10,6 +10,7 @@ import { createServer, isIP, type Server, type Socket } from 'node:net';
 import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { GAUGES } from '../framework/probes.ts';
 import { hostAndPort } from '../identity/hostAddress.ts';
+import type { Access } from './gate.ts';
 import {
   bindHost,
   isTransientListenError,
@@ -37,6 +38,7 @@ export interface ListenOptions extends SocketAddress {
   readonly others: readonly SocketAddress[];
   /** Defaults to the operating system's. */
   readonly routes?: Routes;
+  readonly access?: Access | undefined;
 }
 
 /** Callbacks for incoming connections. */
@@ -119,8 +121,9 @@ export class TcpListener {
 
   /** Listens on all currently available addresses, and schedules a retry for the rest. */
   async #listen(): Promise<void> {
-    const { host, others, routes } = this.#options;
+    const { host, others, routes, access } = this.#options;
     const { addresses, warning, mayGrow } = await listenAddresses(host, others, routes);
+    for (const address of addresses) access?.checkListenAddress(address);
     let failure: ListenFailure | undefined;
     for (const address of addresses) {
       if (this.#servers.has(address)) continue;

@@ -288,6 +288,17 @@ describe.each([
       expect(one.reached.size).toBe(0);
     });
 
+    test('submits only requests once it has returned as a client', async () => {
+      const { one, two, file } = await startBehind();
+      await two.close();
+      await until(() => one.reached.size === 0);
+      applyFile(one, file);
+      const removed = await connectWithHello(identity(1), {});
+      for (const text of ['proposal', 'request'])
+        removed.socket.write(encodeFrame(Buffer.from(text)));
+      expect(textOf(await nextPacket(one))).toBe('request');
+    });
+
     test('takes part in the protocol, but submits no requests', async () => {
       const { one, two } = await startBehind();
       const onComparison = vi.fn();

@@ -25,7 +25,7 @@ import type { ServerIdentity } from '../identity/identity.ts';
 import { type ConnectionListener, PeerConnection } from './connection.ts';
 import { Dialler, type DiallerOwner } from './dialler.ts';
 import { FailureDetector, type FailureDetectorTimes, PROBE_BYTES } from './failureDetector.ts';
-import type { Gate } from './gate.ts';
+import { type Gate, NO_PROOF } from './gate.ts';
 import type { Handshake } from './handshake.ts';
 import { encodeHello, type Hello } from './hello.ts';
 import type { HelloExchange } from './helloExchange.ts';
@@ -58,8 +58,11 @@ export interface PeerContext {
   /** If absent, no hellos are sent and incoming ones are ignored. */
   readonly greeter: HelloExchange | undefined;
   readonly serverClients?: ServerClients;
-  /** Rejects clients and filters their messages. Only a store has one. */
+  /** Rejects clients and filters their messages. */
   readonly gate?: Gate | undefined;
+  readonly hasClientKeys: boolean;
+  /** Counts and logs the rejection of a client that needs a key and has none. Returns the reason. */
+  refuseKeyless(client: TransportPeer): string;
   /** Returns false for a client's message that must be dropped. */
   readonly isFromClientValid?: ((message: Uint8Array) => boolean) | undefined;
   /** True if this server was removed from the service, so silence from the others is expected. */
@@ -334,10 +337,22 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   hearMessages(from: PeerConnection, received: readonly Uint8Array[]): readonly Uint8Array[] {
     if (this.server !== undefined) return this.#filterServerMessages(from, received);
-    const { gate, relay, isFromClientValid } = this.#context;
+    const { gate, relay, isFromClientValid, classifier, limits } = this.#context;
+    if (this.#lacksKey(from)) {
+      const refusal = this.#context.refuseKeyless(this);
+      from.reject(limits, from.hasReceivedHello ? encodeHello({ refusal }) : []);
+      return [];
+    }
     const valid = isFromClientValid ? received.filter(isFromClientValid) : received;
-    const messages = gate ? gate.pass(this.endPoint, valid, false) : valid;
+    // A removed server returns as a client, under a key whose proposals the host would still accept.
+    const messages = (gate?.pass(this.endPoint, valid, false) ?? valid).filter(
+      (bytes) => classifier?.carriesRequest?.(bytes) !== false,
+    );
     return this.relaying && messages.length > 0 ? relay.forward(this, from, messages) : messages;
+  }
+
+  #lacksKey({ needsKey }: PeerConnection): boolean {
+    return needsKey && this.#context.gate?.hasKey(this.endPoint) !== true;
   }
 
   #filterServerMessages(from: PeerConnection, messages: readonly Uint8Array[]) {
@@ -397,12 +412,13 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   /** Adds a new connection and uses it for all further sends. */
-  attach(opened: IdentifiedSocket): void {
+  attach(opened: IdentifiedSocket, needsKey: boolean): void {
     const { inboxes, counters, limits, greeter: helloExchange } = this.#context;
     opened.reader.limit = this.server
       ? Math.max(limits.payloadBytes, PROBE_BYTES)
       : limits.clientPayloadBytes;
     const connection = new PeerConnection(opened, inboxes, counters, this);
+    connection.needsKey = needsKey;
     const tookSignals = this.#hello?.takesSignals === true && this.#rejection === undefined;
     if (this.takesSignals && tookSignals) connection.flow.expectSignals();
     this.#connections.unshift(connection);
@@ -549,7 +565,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       this.#context.hearMembers(this, hello.members, this.server ? serverKind : 'other');
     if (this.#closed) return; // The new service file changed this peer's role.
     if (this.server === undefined) {
-      const refusal = this.#clientRefusal(hello);
+      const refusal = this.#clientRefusal(connection, hello);
       if (refusal !== undefined) {
         connection.reject(limits, encodeHello({ refusal }));
         return;
@@ -618,9 +634,13 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   /** Returns and counts the reason for rejecting a client, if there is one. */
-  #clientRefusal(hello: Hello): string | undefined {
-    const { gate, greeter: helloExchange, counters } = this.#context;
-    const gateRejection = gate?.objectionTo(this.endPoint, hello);
+  #clientRefusal(connection: PeerConnection, hello: Hello): string | undefined {
+    const { gate, greeter: helloExchange, counters, hasClientKeys } = this.#context;
+    if (hello.proof === NO_PROOF && this.#lacksKey(connection))
+      return this.#context.refuseKeyless(this);
+    // In a service without client keys, a key adds nothing to an allowed address.
+    const checksKey = hasClientKeys || connection.needsKey;
+    const gateRejection = checksKey ? gate?.objectionTo(this.endPoint, hello) : undefined;
     if (gateRejection !== undefined) {
       counters.refused.unknownKey++;
       return gateRejection;

@@ -19,7 +19,7 @@ import { BACKLOGS, GAUGES, type Gauges } from '../framework/probes.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
-import type { Gate } from './gate.ts';
+import { type Access, type Gate, KEY_REQUIRED, NOT_ALLOWED } from './gate.ts';
 import type { Handshake, HandshakeRejection } from './handshake.ts';
 import { encodeHello, type TrackingTerms } from './hello.ts';
 import type { HelloExchange, RequestVersions } from './helloExchange.ts';
@@ -59,6 +59,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly reports: ProgressReports;
   readonly pacer = new ReplyPacer(this, () => this.inboxes.onWaiting());
   gate: Gate | undefined;
+  access: Access | undefined;
   isFromClientValid: ((message: Uint8Array) => boolean) | undefined;
   /** The receiving host. */
   classifier: Pick<
@@ -298,6 +299,11 @@ export class PeerTable implements PeerContext, ListenerOwner {
 
   opened(connection: IdentifiedSocket): void {
     const known = this.#peers.get(connection.peer);
+    const needsKey = this.access?.needsKey(connection.socket.remoteAddress ?? '') === true;
+    if (needsKey && !this.#known.service.useSsl) {
+      this.#rejectAddress(connection, known);
+      return;
+    }
     const rejection = known ? undefined : this.#checkNewClient(connection.peer);
     if (rejection) {
       this.#rejectedConnections.reject(connection, rejection.detail, (hello) => {
@@ -311,7 +317,31 @@ export class PeerTable implements PeerContext, ListenerOwner {
     }
     const peer = known ?? new TransportPeer(connection.peer, undefined, this, false);
     this.#peers.set(connection.peer, peer);
-    peer.attach(connection);
+    peer.attach(connection, needsKey);
+  }
+
+  /**
+   * Without TLS, anyone can claim to be a server. A dialled one is rejected too, so that a rolling restart with too
+   * narrow an `allow=` stops at its first server.
+   */
+  #rejectAddress(connection: IdentifiedSocket, known: TransportPeer | undefined): void {
+    this.#rejectedConnections.reject(connection, NOT_ALLOWED);
+    this.failed({ reason: 'unknownKey', detail: NOT_ALLOWED, address: connection.address });
+    if (known?.server === undefined) return;
+    this.onLimit?.(
+      'A server is refused, because the service has no TLS: allow= must include the addresses of all servers',
+    );
+    if (known.wantsConnection) known.dial();
+  }
+
+  get hasClientKeys(): boolean {
+    return this.#known.service.clients !== undefined;
+  }
+
+  refuseKeyless(client: TransportPeer): string {
+    const detail = this.hasClientKeys ? KEY_REQUIRED : NOT_ALLOWED;
+    this.failed({ reason: 'unknownKey', detail, address: this.#nameOf(client) });
+    return detail;
   }
 
   failed({ reason, detail, address }: HandshakeFailure): void {

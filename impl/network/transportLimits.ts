@@ -171,7 +171,7 @@ interface PeerRejections {
   wrongKey: number;
   /** The peer presented a key of the service under another name. */
   wrongSubject: number;
-  /** A client connected where only servers are accepted. */
+  /** A client lacks a valid key and is outside the networks of `allow=`, or only servers are accepted. */
   unknownKey: number;
   /** The handshake failed. */
   brokenHandshake: number;

@@ -1,4 +1,4 @@
-import { generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { appendFileSync, copyFileSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -28,6 +28,9 @@ const [CERT, KEY] = readFileSync(original, 'utf8').split(/(?=-----BEGIN)/);
 const PEM = { type: 'pkcs8', format: 'pem' };
 const EC_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export(PEM);
 
+const encrypted = (type) =>
+  createPrivateKey(KEY).export({ ...PEM, type, cipher: 'aes-256-cbc', passphrase: 'secret' });
+
 function read(cert, key) {
   writeFileSync(files.cert, cert);
   writeFileSync(files.key, key);
@@ -37,6 +40,9 @@ function read(cert, key) {
 test.each([
   ['an empty certificate', '', KEY, `${files.cert} has no certificate`],
   ['an empty key', CERT, '', `${files.key} has no private key`],
+  ['a certificate in DER', new X509Certificate(CERT).raw, KEY, `${files.cert} is not in PEM`],
+  ['an encrypted key', CERT, encrypted('pkcs8'), `${files.key} is encrypted with a passphrase`],
+  ['an encrypted RSA key', CERT, encrypted('pkcs1'), `${files.key} is encrypted with a passphrase`],
   ['swapped files', KEY, CERT, `${files.cert} has no certificate`],
   ['another key', CERT, readFileSync(expired), `the key in ${files.key} does not match`],
   ['a key of another algorithm', CERT, EC_KEY, `the key in ${files.key} does not match`],

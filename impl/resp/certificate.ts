@@ -50,12 +50,31 @@ export function readCertificate(files: CertificateFiles): Certificate {
 
 /** Node ignores an empty certificate or key, and OpenSSL a chain's last certificate if its first line is cut. */
 function readPem(path: string, content: 'certificate' | 'private key'): string {
-  const text = readTextFile(path, MAX_FILE_BYTES);
+  const text = readPemText(path);
+  if (content === 'private key' && /ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED/m.test(text))
+    throw new Error(`${path} is encrypted with a passphrase; remove that with openssl pkey`);
   const afterLastBlock = text.split(/-----END .*?-----/).at(-1) ?? '';
   if (/-----BEGIN|^\s*-+[A-Z]*$/.test(afterLastBlock)) throw new Error(`${path} is truncated`);
   if (!text.includes(`${content.toUpperCase()}-----`))
     throw new Error(`${path} has no ${content} in PEM`);
   return text;
+}
+
+function readPemText(path: string): string {
+  try {
+    return readTextFile(path, MAX_FILE_BYTES);
+  } catch (error) {
+    if ('code' in Object(error)) throw error; // Errors of the system name the file.
+    throw new Error(
+      `${path} is not in PEM (${(error as Error).message}); if it is in DER, convert it with openssl x509 or openssl pkey`,
+    );
+  }
+}
+
+/** Describes the certificate's expiry, if it has expired. */
+export function expiryOf({ cert }: Certificate, files: CertificateFiles): string | undefined {
+  const { validTo } = new X509Certificate(cert);
+  return Date.parse(validTo) < Date.now() ? `${files.cert} expired on ${validTo}` : undefined;
 }
 
 export interface RenewalOptions {
@@ -84,8 +103,8 @@ export function watchCertificate(
     try {
       const certificate = readCertificate(files);
       if (certificate.cert === latest.cert && certificate.key === latest.key) return;
-      const { validTo } = new X509Certificate(certificate.cert);
-      if (Date.parse(validTo) < Date.now()) throw new Error(`${files.cert} expired on ${validTo}`);
+      const expiry = expiryOf(certificate, files);
+      if (expiry !== undefined) throw new Error(expiry);
       onRenewed(certificate);
       latest = certificate;
       warn(`New connections of Redis clients get the renewed certificate in ${files.cert}`);

@@ -56,7 +56,7 @@ export const CONNECTION_COMMANDS: Readonly<Record<string, ConnectionCommand>> = 
     run(state) {
       const { repliesToSkip } = state.session;
       state.server.notifications?.remove(state);
-      state.session = new RespSession(state.server);
+      state.session = new RespSession(state);
       // The reply to RESET itself may have to be skipped.
       if (repliesToSkip === 1) state.session.repliesToSkip = 1;
       return new StatusReply('RESET');
@@ -108,6 +108,10 @@ const NO_PASSWORD = new ErrorReply(
     + 'configuration is correct?',
 );
 
+const PASSWORD_IN_CLEAR = new ErrorReply(
+  'DENIED This server takes no password in clear from other machines; it needs respcert= and respkey=',
+);
+
 /** Returns `onSuccess()` if the credentials are valid. As in Redis, a failed attempt does not log the client out. */
 function authenticate(
   state: ClientState,
@@ -118,6 +122,7 @@ function authenticate(
   const { session, server } = state;
   const name = user ?? DEFAULT_USER;
   if (server.logins !== undefined) {
+    if (!server.access.takesPasswordFrom(state.peer.host)) return PASSWORD_IN_CLEAR;
     return server.logins.check(state, name, password).then((key) => {
       if (key === undefined) return WRONG_PASSWORD;
       session.user = { name: `${name}`, key };

@@ -15,7 +15,8 @@ test('a subscriber gets no notification after one whose rights could not be chec
   });
   Object.assign(socket, { setNoDelay() {}, setTimeout() {} });
   const keys = { execute: (_, done) => checks.push(done) };
-  const connection = new RespConnection(socket, 1, { charge: () => true }, keys);
+  const owner = { charge: () => true, access: { needsLogin: () => false } };
+  const connection = new RespConnection(socket, 1, owner, keys);
   connection.session.user = { name: 'bob', key: 'bob' };
   for (const key of ['a', 'b', 'c']) connection.notify(Buffer.from(key), [[key]], 1);
   for (const reply of [{ type: 'notFound' }, new ErrorReply('ERR timeout'), { type: 'notFound' }])

@@ -4,6 +4,7 @@
 import { type OptionValues, text } from '../commandLine/keyValue.ts';
 import { option } from '../commandLine/optionHelp.ts';
 import { UsageError } from '../commandLine/usageError.ts';
+import type { Networks } from '../identity/networks.ts';
 import { type PortAddress, portAddress } from '../network/extraPort.ts';
 import type { CertificateFiles } from './certificate.ts';
 
@@ -12,10 +13,9 @@ export const RESP_OPTIONS = {
   resppassword: option(
     text,
     'TEXT',
-    'the password that they must send. It protects the port of resp= only. At\n'
-      + "the server's own port, every client gets in without it.\n"
-      + 'Other users can read it on a command line, so put it into the environment\n'
-      + 'or the file of config=',
+    'the password that they must send, from other machines over TLS. Other\n'
+      + 'users can read it on a command line, so put it into the environment or\n'
+      + 'the file of config=',
   ),
   respcert: option(text, 'FILE', 'serve them over TLS, with this certificate in PEM,'),
   respkey: option(text, 'FILE', 'and this private key. Renewed files are used within a minute'),
@@ -26,6 +26,8 @@ export interface RespSettings {
   readonly address: PortAddress;
   readonly password: string | undefined;
   readonly tls: CertificateFiles | undefined;
+  /** The value of `allow=`. */
+  readonly allow?: Networks | undefined;
   /** The value of `maxclients=`. */
   readonly maxClients?: number;
   /** The value of `storebytes=`, if the service has that limit. */

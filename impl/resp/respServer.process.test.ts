@@ -437,7 +437,9 @@ describe('a misconfigured server', () => {
     const tls = { cert: '/dev/null', key: '/nowhere' };
     await expect(serve({ tls })).rejects.toThrow('respcert= and respkey= cannot be used');
     const [free = 0] = await freePorts(1);
-    await serve({ address: { host: '0.0.0.0', port: free } });
-    expect(warnings).toEqual([expect.stringContaining('set resppassword=')]);
+    await expect(serve({ address: { host: '0.0.0.0', port: free } })).rejects.toThrow(
+      'Set resppassword=',
+    );
+    await serve({ address: { host: 'localhost', port: free } });
   });
 });

@@ -228,14 +228,6 @@ test('an idle server stops at once', async () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test.for([
-  ['0.0.0.0', undefined, 1],
-  ['0.0.0.0', 'secret', 0],
-  ['::1', undefined, 0],
-])('at %s with the password %s, there are %d warnings', async ([host, password, count]) => {
-  expect((await serve({ address: { host, port: 1 }, password })).warnings).toHaveLength(count);
-});
-
 test('a password for a service with users is an error, and closes the clients of the service', async () => {
   const keys = { store: { login() {} }, close: vi.fn() };
   await expect(memoryRedisPort(keys, { password: 'a' })).rejects.toThrow('has users');

@@ -5,7 +5,7 @@
  * so: it need not be the leader or own the key.
  */
 
-import { createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { UsageError } from '../commandLine/usageError.ts';
 import { VERSION } from '../commandLine/version.ts';
@@ -14,11 +14,13 @@ import { listenAt } from '../network/extraPort.ts';
 import { queueHandshake } from '../network/handshakeQueue.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { RespAccess } from './access.ts';
 import { RespAdmission } from './admission.ts';
 import {
   CERTIFICATE_POLL_MS,
   type Certificate,
   type CertificateFiles,
+  expiryOf,
   type RenewalOptions,
   readCertificate,
   tlsOptionsOf,
@@ -54,7 +56,10 @@ const MAX_BUFFERED_BYTES = new Limit(256 * 1024 * 1024, {
 
 const LOADING = new ErrorReply('LOADING Redis is loading the dataset in memory');
 
+const DENIED = new ErrorReply("DENIED This client's address is outside the networks of allow=");
+
 export class RespServer implements ConnectionOwner {
+  readonly access: RespAccess;
   readonly password: Password | undefined;
   readonly store: StoreFeatures | undefined;
   readonly logins: Logins | undefined;
@@ -91,6 +96,7 @@ export class RespServer implements ConnectionOwner {
     this.#admission = new RespAdmission(this.maxClients, this.onLimit);
     this.store = store;
     this.logins = store?.login && new Logins(store.login);
+    this.access = new RespAccess(settings, this.logins !== undefined);
     this.notifications = store && new Notifications(store);
     this.#settings = settings;
     this.#keys = keys;
@@ -108,25 +114,22 @@ export class RespServer implements ConnectionOwner {
     });
   }
 
-  /** Throws a {@link UsageError} if it cannot listen, or the certificate or the password cannot be used. */
+  /** Throws a {@link UsageError} if it cannot or must not listen, or the certificate or the password cannot be used. */
   static async open(
     settings: RespSettings,
     keys: KeyspaceOwner,
     warn: (line: string) => void,
     lookMs = CERTIFICATE_POLL_MS,
   ): Promise<RespServer> {
-    const { address, password } = settings;
+    let server: RespServer | undefined;
     try {
-      const server = new RespServer(settings, keys, { warn, lookMs });
-      await listenAt(server.#server, address, { option: 'resp', what: 'Redis clients' });
-      const isUnprotected = password === undefined && server.logins === undefined;
-      if (isUnprotected && !/^(?:127\.|::1$|localhost$)/.test(address.host)) {
-        warn(
-          'WARNING - Everyone who reaches resp= can read and change all keys: set resppassword=',
-        );
-      }
+      server = new RespServer(settings, keys, { warn, lookMs });
+      await listenAt(server.#server, settings.address, { option: 'resp', what: 'Redis clients' });
+      // A host name may lead anywhere, so the bound address decides.
+      server.access.checkListenAddress((server.#server.address() as AddressInfo).address);
       return server;
     } catch (error) {
+      if (server !== undefined) server.#server.close();
       keys.close();
       throw error;
     }
@@ -220,6 +223,7 @@ export class RespServer implements ConnectionOwner {
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
     this.#admission.add(socket, connection);
+    if (!this.access.admits(connection.peer.host)) connection.reject(DENIED);
   }
 }
 
@@ -236,6 +240,10 @@ function createListener(
   };
   if (files === undefined) return createServer(options, accept);
   const initial = readCertificate(files);
+  // Refusing to start would take the replica down too, and a renewal needs no restart.
+  const expiry = expiryOf(initial, files);
+  if (expiry !== undefined)
+    renewals.warn(`WARNING - Redis clients will reject respcert=: ${expiry}`);
   const { handshakeMs: handshakeTimeout } = LIMITS;
   const server = createTlsServer({ ...tlsOptionsOf(initial), handshakeTimeout }, accept);
   // Node reports a handshake that times out, but leaves its socket open.

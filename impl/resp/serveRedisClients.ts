@@ -6,6 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { proofFor } from '../client/clientKey.ts';
 import { InProcessLink } from '../client/inProcessLink.ts';
 import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
@@ -13,7 +14,6 @@ import { UsageError } from '../commandLine/usageError.ts';
 import { Knob, Limit } from '../framework/probes.ts';
 import { systemTimers, type Timers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
-import { createProof } from '../identity/proof.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
@@ -159,8 +159,7 @@ async function openKeyspace(
   return open(
     async () => {
       const me = await transientIdentity(service);
-      // If the service lists its clients, this one must prove that it acts for the server.
-      const proof = service.clients && (await createProof(server, me.endPoint, service));
+      const proof = await proofFor(service, me, server);
       return (listener) =>
         new ServerLinks(
           service,

@@ -1,4 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import { RespAccess } from './access.ts';
 import { COMMANDS } from './commands.ts';
 import { RespSession } from './session.ts';
 
@@ -18,7 +19,7 @@ async function replyTo(line, { isStore = true, keys = 2 } = {}) {
   const state = {
     id: 4,
     server,
-    session: new RespSession(server),
+    session: new RespSession({ server: { access: new RespAccess({}, false) }, peer: {} }),
     peer: { host: 'host', port: 1, connectedAtMs: performance.now() - 3_000 },
     execute: async () => ({ type: 'status', keys, expiring: 1 }),
   };

@@ -7,6 +7,7 @@
 
 import { MAX_LIST_LENGTH } from '../apps/messages.ts';
 import { Limit } from '../framework/probes.ts';
+import type { RespAccess } from './access.ts';
 import type { Logins } from './logins.ts';
 import type { Notifications, Subscriber } from './notifications.ts';
 import type { Password } from './password.ts';
@@ -30,8 +31,8 @@ export class RespSession {
   /** The number of upcoming replies to suppress; see `CLIENT REPLY`. */
   repliesToSkip = 0;
 
-  constructor({ password, logins }: ServerState) {
-    this.isAuthenticated = password === undefined && logins === undefined;
+  constructor({ server, peer }: Pick<ClientState, 'server' | 'peer'>) {
+    this.isAuthenticated = !server.access.needsLogin(peer.host);
   }
 
   /**
@@ -47,6 +48,7 @@ export type InfoSections = Readonly<Record<string, Readonly<Record<string, strin
 
 /** The part of the server that connection commands use. */
 export interface ServerState {
+  readonly access: RespAccess;
   readonly password: Password | undefined;
   /** Present if the service has users. */
   readonly logins: Logins | undefined;

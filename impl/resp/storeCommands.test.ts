@@ -47,7 +47,7 @@ test.for([
   ],
   [
     'HELLO 3 SETNAME a AUTH default b; HELLO; CLIENT LIST',
-    /^(%7 .*){2}addr=host:1 name=a .*resp=3/,
+    /^(%7 .*){2}addr=127.0.0.1:1 name=a .*resp=3/,
   ],
   ['HELLO 3; WATCH a; SET a 1; MULTI; EXEC; PSUBSCRIBE b; GET b', /\+OK _ >3 .* :1 _$/],
   ['HELLO 3; HELLO 2; GET a', /\*14 .*proto :2 .*\$-1$/],

@@ -8,6 +8,7 @@ import { logStyle } from '../commandLine/logLine.ts';
 import { option } from '../commandLine/optionHelp.ts';
 import { milliseconds } from '../commandLine/quantity.ts';
 import { hostAddress } from '../identity/hostAddress.ts';
+import { networks } from '../identity/networks.ts';
 import { portAddress } from '../network/extraPort.ts';
 
 const IN_KEY_FILE = 'from the private key file';
@@ -44,6 +45,12 @@ export const DATA = {
 };
 
 export const COMMON_OPTIONS = {
+  allow: option(
+    networks,
+    'NETWORKS',
+    'serve clients without a key from these networks, such as\n'
+      + '10.0.0.0/24,2001:db8::7. They may read and change all data',
+  ),
   trace: option(text, 'FILE', 'record every step, for `ironfleet check-trace`'),
   overwrite: option(flag, 'BOOL', 'let trace= replace a file that exists (false)'),
   log: option(

@@ -6,12 +6,14 @@
 
 import { fingerprint } from '../identity/identity.ts';
 import { REQUESTS_VERSION } from '../network/hello.ts';
+import { KeyGate } from '../network/keyGate.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { lowLimitWarning, openFileLimit } from '../network/openFiles.ts';
-import { Transport } from '../network/transport.ts';
+import { type HelloOptions, Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import { SPARE_CONNECTIONS } from '../resp/admission.ts';
 import type { RespServer } from '../resp/respServer.ts';
+import { accessOf } from './access.ts';
 import { currentClientLimit, finalClientLimit } from './clientLimit.ts';
 import { storeBudgetIn } from './health.ts';
 import { ServerMonitor } from './serverMonitor.ts';
@@ -26,20 +28,16 @@ export interface ServerPorts {
   close(): Promise<void>;
 }
 
-/**
- * Opens all ports, the service port last, and waits for any that are in use. If the server cannot listen on one, closes
- * them all and throws a {@link UsageError}.
- */
-export async function openPorts(settings: ServerSettings, wait: StartWait): Promise<ServerPorts> {
-  const { signal, log } = wait;
-  const { service, me, addr: host, port, acceptClients, longestMessage } = settings;
-  const { longestRequest = longestMessage, heartbeatMs, requestsVersion = 1 } = settings;
-  const { maxclients = DEFAULT_LIMITS.clients } = settings;
-  const clients = finalClientLimit(settings, log);
-  const terms = settings.sharedOptions && {
+function helloOptionsOf(
+  settings: ServerSettings,
+  warn: (line: string) => void,
+): HelloOptions | undefined {
+  const { sharedOptions, requestsVersion = 1 } = settings;
+  if (sharedOptions === undefined) return undefined;
+  return {
     parameters: {
-      ...settings.sharedOptions,
-      servicefile: fingerprint(service),
+      ...sharedOptions,
+      servicefile: fingerprint(settings.service),
       // Release 0.7.0 rejects a server that omits this.
       ...(settings.members && { members: true }),
       ...(requestsVersion > 1 && { [REQUESTS_VERSION]: requestsVersion }),
@@ -47,21 +45,35 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     tunable: settings.tunableOptions,
     messages: settings.messages,
     isDurable: settings.data !== undefined,
-    warn: log,
+    warn,
   };
+}
+
+/**
+ * Opens all ports, the service port last, and waits for any that are in use. If the server cannot listen on one, closes
+ * them all and throws a {@link UsageError}.
+ */
+export async function openPorts(settings: ServerSettings, wait: StartWait): Promise<ServerPorts> {
+  const { signal, log } = wait;
+  const { service, me, addr: host, port, acceptClients, longestMessage } = settings;
+  const { longestRequest = longestMessage, heartbeatMs } = settings;
+  const { maxclients = DEFAULT_LIMITS.clients } = settings;
+  const clients = finalClientLimit(settings, log);
   const { transport, listen } = Transport.prepare({
     service,
     me,
     host,
     port,
     acceptClients,
-    terms,
+    access: accessOf(settings),
+    terms: helloOptionsOf(settings, log),
     heartbeatMs,
     log: settings.verbose ? log : undefined,
     limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients },
     clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),
     onLimit: limitWarner(log),
   });
+  transport.gate = new KeyGate(transport); // The extension may set its own.
   const extension: ServerExtension | undefined = extensionOf(settings, transport);
   let monitor: ServerMonitor | undefined;
   let redis: RespServer | undefined;
@@ -71,7 +83,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     await Promise.all([redis?.close(), transport.close()]);
   };
   try {
-    const { http, resp } = settings;
+    const { http, resp, allow } = settings;
     if (http !== undefined) {
       const open = () => ServerMonitor.open(http, settings, transport, signal);
       monitor = await retryUntilAvailable(open, wait);
@@ -79,10 +91,11 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     if (resp !== undefined) {
       // Loaded lazily, since it is needed only with `resp=`.
       const { serveRedisClients } = await import('../resp/serveRedisClients.ts');
+      const storeBytes = storeBudgetIn(settings.sharedOptions);
       redis = await retryUntilAvailable(
         () =>
           serveRedisClients(
-            { ...resp, maxClients: maxclients, storeBytes: storeBudgetIn(settings.sharedOptions) },
+            { ...resp, allow, maxClients: maxclients, storeBytes },
             transport,
             me,
             log,

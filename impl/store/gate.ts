@@ -2,12 +2,11 @@
  * # Access control for a store
  *
  * The store trusts its log, so servers must keep clients from submitting privileged requests. If a client sends a tick,
- * an upgrade or a request on behalf of a user, it is replaced by an invalid request, also as a part of an `each`. The
- * transport calls this *gate* for each client's hello (`objectionTo`) and messages (`pass`). Long polls go to the
- * watchers instead of the host.
+ * an upgrade or a request on behalf of a user, it is replaced by an invalid request, also as a part of an `each`. Long
+ * polls go to the watchers instead of the host.
  *
- * In a service with users, a client proves possession of a key in its hello. Each request of a user is logged as
- * `as(key, request)`, and the store checks the rights. So a server rejects a key only if it knows the current users.
+ * Each request of a user is logged as `as(key, request)`, and the store checks the rights. So a server rejects a key only
+ * if it knows the current users.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
@@ -15,18 +14,15 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { readInt32 } from '../apps/fields.ts';
 import type { StoreStateMachine } from '../apps/store.ts';
 import { decodeRequest, encodeRequest, TAG_BYTES } from '../apps/storeMessages.ts';
-import { GAUGES } from '../framework/probes.ts';
-import { proofSigner, verifyProof } from '../identity/proof.ts';
-import type { Gate } from '../network/gate.ts';
-import type { Hello } from '../network/hello.ts';
+import { KeyGate, type KeyRole } from '../network/keyGate.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
 import { readPoll } from '../rsl/pollFrames.ts';
 import type { Watchers } from './watchers.ts';
 
-/** A user is known by its key. In a service without users, every other client is `anonymous`. */
-type Role = 'server' | 'administrator' | 'anonymous' | { readonly user: EndPoint };
+/** A client without a key is `anonymous`, as is every client of a service without users. */
+type Role = KeyRole | 'anonymous';
 
 /** The role that each privileged request needs, by request tag. */
 const REQUIRED_ROLES = new Map<number, Role>([
@@ -36,71 +32,38 @@ const REQUIRED_ROLES = new Map<number, Role>([
 
 const INVALID_REQUEST = new Uint8Array(0);
 
-const NO_KEY = 'this service has users; connect with the private key file of one';
-const UNKNOWN_KEY = 'its key is that of no user of this service; an administrator can add one';
-const NO_MEMBER = 'its server is not a member of this service';
-
-export class StoreGate implements Gate {
-  readonly #transport: Pick<Transport, 'service' | 'refuse'>;
+export class StoreGate extends KeyGate {
   readonly #currentStore: () => StoreStateMachine | undefined;
   readonly #watchers: Pick<Watchers, 'add'>;
   readonly #beforeWrite: () => void;
-  /** The clients that have proved a key. Those of a removed server keep their role while they are connected. */
-  readonly #roles = new Map<EndPoint, Role>();
-  readonly #administrators: ReadonlySet<EndPoint>;
   readonly #hasUsers: boolean;
 
   /** `currentStore` returns undefined while the users in this server's store may be out of date. */
   constructor(
-    transport: Pick<Transport, 'service' | 'refuse'>,
+    transport: Pick<Transport, 'service'>,
     currentStore: () => StoreStateMachine | undefined,
     watchers: Pick<Watchers, 'add'>,
     beforeWrite: () => void,
   ) {
-    this.#transport = transport;
+    super(transport);
     this.#currentStore = currentStore;
     this.#watchers = watchers;
     this.#beforeWrite = beforeWrite;
-    const { administrators = [], clients } = transport.service;
-    this.#administrators = new Set(administrators.map(({ endPoint }) => endPoint));
-    this.#hasUsers = clients !== undefined;
-    GAUGES.emit(() => ({
-      'roles of clients': [...this.#roles.values()].filter((role) => role !== 'server').length,
-    }));
-  }
-
-  /**
-   * Returns the reason to reject a client, if any. A client without a proof may stay connected, to read the server's
-   * health from its hello.
-   */
-  objectionTo(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
-    if (!this.#hasUsers || proof === undefined || this.#roles.has(client)) return undefined;
-    const role = this.#roleOfKey(proofSigner(proof));
-    // As a user, a removed server would get replies that mislead its Redis clients.
-    if (isServerClient && role !== 'server') return NO_MEMBER;
-    if (role === undefined || !verifyProof(proof, client, this.#transport.service))
-      return UNKNOWN_KEY;
-    this.#roles.set(client, role);
-    return undefined;
+    this.#hasUsers = transport.service.clients !== undefined;
   }
 
   /** A server whose user list may be stale treats any key as a user's. */
-  #roleOfKey(key: EndPoint): Role | undefined {
-    if (this.#administrators.has(key)) return 'administrator';
-    if (this.#isServerKey(key)) return 'server';
-    return this.#currentStore()?.users.byKey.has(key) === false ? undefined : { user: key };
+  protected override isUserKey(key: EndPoint): boolean {
+    return this.#hasUsers && this.#currentStore()?.users.byKey.has(key) !== false;
   }
 
-  pass(
+  override pass(
     client: EndPoint,
     messages: readonly Uint8Array[],
     isInProcess: boolean,
   ): readonly Uint8Array[] {
-    const role = isInProcess ? 'server' : this.#roleOf(client);
-    if (role === undefined) {
-      this.#transport.refuse(client, NO_KEY);
-      return [];
-    }
+    const provedRole = this.#hasUsers ? this.roleOf(client) : undefined;
+    const role = isInProcess ? 'server' : (provedRole ?? 'anonymous');
     const accepted: Uint8Array[] = [];
     for (const message of messages) {
       const poll = readPoll(message);
@@ -115,24 +78,9 @@ export class StoreGate implements Gate {
     return accepted;
   }
 
-  #roleOf(client: EndPoint): Role | undefined {
-    if (!this.#hasUsers) return 'anonymous';
-    const role = this.#administrators.has(client) ? 'administrator' : this.#roles.get(client);
-    // The clients of a new server may have connected before this server knew that member.
-    return typeof role === 'object' && this.#isServerKey(role.user) ? 'server' : role;
-  }
-
-  #isServerKey(key: EndPoint): boolean {
-    return this.#transport.service.servers.some(({ endPoint }) => endPoint === key);
-  }
-
   /** Refreshes the store's time before a request that goes through the log. Direct messages come here, too. */
-  noteRelayed(message: Uint8Array): void {
+  override noteRelayed(message: Uint8Array): void {
     if (message[CASE_OFFSET] !== READ_CASE) this.#beforeWrite();
-  }
-
-  noteGone(client: EndPoint): void {
-    this.#roles.delete(client);
   }
 }
 

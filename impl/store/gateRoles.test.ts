@@ -31,13 +31,12 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
 
   async function connect(name, { hasUsers = true, provedFor = 'client' } = {}) {
     const service = { ...SERVICE, clients: hasUsers ? [] : undefined };
-    const [refuse, add, beforeWrite] = [vi.fn(), vi.fn(), vi.fn()];
+    const [add, beforeWrite] = [vi.fn(), vi.fn()];
     const users = { byKey: new Set([keys.user.endPoint]) };
-    const gate = new StoreGate({ service, refuse }, () => ({ users }), { add }, beforeWrite);
+    const gate = new StoreGate({ service }, () => ({ users }), { add }, beforeWrite);
     const proof = keys[name] && (await createProof(keys[name], provedFor, service));
     return {
       gate,
-      refuse,
       add,
       beforeWrite,
       users,
@@ -56,19 +55,19 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
     ['server', {}, 'get as users tick'],
     ['administrator', {}, 'get - users -'],
     ['user', {}, 'as - - -'],
-    ['stranger', { hasUsers: false }, 'get - - -'],
+    ['no user', { hasUsers: false }, 'get - - -'],
     ['no user', { isInProcess: true }, 'get as users tick'],
     ['no user', { client: keys.administrator.endPoint }, 'get - users -'],
-    ['no user', {}, ''],
+    ['no user', {}, 'get - - -'],
+    ['administrator', { hasUsers: false }, 'get - - -'],
   ])('the key of %s with %j submits: %s', async ([name, options, expected]) => {
-    const { gate, rejection, refuse } = await connect(name, options);
+    const { gate, rejection } = await connect(name, options);
     const passed = gate.pass(
       options.client ?? 'client',
       Object.values(REQUESTS).map(requestMessage),
       options.isInProcess,
     );
     expect([rejection, passed.map(nameOf).join(' ')]).toEqual([undefined, expected]);
-    expect(refuse).toHaveBeenCalledTimes(expected === '' ? 1 : 0);
   });
 
   test('a new connection needs its own proof of a current key', async () => {
@@ -77,7 +76,9 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
     const { gate, users, proof } = await connect('user');
     users.byKey.clear();
     expect(gate.objectionTo('client', { proof })).toBeUndefined();
+    expect(gate.hasKey('client')).toBe(true);
     gate.noteGone('client');
+    expect(gate.hasKey('client')).toBe(false);
     expect(gate.objectionTo('client', { proof })).toContain('no user');
   });
 

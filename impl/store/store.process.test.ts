@@ -12,7 +12,7 @@ import { encodeManagement, encodeRequest, LATEST_VERSION } from '../../spec/apps
 import { decodeReply } from '../apps/storeMessages.ts';
 import { readCredentials } from '../identity/identity.ts';
 import { keyKindOf } from '../identity/keyKinds.ts';
-import { ChangesForgottenError, RslClient, StoreClient, StoreUsers } from '../index.ts';
+import { ChangesForgottenError, StoreClient, StoreUsers } from '../index.ts';
 
 const directory = testFolder();
 const clients = [];
@@ -20,8 +20,8 @@ afterAll(() => {
   for (const client of clients) client.close();
 });
 
-async function connect({ serviceFile }, key, Client = StoreClient) {
-  const client = await Client.connect(serviceFile, { key, identity: await testCredentials() });
+async function connect({ serviceFile }, key) {
+  const client = await StoreClient.connect(serviceFile, { key, identity: await testCredentials() });
   clients.push(client);
   return client;
 }
@@ -231,16 +231,12 @@ describe.each(KIND_PAIRS)(
 
     test('rejects clients that are not users', async () => {
       const stranger = await testCredentials('stranger', otherKind);
-      await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow('has users');
+      await expect(StoreClient.connect(service.serviceFile)).rejects.toThrow(
+        'only clients with a key',
+      );
       await expect(connect(service, stranger)).rejects.toThrow('that of no user');
       const { publicKey } = readCredentials(service.userFile('ann'));
       await expect(connect(service, { ...stranger, publicKey })).rejects.toThrow('that of no user');
-      const keyless = await connect(service, undefined, RslClient);
-      const set = Buffer.from(encodeRequest({ type: 'set', key: 'stranger', value: '' }), 'latin1');
-      await expect(keyless.submit(set, { timeout: 300 })).rejects.toThrow();
-      expect(
-        await (await connect(service, service.userFile('ann'))).get('stranger'),
-      ).toBeUndefined();
     });
 
     test("gives a new user a key of the service's kind", async () => {

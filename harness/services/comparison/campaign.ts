@@ -22,6 +22,7 @@ import { DEPLOYMENTS, serverNames } from '../servers/deployments.ts';
 import {
   builtPath,
   CLI,
+  lacksAllow,
   prepareKeys,
   STATELESS_PACKAGES,
   scriptedMachine,
@@ -62,7 +63,7 @@ function validateOptions(options: CampaignOptions): readonly string[] {
 }
 
 /** Returns the real paths of a release's main module and of its entry point `ironfleet/client`. */
-function modulesOf(cli: string): Omit<ProgramConfig, 'scenario'> {
+function modulesOf(cli: string): Pick<ProgramConfig, 'cli' | 'library'> {
   const library = resolve(cli, `../../impl/client${extname(cli)}`);
   if (!existsSync(cli) || !existsSync(library))
     throw new UsageError(`${library} does not exist; give the folder of a release of ironfleet`);
@@ -86,6 +87,7 @@ function* buildWorld(
       scenario,
       cli,
       library,
+      lacksAllow: lacksAllow(cli),
     } satisfies ProgramConfig),
   ];
   return {

@@ -1,4 +1,5 @@
 /** # The machines of a scenario. A script is named by its path from `scripts`, without an extension. */
+import { allowOption } from '../servers/access.ts';
 import { CLIENT_SCRIPTS } from '../servers/campaign.ts';
 import {
   CLIENTS,
@@ -42,6 +43,7 @@ export function machinesOf({ setup, calls, healsAt, latency }: ServerScenario): 
   const hasSessions = calls.some(({ op }) => op === 'session');
   const options = [
     ...limitOptions(setup.limits),
+    ...allowOption(setup),
     ...localOptions(setup, 'Main', hasSessions ? ['resp'] : []),
   ];
   const callsOf = (name: string) => calls.filter(({ client }) => client === name);

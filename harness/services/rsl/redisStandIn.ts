@@ -18,6 +18,7 @@ if (existsSync(`${prefix}.service.txt`)) {
     `${prefix}.service.txt`,
     `${prefix}.server1.private.txt`,
     'resp=0.0.0.0:6379',
+    'allow=0.0.0.0/0',
     'data=:memory:',
     'safeguard=false',
   ];

@@ -50,8 +50,8 @@ export function userService(
 const clientsFor = (request: RequestGenerator): ClientWorkload => ({
   count: 4,
   request: (id, random) => request({ id, choose: (options) => random.pick(options) }),
-  async connect(service) {
-    const client = await RslClient.connect(service, { timeout: Number.POSITIVE_INFINITY });
+  async connect(service, key) {
+    const client = await RslClient.connect(service, { timeout: Number.POSITIVE_INFINITY, key });
     return { ask: (bytes) => client.submit(bytes), close: () => client.close() };
   },
 });

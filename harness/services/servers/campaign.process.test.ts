@@ -95,6 +95,21 @@ const REPRODUCTIONS = {
     calls: [1_000, 1_400].map((at) => call('library1', at, 'set', '1')),
     expected: /a call takes a few round trips and flushes while nothing is wrong/,
   },
+  'a service without client keys serves everyone': {
+    tls: true,
+    trace: false,
+    healsAt: 1_000,
+    setup: { admits: 'networks' },
+    calls: [call('stranger', 500, 'probe')],
+    expected: /a stranger is not served[\s\S]*at the port of the service/,
+  },
+  'a Redis port without a login serves everyone': {
+    trace: false,
+    healsAt: 1_000,
+    setup: { admits: 'networks' },
+    calls: [call('stranger', 500, 'probe')],
+    expected: /a stranger is not served[\s\S]*at the Redis port/,
+  },
   'rsl-admin does not wait for servers that start': {
     tls: true,
     trace: false,

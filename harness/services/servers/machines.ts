@@ -1,9 +1,11 @@
 /** # What the worlds of all campaigns with whole servers have in common */
-import { join, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
 import type { MachineConfig, ProgramCommand } from '../../programs/worldMessages.ts';
 import type { CancelSignal } from '../../programs/worldThread.ts';
+import { SERVICES } from './deployments.ts';
 import type { KeysScript } from './scripts/keys.ts';
 import { commandOf } from './scripts/script.ts';
 
@@ -37,11 +39,18 @@ export const statelessFoldersOf = (modules: readonly string[]): readonly string[
 
 export const BUILT_STATELESS_FOLDERS = statelessFoldersOf([CLI]);
 
+/** True if the release with this main module has no option `allow=`, as 0.7.0. It serves every client. */
+export const lacksAllow = (cli: string): boolean =>
+  !existsSync(resolve(cli, `../../impl/server/access${extname(cli)}`));
+
+export const REDIS_PORTS = Object.values(SERVICES).map(({ resp }) => resp);
+
 /** It is idle until a script starts a server on it. */
 export const serverMachine = (name: string): MachineConfig => ({
   name,
   group: 'server',
   exit: 'restart',
+  proxiedPorts: REDIS_PORTS,
 });
 
 /** Without a `command`, it is idle until another script starts its own. */

@@ -22,6 +22,7 @@ async function connectTo(store) {
   const execute = (request, done) => done(decodeReply(store.handleRequest(encodeRequest(request))));
   const owner = {
     password: new Password(SERVER_PASSWORD),
+    access: { needsLogin: () => true },
     scans: new ScanCursors(),
     clients: [],
     store: { isReady: true, ready() {} },

@@ -3,6 +3,7 @@
 import { RECORDS } from '../../programs/worldMessages.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { LimitChoice, SmallLimits } from '../../simulation/smallLimits.ts';
+import { hasRedisProxy } from './access.ts';
 import {
   type DeployedServiceName,
   dataFolder,
@@ -53,12 +54,15 @@ export const randomTuning = (random: Random, { type }: ServiceDeployment): strin
 
 /** The options that every start of a server has. `setup.tuning` is the content of `CONFIG_FILE`. */
 export const localOptions = (
-  { data, trace, tuning, sessions }: ServerSetup,
+  { data, trace, tuning, sessions, admits }: ServerSetup,
   service: DeployedServiceName,
   ports: readonly ('resp' | 'http')[],
 ): readonly string[] => [
   ...(data ? [`data=${dataFolder(service)}`] : []),
-  ...ports.map((option) => `${option}=0.0.0.0:${SERVICES[service][option]}`),
+  ...ports.map((option) => {
+    const host = option === 'resp' && hasRedisProxy({ sessions, admits }) ? '127.0.0.1' : '0.0.0.0';
+    return `${option}=${host}:${SERVICES[service][option]}`;
+  }),
   ...(trace && service === 'Main' ? [`trace=${RECORDS}/trace`] : []),
   ...(tuning ? [`config=${CONFIG_FILE}`, 'addr=0.0.0.0', `port=${SERVICES[service].port}`] : []),
   ...(sessions?.login === 'password' ? [`resppassword=${SERVER_PASSWORD}`] : []),

@@ -6,6 +6,7 @@ import { COMMANDS } from '../../../impl/resp/commands.ts';
 import { CONDITIONS, MANAGEMENT, REQUESTS } from '../../../spec/apps/storeMessages.ts';
 import { FAULT_KINDS } from '../../programs/scenario.ts';
 import { Random } from '../../simulation/random.ts';
+import { allowOption } from './access.ts';
 import { DEPLOYMENTS } from './deployments.ts';
 import { EPISODE_MS } from './scenario.ts';
 import { limitOptions, localOptions } from './serverOptions.ts';
@@ -81,6 +82,7 @@ function optionsOf({ setup, calls }) {
   return [
     ...[setup.option, ...(setup.tuning ?? []), ...limitOptions(setup.limits)],
     ...localOptions(setup, 'Main', ['resp', 'http']),
+    ...allowOption(setup),
     ...[/restore/.test(tasks) ? 'restore' : '', /restore.*replace/.test(tasks) ? 'restored' : ''],
   ].map((option) => option.replace(/=.*/, ''));
 }

@@ -3,6 +3,7 @@
 import type { ProgramSystem } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { System } from '../../system/system.ts';
+import { withRandomAccess } from '../servers/access.ts';
 import { randomBriefScenario } from '../servers/brief.ts';
 import { serverPrograms } from '../servers/campaign.ts';
 import { DEPLOYMENTS } from '../servers/deployments.ts';
@@ -15,8 +16,10 @@ export const shardingPrograms = (): ProgramSystem<ServerScenario> => ({
   name: 'sharding',
   settings: {},
   runs: { perCampaign: 1_000, perBatch: 10 },
-  generateScenario: (random, kinds, { hosts }) =>
-    withRandomKeys(random, randomBriefScenario(random, DEPLOYMENTS.sht, kinds, hosts)),
+  generateScenario: (random, kinds, { hosts }) => {
+    const brief = randomBriefScenario(random, DEPLOYMENTS.sht, kinds, hosts);
+    return withRandomAccess(random, DEPLOYMENTS.sht, withRandomKeys(random, brief));
+  },
 });
 
 export const system: System = {

@@ -80,15 +80,19 @@ export class ComposeProject {
     writeFileSync(join(this.image.root, 'etc/hosts'), hosts);
   }
 
-  /** Starts a new container of a service. `args` replace its command. */
-  start(name: string, args = this.#service(name).command?.split(' ') ?? []): ServerProcess {
+  /** Starts a new container of a service. `args` replace its command, and `user` its user. */
+  start(
+    name: string,
+    args = this.#service(name).command?.split(' ') ?? [],
+    user?: string,
+  ): ServerProcess {
     const { read_only, working_dir = this.image.WorkingDir ?? '/' } = this.#service(name);
     const container = spawnProgram([
       ...['ip', 'netns', 'exec', namespaceOf(name), 'unshare', '--mount', '--pid', '--kill-child'],
       ...['sh', '-ec', ENTER_ROOT, 'sh', this.image.root, read_only ? 'ro' : 'rw', working_dir],
       ...this.#mounts(name),
       '--',
-      ...this.#asUser(name, [...this.image.Entrypoint, ...args]),
+      ...this.#asUser(name, [...this.image.Entrypoint, ...args], user),
     ]);
     this.#containers.set(name, container);
     return container;
@@ -141,8 +145,9 @@ export class ComposeProject {
     return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10);
   }
 
-  #asUser(name: string, command: readonly string[]): readonly string[] {
-    const { user = this.image.User ?? '0', ...service } = this.#service(name);
+  #asUser(name: string, command: readonly string[], givenUser?: string): readonly string[] {
+    const service = this.#service(name);
+    const user = givenUser ?? service.user ?? this.image.User ?? '0';
     return [
       ...['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups', '--pdeathsig=KILL'],
       ...(service.cap_drop ? ['--bounding-set=-all'] : []),

@@ -20,7 +20,7 @@ export const readTranscript = (file: URL): readonly (readonly string[])[] =>
 
 /** The server's end of a connection. */
 class MemorySocket extends Duplex {
-  remoteAddress = 'host';
+  remoteAddress = '';
   remotePort = 0;
   hasDelay = true;
   #received = '';
@@ -56,8 +56,9 @@ export async function withoutNetwork(open: () => Promise<RespServer>) {
   const sockets: MemorySocket[] = [];
   const listen = vi.spyOn(Server.prototype, 'listen');
   let listener: Server;
-  listen.mockImplementation(function (this: Server, _, onListening) {
+  listen.mockImplementation(function (this: Server, options, onListening) {
     listener = this;
+    this.address = () => ({ address: options.host, family: '', port: options.port });
     this.close = (onClosed) => {
       const closing = sockets.map((socket) => socket.closed || once(socket, 'close'));
       void Promise.all(closing).then(() => onClosed?.());
@@ -67,8 +68,9 @@ export async function withoutNetwork(open: () => Promise<RespServer>) {
     return this;
   });
   const server = await open().finally(() => listen.mockRestore());
-  const dial = (): MemorySocket => {
+  const dial = (from = '127.0.0.1'): MemorySocket => {
     const socket = new MemorySocket();
+    socket.remoteAddress = from;
     socket.remotePort = sockets.push(socket);
     listener.emit('connection', socket);
     return socket;

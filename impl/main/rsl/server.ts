@@ -113,7 +113,7 @@ export async function runRslServer(
   const members = membersOf(service, parameters);
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.
   const isFounder = replicas.indexOf(me.endPoint) < (members?.founders ?? replicas.length);
-  const extension = storeExtension(serviceClass, service, parameters, parsed.storeversion);
+  const extension = storeExtension(serviceClass, parameters, parsed.storeversion);
   const initial = initialStateOf(limitedClass, service, parsed, { isFounder, extension }, warn);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);

@@ -21,16 +21,12 @@ import { Timekeeper } from '../../store/timekeeper.ts';
 import { Upgrade } from '../../store/upgrade.ts';
 import { Watchers } from '../../store/watchers.ts';
 
-const NO_USERS_NOTICE =
-  'This service has no users: every client that reaches a server may read and change all keys';
-
 /**
- * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service has
- * users but cannot authenticate them, or cannot have the `version` of the option `storeversion=`.
+ * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service cannot
+ * have the `version` of the option `storeversion=`.
  */
 export function storeExtension(
   { initialize }: ServiceClass,
-  { clients, useSsl, friendlyName }: ServiceIdentity,
   { compatible }: { readonly compatible: boolean },
   version?: number,
 ): ((transport: Transport, restored?: string) => ServerExtension) | undefined {
@@ -41,13 +37,9 @@ export function storeExtension(
       'storeversion= is only for a service of type IronRSLStore, and not with compatible=true',
     );
   }
-  if (clients === undefined || (isExtended && useSsl))
-    return isExtended
-      ? (transport, restored) => createExtension(transport, restored, version)
-      : undefined;
-  throw new UsageError(
-    `Service ${friendlyName} has Clients, which only a store over TLS can check, and not with compatible=true`,
-  );
+  return isExtended
+    ? (transport, restored) => createExtension(transport, restored, version)
+    : undefined;
 }
 
 /** Throws a {@link UsageError} if the state from a backup has users, which the service would ignore. */
@@ -90,7 +82,6 @@ function createExtension(
       replica = host as Replica;
       // The start ids are on disk by now.
       if (starts !== undefined) transport.starts = starts;
-      if (transport.service.clients === undefined) print(NO_USERS_NOTICE);
       setup.warn = print;
       upgrade.begin(print);
       readiness.check();

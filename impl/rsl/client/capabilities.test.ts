@@ -7,7 +7,6 @@ import {
   memoryServers,
   SERVICE,
 } from '../../../harness/testing/servers/memoryServers.ts';
-import { verifyProof } from '../../identity/proof.ts';
 import { CASE_OFFSET, READ_CASE } from '../messages.ts';
 import { POLL_MS, pollFrame, readPoll, STREAM_LENGTH } from '../pollFrames.ts';
 import { RslClient } from './client.ts';
@@ -104,15 +103,6 @@ test('connecting does not wait for removed servers', async () => {
   );
   void submit();
   expect(await sent()).toBe('request1');
-});
-
-test('a client proves its key to a service with users', async () => {
-  const service = { ...PLAIN, clients: [] };
-  const { servers } = await connect([{}], { key: ADMINISTRATOR }, service);
-  expect(verifyProof(servers[0].clientHello.proof, identity.endPoint, service)).toBe(true);
-  await expect(RslClient.connect(service)).rejects.toThrow('has users');
-  for (const options of [{ identity }, { key: ADMINISTRATOR }])
-    (await RslClient.connect(service, options)).close();
 });
 
 test('a client that fails to connect leaves no timer', async () => {

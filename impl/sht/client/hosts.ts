@@ -5,6 +5,7 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ConnectionOptions } from '../../client/caller.ts';
+import { proofFor } from '../../client/clientKey.ts';
 import { connectionErrors, FirstConnections } from '../../client/firstConnections.ts';
 import type { ClientNetwork, NetworkListener } from '../../client/network.ts';
 import { ServerLinks } from '../../client/serverLinks.ts';
@@ -65,10 +66,11 @@ export class ShtHosts {
   static async connect(service: ServiceIdentity, settings: ConnectSettings): Promise<ShtHosts> {
     const { signal, log, timers = systemTimers, connectTimeout } = settings;
     const me = settings.identity ?? (await transientIdentity(service));
+    const proof = await proofFor(service, me, settings.key);
     signal?.throwIfAborted();
     const hosts = new ShtHosts(
       service.servers.map(({ endPoint }) => endPoint),
-      (listener) => new ServerLinks(service, me, timers, listener, log),
+      (listener) => new ServerLinks(service, me, timers, listener, log, undefined, { proof }),
       timers,
       settings,
     );

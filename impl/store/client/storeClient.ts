@@ -11,6 +11,7 @@ import {
   type StoreReply,
   type Transaction,
 } from '../../apps/storeMessages.ts';
+import { ServersOutdatedError } from '../../client/errors.ts';
 import { readServiceIdentity, requireServiceType } from '../../identity/identity.ts';
 import { type ConnectOptions, RslClient, type SubmitOptions } from '../../rsl/client/client.ts';
 import { holderValue, type LockOptions, MIN_LOCK_TTL, StoreLock } from './lock.ts';
@@ -99,6 +100,8 @@ export class StoreClient {
       // Only a request shows whether the servers accept the key.
       if (identity.clients) await store.ready({ signal: options?.signal });
     } catch (error) {
+      // That is how a store with `compatible=true` answers.
+      if (error instanceof ServersOutdatedError) return store;
       store.close();
       throw error;
     }

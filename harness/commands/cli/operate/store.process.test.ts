@@ -154,7 +154,7 @@ describe('a store', () => {
 
   test('without users reports that it is open to every client', async () => {
     const [code, , stderr] = await shell(['users', 'list', services.store.serviceFile]);
-    expect([code, stderr]).toEqual([2, expect.stringContaining('has no users: every client')]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('has no users')]);
   });
 
   test('of type IronRSLKV names the type that has lists and conditions', async () => {

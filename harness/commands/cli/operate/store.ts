@@ -55,6 +55,8 @@ interface Conditions {
   readonly ifMissing?: boolean;
 }
 
+const KEY_OPTION = ['--key <file>', 'a private key file, if the service has client keys'] as const;
+
 const load = () => import('./storeCommand.ts');
 
 export function register(program: Command): void {
@@ -100,18 +102,18 @@ export function register(program: Command): void {
       registerWatch(group);
       registerExport(group);
       registerImport(group);
-      for (const subcommand of group.commands)
-        subcommand.option('--key <file>', "a user's private key file, if the service has users");
     }
+    for (const subcommand of group.commands) subcommand.option(...KEY_OPTION);
   }
   addServiceArguments(
     program.command('counter').description('increment a counter, and print the count'),
   )
     .option('--json', 'print it as one line of JSON')
+    .option(...KEY_OPTION)
     .addHelpText('after', `${EXIT_CODES}.`)
-    .action(async (service: string, { timeout, json = false }: Flags) => {
+    .action(async (service: string, flags: Flags) => {
       const { count } = await load();
-      process.exitCode = await count(service, timeout, json);
+      process.exitCode = await count(targetOf(service, flags), flags.json === true);
     });
 }
 

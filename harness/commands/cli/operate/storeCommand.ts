@@ -14,7 +14,6 @@ import {
 import { terminalLine, terminalText } from '../../../../impl/commandLine/terminalText.ts';
 import { printWarning } from '../../../../impl/commandLine/typedPath.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { MAX_PAYLOAD } from '../../../../impl/network/frame.ts';
 import type { ListOptions, StoreClient } from '../../../../impl/store/client/storeClient.ts';
 import type { WatchOptions } from '../../../../impl/store/client/storeWatch.ts';
@@ -203,7 +202,7 @@ export const useStore = (
       const { StoreClient } = await import('../../../../impl/store/client/storeClient.ts');
       return StoreClient.connect(service, { ...connectOptions(target), signal });
     },
-    work: (store, signal) => work(store, { ...timeouts(target.timeout), signal }),
+    work: (store, signal) => work(store, { timeout: target.timeout * 1000, signal }),
     ...(whenInterrupted !== undefined && { whenInterrupted }),
     expected: EXPECTED_ERRORS,
   });
@@ -226,12 +225,12 @@ function runRequest(
 }
 
 /** Increments a counter, and prints the count. */
-export const count = (service: string, timeout: number, json: boolean): Promise<ExitCode> =>
+export const count = (target: ServiceTarget, json: boolean): Promise<ExitCode> =>
   useService({
     async connect(signal) {
-      const identity = serviceOfType(service, 'IronRSLCounter');
+      const identity = serviceOfType(target.service, 'IronRSLCounter');
       const { CounterClient } = await import('../../../../impl/rsl/client/counterClient.ts');
-      return CounterClient.connect(identity, { ...timeouts(timeout), signal });
+      return CounterClient.connect(identity, { ...connectOptions(target), signal });
     },
     work: async (counter, signal) => {
       const value = `${await counter.increment({ signal })}`;
@@ -242,14 +241,11 @@ export const count = (service: string, timeout: number, json: boolean): Promise<
     expected: EXPECTED_ERRORS,
   });
 
-const timeouts = (seconds: number) => ({ timeout: seconds * 1000, connectTimeout: seconds * 1000 });
-
-/** Throws a {@link UsageError} if the service needs a key, and none is given. */
-function connectOptions({ service, timeout, keyFile: key }: ServiceTarget) {
-  const { clients, friendlyName } = readServiceIdentity(service);
-  if (clients === undefined || key !== undefined) return { ...timeouts(timeout), key };
-  throw new UsageError(`Service ${friendlyName} has users: give --key the private key file of one`);
-}
+const connectOptions = ({ timeout: seconds, keyFile }: ServiceTarget) => ({
+  timeout: seconds * 1000,
+  connectTimeout: seconds * 1000,
+  key: keyFile,
+});
 
 async function readInput(): Promise<Buffer> {
   const { stdin } = process;

@@ -3,7 +3,7 @@ import { addServiceArguments } from './store.ts';
 import type { UsersSubcommand } from './usersCommand.ts';
 
 const HELP = `
-Only a store that was created with \`create-certs clients=…\` has users. Changes take effect immediately,
+A store has users if it was created for other machines, or with \`create-certs clients=…\`. Changes take effect immediately,
 even for connected clients.
 
 A right applies to the keys that begin with a prefix; '' means all keys. write includes read, and none

@@ -10,10 +10,10 @@ Settings (keys in any case; values are used literally):
   outputdir=DIR    output folder, created if missing   (.)
   addr<n>=HOST     host name or IP address of server n, without a port
   port<n>=PORT     port of server n; n counts from 1
-  admins=N         number of administrators            (0)
-  clients=NAMES    the users of a store, separated by commas
+  admins=N         number of administrators            (1 with users, else 0)
+  clients=NAMES    the users, separated by commas      (client; none on loopback)
   keys=KIND        ed25519 or rsa                      (by type)
-  usessl=BOOL      mutual TLS, or plain TCP that trusts everyone (true)
+  usessl=BOOL      mutual TLS, or else plain TCP       (true)
   verbose=BOOL     also print the keys                 (false)
   overwrite=BOOL   replace existing files              (false)
 
@@ -23,14 +23,13 @@ NAME.TYPE.server<n>.private.txt, which only that server should ever see.
 IronLock, IronRSLCounter, IronRSLKV and IronSHT get RSA keys, which the original's servers need. All
 other types get Ed25519 keys, with which clients connect several times as fast.
 
-If a service has administrators, only they may move the keys of a sharded hash table. Otherwise
-any client that reaches the servers may, as in the original. Each administrator's key is in
-NAME.TYPE.admin<n>.private.txt. Anyone who has that file can act as that administrator.
+A service with users serves only clients with a key. Each user's is in NAME.TYPE.<user>.private.txt,
+and may read and write everything; in a store, \`ironfleet users\` changes that. With clients=, the
+type is IronRSLStore by default. A service without users or without TLS listens only on loopback,
+unless its servers get allow=.
 
-With clients= the service is a store (IronRSLStore) with one administrator, unless admins= sets more.
-It serves only its users and administrators. Each user has a key in NAME.TYPE.<user>.private.txt, and
-may initially read and write everything; \`ironfleet users\` changes that. Without clients= a service
-serves every client that reaches it.
+Administrators change the members of a replicated service, and move the keys of a hash table. If it has
+none, any client may move them. Each administrator's key is in NAME.TYPE.admin<n>.private.txt.
 
 Example, three hosts that share a lock:
   $ npx ironfleet create-certs name=MyLock type=IronLock outputdir=certs \\

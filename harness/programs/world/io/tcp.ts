@@ -342,7 +342,9 @@ export class Tcp extends JSStream {
       const isAny = typeof key !== 'number' || (to !== machine && isLoopback(address));
       const direct = candidates.find((each) => isAny || each.#listensOn(address));
       // `requests` reach a server on localhost as if through a proxy on its machine.
-      const hasProxy = machine.config.client?.requests !== undefined;
+      const hasProxy =
+        machine.config.client?.requests !== undefined
+        || to.config.proxiedPorts?.includes(Number(key));
       const listener = direct ?? (hasProxy ? candidates[0] : undefined);
       const isAccepted =
         listener

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
+import { ALLOW_ALL } from '../../servers/access.ts';
 import {
   DEPLOYMENTS,
   dataFolder,
@@ -18,11 +19,8 @@ import { commandFor } from './command.ts';
 const POLL_MS = 100;
 
 const { port, http, resp } = SERVICES.Main;
-const LOCAL_OPTIONS = [
-  `data=${dataFolder('Main')}`,
-  `http=0.0.0.0:${http}`,
-  `resp=0.0.0.0:${resp}`,
-];
+const LOCAL_OPTIONS = [`data=${dataFolder('Main')}`, `http=0.0.0.0:${http}`];
+const OPEN_TO_ALL = [`resp=0.0.0.0:${resp}`, ALLOW_ALL];
 
 export async function until(holds: () => Promise<boolean>, pollMs = POLL_MS): Promise<void> {
   while (!(await holds())) await sleep(pollMs);
@@ -46,9 +44,15 @@ export class Cluster {
   /** The arguments of each member. */
   readonly #members = new Map<string, readonly string[]>();
 
-  constructor(shell: Shell, scenario: AvailabilityScenario, cli: string) {
+  /** `access` has the options that decide which clients get in. */
+  constructor(
+    shell: Shell,
+    scenario: AvailabilityScenario,
+    cli: string,
+    access: readonly string[] = OPEN_TO_ALL,
+  ) {
     const { setup } = scenario;
-    this.#options = [...LOCAL_OPTIONS, ...optionsOf(scenario)];
+    this.#options = [...LOCAL_OPTIONS, ...access, ...optionsOf(scenario)];
     this.#shell = shell;
     this.#setup = setup;
     this.#cli = cli;

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type * as Library from '../../../../impl/client.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { Cluster } from '../../availability/scripts/cluster.ts';
+import { ALLOW_ALL } from '../../servers/access.ts';
 import { APP_PASSWORD, APP_USER, keyFile, SERVICES } from '../../servers/deployments.ts';
 import { RespClient } from '../../servers/scripts/respClient.ts';
 import { retryUntilSuccess } from '../../servers/scripts/script.ts';
@@ -15,6 +16,7 @@ export interface ProgramConfig {
   /** The main module of the servers, and the entry point `ironfleet/client`. */
   readonly cli: string;
   readonly library: string;
+  readonly lacksAllow: boolean;
 }
 
 export interface Clients {
@@ -72,13 +74,21 @@ export async function deploy(config: ProgramConfig, shell: Shell): Promise<Clien
   return { library1, library2, redis };
 }
 
-async function startServers({ scenario, cli }: ProgramConfig, shell: Shell): Promise<Cluster> {
+async function startServers(config: ProgramConfig, shell: Shell): Promise<Cluster> {
+  const { scenario, cli } = config;
   const { servers, megabits = Number.POSITIVE_INFINITY } = scenario.setup;
   const setup = { service: 'store', servers, megabits, sendBufferMs: 0, isScaled: false } as const;
-  const cluster = new Cluster(shell, { ...scenario, setup, calls: [] }, cli);
+  const cluster = new Cluster(shell, { ...scenario, setup, calls: [] }, cli, accessOptions(config));
   await Promise.all(cluster.members.map((name) => cluster.start(name)));
   await cluster.settle();
   return cluster;
+}
+
+/** Passwords reach the Redis port through a proxy on the server's machine. */
+function accessOptions({ scenario, lacksAllow }: ProgramConfig): readonly string[] {
+  const { resp } = SERVICES.Main;
+  if (scenario.setup.hasUsers) return [`resp=${resp}`];
+  return [`resp=0.0.0.0:${resp}`, ...(lacksAllow ? [] : [ALLOW_ALL])];
 }
 
 async function createUsers(users: Library.StoreUsers): Promise<void> {

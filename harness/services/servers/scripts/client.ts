@@ -105,7 +105,7 @@ export class ScriptedClient {
   async perform({ op, key = '', id, bytes = 0, at, ttl }: ScheduledCall): Promise<void> {
     const kind = this.#kind;
     if (kind === 'stranger')
-      return (await import('./stranger.ts')).sendInvalidInput(this.#script.served, this.#directory);
+      return (await import('./stranger.ts')).intrude(this.#script, this.#shell, this.#directory);
     const value = `v${id}`.padEnd(bytes, '.');
     const startedAt = performance.now();
     if (op === 'watch' || op === 'lock' || op === 'tick') {

@@ -1,6 +1,7 @@
 /** # Executes requests through the client libraries */
 
 import type { SubmitOptions } from '../../../../impl/client/caller.ts';
+import type { ServiceIdentity } from '../../../../impl/identity/identity.ts';
 import type { ConnectOptions } from '../../../../impl/rsl/client/client.ts';
 import { KvClient } from '../../../../impl/rsl/client/keyValueClient.ts';
 import { ShtClient } from '../../../../impl/sht/client/client.ts';
@@ -24,7 +25,7 @@ const textOf = (value: Uint8Array | string | undefined): string | undefined =>
 
 export async function connectLibrary(
   { type }: ServiceDeployment,
-  file: string,
+  file: ServiceIdentity | string,
   options: ConnectOptions,
 ): Promise<ScriptConnection> {
   if (type === 'IronSHT') {

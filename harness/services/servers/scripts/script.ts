@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProgramResult } from '../../../programs/world/core/simProgram.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME, type ProgramCommand } from '../../../programs/worldMessages.ts';
+import { hasClientKeys } from '../access.ts';
 import {
   APP_USER,
   type ClientOperation,
@@ -25,6 +26,7 @@ export interface ScriptConfig {
   readonly setup: ServerSetup;
   /** The main module of `ironfleet`. */
   readonly cli: string;
+  readonly earlierLacksAllow?: boolean;
   readonly calls: readonly ScheduledCall[];
   /** The clients that the operator notifies of changes, and the time at which the last fault ends. */
   readonly clients: readonly string[];
@@ -74,13 +76,12 @@ export const commandOf = (file: string, args: readonly string[]): ProgramCommand
   folder: HOME,
 });
 
-/** The key file with which a library client connects, if the service has users. */
+/** The key file with which a library client connects, if the service has client keys. */
 export const loginKey = (
   { served, setup }: ScriptConfig,
   service: DeployedServiceName,
   owner = APP_USER,
-): string | undefined =>
-  setup.sessions?.login === 'users' ? keyFile(served, service, owner) : undefined;
+): string | undefined => (hasClientKeys(setup) ? keyFile(served, service, owner) : undefined);
 
 /** With users, connecting waits until the service answers. It never will, if a restore has replaced it meanwhile. */
 const CONNECT_MS = 12_000;

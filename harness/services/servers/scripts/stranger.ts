@@ -1,6 +1,7 @@
-/** # Invalid input from strangers. None of it is a request that a service could execute. */
+/** # The stranger: sends invalid input, and tries to read from a service that must not serve it */
 
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createClientCredentials } from '../../../../impl/identity/certificate.ts';
 import { readServiceIdentity } from '../../../../impl/identity/identity.ts';
@@ -8,13 +9,18 @@ import { KEY_KINDS } from '../../../../impl/identity/keyKinds.ts';
 import { transientIdentity } from '../../../../impl/identity/transientIdentity.ts';
 import { Transport } from '../../../../impl/network/transport.ts';
 import { HELD_BYTES } from '../../../../impl/network/transportLimits.ts';
+import type { Shell } from '../../../programs/world/shell.ts';
+import { hasClientKeys } from '../access.ts';
+import { refuseIfAny } from '../audit/verdicts.ts';
 import {
+  PREFIX,
   SERVICES,
   type ServiceDeployment,
   type ServiceDirectory,
   serviceFile,
 } from '../deployments.ts';
-import { pick, randomBelow } from './script.ts';
+import { connectLibrary } from './library.ts';
+import { pick, randomBelow, type ScriptConfig } from './script.ts';
 
 const KEY_FRAME = `\0\0\0\0\0\0\0\x20${'s'.repeat(32)}`;
 const LONG_FRAME = `${KEY_FRAME}\0\0\0\0\0\x70\0\0`;
@@ -29,7 +35,58 @@ const PREFIXES = {
 /** More than any service has. */
 const MESSAGE_TYPES = 20;
 
-export async function sendInvalidInput(
+/** How long the stranger waits for a connection, and for a reply. */
+const TIMEOUT_MS = 500;
+
+export async function intrude(
+  { served, setup }: ScriptConfig,
+  shell: Shell,
+  directory: ServiceDirectory,
+): Promise<void> {
+  await sendInvalidInput(served, directory);
+  const isExcluded = hasClientKeys(setup) || setup.admits === 'networks';
+  if (!isExcluded || served.operations.length === 0) return;
+  // A proxy makes the stranger look local, and such a port may have no login.
+  const isRedisOpen = setup.admits === 'keys';
+  const [viaLibrary, viaRedis] = await Promise.all(
+    [readWithoutKey(served, directory), !isRedisOpen && readWithoutLogin(directory)].map((read) =>
+      Promise.resolve(read).catch(() => false),
+    ),
+  );
+  refuseIfAny(shell, 'a stranger is not served', [
+    ...(viaLibrary ? ['it has read a key at the port of the service'] : []),
+    ...(viaRedis ? ['it has read a key at the Redis port'] : []),
+  ]);
+  shell.addOutput({ type: 'note', text: 'has tried to read without a key' });
+}
+
+/**
+ * Resolves to true if the read is answered. Half the time the stranger lists itself as an administrator in its copy of
+ * the service file. Its hello then does not admit that it has no key, like that of a client of the original.
+ */
+async function readWithoutKey(served: ServiceDeployment, { service }: ServiceDirectory) {
+  const file = readServiceIdentity(serviceFile(served, service));
+  const identity = await transientIdentity(file);
+  const ownCopy = randomBelow(2) === 0 ? file : { ...file, administrators: [identity] };
+  const signal = AbortSignal.timeout(2 * TIMEOUT_MS);
+  const options = { identity, timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS, signal };
+  const client = await connectLibrary(served, ownCopy, options);
+  await client.execute({ op: 'get', key: PREFIX, value: '' }).finally(() => client.close());
+  return true;
+}
+
+async function readWithoutLogin({ service, resp }: ServiceDirectory): Promise<boolean> {
+  const server = pick(resp);
+  if (server === undefined) return false;
+  const socket = connect(SERVICES[service].resp, server).on('error', () => {});
+  socket.write(`GET ${PREFIX}\r\n`);
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const [reply] = await once(socket, 'data', { signal }).finally(() => socket.destroy());
+  return String(reply).startsWith('$');
+}
+
+/** None of it is a request that a service could execute. */
+async function sendInvalidInput(
   served: ServiceDeployment,
   { service, servers }: ServiceDirectory,
 ): Promise<void> {

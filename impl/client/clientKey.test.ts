@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { proofSigner, verifyProof } from '../identity/proof.ts';
+import { NO_PROOF } from '../network/gate.ts';
+import { proofFor } from './clientKey.ts';
+
+const [me, user, administrator] = await Promise.all(
+  ['me', 'user', 'administrator'].map((name) => testCredentials(name, 'ed25519')),
+);
+const service = {
+  serviceType: 'IronSHT',
+  servers: [],
+  useSsl: true,
+  administrators: [administrator],
+};
+
+test('a client proves its key, or announces that it has none', async () => {
+  const proof = await proofFor(service, me, user);
+  expect(proofSigner(proof)).toBe(user.endPoint);
+  expect(verifyProof(proof, me.endPoint, service)).toBe(true);
+  expect(await proofFor(service, me, undefined)).toBe(NO_PROOF);
+});
+
+test('an administrator that connects with its own key needs no proof, and without TLS none counts', async () => {
+  expect(await proofFor(service, administrator, undefined)).toBeUndefined();
+  expect(await proofFor({ ...service, useSsl: false }, me, user)).toBeUndefined();
+});

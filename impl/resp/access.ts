@@ -1,0 +1,58 @@
+/**
+ * # Who gets in at the Redis port
+ *
+ * Other machines need a login over TLS, or an address in the networks of `allow=`. There a user's login is optional, but
+ * `resppassword=` is not. No password is accepted in clear from another machine.
+ */
+import { UsageError } from '../commandLine/usageError.ts';
+import { isLoopback } from '../identity/networks.ts';
+import type { RespSettings } from './options.ts';
+
+const GIVE_TLS = 'give respcert= and respkey=';
+
+export class RespAccess {
+  readonly #settings: Pick<RespSettings, 'password' | 'tls' | 'allow'>;
+  readonly #hasUsers: boolean;
+
+  constructor(settings: Pick<RespSettings, 'password' | 'tls' | 'allow'>, hasUsers: boolean) {
+    this.#settings = settings;
+    this.#hasUsers = hasUsers;
+  }
+
+  /** Throws a {@link UsageError} if the port must not listen on this IP address. */
+  checkListenAddress(address: string): void {
+    if (isLoopback(address) || this.#hasLoginOverTls) return;
+    const { password, allow } = this.#settings;
+    if (password === undefined && allow !== undefined) return;
+    const subject = `resp= listens only on loopback, not on ${address}`;
+    if (password !== undefined || this.#hasUsers)
+      throw new UsageError(
+        `${subject}, because passwords would cross the network in clear; ${GIVE_TLS}`,
+      );
+    throw new UsageError(
+      `${subject}, because Redis clients need no password. Set resppassword=, and ${GIVE_TLS}. Or name their `
+        + 'networks, such as allow=10.0.0.0/24: every machine in them may read and change all data',
+    );
+  }
+
+  admits(client: string): boolean {
+    return this.#hasLoginOverTls || isLoopback(client) || this.#isAllowed(client);
+  }
+
+  needsLogin(client: string): boolean {
+    return this.#settings.password !== undefined || (this.#hasUsers && !this.#isAllowed(client));
+  }
+
+  takesPasswordFrom(client: string): boolean {
+    return this.#settings.tls !== undefined || isLoopback(client);
+  }
+
+  get #hasLoginOverTls(): boolean {
+    const { password, tls } = this.#settings;
+    return tls !== undefined && (password !== undefined || this.#hasUsers);
+  }
+
+  #isAllowed(client: string): boolean {
+    return this.#settings.allow?.includes(client) === true;
+  }
+}
