@@ -162,21 +162,21 @@ export class ReplyUnavailableError extends RequestError {
 }
 
 /**
- * Your own service threw an exception on this request. The servers' logs have its message and location. The fate is
- * `unknown`, because the request may have had an effect.
+ * Your own service threw an exception on this request. The servers' logs have its message and location.
  *
- * @executed Partly: changes to the state before the exception stay.
- * @remedy Do not repeat the request. Repair the class, and let it validate a request before it changes anything.
+ * @executed No: the servers have undone its changes. The fate is `unknown` only until all servers of 0.7.0 are upgraded.
+ * @remedy It would probably throw again. Correct the request, or repair the class.
  * @example
  * if (error instanceof ServiceError) console.error('See the log of a server:', error.message);
  */
 export class ServiceError extends RequestError {
   override readonly name = 'ServiceError';
 
-  constructor() {
+  constructor(isUndone = true) {
+    const effect = isUndone ? 'which has had no effect' : 'which may have had an effect';
     super(
-      "The service threw an exception on this request, and keeps any changes that it had made; see the leader's log",
-      'unknown',
+      `The service threw an exception on this request, ${effect}; see the leader's log`,
+      isUndone ? 'not executed' : 'unknown',
     );
   }
 }

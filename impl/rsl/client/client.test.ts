@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
 import { replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { FAILURE_REPLY_BYTES } from '../../../spec/apps/application.ts';
 import {
   ClientClosedError,
   FateUnknownError,
@@ -36,6 +37,25 @@ describe('a request', () => {
     expect(sentNow()).toEqual(['0: 0']);
     replicas.setFull(0, false);
     expect(sentNow()).toEqual(['0: 1 2 3']);
+  });
+
+  test.each([
+    ['not executed', { tracking: 'active' }],
+    ['unknown', { tracking: 'active', keepsFailedChanges: true }],
+    ['unknown', {}],
+  ])('that throws has the fate "%s" if a server announces %j meanwhile', async (fate, hello) => {
+    const { request, replicas, warmUp } = scene();
+    const announce = (terms) => {
+      for (const server of [0, 1, 2]) replicas.deliverHello(server, terms);
+    };
+    await warmUp();
+    announce({ tracking: 'active' });
+    replicas.setLeader(undefined);
+    const [failed] = request(1);
+    announce(hello);
+    announce({ tracking: 'active' });
+    replicas.inject(0, Buffer.concat([12, 1, FAILURE_REPLY_BYTES].map(u64)));
+    expect(await failed).toMatchObject({ name: 'ServiceError', fate });
   });
 
   test('of a new version is not sent while an outdated server is connected', async () => {
