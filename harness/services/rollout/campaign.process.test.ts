@@ -34,6 +34,7 @@ test('a service survives a late server, one that is down, and a client whose cal
 });
 
 const DIVERGED = 'no server reports that replicas have diverged';
+const STILL_SERVES = 'a replica that has diverged serves no client and no backup';
 
 /** Each has its episode, the clauses that may report it, and its patches. */
 const BUGS = {
@@ -94,6 +95,16 @@ const BUGS = {
     'crash',
     [CLAUSES.staysTrue, DIVERGED],
     ['impl/server/codeChange.ts', "? 'because this code has not taken over yet'", '? undefined'],
+  ],
+  'an outvoted replica answers clients': [
+    'rolling',
+    [STILL_SERVES],
+    ['impl/rsl/replica.ts', 'hasDiverged(this) ?', 'false ?'],
+  ],
+  'an outvoted replica is ready, and makes backups': [
+    'rolling',
+    [STILL_SERVES],
+    ['impl/rsl/distrust.ts', 'if (hasDiverged(r))', 'if (false)'],
   ],
   'the servers never agree on a version': [
     'newRequest',

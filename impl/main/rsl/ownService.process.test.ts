@@ -86,7 +86,7 @@ test('an exception undoes its call, and recovery, traces and data agree', async 
   const { start, deposit, service, program, data } = await deploy(1);
   const trace = `trace=${service.traceFile(1)}`;
   let server = await start(1, {}, trace);
-  await expect(deposit(-13)).rejects.toMatchObject({ name: 'ServiceError', fate: 'unknown' });
+  await expect(deposit(-13)).rejects.toMatchObject({ name: 'ServiceError', fate: 'not executed' });
   expect((await server.stop()).stderr).toMatch(/call has failed at .*bank\.mjs:3:.*unlucky/);
   server = await start(1, {}, trace);
   expect(await deposit(1)).toBe(1);
@@ -105,6 +105,21 @@ test('a backup has the snapshot of the class, and the restored service undoes ca
   await restored.start(1, {}, `restore=${file}`);
   await expect(restored.deposit(-20)).rejects.toMatchObject({ name: 'ServiceError' });
   expect(await restored.deposit(0)).toBe(7);
+});
+
+test('after a crash, changed code takes the state of an idle peer', {
+  tags: ['deep'],
+}, async () => {
+  const { start, deposit, data } = await deploy(3);
+  const [, , crashed] = await Promise.all([1, 2, 3].map((number) => start(number, {}, 'window=4')));
+  for (let count = 0; count < 8; count++) await deposit(1);
+  const file = `${data(3)}.backup`;
+  const backUp = async () => (await ironfleet('backup', data(3), file, '--overwrite')).code;
+  await expect.poll(backUp, { timeout: 60_000 }).toBe(0);
+  await crashed.stop('SIGKILL');
+  const changed = await start(3, { requestsVersion: 2 }, 'window=4');
+  await expect.poll(backUp, { timeout: 60_000 }).toBe(0);
+  expect((await changed.stop()).stdout).toMatch(/adoptState 1\b/);
 });
 
 test('with compatible=true, an exception stops the server', async () => {
