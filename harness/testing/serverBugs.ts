@@ -79,6 +79,28 @@ export const SERVER_BUGS = {
   },
 } as const satisfies Readonly<Record<string, Patch>>;
 
+/** Bugs that make a server or a backup lack acknowledged writes. Some take several patches. */
+export const DATA_BUGS = {
+  'a marker admits an empty folder': [
+    {
+      file: 'impl/server/serve.ts',
+      find: 'if (!hasHellos || otherServers(transport, settings).length === 0) data',
+      replace: 'data',
+    },
+  ],
+  'a server without data= runs in memory': [
+    { file: 'impl/server/start.ts', find: '? compatible === true :', replace: '? true :' },
+    { file: 'impl/server/start.ts', find: '.requireNoData();', replace: ';' },
+  ],
+  'a backup is not confirmed by a majority': [
+    {
+      file: 'impl/server/backupRequests.ts',
+      find: 'await confirmation?.confirm()',
+      replace: 'true',
+    },
+  ],
+} as const satisfies Readonly<Record<string, readonly Patch[]>>;
+
 /** Bugs in the store's clock, watches and locks. */
 export const STORE_BUGS = {
   'time is taken from the wall clock': {

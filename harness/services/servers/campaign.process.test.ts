@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { withPatchedServers } from '../../../dist/harness/testing/mutants/patchedServers.js';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { Random } from '../../simulation/random.ts';
-import { RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
+import { DATA_BUGS, RARE_BUGS, SERVER_BUGS, STORE_BUGS } from '../../testing/serverBugs.ts';
 import { ironfleet } from '../../testing/servers/commandLine.ts';
 import { REPLICA_STORES } from '../rsl/stores.ts';
 import { REPLICA_TRACES } from '../rsl/trace.ts';
@@ -145,6 +145,24 @@ test.for(Object.keys(SERVER_BUGS))('the servers do not have the bug: %s', (name)
 test.for(Object.keys(SERVER_BUGS))('reports the bug: %s', { tags: 'deep' }, async (name) => {
   const behaviour = REPRODUCTIONS[name];
   expect(await violationWithPatch(SERVER_BUGS[name], behaviour)).toMatch(behaviour.expected);
+});
+
+test('refuses a backup of a server that is cut off', { tags: 'deep' }, async () => {
+  const behaviour = {
+    trace: false,
+    healsAt: 3_000,
+    faults: ['server1', 'server2'].map((peer) => ({
+      ...fault('partition', 'server3', 500, 2_500),
+      peer,
+    })),
+    calls: [call('library1', 700, 'set', '1'), call('operator', 1_500, 'restore')],
+  };
+  // The operator picks a server at random.
+  const violations = (modules) =>
+    [1, 2, 3, 4].flatMap((seed) => violationOf({ ...behaviour, seed }, modules) ?? []);
+  expect(violations(undefined)).toEqual([]);
+  const patches = DATA_BUGS['a backup is not confirmed by a majority'];
+  expect((await withPatchedServers(patches, violations)).join()).toMatch(/B7/);
 });
 
 test('refuses servers that execute the retry of an evicted client', async () => {

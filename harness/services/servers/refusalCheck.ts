@@ -1,7 +1,7 @@
 /**
  * # Servers refuse only a stale server
  *
- * A server is *stale* if the operator has cloned or reverted it. All others are healthy, whatever faults they have had.
+ * A server is *stale* if the operator has cloned, reverted or reinstalled it. All others are healthy, whatever faults they have had.
  */
 import type { Exit, StepOutput } from '../../programs/worldMessages.ts';
 

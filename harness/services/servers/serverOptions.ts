@@ -1,5 +1,6 @@
 /** # The options with which the operator starts servers. */
 
+import { MEMORY } from '../../../impl/server/commonOptions.ts';
 import { RECORDS } from '../../programs/worldMessages.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { LimitChoice, SmallLimits } from '../../simulation/smallLimits.ts';
@@ -58,7 +59,7 @@ export const localOptions = (
   service: DeployedServiceName,
   ports: readonly ('resp' | 'http')[],
 ): readonly string[] => [
-  ...(data ? [`data=${dataFolder(service)}`] : []),
+  `data=${data ? dataFolder(service) : MEMORY}`,
   ...ports.map((option) => {
     const host = option === 'resp' && hasRedisProxy({ sessions, admits }) ? '127.0.0.1' : '0.0.0.0';
     return `${option}=${host}:${SERVICES[service][option]}`;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { campaignAt } from '../../system/system.ts';
 import { AVAILABILITY_BUGS } from '../availabilityBugs.ts';
-import { RARE_BUGS, SERVER_BUGS, SILENT_BUGS, STORE_BUGS } from '../serverBugs.ts';
+import { DATA_BUGS, RARE_BUGS, SERVER_BUGS, SILENT_BUGS, STORE_BUGS } from '../serverBugs.ts';
 import { allMutants, systemNamed } from './list.ts';
 import { applyPatch, checkOutcome, type Mutant, withDefaultCampaign } from './mutant.ts';
 
@@ -60,13 +60,15 @@ describe('mutants', () => {
     },
   );
 
-  test.each(Object.entries({ ...SERVER_BUGS, ...STORE_BUGS, ...RARE_BUGS, ...SILENT_BUGS }))(
-    'the patch of the server bug "%s" applies',
-    (_, patch) => {
-      const source = readFileSync(patch.file, 'utf8');
-      expect(applyPatch(patch, source)).not.toBe(source);
-    },
-  );
+  test.each([
+    ...Object.entries({ ...SERVER_BUGS, ...STORE_BUGS, ...RARE_BUGS, ...SILENT_BUGS }),
+    ...Object.entries(DATA_BUGS).flatMap(([name, patches]) =>
+      patches.map((patch) => [name, patch] as const),
+    ),
+  ])('the patch of the server bug "%s" applies', (_, patch) => {
+    const source = readFileSync(patch.file, 'utf8');
+    expect(applyPatch(patch, source)).not.toBe(source);
+  });
 
   test('have unique names', () => {
     const names = MUTANTS.map(({ service, level, name }) => `${service}, ${level}: ${name}`);

@@ -21,6 +21,12 @@ const SAMPLES: readonly Sample[] = [
     runs: 4,
     options: { hosts: 3, settings: { tasks: 'replace,copy' } },
   },
+  {
+    system: 'members',
+    level: 'program',
+    runs: 4,
+    options: { hosts: 3, settings: { tasks: 'reinstall,omitData' } },
+  },
   { system: 'kv', level: 'program', runs: 1 },
   {
     system: 'kv',

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { withPatchedServers } from '../../../../dist/harness/testing/mutants/patchedServers.js';
 import { behavioursOf, run } from '../../../programs/behaviour.ts';
+import { DATA_BUGS } from '../../../testing/serverBugs.ts';
 import { LEADER, NEW_FILE } from '../deployments.ts';
 import { scenario } from '../scenario.ts';
 import { membersPrograms } from './campaign.ts';
@@ -86,6 +87,16 @@ const BUGS = {
     goal: 'a copy is written to',
     expected: /a healthy server is never refused\s+server\d WARNING - Refused \S+server1/,
   },
+  'a marker admits an empty folder': {
+    tasks: ['reinstall'],
+    goal: 'a reinstalled majority exits',
+    expected: /see reinstalled servers exit\s+✗ every call ends/,
+  },
+  'a server without data= runs in memory': {
+    tasks: ['omitData'],
+    goal: 'a server restarts without data=',
+    expected: /a healthy server is never refused[\s\S]*has other data than before/,
+  },
 };
 
 const scenarioOf = ({ tasks, setup, faults = [], healsAt = 400 }) =>
@@ -105,7 +116,7 @@ const scenarioOf = ({ tasks, setup, faults = [], healsAt = 400 }) =>
     },
   });
 
-describe.for(Object.entries(BUGS))('%s', ([, { file, find, replace, ...bug }]) => {
+describe.for(Object.entries(BUGS))('%s', ([name, { file, find, replace, ...bug }]) => {
   test('the servers do not have this bug', () => {
     const { refusal, sometimes } = behavioursOf(membersPrograms(), scenarioOf(bug)).run({
       seed: 1,
@@ -116,13 +127,16 @@ describe.for(Object.entries(BUGS))('%s', ([, { file, find, replace, ...bug }]) =
 
   test('the campaign refuses it', async () => {
     // A bug may show only with some of the operator's random choices.
-    const violation = await withPatchedServers([{ file, find, replace }], (modules) => {
-      for (let seed = 1; seed <= 8; seed++) {
-        const result = run(membersPrograms(modules), scenarioOf(bug), seed, undefined);
-        if (result.violation) return result.violation;
-      }
-      return undefined;
-    });
+    const violation = await withPatchedServers(
+      DATA_BUGS[name] ?? [{ file, find, replace }],
+      (modules) => {
+        for (let seed = 1; seed <= 8; seed++) {
+          const result = run(membersPrograms(modules), scenarioOf(bug), seed, undefined);
+          if (result.violation) return result.violation;
+        }
+        return undefined;
+      },
+    );
     expect(violation?.message).toMatch(bug.expected);
   });
 });

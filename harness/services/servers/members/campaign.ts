@@ -1,4 +1,4 @@
-/** # A campaign of the store whose machines fall silent, or are copied, cloned or reverted */
+/** # A campaign of the store whose machines fall silent, or are copied, cloned, reverted or reinstalled */
 
 import type { ProgramSystem } from '../../../programs/programSystem.ts';
 import { campaignOf } from '../../../programs/programs.ts';
@@ -34,6 +34,8 @@ const GOALS: Readonly<Record<string, readonly [readonly OperatorTask[], RegExp]>
   'a clone of an earlier start exits': [['clone'], /clone of an earlier start exit is done/],
   'a reverted server with a marker exits': [['revert'], /with a marker exit is done/],
   'a reverted server with read-only keys exits': [['revert'], /without a marker exit is done/],
+  'a reinstalled majority exits': [['reinstall'], /reinstalled servers exit returns/],
+  'a server restarts without data=': [['omitData'], /^operator omit data= at \w+ is done/],
 };
 
 class MembersChecker extends ServerChecker {
@@ -71,6 +73,6 @@ export function membersPrograms(modules?: MainModules): ProgramSystem<ServerScen
 
 export const system: System = {
   name: 'members',
-  about: "the store's servers on machines that fall silent, or are copied, cloned or reverted",
+  about: "the store's servers on machines that fall silent, or are copied, reverted or reinstalled",
   campaigns: [campaignOf(membersPrograms())],
 };

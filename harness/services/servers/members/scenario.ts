@@ -29,6 +29,8 @@ const SEQUENCES: readonly (readonly OperatorTask[])[] = [
   ['revert'],
   ['revert'],
   ['replace', 'revert'],
+  ['reinstall'],
+  ['omitData', 'restart'],
 ];
 
 export const FILE_ARRIVAL = 'the arrival of a service file';

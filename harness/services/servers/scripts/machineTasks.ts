@@ -13,6 +13,9 @@ import type { TaskRunner } from './taskRunner.ts';
 
 const POLL_MS = 37;
 
+/** The paths of data folders, their files, and markers. */
+const IS_DATA = /\.data(?:\/|$)/;
+
 /** Within this time, a program has tried each address that it knows for a server. */
 const REDIAL_MS = 1_200;
 
@@ -130,6 +133,52 @@ export async function revert(runner: TaskRunner): Promise<string | undefined> {
   const kind = `a reverted server ${script.setup.hasReadOnlyKeys ? 'without' : 'with'} a marker`;
   await runStale(runner, { kind, original: machine, machine, server, checkpoint });
   return machine;
+}
+
+/**
+ * Reinstalls a majority of the machines with their keys and empty disks, and reads meanwhile. Each server must exit.
+ * Then the old disks are found again.
+ */
+export async function reinstall(runner: TaskRunner): Promise<void> {
+  const { script, shell, cluster } = runner;
+  if (cluster.servers.size < 3) return;
+  // Each server that keeps its disk must have met all others.
+  await sleepUntil(script.healsAt);
+  await awaitAdmission(runner);
+  for (const machine of cluster.members) await awaitCheckpoint(runner, machine);
+  const victims = shuffled(cluster.servers).slice(0, Math.floor(cluster.servers.size / 2) + 1);
+  await Promise.all(victims.map(([machine]) => shell.stop(machine)));
+  const disks = victims.map(([machine]) => [machine, snapshotOf(runner, machine)] as const);
+  for (const [machine, { files, bytes }] of disks) {
+    shell.restoreSnapshot(machine, { bytes, files: files.filter(([path]) => !IS_DATA.test(path)) });
+    shell.addOutput({ type: 'note', text: staleNote(machine, machine) });
+  }
+  for (const [machine, server] of victims) cluster.launchStray(machine, server);
+  const client = new ScriptedClient(script, shell, 'library');
+  const reads = runner.task('read all keys', () => client.readAll(KEYS));
+  await runner.task('see reinstalled servers exit', () =>
+    Promise.all(victims.map(([machine]) => awaitRefusal(runner, machine))),
+  );
+  for (const [machine, disk] of disks) shell.restoreSnapshot(machine, disk);
+  await Promise.all(victims.map(([name, server]) => runner.restartServer('restart', name, server)));
+  await reads;
+  client.close();
+}
+
+async function awaitRefusal({ shell }: TaskRunner, machine: string): Promise<void> {
+  await shell.waitForLine(machine, IS_REFUSED);
+  await shell.waitForExit(machine);
+  await shell.stop(machine);
+}
+
+/** Restarts a server without `data=`. Its marker must lead it to its folder. */
+export async function omitData(runner: TaskRunner): Promise<void> {
+  const [machine, server] = pick([...runner.cluster.servers]) ?? [];
+  if (machine === undefined || server === undefined || runner.script.setup.hasReadOnlyKeys) return;
+  // A fault may keep a start from writing the marker.
+  await restartAfterFaults(runner, machine, server);
+  await awaitAdmission(runner);
+  await runner.restartServer('omit data= at', machine, { ...server, omitsData: true });
 }
 
 /** A peer forgets a start if it crashes before it has recorded it. So the last start follows the faults. */
