@@ -183,12 +183,12 @@ const BUILT_IN: Readonly<Record<string, LocalService>> = {
     administrators: 1,
     inProgram: ({ service }) =>
       clientExample('ShtClient', service, [
-        "await client.set(5n, new TextEncoder().encode('five'));",
-        'console.log(await client.get(5n));',
+        "await client.set(5000n, new TextEncoder().encode('five'));",
+        'console.log(await client.get(5000n));',
       ]),
     inShell: ({ service, administrator }) => [
-      `sht set ${service} 5 five`,
-      `sht get ${service} 5`,
+      `sht set ${service} 5000 five`,
+      `sht get ${service} 5000`,
       `sht-client ${service} workload=m duration=10 quiet=true`,
       `sht-admin rebalance ${service} key=${administrator}`,
       `sht-admin show ${service}`,

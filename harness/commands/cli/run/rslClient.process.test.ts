@@ -97,6 +97,16 @@ describe('a client of a key-value store over TLS', () => {
     );
   });
 
+  test('runs on its own values, but refuses to overwrite a live one', async () => {
+    await keyValue.startAll();
+    const run = () => ironfleet('rsl-kv-client', keyValue.serviceFile, 'duration=1', 'sleep=0');
+    await ironfleet('kv', 'set', keyValue.serviceFile, 'aaa', 'AAAA17...');
+    await ironfleet('kv', 'set', keyValue.serviceFile, 'www', 'live');
+    const { code, stderr } = await run();
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/^ERROR - The key www has /)]);
+    expect((await ironfleet('kv', 'get', keyValue.serviceFile, 'www')).stdout).toContain('live');
+  });
+
   test('supports quiet=, rate= and together=', { tags: 'deep' }, async () => {
     await keyValue.startAll();
     const load = ['nthreads=20', 'rate=200', 'valuesize=1000'];
@@ -129,7 +139,7 @@ test('reports each server of an unreachable service', async () => {
     ...options,
   );
   expect(code).toBe(1);
-  expect(stdout).toContain('answered         0, 0 a second');
+  expect(stdout).toBe('[[READY]]\n');
   expect(stderr).toMatch(/^ERROR - No server of Test could be reached within 1000 ms: .*\n$/);
   expect(existsSync(history)).toBe(false);
   expect(stderr.match(/ECONNREFUSED/g)?.length).toBe(3);

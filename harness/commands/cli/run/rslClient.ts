@@ -56,7 +56,8 @@ Other options:
   seed=N            random seed                                               (another each time)`;
 
 const VALUE_SIZE = `
-  valuesize=BYTES   minimum size of values                                                (9)`;
+  valuesize=BYTES   minimum size of values                                                (9)
+  overwritekeys=BOOL  write the keys without reading them first, even live ones       (false)`;
 
 const OUTPUT = `
 
@@ -79,8 +80,8 @@ Examples, ten clients for half a minute; and one, so that its history can be che
   $ ironfleet rsl-kv-client My.IronRSLKV.service.txt history=kv.history setfraction=0.5
   $ ironfleet check-history kv.history
 
-The keys are aaa to zzz. A value that the program cannot have set is a wrong answer, so no
-other client should use these keys.`,
+The keys are aaa to zzz. It reads them first, and refuses to write if one has a value that it
+cannot have set. During the run, such a value is a wrong answer, so no other client should use them.`,
 } as const;
 
 const EXIT_CODES = `

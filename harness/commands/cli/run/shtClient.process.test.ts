@@ -163,8 +163,18 @@ describe('a client that fails prints a one-line error', () => {
     expect(code).toBe(1);
     expect(stdout).toBe('[[READY]]\n');
     expect(stderr).toMatch(
-      /^ERROR - Not all keys could be set: No reply within 500 ms .*server1.*ECONNREFUSED.*\n$/,
+      /^ERROR - Not all keys could be read: No reply within 500 ms .*server1.*ECONNREFUSED.*\n$/,
     );
+  });
+
+  test('if a key has a live value, which it keeps', async () => {
+    await single.startAll();
+    await ironfleet('sht', 'set', single.serviceFile, '7', 'live');
+    const args = ['sht-client', single.serviceFile, 'workload=g', 'numkeys=9', 'duration=1'];
+    const { code, stderr } = await ironfleet(...args);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/^ERROR - The key 7 has .*\n$/)]);
+    expect((await ironfleet('sht', 'get', single.serviceFile, '7')).stdout).toContain('live');
+    expect((await ironfleet(...args, 'overwritekeys=true')).code).toBe(0);
   });
 
   test('if a value is longer than the hosts accept', async () => {

@@ -31,6 +31,7 @@ Other options:
   setfraction=F     for m, the fraction of requests that are sets, from 0 to 1         (0.25)
   deletefraction=F  fraction of the other requests that are deletes                    (0.05)
   setup=BOOL        set every key first                                                (true)
+  overwritekeys=BOOL  write the keys without reading them first, even live ones       (false)
   inflight=N        number of requests that each client keeps in flight; hosts that run
                     with compatible=true get one at a time                                (1)
   rate=N            instead, send this many requests a second across all clients,
@@ -58,7 +59,8 @@ Examples, ten clients for half a minute; and a history that can be checked:
   $ ironfleet sht-client My.IronSHT.service.txt workload=m numkeys=100 history=table.history
   $ ironfleet check-history table.history
 
-A value that the program cannot have set is a wrong answer, so no other client should use its keys.
+Before it writes, it reads all its keys, and refuses to run if one has a value that it cannot have
+set. During the run, such a value is a wrong answer, so no other client should use its keys.
 
 The exit code is 0, or 1 if no request succeeded, an answer was wrong or f failed, and 2 for
 wrong usage.`;
