@@ -16,6 +16,7 @@ import type { DataCommand, Execute, RequestPlan } from './requestPlan.ts';
 import type { Words } from './requestReader.ts';
 import type { ScanCursors } from './scanCursors.ts';
 import { Subscriptions } from './subscriptions.ts';
+import type { WatchedTimer } from './timerGuard.ts';
 
 /** The per-connection state that a client's commands set. */
 export class RespSession {
@@ -118,6 +119,8 @@ export class RedisTransaction {
   queue: { readonly command: RedisCommand; readonly words: Words }[] | undefined;
   /** The revision at which each key was first watched. A key has a character for each byte. */
   readonly watched = new Map<string, number>();
+  /** The times to live of those that existed then. */
+  readonly timers = new Map<string, WatchedTimer>();
   bytes = 0;
   /** True if a command or a `WATCH` was rejected, so that `EXEC` must fail. */
   isAborted = false;

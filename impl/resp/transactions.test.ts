@@ -4,7 +4,7 @@ import { COMMANDS } from './commands.ts';
 import { WORD_COST } from './requestReader.ts';
 import { MAX_TRANSACTION_BYTES, RedisTransaction } from './session.ts';
 
-const execute = async () => ({ type: 'status', revision: 1 });
+const execute = async () => ({ type: 'batched', replies: [{ type: 'status', revision: 1 }] });
 const ADD = {
   commands: (transaction, keys) =>
     keys.map((key) => transaction.add(COMMANDS.get('GET'), [], key.length + WORD_COST)),

@@ -36,8 +36,13 @@ export interface State {
   readonly revision: number;
   readonly entries: Readonly<Record<string, { readonly value: string; readonly ttl: number }>>;
   readonly accounts: Accounts;
-  /** The revision of each `WATCH` whose `EXEC` is still to come. */
-  readonly watches: Readonly<Record<string, number>>;
+  /** Each `WATCH` whose `EXEC` is still to come: its revision, and the times to live of the keys that it adds. */
+  readonly watches: Readonly<
+    Record<
+      string,
+      { readonly since: number; readonly ttls: readonly (readonly [string, number])[] }
+    >
+  >;
 }
 
 export const NO_TTL = Number.POSITIVE_INFINITY;
@@ -68,6 +73,13 @@ export class Execution {
 
   expiresWithin(key: string, ttl: number): boolean {
     return Math.abs(this.ttl(key) - ttl) < TOLERANCE_MS ? this.choose() : this.ttl(key) < ttl;
+  }
+
+  /** A time to live that is about the same may have been renewed, or have fallen faster than a server expects. */
+  hasOtherTtl(key: string, earlier: number): boolean {
+    const ttl = this.ttl(key);
+    if (ttl === NO_TTL && earlier === NO_TTL) return false;
+    return Math.abs(ttl - earlier) >= TOLERANCE_MS || this.choose();
   }
 
   set(key: string, value: string, ttl = NO_TTL): void {

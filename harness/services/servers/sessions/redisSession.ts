@@ -200,18 +200,21 @@ export class RedisSession {
     const id = `${request.connection} ${this.#commands}`;
     if (isError(reply)) transaction.isAborted = true;
     else transaction.watches.push({ id, keys });
+    const needs = { reads: keys };
+    const fresh = keys.filter((key) => !transaction.keys.has(key));
     const hasRevision = !isError(reply) || reply.error.startsWith(TOO_LARGE_ERROR);
     for (const key of hasRevision ? keys : []) {
-      if (!transaction.keys.has(key) && !this.#charge([key])) return { ...TOO_LARGE, needs: {} };
+      if (!transaction.keys.has(key) && !this.#charge([key])) return { ...TOO_LARGE, needs };
       transaction.keys.add(key);
     }
     return {
-      needs: {},
+      needs,
       readsRevision: true,
       run(store) {
         const { watches, revision } = store.state;
+        const watch = { since: revision, ttls: fresh.map((key) => [key, store.ttl(key)] as const) };
         if (transaction.isDecided)
-          store.state = { ...store.state, watches: { ...watches, [id]: revision } };
+          store.state = { ...store.state, watches: { ...watches, [id]: watch } };
         return 'OK';
       },
     };
@@ -235,11 +238,12 @@ export class RedisSession {
       needs: all.length > 0 ? needs : undefined,
       run: (store) => {
         const failed = watches.filter(({ id, keys }) => {
-          const { [id]: since, ...others } = store.state.watches;
-          if (since === undefined) return false;
+          const { [id]: watch, ...others } = store.state.watches;
+          if (watch === undefined) return false;
           store.state = { ...store.state, watches: others };
-          const changes = this.#log.slice(since, store.state.revision);
+          const changes = this.#log.slice(watch.since, store.state.revision);
           if (changes.some(({ key }) => keys.includes(key))) return true;
+          if (watch.ttls.some(([key, ttl]) => store.hasOtherTtl(key, ttl))) return true;
           return mayForget && (changes.length > 0 || this.#history.isPartial) && store.choose();
         });
         return failed.length > 0 ? null : queue.map(({ effect }) => effect.run(store));

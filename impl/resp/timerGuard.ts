@@ -1,0 +1,135 @@
+/**
+ * # Guarding a transaction against changed times to live
+ *
+ * `EXPIRE` and `PERSIST` have no revision, so a batch does not see them. `WATCH` therefore reads each key's time to live,
+ * and `EXEC` adds conditions on it, the *guard*. A key without one must still have none. Otherwise its time may have
+ * fallen by the time that has passed, but must not have risen.
+ *
+ * Only a transaction has conditions. So each write of the batch becomes one, if the earlier writes leave the guard true.
+ * If not, the guard and the batch are the two parts of an `each`. That cannot be merged with other calls, and so is slower.
+ */
+import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
+import { bytesOf } from '../apps/fields.ts';
+import { MAX_LIST_LENGTH } from '../apps/messages.ts';
+import {
+  type BatchedRequest,
+  type Condition,
+  decodeReply,
+  encodeRequest,
+  isReadOnly,
+  type StoreOperation,
+  type StoreReply,
+  sizeOfReply,
+  type Transaction,
+  type UserRequest,
+} from '../apps/storeMessages.ts';
+import { type RequestPlan, toRedisReply, unexpectedReply } from './requestPlan.ts';
+
+export interface WatchedTimer {
+  /** Infinite if the key has none. */
+  readonly ttl: number;
+  /** The monotonic time before it was read. */
+  readonly readAt: number;
+}
+
+/** By key, which has a character for each byte. Missing keys have no entry, since their creation has a revision. */
+export type WatchedTimers = ReadonlyMap<string, WatchedTimer>;
+
+export type BatchPlan = RequestPlan & { readonly request: UserRequest & { type: 'batch' } };
+
+/** The conditions for this many keys fit into one transaction, and into the work of an `each`. */
+export const MAX_GUARDED_KEYS = 4_000;
+
+/** The store's time may be a second old at `WATCH`, and `EXEC` needs time to arrive. */
+const SLACK_MS = 2_000;
+
+/** The maximum number of conditions that are copied into the writes of a batch. */
+const MAX_COPIED_CONDITIONS = 1_000;
+
+/** Returns a plan that has no effect, and answers `null`, if a time to live has changed. */
+export function guardTimers(plan: BatchPlan, timers: WatchedTimers, now: number): RequestPlan {
+  const guard = [...timers].flatMap(([key, timer]) => conditionsOf(bytesOf(key), timer, now));
+  if (guard.length === 0) return plan;
+  const { requests } = plan.request;
+  const writes = requests.filter((request) => !isReadOnly(request));
+  const mayCopy =
+    requests.length < MAX_LIST_LENGTH
+    && guard.length * writes.length <= MAX_COPIED_CONDITIONS
+    && writes.every((write) => hasRoomFor(guard, write))
+    && writes.slice(0, -1).every((write) => keepsTimers(write, timers));
+  return mayCopy ? guardEachWrite(plan, guard) : guardWholeBatch(plan, guard);
+}
+
+function conditionsOf(key: Buffer, { ttl, readAt }: WatchedTimer, now: number): Condition[] {
+  if (!Number.isFinite(ttl)) return [{ type: 'outlasts', key, ttl: MAX_TTL + 1 }];
+  const minTtl = Math.max(0, ttl - Math.ceil(now - readAt) - SLACK_MS);
+  return [
+    { type: 'expiresWithin', key, ttl: ttl + 1 },
+    { type: 'outlasts', key, ttl: minTtl },
+  ];
+}
+
+const transactionOf = (
+  conditions: readonly Condition[],
+  operations: readonly StoreOperation[] = [],
+  otherwise: readonly StoreOperation[] = [],
+): Transaction => ({ type: 'transaction', conditions, operations, otherwise });
+
+/** Redis commands use no other requests than operations, transactions and reads. */
+const asTransaction = (write: BatchedRequest): Transaction =>
+  write.type === 'transaction' ? write : transactionOf([], [write as StoreOperation]);
+
+/** True if the write can take further conditions, and has no effect if one fails. */
+function hasRoomFor(guard: readonly Condition[], write: BatchedRequest): boolean {
+  const { conditions, otherwise } = asTransaction(write);
+  return otherwise.every(isReadOnly) && conditions.length + guard.length <= MAX_LIST_LENGTH;
+}
+
+const keepsTimers = (write: BatchedRequest, timers: WatchedTimers): boolean =>
+  asTransaction(write).operations.every(({ type, key }) => {
+    const ttl = timers.get(Buffer.from(key).toString('latin1'))?.ttl;
+    if (ttl === undefined) return true;
+    if (type === 'set' || type === 'persist') return !Number.isFinite(ttl);
+    return type !== 'delete' && type !== 'expire';
+  });
+
+function guardEachWrite({ request, answer }: BatchPlan, guard: readonly Condition[]): RequestPlan {
+  const guarded = request.requests.map((each) => {
+    if (isReadOnly(each)) return each;
+    const transaction = asTransaction(each);
+    return { ...transaction, conditions: [...guard, ...transaction.conditions] };
+  });
+  return {
+    request: { ...request, requests: [transactionOf(guard), ...guarded] },
+    answer(reply) {
+      if (reply.type !== 'batched' || !reply.holds) return answer(reply);
+      const [first, ...rest] = reply.replies;
+      if (hasFailed(first)) return null;
+      const replies = rest.map((each, index) => {
+        if (request.requests[index]?.type === 'transaction') return each;
+        if (each.type === 'aborted') return each.reply;
+        return (each.type === 'committed' && each.replies[0]) || each;
+      });
+      return answer({ ...reply, replies });
+    },
+  };
+}
+
+/** An `each` stops once its replies exceed a size. A guard that fails reads a key, which makes its reply too long. */
+function guardWholeBatch(plan: BatchPlan, guard: readonly Condition[]): RequestPlan {
+  const read = guard.slice(0, 1).map(({ key }) => ({ type: 'length', key }) as const);
+  const requests = [transactionOf(guard, [], read), plan.request].map(encodeRequest);
+  const maxReplyBytes = sizeOfReply({ type: 'committed', holds: true, replies: [] });
+  return {
+    request: { type: 'each', readOnly: false, maxReplyBytes, requests },
+    answer(reply) {
+      const [first, second] = reply.type === 'replies' ? reply.replies.map(decodeReply) : [];
+      if (second !== undefined) return toRedisReply(plan, second);
+      if (hasFailed(first)) return null;
+      throw unexpectedReply(reply);
+    },
+  };
+}
+
+const hasFailed = (guard: StoreReply | undefined): boolean =>
+  guard?.type === 'committed' && !guard.holds;
