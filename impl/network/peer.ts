@@ -45,6 +45,7 @@ import {
   type TransportCounters,
   type TransportLimits,
 } from './transportLimits.ts';
+import type { UnreadReplies } from './unreadReplies.ts';
 
 /** State and callbacks shared by all peers of a transport. */
 export interface PeerContext {
@@ -85,6 +86,7 @@ export interface PeerContext {
    * false if none is left.
    */
   takeSpareRoom(bytes: number): boolean;
+  readonly unreadReplies?: UnreadReplies;
   /** The peer exceeded a limit, and its connection was closed. */
   troubled(peer: TransportPeer, reason: string): void;
   readonly classifier?: MessageClassifier & Pick<Host, 'prefersLossToDelay' | 'carriesRequest'>;
@@ -374,7 +376,10 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#hasLongInOutbox = false;
     if (connection) {
       if (this.#waiting.length > 0) connection.write(this.#freshMessages());
+      const unread = this.server ? undefined : this.#context.unreadReplies;
+      unread?.update(connection);
       if (this.#outbox.length > 0) connection.write(this.#outbox);
+      unread?.update(connection);
       this.#waiting = [];
       this.#outbox = [];
       this.#queuedBytes = 0;
@@ -677,6 +682,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   closed(connection: PeerConnection, reason: string | undefined): void {
     this.#connections.splice(this.#connections.indexOf(connection), 1);
     this.#processes?.closed(connection);
+    this.#context.unreadReplies?.delete(connection);
     // The sender of these messages can no longer be checked.
     if (this.server && this.#context.greeter?.isOpening) this.#discardUnlessConnected();
     this.#context.reachChanged();

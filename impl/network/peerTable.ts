@@ -40,6 +40,7 @@ import { ReplyPacer } from './replyPacer.ts';
 import type { FileSender } from './serverAddresses.ts';
 import { ServerClients } from './serverClients.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from './transportLimits.ts';
+import { UnreadReplies } from './unreadReplies.ts';
 
 /** Minimum interval between announcements of membership changes. */
 const ANNOUNCE_INTERVAL_MS = 100;
@@ -57,6 +58,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly greeter: HelloExchange | undefined;
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   readonly reports: ProgressReports;
+  readonly unreadReplies: UnreadReplies;
   readonly pacer = new ReplyPacer(this, () => this.inboxes.onWaiting());
   gate: Gate | undefined;
   access: Access | undefined;
@@ -106,6 +108,9 @@ export class PeerTable implements PeerContext, ListenerOwner {
   ) {
     this.limits = shared.limits;
     this.counters = shared.counters;
+    this.unreadReplies = new UnreadReplies(shared.limits.clientsOutboxBytes, (text) =>
+      this.onLimit?.(text),
+    );
     this.inboxes = shared.inboxes;
     const { silenceMs } = shared.limits;
     this.silenceTimes = { silenceMs, checkMs: silenceMs / 2, heartbeatMs: options.heartbeatMs };
@@ -136,13 +141,9 @@ export class PeerTable implements PeerContext, ListenerOwner {
     return this.#peers.get(endPoint);
   }
 
-  get queuedForClients(): number {
-    this.#queuedForClients ??= this.#sumForClients();
-    return this.#queuedForClients;
-  }
-
   takeSpareRoom(bytes: number): boolean {
-    const queued = this.queuedForClients;
+    const queued = this.#queuedForClients ?? this.#sumForClients();
+    this.#queuedForClients = queued;
     if (queued >= this.limits.clientsOutboxBytes) {
       this.onLimit?.(
         `Unread replies exceed the limit of ${this.limits.clientsOutboxBytes} bytes: replies to slow clients are dropped`,

@@ -14,9 +14,7 @@ function server() {
   const unread = {};
   const peers = {
     get: (client) => ({ queued: unread[client] ?? 0 }),
-    get queuedForClients() {
-      return Object.values(unread).reduce((sum, bytes) => sum + bytes, 0);
-    },
+    unreadReplies: { pressure: 'none' },
     delayed() {},
   };
   const wake = vi.fn();
@@ -43,9 +41,8 @@ function server() {
   };
   const setUnread = (client, size) => {
     unread[client] = size * MIB;
-    pacer.onReplyQueued(size * MIB);
   };
-  return { pacer, wake, put, round, setUnread };
+  return { pacer, peers, wake, put, round, setUnread };
 }
 
 test('clients with long replies take turns, and neither short ones nor servers wait', () => {
@@ -67,14 +64,24 @@ test('a client that does not read its replies delays only itself', () => {
   expect([wake.mock.calls.length, round()]).toEqual([1, 'a']);
 });
 
-test('many such clients limit the rate of the others', () => {
-  const { put, round, setUnread } = server();
-  for (const name of 'wxyz') setUnread(name, 16);
-  put('a', Array(100).fill(1));
-  let sources = '';
-  for (let time = 0; time < 1000; time += 10) {
-    sources += round();
-    vi.advanceTimersByTime(10);
-  }
-  expect(sources).toMatch(/^a{30,33}$/);
+test('as memory runs out, long replies wait for clients with a backlog, and then for all', () => {
+  const { peers, put, round, setUnread } = server();
+  setUnread('a', 1);
+  peers.unreadReplies.pressure = 'full';
+  for (const name of 'ab') put(name, [1]);
+  put('c', [0]);
+  const sources = ['full', 'scarce', 'none'].map((pressure) => {
+    peers.unreadReplies.pressure = pressure;
+    return round();
+  });
+  expect(sources).toEqual(['c', 'b', 'a']);
+});
+
+test('while memory is scarce, a new client does not wait behind a crowd', () => {
+  const { peers, put, round } = server();
+  peers.unreadReplies.pressure = 'full';
+  for (const name of 'abcde') put(name, [8]);
+  round();
+  peers.unreadReplies.pressure = 'scarce';
+  expect([round(), round(), round()]).toEqual(['ea', 'db', 'c']);
 });

@@ -10,6 +10,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Host, ReceivedPacket } from '../framework/io.ts';
 import { BACKLOGS, Limit } from '../framework/probes.ts';
 import { BULK_BYTES } from './transportLimits.ts';
+import type { UnreadReplies } from './unreadReplies.ts';
 
 /** The replies that the host has yet to build, and those that one client has yet to read. The last may exceed it. */
 const MAX_REPLY_BACKLOG = new Limit(16 * 1024 * 1024, {
@@ -19,19 +20,13 @@ const MAX_REPLY_BACKLOG = new Limit(16 * 1024 * 1024, {
   goal: 'a request waits because of the replies to earlier ones',
 });
 
-/** All clients together may have this many times as much unread. */
-const TOTAL_UNREAD_FACTOR = 4;
-
-/** Beyond that, replies are still built at this rate, so that clients that read nothing cannot stop the others. */
-const MIN_BYTES_PER_MS = 32 * 1024;
-
 /** No event reports that a client has read enough. */
 const POLL_INTERVAL_MS = 10;
 
 /** The part of a transport that the pacer uses. */
 export interface PacedPeers {
   get(client: EndPoint): { readonly queued: number } | undefined;
-  readonly queuedForClients: number;
+  readonly unreadReplies: Pick<UnreadReplies, 'pressure'>;
   /** Called while requests wait. */
   delayed(): void;
 }
@@ -48,10 +43,6 @@ export class ReplyPacer {
   readonly #wakeHost: () => void;
   /** Oldest first. */
   readonly #waiting = new Set<PacedRequest>();
-  /** An upper bound of the unread replies: their latest sum, plus those queued since. A sum visits every client. */
-  #unreadBound = 0;
-  /** When `MIN_BYTES_PER_MS` allows the next request. */
-  #nextAdmissionAt = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(peers: PacedPeers, wakeHost: () => void) {
@@ -70,7 +61,8 @@ export class ReplyPacer {
     const { owedReplyBytes } = this.host;
     if (owedReplyBytes === undefined) return undefined;
     const limit = MAX_REPLY_BACKLOG.value;
-    if (owedReplyBytes < limit && !this.#isBehind(src) && !this.#areAllBehind()) return undefined;
+    const { pressure } = this.#peers.unreadReplies;
+    if (owedReplyBytes < limit && this.#hasRoomFor(src, pressure)) return undefined;
     const replyBytes = this.host.estimateReply?.(bytes) ?? 0;
     const isLong = replyBytes >= Math.min(BULK_BYTES.value, limit);
     return MAX_REPLY_BACKLOG.hitIf(isLong) ? replyBytes : undefined;
@@ -81,20 +73,15 @@ export class ReplyPacer {
     this.#waiting.add({ client, replyBytes, resume });
   }
 
-  onReplyQueued(bytes: number): void {
-    this.#unreadBound += bytes;
-  }
-
   /** Resumes the oldest requests that fit. Call it after each turn of the host. */
   admit(): void {
     if (this.#waiting.size === 0) return;
-    const now = performance.now();
-    const isRateLimited = this.#areAllBehind();
+    const { pressure } = this.#peers.unreadReplies;
     let owedBytes = this.host.owedReplyBytes ?? 0;
-    for (const request of this.#waiting) {
+    const requests = pressure === 'scarce' ? fromBothEnds([...this.#waiting]) : this.#waiting;
+    for (const request of requests) {
       if (owedBytes >= MAX_REPLY_BACKLOG.value) break;
-      if (this.#isBehind(request.client)) continue;
-      if (isRateLimited && !this.#takeRate(request, now)) break;
+      if (!this.#hasRoomFor(request.client, pressure)) continue;
       owedBytes += request.replyBytes;
       this.#waiting.delete(request);
       request.resume();
@@ -106,21 +93,14 @@ export class ReplyPacer {
     }, POLL_INTERVAL_MS).unref();
   }
 
-  #takeRate({ replyBytes }: PacedRequest, now: number): boolean {
-    if (now < this.#nextAdmissionAt) return false;
-    const start = Math.max(this.#nextAdmissionAt, now - POLL_INTERVAL_MS);
-    this.#nextAdmissionAt = start + replyBytes / MIN_BYTES_PER_MS;
-    return true;
-  }
-
-  #isBehind(client: EndPoint): boolean {
-    const limit = MAX_REPLY_BACKLOG.value;
-    return this.#unreadBound >= limit && (this.#peers.get(client)?.queued ?? 0) >= limit;
-  }
-
-  #areAllBehind(): boolean {
-    const limit = TOTAL_UNREAD_FACTOR * MAX_REPLY_BACKLOG.value;
-    if (this.#unreadBound >= limit) this.#unreadBound = this.#peers.queuedForClients;
-    return this.#unreadBound >= limit;
+  #hasRoomFor(client: EndPoint, pressure: UnreadReplies['pressure']): boolean {
+    const maxUnreadBytes = pressure === 'none' ? MAX_REPLY_BACKLOG.value : BULK_BYTES.value;
+    return pressure !== 'full' && (this.#peers.get(client)?.queued ?? 0) < maxUnreadBytes;
   }
 }
+
+/** A crowd that reads nothing leaves the queue slowly. So the newest requests take turns with the oldest. */
+const fromBothEnds = (requests: readonly PacedRequest[]): readonly PacedRequest[] =>
+  requests.flatMap(
+    (_, index) => requests.at(index % 2 === 0 ? -1 - index / 2 : (index - 1) / 2) ?? [],
+  );

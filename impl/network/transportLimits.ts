@@ -36,7 +36,7 @@ export interface TransportLimits {
   readonly clientOutboxBytes: number;
   /**
    * Bytes queued for all clients together. Below this, a client may exceed its own quota, since the replies to one
-   * burst of requests may be long.
+   * burst of requests may be long. It is also the limit of `unreadReplies.ts`.
    */
   readonly clientsOutboxBytes: number;
   /** Maximum number of connected clients. */
@@ -156,6 +156,13 @@ export function limitsWith(overrides: Partial<TransportLimits> = {}): TransportL
   const heldBytes = DEFAULT_LIMITS.heldBytes + maxPayload - MAX_PAYLOAD;
   return { ...limits, heldBytes: overrides.heldBytes ?? Math.min(heldBytes, HELD_BYTES.value) };
 }
+
+/** Even a small store must send several batches of long replies at a time. */
+const MIN_UNREAD_BYTES = 64 * 1024 * 1024;
+
+/** The memory of a server is sized by its store, so `clientsOutboxBytes` follows that. */
+export const unreadBytesFor = (storeBytes = Number.POSITIVE_INFINITY): number =>
+  Math.min(Math.max(storeBytes, MIN_UNREAD_BYTES), DEFAULT_LIMITS.clientsOutboxBytes);
 
 /** Reduces a quota if there may be more clients than by default, so that its total stays the same. */
 export const perClient = (bytes: number, { clients }: TransportLimits): number =>

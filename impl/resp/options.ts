@@ -1,11 +1,13 @@
 /**
  * # Options for Redis clients
  */
+
 import { type OptionValues, text } from '../commandLine/keyValue.ts';
 import { option } from '../commandLine/optionHelp.ts';
 import { UsageError } from '../commandLine/usageError.ts';
 import type { Networks } from '../identity/networks.ts';
 import { type PortAddress, portAddress } from '../network/extraPort.ts';
+import type { UnreadReplies } from '../network/unreadReplies.ts';
 import type { CertificateFiles } from './certificate.ts';
 
 export const RESP_OPTIONS = {
@@ -32,6 +34,7 @@ export interface RespSettings {
   readonly maxClients?: number;
   /** The value of `storebytes=`, if the service has that limit. */
   readonly storeBytes?: number | undefined;
+  readonly unreadReplies?: UnreadReplies;
 }
 
 /** Returns `undefined` without `resp=`. Throws a {@link UsageError} if the options are inconsistent. */

@@ -70,6 +70,7 @@ export class RespServer implements ConnectionOwner {
   unready: ErrorReply | undefined = LOADING;
   readonly maxClients: number;
   readonly storeBytes: number | undefined;
+  readonly unreadReplies: RespSettings['unreadReplies'];
   readonly maxBufferedBytes = MAX_BUFFERED_BYTES.value;
   readonly onLimit: (text: string) => void;
   readonly #settings: RespSettings;
@@ -92,6 +93,7 @@ export class RespServer implements ConnectionOwner {
     }
     this.maxClients = settings.maxClients ?? DEFAULT_LIMITS.clients;
     this.storeBytes = settings.storeBytes;
+    this.unreadReplies = settings.unreadReplies;
     this.onLimit = limitWarner(renewals.warn);
     this.#admission = new RespAdmission(this.maxClients, this.onLimit);
     this.store = store;

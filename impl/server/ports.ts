@@ -10,7 +10,7 @@ import { KeyGate } from '../network/keyGate.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { lowLimitWarning, openFileLimit } from '../network/openFiles.ts';
 import { type HelloOptions, Transport } from '../network/transport.ts';
-import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { DEFAULT_LIMITS, unreadBytesFor } from '../network/transportLimits.ts';
 import { SPARE_CONNECTIONS } from '../resp/admission.ts';
 import type { RespServer } from '../resp/respServer.ts';
 import { accessOf } from './access.ts';
@@ -59,6 +59,8 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
   const { longestRequest = longestMessage, heartbeatMs } = settings;
   const { maxclients = DEFAULT_LIMITS.clients } = settings;
   const clients = finalClientLimit(settings, log);
+  const limits = { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients };
+  const storeBytes = storeBudgetIn(settings.sharedOptions);
   const { transport, listen } = Transport.prepare({
     service,
     me,
@@ -69,7 +71,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     terms: helloOptionsOf(settings, log),
     heartbeatMs,
     log: settings.verbose ? log : undefined,
-    limits: { payloadBytes: longestMessage, clientPayloadBytes: longestRequest, clients },
+    limits: { ...limits, clientsOutboxBytes: unreadBytesFor(storeBytes) },
     clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),
     onLimit: limitWarner(log),
   });
@@ -91,11 +93,16 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     if (resp !== undefined) {
       // Loaded lazily, since it is needed only with `resp=`.
       const { serveRedisClients } = await import('../resp/serveRedisClients.ts');
-      const storeBytes = storeBudgetIn(settings.sharedOptions);
       redis = await retryUntilAvailable(
         () =>
           serveRedisClients(
-            { ...resp, allow, maxClients: maxclients, storeBytes },
+            {
+              ...resp,
+              allow,
+              maxClients: maxclients,
+              storeBytes,
+              unreadReplies: transport.unreadReplies,
+            },
             transport,
             me,
             log,
