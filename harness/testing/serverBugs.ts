@@ -291,10 +291,10 @@ export const SILENT_BUGS = {
     replace:
       'pieces: (this.cached ??= [...{ [Symbol.iterator]: () => snapshotOf(this.executor.app) }]).values()',
   },
-  'an import drops a key that a client changes meanwhile': {
+  'an import overwrites a key that has a time to live': {
     file: 'harness/commands/transfer/importer.ts',
-    find: 'failed.push(write);',
-    replace: 'counts.replaced++;',
+    find: 'key, ttl: MAX_TTL + 1 }',
+    replace: 'key, ttl: 0 }',
   },
   'an export reports another revision': {
     file: 'harness/commands/cli/operate/storeExportCommand.ts',

@@ -1,15 +1,19 @@
 /**
  * # Writing entries to a store, for `ironfleet kv import`
  *
- * `write` checks the entries and splits them into batches. `#attempt` reads a batch's existing keys, and gives each
- * write a *guard*: a condition that fails if the key has become a held lock since; see `guards.ts`. `#submit` sends the
- * batch, and `#writeBatch` retries the writes whose guards failed.
+ * A key that has a time to live is never changed, even to the same value. The store does not mark locks, so any such key
+ * may be one, and a shorter time to live would end it while its holder still relies on it.
  *
  * One transaction sets a key and its time to live, so an interruption never leaves a key permanent. One batch of
  * transactions is in flight at a time, so the entries of a key take effect in order.
  */
 
-import type { StoreOperation, StoreReply, Transaction } from '../../../impl/apps/storeMessages.ts';
+import type {
+  StoreOperation,
+  StoreReply,
+  Transaction,
+  UserRequest,
+} from '../../../impl/apps/storeMessages.ts';
 import type { SubmitOptions } from '../../../impl/client/caller.ts';
 import { plural, showBytes, showCount } from '../../../impl/commandLine/counts.ts';
 import type { Warn } from '../../../impl/commandLine/typedPath.ts';
@@ -18,7 +22,6 @@ import { isLockValue } from '../../../impl/store/client/lock.ts';
 import { errorOf, type StoreRequests } from '../../../impl/store/client/storeRequests.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { BATCH_ITEMS, entryError, inBatches, lengthProblem, type SourceEntry } from './entry.ts';
-import { type Guard, ifMissing, readGuards, readLengths, type Send } from './guards.ts';
 import { namesHolder } from './lockValues.ts';
 
 export interface ImportRules {
@@ -32,7 +35,7 @@ export interface ImportRules {
 }
 
 type Write = SourceEntry & { readonly ttl: number };
-type GuardedWrite = readonly [write: Write, guard: Guard];
+type Send = (request: UserRequest) => Promise<StoreReply>;
 type Requests = Pick<StoreRequests, 'ask'>;
 
 /** Why an entry is not written: the counter to increment and, if the user gets a warning, its text. */
@@ -41,8 +44,8 @@ interface Skip {
   readonly problem?: string;
 }
 
-/** How often the import reads and writes a key that clients change in between. */
-const MAX_ATTEMPTS = 50;
+const MAY_BE_LOCK =
+  'in the store it has a time to live, so it may be a held lock; delete it first, or let it expire';
 
 const BATCH_BEGUN = new Probe('transfer', 'an import begins a batch');
 
@@ -60,7 +63,6 @@ export class Importer {
     unknownTtl: 0,
     locks: 0,
     invalid: 0,
-    possibleLocks: 0,
     inFlight: 0,
   };
   /** Receives a line for each entry that is skipped as invalid or as a lock. */
@@ -89,13 +91,6 @@ export class Importer {
     ]
       .filter(Boolean)
       .join('');
-  }
-
-  /** A warning if the import has replaced keys that may be locks of a library that it does not recognise. */
-  get lockWarning(): string | undefined {
-    const { possibleLocks } = this.#counts;
-    if (possibleLocks === 0) return undefined;
-    return `Replaced ${plural(possibleLocks, 'key')} that had a time to live and another value. If Redis clients use such a key as a lock, it may get two holders; --if-missing prevents that`;
   }
 
   /** Returns what to write for an entry, or why it is skipped. Throws a TransferError if the import must stop. */
@@ -127,7 +122,7 @@ export class Importer {
     return problem === undefined ? { ...entry, ttl } : this.#invalid(entry, problem);
   }
 
-  /** If it throws a TransferError for an entry, the earlier entries have been written, unless their keys changed meanwhile. */
+  /** If it throws a TransferError for an entry, the earlier entries have been written. */
   async write(
     entries: readonly SourceEntry[],
     requests: Requests,
@@ -163,107 +158,85 @@ export class Importer {
 
   async #writeBatch(batch: readonly Write[], send: Send): Promise<void> {
     BATCH_BEGUN.hit();
-    const keys = this.#rules.ifMissing ? [] : batch.map(({ key }) => key);
-    const lengths = keys.length > 0 ? await readLengths(send, keys) : new Map<Buffer, number>();
-    // The existing values may be read and compared, so they count towards the size.
-    const withExisting = (write: Write) => entryBytes(write) + (lengths.get(write.key) ?? 0);
-    for (const part of inBatches(batch, withExisting)) {
-      const existing = part.map(({ key }) => key).filter((key) => lengths.has(key));
-      let failed = await this.#attempt(part, existing, send);
-      for (let attempts = 1; failed.length > 0 && attempts < MAX_ATTEMPTS; attempts++) {
-        const retried = this.#lastOfEachKey(failed);
-        const retriedKeys = retried.map(({ key }) => key);
-        failed = await this.#attempt(retried, retriedKeys, send);
-      }
-      for (const write of failed)
-        this.#skipOrThrow(write, 'clients keep changing it; stop them, or add --if-missing');
-    }
+    const kept = await this.#submit(batch, send);
+    if (this.#rules.ifMissing) this.#counts.kept += kept.length;
+    else if (kept.length > 0) await this.#reportExpiring(kept, send);
   }
 
-  /** Only one write of a key can meet its condition in a batch. The earlier ones count as replaced by the last. */
-  #lastOfEachKey(writes: readonly Write[]): readonly Write[] {
-    const last = new Map(writes.map((write) => [write.key.toString('latin1'), write]));
-    this.#counts.replaced += writes.length - last.size;
-    return [...last.values()];
-  }
-
-  /** Reads the keys that may exist, and writes all but the locks. Returns the writes whose keys changed in between. */
-  async #attempt(
-    writes: readonly Write[],
-    mayExist: readonly Buffer[],
-    send: Send,
-  ): Promise<readonly Write[]> {
-    const guards = await readGuards(send, mayExist);
-    const guarded: GuardedWrite[] = [];
-    for (const write of writes) {
-      const guard = guards.get(write.key) ?? ifMissing(write.key);
-      if (guard !== 'lock') guarded.push([write, guard]);
-      else if (namesHolder(write.value))
-        this.#skip(write, { count: 'locks', problem: 'it is a lock that is held' });
-      else {
-        // Write the earlier entries before the import stops at this one.
-        if (!this.#rules.skipInvalid) await this.#submit(guarded, send);
-        this.#skipOrThrow(write, 'the store has a held lock of this name; wait for its release');
-      }
-    }
-    return this.#submit(guarded, send);
-  }
-
-  /** Returns the writes whose conditions failed, unless their keys are to be kept. */
-  async #submit(batch: readonly GuardedWrite[], send: Send): Promise<readonly Write[]> {
+  /** Returns the writes whose keys were kept. */
+  async #submit(batch: readonly Write[], send: Send): Promise<readonly Write[]> {
     const [first] = batch;
     if (first === undefined) return [];
     const counts = this.#counts;
-    const watched = batch.flatMap(([{ key }, { since }]) =>
-      since === undefined ? [] : [{ type: 'unchanged', key, since } as const],
-    );
-    const request = { type: 'batch', watched, requests: batch.map(transactionOf) } as const;
+    const request = batchOf(batch.map((write) => this.#transactionOf(write)));
     BATCH_ITEMS.hit();
     counts.inFlight = batch.length;
     const reply = await send(request);
     counts.inFlight = 0;
-    if (reply.type === 'batched')
-      return reply.holds ? this.#countReplies(batch, reply.replies) : batch.map(([write]) => write);
+    if (reply.type === 'batched') return this.#countReplies(batch, reply.replies);
     if (reply.type !== 'denied') throw errorOf(request, reply);
     if (batch.length === 1) {
       this.#skipOrThrow(
-        first[0],
+        first,
         'the user may not write it; add --prefix, or see `ironfleet users grant`',
       );
       return [];
     }
     // The store denies a batch as a whole. Bisection finds the key.
     const middle = batch.length >> 1;
-    const failed = await this.#submit(batch.slice(0, middle), send);
-    return [...failed, ...(await this.#submit(batch.slice(middle), send))];
+    const kept = await this.#submit(batch.slice(0, middle), send);
+    return [...kept, ...(await this.#submit(batch.slice(middle), send))];
+  }
+
+  /** Its condition holds if the key is to be kept. Otherwise its first reply shows whether the key existed. */
+  #transactionOf({ key, value, ttl }: Write): Transaction {
+    const otherwise: StoreOperation[] = [
+      { type: 'length', key },
+      { type: 'set', key, value },
+    ];
+    if (Number.isFinite(ttl)) otherwise.push({ type: 'expire', key, ttl });
+    const isKept = this.#rules.ifMissing
+      ? ({ type: 'exists', key } as const)
+      : ({ type: 'expiresWithin', key, ttl: MAX_TTL + 1 } as const);
+    return { type: 'transaction', conditions: [isKept], operations: [], otherwise };
   }
 
   async #countReplies(
-    batch: readonly GuardedWrite[],
+    batch: readonly Write[],
     replies: readonly StoreReply[],
   ): Promise<readonly Write[]> {
-    const counts = this.#counts;
-    const failed: Write[] = [];
+    const kept: Write[] = [];
     let failure: Error | undefined;
     for (const [index, each] of replies.entries()) {
-      const guarded = batch[index] as GuardedWrite;
-      const [write, { condition }] = guarded;
+      const write = batch[index] as Write;
       if (each.type !== 'committed') {
         const isFull = each.type === 'aborted' && each.reply.type === 'full';
         failure ??= entryError(
           write,
-          isFull ? await this.#describeFullStore() : errorOf(transactionOf(guarded), each).message,
+          isFull
+            ? await this.#describeFullStore()
+            : errorOf(this.#transactionOf(write), each).message,
         );
-      } else if (each.holds) {
-        counts[condition.type === 'missing' ? 'added' : 'replaced']++;
-        // Only a key with a time to live is guarded by its old value.
-        if (condition.type === 'is' && !write.value.equals(Buffer.from(condition.value)))
-          counts.possibleLocks++;
-      } else if (this.#rules.ifMissing) counts.kept++;
-      else failed.push(write);
+      } else if (each.holds) kept.push(write);
+      else this.#counts[each.replies[0]?.type === 'notFound' ? 'added' : 'replaced']++;
     }
     if (failure) throw failure;
-    return failed;
+    return kept;
+  }
+
+  /** A key that already has the entry's value is no problem if both expire, so that an import can be repeated. */
+  async #reportExpiring(writes: readonly Write[], send: Send): Promise<void> {
+    const request = batchOf(writes.map(comparisonOf));
+    const reply = await send(request);
+    if (reply.type !== 'batched') throw errorOf(request, reply);
+    for (const [index, write] of writes.entries()) {
+      const compared = reply.replies[index];
+      const isSame = compared?.type === 'committed' && compared.holds;
+      if (namesHolder(write.value))
+        this.#skip(write, { count: 'locks', problem: 'it is a lock that is held' });
+      else if (isSame && Number.isFinite(write.ttl)) this.#counts.kept++;
+      else this.#skipOrThrow(write, MAY_BE_LOCK);
+    }
   }
 
   async #describeFullStore(): Promise<string> {
@@ -278,8 +251,15 @@ const ttlProblem = (ttl: number): string | undefined =>
     ? `the time to live is ${ttl} ms; the limit is ${MAX_TTL} ms, or 100 years`
     : undefined;
 
-function transactionOf([{ key, value, ttl }, { condition }]: GuardedWrite): Transaction {
-  const operations: StoreOperation[] = [{ type: 'set', key, value }];
-  if (Number.isFinite(ttl)) operations.push({ type: 'expire', key, ttl });
-  return { type: 'transaction', conditions: [condition], operations, otherwise: [] };
-}
+const comparisonOf = ({ key, value }: Write): Transaction => ({
+  type: 'transaction',
+  conditions: [{ type: 'is', key, value }],
+  operations: [],
+  otherwise: [],
+});
+
+const batchOf = (requests: readonly Transaction[]): UserRequest => ({
+  type: 'batch',
+  watched: [],
+  requests,
+});

@@ -1,8 +1,8 @@
 /**
  * # Recognising the keys of locks
  *
- * The store does not mark a lock: it is a key with a time to live, whose value identifies the holder. So an import
- * recognises a lock by that value. The tokens of other lock libraries look like data.
+ * The store does not mark a lock: it is a key with a time to live, whose value identifies the holder. An import skips an
+ * entry with such a value if the lock is held again. Any other entry for that key is an error.
  */
 import { isLockValue } from '../../../impl/store/client/lock.ts';
 

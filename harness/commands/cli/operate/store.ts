@@ -227,16 +227,15 @@ function registerExport(group: Command): void {
 
 const IMPORT_HELP = `
 The input is an export, lines such as {"key":"colour","value":"blue","ttlMs":30000}, or the output of
-etcdctl get -w json. Existing keys get the new value and time to live; no key is deleted. Times to
+etcdctl get -w json. Permanent keys get the new value and time to live; no key is deleted. Times to
 live count from the import.
 
-A held lock is never changed. If the input has that lock too, it is skipped with a warning; any other
-value for it cannot be imported. The import recognises the locks of the client library, and those of
-redis-py with a timeout. To protect other locks, add --if-missing.
+A key that has a time to live is never changed, because it may be a held lock. It is kept if the input
+has the same value with a time to live, and skipped with a warning if the input has a lock.
 
-A key also cannot be imported if it or its value is too long, if it expires in over 100 years, if the
-user lacks the right, or if it has a time to live and clients change it without pause. The import
-stops there, unless --skip-invalid is given. Malformed input and a full store always stop it.
+Otherwise such a key cannot be imported. Nor can one that is too long or has too long a value, that
+expires in over 100 years, or that the user may not write. The import stops after that key's batch,
+unless --skip-invalid is given. Malformed input and a full store always stop it.
 
 An import is not atomic, but it is safe to repeat. A file is checked first, so an invalid one changes
 nothing. A pipe is imported up to its first error. The exit code is 1 if the import is incomplete.

@@ -68,8 +68,6 @@ export async function importKeys(
       }
     },
   ).finally(input.close);
-  const { lockWarning } = importer;
-  if (lockWarning !== undefined) printWarning(lockWarning);
   if (code !== 0) process.stderr.write(`${importer.summary}\n`);
   else if (!quiet) printReport(importer.summary);
   return code;

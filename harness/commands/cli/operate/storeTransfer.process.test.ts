@@ -151,6 +151,7 @@ test('a lease of etcd needs a decision', async () => {
   expect(await exported('e/')).toEqual([]);
   await importLines(reply, '--unknown-ttl', '1d');
   expect(await exported('e/')).toEqual([{ key: 'e/1', value: 'v', ttlMs: ABOUT_A_DAY }]);
+  await kv('delete', 'e/1');
   await importLines(reply, '--unknown-ttl', 'never');
   expect(await exported('e/')).toEqual([{ key: 'e/1', value: 'v' }]);
 });

@@ -165,10 +165,7 @@ const REPRODUCTIONS = {
     },
     /The backup differs from the state of server1/,
   ],
-  'an import drops a key that a client changes meanwhile': [
-    TRANSFER,
-    /`kv import` stores the keys/,
-  ],
+  'an import overwrites a key that has a time to live': [TRANSFER, /`kv import` stores the keys/],
   'an export reports another revision': [TRANSFER, /It prints "Exported[\s\S]*The file has/],
 };
 

@@ -61,6 +61,8 @@ interface RaceOutcome {
 /** An import reads and writes a batch within about this many packet delays. */
 const RACE_PACKETS = 6;
 
+const SKIPPED = /skipped (\d+) that cannot/;
+
 const FILE = 'keys.jsonl';
 const OLD_FILE = Buffer.from('{"key":"an earlier","value":"export"}\n');
 const DAY_MS = 86_400_000;
@@ -225,9 +227,11 @@ export class Transfer {
     await operator.task('damage the keys', () => this.#change(this.#keys, DELETED.half));
     const before = new Map(this.#entries);
     const ifMissing = randomBelow(3) === 0;
-    // Later entries win: the store's with `--if-missing`, and otherwise the file's.
-    const expected = new Map(ifMissing ? [...exported, ...before] : [...before, ...exported]);
-    const args = ['--prefix', this.#prefix];
+    const isKept = ({ days }: Entry): boolean => ifMissing || days !== Number.POSITIVE_INFINITY;
+    // Later entries win.
+    const kept = [...before].filter(([, entry]) => isKept(entry));
+    const expected = new Map([...before, ...exported, ...kept]);
+    const args = ['--prefix', this.#prefix, '--skip-invalid'];
     if (ifMissing) args.push('--if-missing');
     if (randomBelow(3) > 0) await this.#interrupt('import', args);
     // The operator races with the import for the keys that the import has to change.
@@ -246,7 +250,7 @@ export class Transfer {
       const actual = await this.#readStore();
       for (const { key, entry, hasWon } of outcomes) {
         const precededImport = hasWon ?? actual.get(key)?.value === entry.value;
-        if (ifMissing && precededImport) expected.set(key, entry);
+        if (isKept(entry) && precededImport) expected.set(key, entry);
       }
       this.#require(
         `\`kv import${ifMissing ? ' --if-missing' : ''}\` stores the keys, values and times to live of its file`,
@@ -261,14 +265,14 @@ export class Transfer {
     const report = result.stdout.join(' ');
     const countOf = (verb: string): number =>
       Number(new RegExp(`${verb} (\\d+)`).exec(report)?.[1] ?? 0);
-    if (countOf('Imported') + countOf('kept') !== keys)
+    if (countOf('Imported') + countOf('kept') + Number(SKIPPED.exec(report)?.[1] ?? 0) !== keys)
       this.#require(TRUE_REPORT, [
         `It prints "${report}".`,
         `The file has ${keys} keys with the prefix.`,
       ]);
   }
 
-  /** Writes a key unless the import has written it. So the import must replace this write, or keep it with `--if-missing`. */
+  /** Writes a key unless the import has written it. So the import must replace this write, or keep it if it expires. */
   async #race(key: string): Promise<RaceOutcome> {
     await sleep(randomBelow(RACE_PACKETS * this.#script.latency));
     const old = this.#entries.get(key);
