@@ -53,7 +53,7 @@ const NOT_LOWERED = {
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
   'only invalid input reaches it': 'network/handshakeQueue:MAX_BUFFERED_BYTES',
   'a guarantee ends there': `
-    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS`,
+    storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS resp/timerGuard:MAX_GUARDED_KEYS`,
   'small already, or chosen by the scenario': `
     network/failureDetector:MAX_QUIET_CHECKS network/failureDetector:MAX_MISSED_HEARTBEATS
     network/serverProcesses:MAX_SILENCES
@@ -64,6 +64,8 @@ const NOT_LOWERED = {
     rsl/election:MAX_EPOCHS_UNDER_LOAD rsl/forwarding:MAX_DOUBLINGS
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=
     sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
+  'chooses between two ways that other transactions both take':
+    'resp/timerGuard:MAX_COPIED_CONDITIONS',
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
   'needs more names than a world has': 'network/sharedLookups:MAX_NAMES',
   'needs a slow link': `
