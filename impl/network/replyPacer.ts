@@ -62,7 +62,7 @@ export class ReplyPacer {
     if (owedReplyBytes === undefined) return undefined;
     const limit = MAX_REPLY_BACKLOG.value;
     const { pressure } = this.#peers.unreadReplies;
-    if (owedReplyBytes < limit && this.#hasRoomFor(src, pressure)) return undefined;
+    if (owedReplyBytes < limit && this.#hasCapacityFor(src, pressure)) return undefined;
     const replyBytes = this.host.estimateReply?.(bytes) ?? 0;
     const isLong = replyBytes >= Math.min(BULK_BYTES.value, limit);
     return MAX_REPLY_BACKLOG.hitIf(isLong) ? replyBytes : undefined;
@@ -81,7 +81,7 @@ export class ReplyPacer {
     const requests = pressure === 'scarce' ? fromBothEnds([...this.#waiting]) : this.#waiting;
     for (const request of requests) {
       if (owedBytes >= MAX_REPLY_BACKLOG.value) break;
-      if (!this.#hasRoomFor(request.client, pressure)) continue;
+      if (!this.#hasCapacityFor(request.client, pressure)) continue;
       owedBytes += request.replyBytes;
       this.#waiting.delete(request);
       request.resume();
@@ -93,7 +93,7 @@ export class ReplyPacer {
     }, POLL_INTERVAL_MS).unref();
   }
 
-  #hasRoomFor(client: EndPoint, pressure: UnreadReplies['pressure']): boolean {
+  #hasCapacityFor(client: EndPoint, pressure: UnreadReplies['pressure']): boolean {
     const maxUnreadBytes = pressure === 'none' ? MAX_REPLY_BACKLOG.value : BULK_BYTES.value;
     return pressure !== 'full' && (this.#peers.get(client)?.queued ?? 0) < maxUnreadBytes;
   }

@@ -55,7 +55,7 @@ export function guardTimers(plan: BatchPlan, timers: WatchedTimers, now: number)
   const mayCopy =
     requests.length < MAX_LIST_LENGTH
     && guard.length * writes.length <= MAX_COPIED_CONDITIONS
-    && writes.every((write) => hasRoomFor(guard, write))
+    && writes.every((write) => acceptsGuard(guard, write))
     && writes.slice(0, -1).every((write) => keepsTimers(write, timers));
   return mayCopy ? guardEachWrite(plan, guard) : guardWholeBatch(plan, guard);
 }
@@ -80,7 +80,7 @@ const asTransaction = (write: BatchedRequest): Transaction =>
   write.type === 'transaction' ? write : transactionOf([], [write as StoreOperation]);
 
 /** True if the write can take further conditions, and has no effect if one fails. */
-function hasRoomFor(guard: readonly Condition[], write: BatchedRequest): boolean {
+function acceptsGuard(guard: readonly Condition[], write: BatchedRequest): boolean {
   const { conditions, otherwise } = asTransaction(write);
   return otherwise.every(isReadOnly) && conditions.length + guard.length <= MAX_LIST_LENGTH;
 }
