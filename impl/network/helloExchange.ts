@@ -47,7 +47,7 @@ export interface HostInfo {
   transferLeadership?(successor: EndPoint): string | undefined;
 }
 
-/** Request versions, for running alongside servers of earlier releases. */
+/** The versions of requests, on which servers agree during a rolling upgrade. */
 export interface RequestVersions {
   /** The latest version that this server supports. */
   readonly known: number;
@@ -250,7 +250,7 @@ export class HelloExchange {
     return this.#toClients;
   }
 
-  /** Returns the last hello for a client. It has the usual fields, because older clients treat it as an update. */
+  /** Returns the last hello for a client. It has the usual fields, because a server that is taken for a client reads them. */
   closingHello(closeReason: string): readonly Uint8Array[] {
     return this.#encode({ starts: this.starts, closeReason });
   }
@@ -348,8 +348,8 @@ export class HelloExchange {
     if (this.historyOrder(server, hello) === 'unknown') {
       this.#warnAbout(
         endPoint,
-        `WARNING - Cannot tell whether ${describe(server)} has its latest data: it runs an earlier release, or has `
-          + 'restarted too often since it last connected. That is normal in a rollback. If its machine was reverted, stop it: its data is lost',
+        `WARNING - Cannot tell whether ${describe(server)} has its latest data: it has `
+          + 'restarted too often since it last connected. If its machine was reverted, stop it: its data is lost',
       );
     }
     const store = hello.stores?.[endPoint];

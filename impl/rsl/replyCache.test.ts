@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
 import { encodeManagement, encodeRequest } from '../../spec/apps/storeMessages.ts';
-import { FIRST_TRACKED_SEQNO } from '../../spec/rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO } from '../../spec/replication/seqnos.ts';
 import { CounterService } from '../apps/counter.ts';
 import { StoreService } from '../apps/store.ts';
 import { DEFAULT } from './parameters.ts';

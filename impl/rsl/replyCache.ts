@@ -11,7 +11,7 @@
  */
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { isTracked } from '../../spec/rsl/seqnos.ts';
+import { isTracked } from '../../spec/replication/seqnos.ts';
 import { Limit, Probe } from '../framework/probes.ts';
 import { MAX_COPIED_ENTRIES } from '../framework/youngCopy.ts';
 import { type CachedReply, marshalReply, type ReplyOrLength, replyIn } from './messages.ts';

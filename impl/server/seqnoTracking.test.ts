@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FIRST_TRACKED_SEQNO } from '../../spec/rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO } from '../../spec/replication/seqnos.ts';
 import { marshal } from '../rsl/messages.ts';
 import { DEFAULT } from '../rsl/parameters.ts';
 import { cacheReply, EncodedReply, ReplyCache } from '../rsl/replyCache.ts';

@@ -14,7 +14,7 @@
  * 3. `active`: a majority requires it, so no server of 0.7.0 learns of another decision. Only now does the hello have a
  *    `firstSeqno`.
  */
-import { FIRST_TRACKED_SEQNO, isTracked } from '../../spec/rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO, isTracked } from '../../spec/replication/seqnos.ts';
 import type { TrackingStage } from '../network/hello.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';

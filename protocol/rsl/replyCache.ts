@@ -29,7 +29,7 @@
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { isTracked } from '../../spec/rsl/seqnos.ts';
+import { isTracked } from '../../spec/replication/seqnos.ts';
 import type { Parameters } from './configuration.ts';
 import type { Batch, CachedReply, ReplyCache, ReplyOrLength } from './messages.ts';
 

@@ -13,9 +13,9 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { Log } from '../../spec/framework/log.ts';
 import { clause, forAll, type Verdict } from '../../spec/framework/verdict.ts';
+import { isTracked } from '../../spec/replication/seqnos.ts';
 import type { ExecutedRequest, ReplyOrLength } from '../../spec/replication/service.ts';
 import * as service from '../../spec/replication/service.ts';
-import { isTracked } from '../../spec/rsl/seqnos.ts';
 import {
   applyCommand,
   initialConfiguration,

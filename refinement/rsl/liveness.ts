@@ -29,7 +29,7 @@ import type { Replica } from '../../protocol/rsl/replica.ts';
 import type { ClientTable } from '../../protocol/rsl/replyCache.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { FIRST_TRACKED_SEQNO, isTracked } from '../../spec/rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO, isTracked } from '../../spec/replication/seqnos.ts';
 import type {
   Assumption,
   Liveness,

@@ -8,8 +8,8 @@ import type { Message } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import { isTracked } from '../../spec/replication/seqnos.ts';
 import type { ReplyOrLength } from '../../spec/replication/service.ts';
-import { isTracked } from '../../spec/rsl/seqnos.ts';
 import { ifType, implies } from '../framework/proof/facts.ts';
 import type { Conditions, HostStep } from '../framework/proof/layeredProof.ts';
 

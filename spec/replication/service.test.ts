@@ -6,7 +6,7 @@ import { counter, INCREMENT } from '../apps/counter.ts';
 import { u64 } from '../framework/bytes.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
-import { FIRST_TRACKED_SEQNO } from '../rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO } from './seqnos.ts';
 import {
   correspondence,
   type ExecutedRequest,

@@ -63,7 +63,7 @@ import type { EndPoint, Packet } from '../framework/environment.ts';
 import { equal } from '../framework/equal.ts';
 import type { Log } from '../framework/log.ts';
 import { clause, exists, forAll, type Verdict } from '../framework/verdict.ts';
-import { isTracked } from '../rsl/seqnos.ts';
+import { isTracked } from './seqnos.ts';
 
 /** A client's request. The client chooses the sequence number. */
 export interface Request {

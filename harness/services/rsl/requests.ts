@@ -9,7 +9,7 @@ import { store } from '../../../spec/apps/store.ts';
 import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { FIRST_TRACKED_SEQNO } from '../../../spec/rsl/seqnos.ts';
+import { FIRST_TRACKED_SEQNO } from '../../../spec/replication/seqnos.ts';
 import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
 import { distinctValue, sweeps } from '../../simulation/clients/sweeps.ts';
 import type { Random } from '../../simulation/random.ts';

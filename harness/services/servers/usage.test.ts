@@ -73,6 +73,7 @@ const UNUSED_OPTIONS = {
   checksums: 'it only turns off a check that the audit relies on',
   comparestates: 'it only turns off a part of that check',
   compatible: 'it excludes data=; host campaigns have --compatible',
+  storeversion: 'its only valid value is the default',
   overwrite: 'it would discard a trace that the checker needs',
 };
 

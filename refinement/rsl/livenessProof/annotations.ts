@@ -4,7 +4,7 @@ import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rs
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { isTracked } from '../../../spec/rsl/seqnos.ts';
+import { isTracked } from '../../../spec/replication/seqnos.ts';
 import { countKeys, implies, isMajority } from '../../framework/proof/facts.ts';
 import type { Annotations, LoopInvariant } from '../../framework/proof/layeredProof.ts';
 import { hasRequest, isCached } from '../liveness.ts';

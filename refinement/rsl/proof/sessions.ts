@@ -12,7 +12,7 @@
 import type { ReplyCache, Request } from '../../../protocol/rsl/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Log } from '../../../spec/framework/log.ts';
-import { isTracked } from '../../../spec/rsl/seqnos.ts';
+import { isTracked } from '../../../spec/replication/seqnos.ts';
 import { ageOf, countKeys, implies, pigeonhole } from '../../framework/proof/facts.ts';
 import type { Setting } from '../statement.ts';
 import type { ReplicatedState } from '../survival.ts';

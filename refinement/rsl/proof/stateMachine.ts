@@ -23,7 +23,7 @@ import type {
 // biome-ignore lint/style/noRestrictedImports: see the header
 import { cacheReply, forgottenAfter, replyOrLength } from '../../../protocol/rsl/replyCache.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import { isTracked } from '../../../spec/rsl/seqnos.ts';
+import { isTracked } from '../../../spec/replication/seqnos.ts';
 import { added, foldPrefix, identical, implies, keeps } from '../../framework/proof/facts.ts';
 import type { AbstractProtocol } from '../../framework/proof/layeredProof.ts';
 import type { Setting } from '../statement.ts';
