@@ -73,8 +73,8 @@ const UNUSED_OPTIONS = {
   checksums: 'it only turns off a check that the audit relies on',
   comparestates: 'it only turns off a part of that check',
   compatible: 'it excludes data=; host campaigns have --compatible',
-  storeversion: 'its only valid value is the default',
   overwrite: 'it would discard a trace that the checker needs',
+  storeversion: 'its only valid value is the default',
 };
 
 /** `rsl-admin replace` prints `restored=` for a server that joins a restored service. */
