@@ -1,5 +1,5 @@
 /** # What the worlds of all campaigns with whole servers have in common */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
@@ -40,8 +40,11 @@ export const statelessFoldersOf = (modules: readonly string[]): readonly string[
 export const BUILT_STATELESS_FOLDERS = statelessFoldersOf([CLI]);
 
 /** True if the release with this main module has no option `allow=`, as 0.7.0. It serves every client. */
-export const lacksAllow = (cli: string): boolean =>
-  !existsSync(resolve(cli, `../../impl/server/access${extname(cli)}`));
+export function lacksAllow(cli: string): boolean {
+  const options = resolve(cli, `../../impl/server/commonOptions${extname(cli)}`);
+  // A mutant of this build has only the files that its patch affects.
+  return existsSync(options) && !readFileSync(options, 'utf8').includes('allow: option(');
+}
 
 export const REDIS_PORTS = Object.values(SERVICES).map(({ resp }) => resp);
 

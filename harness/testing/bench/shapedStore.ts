@@ -1,4 +1,4 @@
-/** # The store on a shaped network, as the manual deploys it: TLS, an administrator, data on disk and default options */
+/** # The store on a shaped network, as the manual deploys it: TLS, client keys, data on disk and default options */
 import { writeFileSync } from 'node:fs';
 import { readPrivateIdentity } from '../../../impl/identity/identity.ts';
 import { privateFileText, serviceFileText } from '../../../impl/identity/identityText.ts';
@@ -19,6 +19,7 @@ import type { NetworkHost } from './shapedNetwork.ts';
 import { pollLeader } from './wiredClusters.ts';
 
 const HTTP_PORT = 4_000;
+const USER = 'client';
 /** More than the default of `catchupbytes=` in total. */
 const FILLER = { writes: 80, bytes: 500_000 };
 
@@ -36,8 +37,9 @@ function moveToHosts(service: TestService, hosts: readonly NetworkHost[]): void 
   }
 }
 
-async function connect(serviceFile: string): Promise<ClusterClient> {
-  const store = await StoreClient.connect(serviceFile, { timeout: Infinity });
+async function connect(service: TestService): Promise<ClusterClient> {
+  const key = service.userFile(USER);
+  const store = await StoreClient.connect(service.serviceFile, { key, timeout: Infinity });
   return {
     set: (key, value) => untilSuccess(() => store.set(key, value)),
     async holdLock() {
@@ -56,6 +58,7 @@ export async function startShapedStore(
   const { service, start } = await startService('IronRSLStore', {
     started: 0,
     administrators: 1,
+    users: [USER],
     useSsl: true,
     isDurable: true,
     prefixOf: (number) => hosts[number - 1]?.prefix ?? [],
@@ -70,7 +73,7 @@ export async function startShapedStore(
   const metrics = (name: string) => Promise.all(hosts.map((_, index) => metric(index, name)));
   return {
     ports: service.identity.servers.map(({ port }) => port),
-    connect: () => connect(service.serviceFile),
+    connect: () => connect(service),
     leader: () => pollLeader(async () => (await metrics('ironfleet_leads')).indexOf(1)),
     elections: async () =>
       (await metrics('action="startPhase1"}')).reduce((sum, count) => sum + count),
@@ -82,7 +85,7 @@ export async function startShapedStore(
       servers[index] = await startAt(index);
     },
     async truncateLog() {
-      const { set } = await connect(service.serviceFile);
+      const { set } = await connect(service);
       for (let count = 0; count < FILLER.writes; count++)
         await set('filler', Buffer.alloc(FILLER.bytes));
       await set('filler', Buffer.of());

@@ -38,7 +38,7 @@ test('a durable server waits for each of its ports, and opens the service port l
 
 test('a waiting server shuts down cleanly on a signal', async () => {
   const service = await TestService.create('IronSHT', directory, { count: 1 });
-  const options = ['addr=192.0.2.1', `data=${join(directory, 'data')}`];
+  const options = ['addr=192.0.2.1', 'allow=192.0.2.0/24', `data=${join(directory, 'data')}`];
   const server = service.start(1, options);
   await until(() => server.stderr.includes('the address is not one of this machine'));
   expect((await server.stop()).code).toBe(0);

@@ -73,11 +73,12 @@ const COMMON_INVALID_OPTIONS: readonly InvalidOptions[] = [
   ['--fast', /unknown option '--fast'/],
   ['prot=4000', /no option "prot"; did you mean port=\?/],
   ['fast', /"fast" is not an option/],
+  ['allow=example.org', /allow must be IP addresses or networks/],
   ['port=0', /port must be a whole number from 1/],
   ['port=70000', /port must be a whole number/],
   ['verbose=yes', /verbose must be true or false/],
   ['trace=/dev/null/t', /create trace file \/dev\/null\/t: it is not a folder/],
-  ['addr=192.0.2.1', /Cannot listen on 192\.0\.2\.1/],
+  ['addr=192.0.2.1 allow=192.0.2.0/24', /Cannot listen on 192\.0\.2\.1/],
 ];
 
 function filesOf({ type }: Server): readonly [service: string, key: string] {
