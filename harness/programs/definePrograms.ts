@@ -17,7 +17,8 @@ import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyProgramsDescription, ProgramsDescription } from './description.ts';
 import type { ProgramDescription } from './programDescription.ts';
-import { campaignOf } from './programs.ts';
+import { campaignOf, faultKindsIn } from './programs.ts';
+import { goalsOf } from './specChecker.ts';
 import { REDIS_STAND_IN } from './standIns.ts';
 
 /** A {@link System} that tests can also check directly. For the command line, make it the module's default export. */
@@ -65,7 +66,14 @@ export function definePrograms<
     name,
     about,
     description,
-    campaigns: [campaignOf(deployment)],
+    campaigns: [
+      {
+        ...campaignOf(deployment),
+        strict: description.requests?.strict,
+        // A goal may need a fault that `--faults` excludes.
+        namedGoals: (options) => (faultKindsIn(options) ? [] : goalsOf(deployment.description)),
+      },
+    ],
     check: (options) => check(system, undefined, options),
     behaviours: (options) => behaviours(system, options),
   };

@@ -115,15 +115,15 @@ test.for([
   ]);
 });
 
-test('check() throws for a fatal gap, and warns of other gaps', async () => {
+test('check() throws for a gap, unless `strict` is off', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());
-  const check = async (parts: string) => (await load(projectOf(parts))).check({ seed: 1, runs: 2 });
-  await expect(check("programs: { a: 'idle.js' }, faults: ['crash']")).rejects.toThrow(
-    'crash cannot happen',
-  );
-  await check("programs: { a: 'idle.js' }, faults: []");
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('no `spec`'), 'IronfleetWarning']]);
+  const system = await load(projectOf("programs: { a: 'idle.js' }, faults: ['crash']"));
+  expect(() => system.check({ seed: 1, runs: 2 })).toThrow('crash cannot happen');
+  system.check({ seed: 1, runs: 2, strict: false });
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('crash cannot happen'), 'IronfleetWarning'],
+  ]);
 });
 
 test('functions that never ran are listed with their source line', async () => {
@@ -156,15 +156,15 @@ test('the last line of a campaign has the gaps of all threads', async () => {
   const args = ['campaign', 'system.js', '--seed', '1', '--jobs', '2', '--runs', '8'];
   const { code, stdout } = await ironfleet(folder, ...args);
   expect([code, stdout]).toEqual([
-    0,
+    1,
     expect.stringMatching(/never ran:\n {2}a.js:2:\d+ unused\n\n/),
   ]);
-  expect(stdout.trimEnd().split('\n').at(-1)).toMatch(
-    /^GREEN, but crash cannot happen .*; it never happened that tock is observed\.$/,
+  expect(stdout).toMatch(
+    /never happened:\n {2}tock is observed\n.*\nNOT GREEN: crash cannot happen .*\n$/,
   );
 });
 
-test('with `strict`, a warning fails a campaign, its JUnit file and a check', {
+test('a gap fails a campaign and its JUnit file, unless `strict` is off', {
   tags: 'deep',
 }, async () => {
   const folder = projectOf(
@@ -172,13 +172,14 @@ test('with `strict`, a warning fails a campaign, its JUnit file and a check', {
     { 'a.js': TICKER },
   );
   const args = ['campaign', 'system.js', '--seed', '1', '--jobs', '1', '--runs', '4'];
-  const { code, stdout } = await ironfleet(folder, ...args, '--strict', '--junit', 'out.xml');
+  const { code, stdout } = await ironfleet(folder, ...args, '--junit', 'out.xml');
   expect(code).toBe(1);
-  expect(stdout).toMatch(/--strict allows no warning\.\nNOT GREEN: crash cannot happen/);
+  expect(stdout).toMatch(/not everything was checked\.\nNOT GREEN: crash cannot happen/);
   expect(readFileSync(join(folder, 'out.xml'), 'utf8')).toMatch(/name="crash cannot.*<failure/);
-  const system = await load(folder);
-  system.check({ seed: 1, runs: 4 });
-  expect(() => system.check({ seed: 1, runs: 4, strict: true })).toThrow('crash cannot happen');
+  expect(await ironfleet(folder, ...args, '--no-strict')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/\nGREEN: .*\nNot checked, .*: crash cannot happen/),
+  });
 });
 
 test('a failure from another world version is retried with other seeds, and never reported as fixed', async () => {

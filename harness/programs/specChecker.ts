@@ -22,7 +22,11 @@ import { machineCalls } from '../system/machineCalls.ts';
 import { checkedTable } from '../system/pureFunctions.ts';
 import { PurityCheck } from '../system/purityCheck.ts';
 import { CommittedState } from './databases/committedState.ts';
-import { type ResolvedDescription, suggestName } from './description.ts';
+import {
+  type AnyProgramsDescription,
+  type ResolvedDescription,
+  suggestName,
+} from './description.ts';
 import { lostWork } from './lostWork.ts';
 import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
@@ -34,6 +38,14 @@ import type { ProgramStep, StepOutput, WorldConfig } from './worldMessages.ts';
 
 /** The observation name used for new results of the view. */
 const VIEW = 'the view';
+
+const observedGoal = (name: string): string => `${name} is observed`;
+
+/** The coverage goals that a description names. */
+export const goalsOf = ({ spec, sometimes = {} }: AnyProgramsDescription): readonly string[] => [
+  ...Object.keys(spec?.next ?? {}).map(observedGoal),
+  ...Object.keys(sometimes),
+];
 
 export class SpecChecker extends ProgramChecker {
   readonly #sometimes: GoalTracker<[unknown]>;
@@ -100,7 +112,7 @@ export class SpecChecker extends ProgramChecker {
     const { observations } = this;
     const historyStats = this.#historyStats;
     const observed = (this.#hasView ? [] : this.#checks.names).map((name) => [
-      `${name} is observed`,
+      observedGoal(name),
       observations.some((each) => each.name === name),
     ]);
     return {

@@ -2,16 +2,11 @@
 import { plural } from '../../impl/commandLine/counts.ts';
 import { terminalText } from '../../impl/commandLine/terminalText.ts';
 import { emptyTally } from '../search/campaign/batch.ts';
-import {
-  neverHappened,
-  undecidedHistories,
-  undecidedLivenessChecks,
-  vacuityOf,
-} from '../search/campaign/coverage/coverage.ts';
-import { gapsIn, missedGoals, transcriptsIn } from '../search/campaign/coverage/gaps.ts';
+import { neverHappened } from '../search/campaign/coverage/coverage.ts';
+import { missedGoals, transcriptsIn } from '../search/campaign/coverage/gaps.ts';
 import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
-import { verdictOf } from '../search/campaign/report.ts';
 import type { AnyCampaignService } from '../search/campaign/services.ts';
+import { assess } from '../search/campaign/verdict.ts';
 
 export class TestVerdict {
   readonly tally = emptyTally();
@@ -21,41 +16,34 @@ export class TestVerdict {
   /** The gaps that a warning has named, without their counts and examples. */
   readonly #warned = new Set<string>();
 
-  constructor(campaign: AnyCampaignService, options: CampaignOptions, isStrict: boolean) {
+  constructor(campaign: AnyCampaignService, options: CampaignOptions, strict: boolean | undefined) {
     this.#campaign = campaign;
     this.#options = options;
-    this.#isStrict = isStrict;
+    this.#isStrict = strict ?? campaign.strict ?? true;
+  }
+
+  get #assessment() {
+    const { tally } = this;
+    const { runs: usualRuns, specifiesOnlyPackets } = this.#campaign;
+    const options = this.#options;
+    const namedGoals = this.#campaign.namedGoals?.(options);
+    const request = {
+      strict: this.#isStrict,
+      usualRuns,
+      specifiesOnlyPackets,
+      options,
+      namedGoals,
+    };
+    return assess(request, { tally, failure: undefined, never: neverHappened(tally) });
   }
 
   get isGreen(): boolean {
-    const { tally } = this;
-    const { runs: usualRuns, specifiesOnlyPackets } = this.#campaign;
-    const strict = this.#isStrict;
-    const request = {
-      strict,
-      requireCoverage: strict,
-      usualRuns,
-      specifiesOnlyPackets,
-      options: this.#options,
-    };
-    return (
-      verdictOf(request, { tally, failure: undefined, never: neverHappened(tally) }) === 'green'
-    );
+    return this.#assessment.verdict === 'green';
   }
 
   get #gaps(): readonly string[] {
-    const { tally } = this;
-    const undecided = {
-      'liveness check': undecidedLivenessChecks(tally),
-      'linearizability check': undecidedHistories(tally),
-    };
-    return [
-      vacuityOf(tally, this.#campaign.specifiesOnlyPackets) ?? [],
-      [...gapsIn(tally.exercised), ...missedGoals(neverHappened(tally))].map(({ text }) => text),
-      Object.entries(undecided).flatMap(([noun, count]) =>
-        count > 0 ? `${plural(count, noun)} stayed undecided` : [],
-      ),
-    ].flat();
+    const { unchecked, optionalGoals } = this.#assessment;
+    return [...unchecked, ...missedGoals(optionalGoals)].map(({ text }) => text);
   }
 
   get message(): string {

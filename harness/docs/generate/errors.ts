@@ -13,14 +13,9 @@ const VERDICTS = [
   ],
   ['GREEN so far', 'search/campaign/report.ts', 'The campaign stopped early, without a violation.'],
   [
-    'GREEN, but',
-    'search/campaign/report.ts',
-    'There was no violation, but the line names something that was never exercised, or a difference that may be a race. `--strict` makes it fail.',
-  ],
-  [
     'NOT GREEN',
     'search/campaign/report.ts',
-    'There was no violation, but too little was checked. See [campaigns](../check/campaigns.md).',
+    'There was no violation, but something that the description names was not checked. See [campaigns](../check/campaigns.md#why-is-my-campaign-not-green).',
   ],
   [
     'REFUSED',

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { runBatch } from '../../search/campaign/batch.ts';
 import { neverHappened } from '../../search/campaign/coverage/coverage.ts';
-import { verdictOf } from '../../search/campaign/report.ts';
+import { verdictOf } from '../../search/campaign/verdict.ts';
 import { defineSystem } from '../../system/defineSystem.ts';
 import { campaignAt } from '../../system/system.ts';
 

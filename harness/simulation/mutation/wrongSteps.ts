@@ -45,10 +45,7 @@ export class WrongSteps {
   /** A coverage goal for each invariant, and whether it was met. */
   get goals(): Readonly<Record<string, boolean>> {
     return Object.fromEntries(
-      Array.from(this.#invariantNames, (name) => [
-        `a wrong step violates: ${name}`,
-        this.invariants.has(name),
-      ]),
+      Array.from(this.#invariantNames, (name) => [wrongStepGoal(name), this.invariants.has(name)]),
     );
   }
 
@@ -203,3 +200,6 @@ function tryCompute<T>(compute: () => T): T | undefined {
 const increment = (counts: Map<string, number>, name: string): void => {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 };
+
+/** The coverage goal that an invariant detects an altered step. */
+export const wrongStepGoal = (invariant: string): string => `a wrong step violates: ${invariant}`;

@@ -2,8 +2,9 @@
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
-import { formatNeverRun, gapsIn } from '../../search/campaign/coverage/gaps.ts';
-import { formatSpeed, verdictOf } from '../../search/campaign/report.ts';
+import { formatNeverRun } from '../../search/campaign/coverage/gaps.ts';
+import { formatSpeed } from '../../search/campaign/report.ts';
+import { assess, verdictOf } from '../../search/campaign/verdict.ts';
 import { disabledByClauseKey } from '../../simulation/hosts/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
 
@@ -35,11 +36,12 @@ const warning = (heading: string, items: readonly string[]): Markup | undefined 
     : undefined;
 
 export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
-  const { tally, failure } = result;
-  // A violation stops a campaign early, so its coverage gaps mean nothing.
-  const never = failure === undefined ? result.never : [];
-  const exercised = failure === undefined ? tally.exercised : undefined;
-  const gaps = gapsIn(exercised).map(({ text }) => text);
+  const { tally } = result;
+  const { verdict, requiredGoals, optionalGoals, ...assessment } = assess(request, result);
+  const never = [...requiredGoals, ...optionalGoals];
+  const gaps = [assessment.vacuity ?? [], assessment.gaps.map(({ text }) => text)].flat();
+  // A violation stops a campaign early, so its coverage means nothing.
+  const exercised = verdict === 'refused' ? undefined : tally.exercised;
   const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
   const boundaries = Object.entries(tally.checked).map(
     ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,

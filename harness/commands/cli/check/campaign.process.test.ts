@@ -110,7 +110,7 @@ describe('ironfleet campaign', () => {
     ]);
     expect([lax.code, strict.code]).toEqual([0, 1]);
     expect(lax.stdout).toContain('GREEN: every step was allowed');
-    expect(lax.stdout).toContain('But this never happened');
+    expect(lax.stdout).toMatch(/Missed \d+ coverage goals/);
     expect(strict.stdout).toContain('NOT GREEN: no violation was found, but this never happened');
     for (const { stdout } of [lax, strict]) expect(stdout).toContain('  a host was cut off');
     expect(existsSync(join(folder, 'lock.failure.json'))).toBe(false);

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { emptyTally } from '../../../search/campaign/batch.ts';
-import { verdictOf } from '../../../search/campaign/report.ts';
+import { verdictOf } from '../../../search/campaign/verdict.ts';
 import { decisivePart, runInTurns } from './campaignTurns.ts';
 
 /** Runs two campaigns on one core. `failing` have a violation, and a signal arrives after `maxBatches`. */

@@ -15,13 +15,13 @@ import {
   runCampaign,
 } from '../../../search/campaign/campaign.ts';
 import { failuresIn } from '../../../search/campaign/counterexamples/violationSet.ts';
-import { verdictOf } from '../../../search/campaign/report.ts';
 import type { AnyCampaignService } from '../../../search/campaign/services.ts';
 import type {
   BatchRunner,
   BatchStopSignals,
 } from '../../../search/campaign/threads/batchRunner.ts';
 import { BatchThreads } from '../../../search/campaign/threads/batchThreads.ts';
+import { verdictOf } from '../../../search/campaign/verdict.ts';
 
 export interface Companion {
   readonly service: AnyCampaignService;

@@ -10,7 +10,7 @@ import { checkedService } from '../../../../refinement/apps/checkedService.ts';
 import { loadSystem } from '../../../registry/load.ts';
 import { transcriptsInOtherProcess } from '../../../registry/otherProcess.ts';
 import { flagOf } from '../../../search/campaign/generation/settings.ts';
-import type { CampaignVerdict } from '../../../search/campaign/report.ts';
+import type { CampaignVerdict } from '../../../search/campaign/verdict.ts';
 import { runEvents } from '../../../services/apps/checkService.ts';
 import {
   ClassCampaign,

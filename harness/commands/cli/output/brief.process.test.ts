@@ -35,7 +35,7 @@ test.each([
 });
 
 test.each([
-  ['campaign lock --seed 1 --runs 3', /Actions taken.*Faults:.*But this never happened/s],
+  ['campaign lock --seed 1 --runs 3', /Actions taken.*Faults:.*This never happened/s],
   ['explore lock', /grant +71\n/],
 ])('%s --verbose has the tables', (command, expected) => {
   expect(onTerminal(`${command} --verbose`).stdout).toMatch(expected);

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { disabledByClauseKey } from '../../../simulation/hosts/actionScheduler.ts';
 import { emptyTally } from '../batch.ts';
 import type { CampaignFailure } from '../behaviour/failure.ts';
-import { verdictOf } from '../report.ts';
+import { verdictOf } from '../verdict.ts';
 import {
   addCoverage,
   type Coverage,
@@ -111,6 +111,25 @@ describe('the verdict', () => {
     ['green', lax, { ...passing, tally: { ...stepped, checked: { B5: 0 }, faults: restarts(0) } }],
     ['vacuous', lax, { failure: undefined, never: [], tally: emptyTally() }],
     ['vacuous', strict, { failure: undefined, never: missing, tally: emptyTally() }],
+    ['incomplete', { namedGoals: missing }, { ...passing, never: missing }],
+    ['green', { namedGoals: ['snow'] }, { ...passing, never: missing }],
+    ['green', { strict: true }, { ...passing, never: missing }],
+    ['green', { namedGoals: missing, strict: false }, { ...passing, never: missing }],
+    [
+      'incomplete',
+      { namedGoals: [] },
+      { ...passing, tally: { ...stepped, kept: 999, undecided: 1 } },
+    ],
+    [
+      'incomplete',
+      { namedGoals: [] },
+      { ...passing, tally: { ...stepped, histories: 999, unclear: 1 } },
+    ],
+    ['incomplete', {}, { ...passing, tally: { ...stepped, exercised: { expected: { a: 0 } } } }],
+    ['vacuous', {}, { ...passing, tally: { ...stepped, exercised: { required: { a: 0 } } } }],
+    ['green', { strict: false }, { ...passing, tally: emptyTally() }],
+    ['incomplete', { strict: false }, { ...passing, stoppedBy: 'signal' }],
+    ['refused', { strict: false }, { ...passing, failure }],
     ['refused', lax, { failure, never: [], tally: stepped }],
     ['refused', strict, { failure, never: missing, tally: emptyTally() }],
   ] as const)('is %s, given %j and %j', (verdict, request, result) => {

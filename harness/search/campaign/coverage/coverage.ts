@@ -85,6 +85,9 @@ export const emptyCoverage = (): Coverage => ({
  */
 export const disabledKey = (action: string): string => `${action} is not allowed`;
 
+/** The coverage item for an action being taken. */
+export const takenKey = (action: string): string => `a host takes ${action}`;
+
 /** Adds the counts in `from` to `into`, by name. */
 export function addCounts(
   into: Record<string, number>,
@@ -120,7 +123,7 @@ export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable
   ): readonly string[] =>
     Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [format(name)] : []));
   return [
-    ...missed(actions, (name) => `a host takes ${name}`),
+    ...missed(actions, takenKey),
     ...missed(refused, disabledKey),
     ...missed(clauses, (name) => name),
     ...missed(faults, (name) => name),
@@ -129,10 +132,10 @@ export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable
   ];
 }
 
-export const isOfPrograms = ({ checked }: Pick<CampaignTally, 'checked'>): boolean =>
+const isOfPrograms = ({ checked }: Pick<CampaignTally, 'checked'>): boolean =>
   checked['runtime'] !== undefined;
 
-const RESTARTED: keyof FaultCounts = 'a host was started again';
+export const RESTARTED: keyof FaultCounts = 'a host was started again';
 
 /**
  * Returns why a campaign is vacuous, or `undefined` if it is not. If no host restarted, there was nothing to check at

@@ -10,7 +10,7 @@ import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 export type ExerciseCounts = Partial<Record<ExercisedTable, Record<string, number>>>;
 
 type ExercisedTable =
-  /** By the message that reports the gap if the count stays 0. A gap in `required` fails the campaign. */
+  /** By the message that reports the gap if the count stays 0. A gap in `required` is fatal. */
   | 'required'
   | 'expected'
   /**
@@ -47,7 +47,7 @@ export type AddCount = (table: ExercisedTable, subject: string, amount: number |
 
 export interface CoverageGap {
   readonly text: string;
-  /** True if bad luck cannot explain the gap. The campaign is then not green. */
+  /** True if bad luck cannot explain the gap. More behaviours would not help. */
   readonly isFatal: boolean;
 }
 
@@ -162,7 +162,7 @@ function dyingPrograms(exercised: ExerciseCounts): readonly CoverageGap[] {
   });
 }
 
-/** The number of calls of one kind that must throw without any fault to fail a campaign. */
+/** The number of calls of one kind that must throw without any fault for a fatal gap. */
 const MIN_THROWN = 5;
 
 function failingCalls(exercised: ExerciseCounts): readonly CoverageGap[] {

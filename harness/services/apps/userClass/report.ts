@@ -6,7 +6,7 @@ import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { asTextOrBytes } from '../../../../refinement/apps/decoded.ts';
 import { toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { show } from '../../../../spec/framework/difference.ts';
-import type { CampaignVerdict } from '../../../search/campaign/report.ts';
+import type { CampaignVerdict } from '../../../search/campaign/verdict.ts';
 import type { ClassCampaign, Finding } from './classCampaign.ts';
 import { formatRead } from './environment.ts';
 import { ClassViolation } from './guardedClass.ts';
