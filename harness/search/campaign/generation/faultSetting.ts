@@ -43,6 +43,13 @@ export const HOST_FAULTS: Readonly<Record<string, FaultKind>> = {
   },
 };
 
+/** The fields of a configuration that inject faults whatever the plan's rates are, with the kinds that they inject. */
+const CONFIG_FAULTS: Readonly<Record<string, readonly string[]>> = {
+  followUpRate: ['partition'],
+  overloadedHost: ['loss', 'delay'],
+  quietPhases: ['pause'],
+};
+
 export const faultSetting = (kinds: readonly string[]): SettingDefinition => ({
   takes: 'name',
   about: `only these faults, separated by commas, or none: ${kinds.join(', ')}`,
@@ -89,7 +96,7 @@ export function withFaultSetting(service: AnyCampaignService): AnyCampaignServic
       const testCases = service.shapes(withoutSetting(options, 'faults'));
       if (chosen === undefined) return testCases;
       return testCases.map(({ config, plan }) => ({
-        config,
+        config: restrictConfig(config, chosen),
         plan: { ...plan, faults: restrict(plan.faults, chosen) },
       }));
     },
@@ -103,4 +110,10 @@ function restrict(faults: FaultPlan, kinds: readonly string[]): FaultPlan {
   const fields = new Set<string>(kinds.flatMap((kind) => HOST_FAULTS[kind]?.fields ?? []));
   const chosen = Object.entries(faults).filter(([field]) => fields.has(field));
   return { ...NO_FAULTS, ...Object.fromEntries(chosen) };
+}
+
+function restrictConfig(config: unknown, kinds: readonly string[]): unknown {
+  const isAllowed = (field: string): boolean =>
+    CONFIG_FAULTS[field]?.every((kind) => kinds.includes(kind)) ?? true;
+  return Object.fromEntries(Object.entries(Object(config)).filter(([field]) => isAllowed(field)));
 }
