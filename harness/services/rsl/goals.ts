@@ -149,7 +149,7 @@ function leaderGoals({ parameters, replicas, application }: RslConfig): RslGoals
     'a leader handed over while requests were queued': !compatible && {
       handOver: ({ before }) => before.proposer.requestQueue.length > 0,
     },
-    'a view ended early because its leader seemed to have crashed': !compatible && {
+    'a replica ended a view while it had no request from an earlier epoch': !compatible && {
       changeView: ({ before }) =>
         before.election.receivedEarlier.length === 0
         && !isRemoved(before, before.election.view.proposer),

@@ -163,7 +163,7 @@ function deliveryGoals(config: ShtConfig): ShtGoals {
       serve: isForgetting,
     },
     ...forgottenClientGoals(forgetsClients(config)),
-    'a message came before the one before it': {
+    'a message was ignored because its number left a gap': {
       ignore: ({ before, packet }) =>
         seqnoOf(packet) > peerAt(before, packet?.src ?? '').accepted + 1,
     },
