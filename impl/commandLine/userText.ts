@@ -1,7 +1,7 @@
 /**
  * # Decoding the text that users save
  *
- * Text is UTF-8, unless a byte-order mark says UTF-16, as in output that Windows PowerShell redirects. Invalid bytes
+ * Text is UTF-8, unless a byte-order mark indicates UTF-16, as in output that Windows PowerShell redirects. Invalid bytes
  * are rejected, because replacing them would make different keys, values or passwords equal. Zero bytes are rejected
  * too, because UTF-16 without a mark would otherwise pass as UTF-8.
  */
@@ -10,7 +10,7 @@ import { TextDecoder } from 'node:util';
 const MARKS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
 const NEWLINE = 0x0a;
 
-/** The message gives the line and the cause. The caller adds the name of the file. */
+/** The message names the line and the cause. The caller adds the name of the file. */
 export class EncodingError extends Error {}
 
 /** Decodes a file or a pipe in chunks of any size, and removes its byte-order mark. */

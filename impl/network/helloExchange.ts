@@ -250,7 +250,7 @@ export class HelloExchange {
     return this.#toClients;
   }
 
-  /** Returns the last hello for a client. It has the usual fields, because a server that is taken for a client reads them. */
+  /** Returns the last hello for a client. It has all fields, because a server that is taken for a client reads them. */
   closingHello(closeReason: string): readonly Uint8Array[] {
     return this.#encode({ starts: this.starts, closeReason });
   }
@@ -418,7 +418,7 @@ export class HelloExchange {
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
   }
 
-  /** A server with `compatible=true` does not track either, but its parameters say more. */
+  /** A server with `compatible=true` does not track either, but a mismatch of parameters is the clearer error. */
   #checkTracking({ tracking, parameters }: Hello): string | undefined {
     const { tracking: stage = 'known' } = this.tracking;
     if (stage === 'known' || tracking !== undefined || parameters?.['compatible']) return undefined;

@@ -14,7 +14,7 @@ export interface ReplyReader {
   destroy(): void;
 }
 
-/** Smaller backlogs are not counted. Over TLS, every write has one for a moment. */
+/** Smaller backlogs are not counted. Over TLS, every write briefly has one. */
 const MIN_COUNTED_BYTES = 16 * 1024;
 
 /** A backlog may stay the same for this long, plus its time on a slow link: a long write shows no progress until it ends. */

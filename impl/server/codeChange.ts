@@ -237,7 +237,7 @@ export class CodeChange {
     return [this.#votedAtStart, ...voted].sort((a, b) => a - b)[this.#neededPeers] ?? UNBOUNDED;
   }
 
-  /** No member has executed an operation from this one on, as far as a waiting majority can tell. */
+  /** No member has executed an operation from this one on, according to a waiting majority. */
   get #executedByAny(): number {
     const { others } = this.#network;
     const executed = ({ endPoint }: (typeof others)[number]): number =>

@@ -1,8 +1,8 @@
 /**
  * # Confirming that a replica's state is current
  *
- * A replica asks the others where their logs end. If a quorum of voters has not voted for its next operation, that
- * operation was not chosen when it asked. Operations are executed in order, so its state then has every write that was
+ * A replica queries where the logs of the others end. If a quorum of voters has not voted for its next operation, that
+ * operation was not chosen before the query. Operations are executed in order, so its state then has every write that was
  * acknowledged by that time. This works on followers too, and writes nothing to the log.
  */
 import { randomInt } from 'node:crypto';

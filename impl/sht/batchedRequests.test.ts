@@ -45,7 +45,7 @@ test('answers until the client’s window is full, and serves the rest when it i
   expect(held.sent()).toEqual([answer(7, reply(7n, '12345678'), reply(7n, '12345678'))]);
 });
 
-test('reports the deletion of a missing key only if the batch asks for that', () => {
+test('reports the deletion of a missing key only if the batch requests that', () => {
   const held = new SteppedShtHost();
   held.deliver('01', batch(1, REPORT_MISSING, set(1n, ''), set(1n, undefined), set(1n, undefined)));
   held.deliver('01', batch(4, 3, set(1n, undefined)));

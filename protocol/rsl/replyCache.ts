@@ -48,7 +48,7 @@ export interface ClientTable {
 
 /**
  * Whether this request may have been executed before its client was evicted. A cached tracked number is above all
- * earlier ones of its client, so it decides instead. An untracked one says nothing about them.
+ * earlier ones of its client, so it decides instead. An untracked one implies nothing about them.
  */
 export const isForgotten = (
   { replyCache, forgotten }: ClientTable,

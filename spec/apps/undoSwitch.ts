@@ -7,7 +7,7 @@
 import type { Bytes } from '../framework/bytes.ts';
 import { type Application, type AppState, application } from './application.ts';
 
-/** The request, and the beginning of every later serialized state. It is random, and no valid text. */
+/** The request, and the prefix of every later serialized state. It is random, and no valid text. */
 export const UNDO_SWITCH: Bytes = '\xff\xc0undo\x9d\x1e\xb7\x42\xe6\x0b\x73\xd8\x85\x2f';
 
 interface Parts {

@@ -23,8 +23,8 @@
  * the *tracked* sequence numbers of a client rise throughout the log. So no such request takes effect twice, however
  * late a copy arrives. The price: a request that is overtaken by a later one of its client never takes effect.
  *
- * Tracked numbers begin at 2⁵². IronFleet's clients count from 0, and cannot be told to skip numbers. With bounded
- * memory, replicas cannot tell the first request of such a client from an old copy. So its numbers rise only while it
+ * Tracked numbers begin at 2⁵². IronFleet's clients count from 0, and never skip a number. With bounded
+ * memory, replicas cannot distinguish the first request of such a client from an old copy. So its numbers rise only while it
  * is one of the *sessions*: the clients whose requests took effect last. With 100 sessions, an old copy counts as new
  * once requests of 100 other clients have taken effect.
  *

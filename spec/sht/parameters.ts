@@ -124,7 +124,7 @@ export interface Parameters extends NumericParameters {
 }
 
 /**
- * A batch with this `arrived` acknowledges nothing. It asks that the deletion of a missing key be answered with a `reply`
+ * A batch with this `arrived` acknowledges nothing. It requests that the deletion of a missing key be answered with a `reply`
  * instead of `done`. A host that does not know this ignores the number, like any other that it has never sent.
  */
 export const REPORT_MISSING = Number.MAX_SAFE_INTEGER;

@@ -43,7 +43,7 @@ function parseDate(text: string): OperationTime | undefined {
 export const isInNanoseconds = ({ kind, scaled }: OperationTime): boolean =>
   kind !== 'number' || scaled % SCALE === 0n;
 
-/** Reports hold times as doubles. This bound leaves room to count events exactly beyond it. */
+/** Reports hold times as doubles. Events beyond this bound can still be counted exactly. */
 const MAX_SHOWN = 2 ** 52;
 
 /** Returns the nanoseconds that a report shows for a time. Large times count from the `first` of the history. */

@@ -65,7 +65,7 @@ export function histories(
   );
 }
 
-/** The hash table's library does not say whether a deleted key existed, and hosts of 0.7.0 may say so wrongly. */
+/** The hash table's library does not report whether a deleted key existed, and hosts of 0.7.0 may misreport it. */
 function encodeShtCall(
   call: ClientCall<ScriptRequest>,
   hasEarlierHosts: boolean,

@@ -10,7 +10,7 @@ interface KeySetup {
   readonly keys?: KeyKind | undefined;
 }
 
-/** Gives half of the scenarios Ed25519 keys. */
+/** Half of the scenarios use Ed25519 keys. */
 export const withRandomKeys = <Scenario extends { readonly setup: KeySetup }>(
   random: Random,
   scenario: Scenario,

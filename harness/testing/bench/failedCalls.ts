@@ -17,7 +17,7 @@ const WINDOWS_PER_RATE = 3;
 
 const FAILING = Buffer.from(JSON.stringify({ id: -1 }));
 
-/** A request gives a customer a point. One for an unknown customer throws after its first change. */
+/** A request adds a point to a customer. One for an unknown customer throws after its first change. */
 const programOf = (customers: number): string => `
   import { defineServer } from '${new URL('../../../impl/index.js', import.meta.url)}';
   const create = (state) => ({

@@ -30,7 +30,7 @@ export interface RslCallContext {
   nameOf(server: number): string;
   /** Lists the disconnected servers, each with the reason. */
   troubles(): readonly string[];
-  /** True if a connected server has yet to say how requests must be numbered. */
+  /** True if a connected server has yet to send the first sequence number. */
   awaitsHello(): boolean;
 }
 

@@ -24,7 +24,7 @@ export class Seqnos {
     return this.seqnoOf(number);
   }
 
-  /** Gives all unsent requests at least this sequence number. No request below the number `oldest` is in flight. */
+  /** Raises all unsent requests to this sequence number. No request below the number `oldest` is in flight. */
   skipTo(seqno: number, oldest: number): void {
     const number = this.#firstUnsent;
     if (seqno <= this.seqnoOf(number)) return;

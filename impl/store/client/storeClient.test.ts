@@ -175,7 +175,7 @@ test('a waiter whose polls are rejected reads ten times a second', async () => {
   expect(acquired.mock.calls[0][0].token).toBeGreaterThan(holder.token);
 });
 
-test('a lock call that fails gives back what it acquired', async () => {
+test('a lock call that fails releases what it acquired', async () => {
   const { store, machine, submit } = fixture();
   await (await store.lock('lock')).release();
   submit.mockImplementationOnce(async (request) => {

@@ -1,4 +1,4 @@
-/** Tests that servers keep their data without being told to, and never serve without it. */
+/** Tests that servers keep their data by default, and never serve without it. */
 import {
   chmodSync,
   copyFileSync,
@@ -101,7 +101,7 @@ describe('a sole server', () => {
     expect(manifests.filter((path) => path.endsWith('manifest'))).toHaveLength(2);
   });
 
-  test('gives others no rights to its data and its trace', async () => {
+  test('grants others no rights to its data and its trace', async () => {
     const service = await create('IronRSLKV', 1);
     const folder = join(service.directory, 'open');
     mkdirSync(folder);
