@@ -5,6 +5,7 @@
  * are rejected, because replacing them would make different keys, values or passwords equal. Zero bytes are rejected
  * too, because UTF-16 without a mark would otherwise pass as UTF-8.
  */
+import { isUtf8 } from 'node:buffer';
 import { TextDecoder } from 'node:util';
 
 const MARKS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' };
@@ -38,6 +39,20 @@ export class UserTextDecoder {
       yield this.#decode(this.#decoder, bytes.subarray(from, to));
       from = to;
     }
+  }
+
+  /** Like `write`, but returns all text at once. Whole lines of valid UTF-8 need no call of the decoder each. */
+  decode(chunk: Buffer): string {
+    const start = chunk.indexOf(NEWLINE) + 1;
+    const end = chunk.lastIndexOf(NEWLINE) + 1;
+    const slowly = (bytes: Buffer): string => [...this.write(bytes)].join('');
+    const head = slowly(chunk.subarray(0, start));
+    const lines = chunk.subarray(start, end);
+    if (this.#decoder?.encoding !== 'utf-8' || !isUtf8(lines) || lines.includes(0))
+      return head + slowly(chunk.subarray(start));
+    const text = lines.toString();
+    for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) this.#line++;
+    return head + text + slowly(chunk.subarray(end));
   }
 
   /** Throws an {@link EncodingError} if the input has ended inside a character. */

@@ -49,18 +49,18 @@ import { type CallTable, Timeline } from './linearizing/timeline.ts';
 import { BoundaryViolation, type StepLocation } from './violation.ts';
 
 /** A call as its client observed it. All times use the same clock, in any unit. */
-export interface HistoryCall {
+export interface HistoryCall<Request = Bytes> {
   readonly client: string;
   readonly invoked: number;
   /** The arrival time of the reply, not before `invoked`; absent if there was no reply. */
   readonly completed: number | undefined;
-  readonly request: Bytes;
+  readonly request: Request;
   /** Absent if and only if `completed` is. */
   readonly reply: Bytes | undefined;
 }
 
 /** The sequential model of an application. It represents states and operations as numbers. */
-export interface CallModel extends PrintableMachine {
+export interface CallModel<Request = Bytes> extends PrintableMachine {
   readonly service: string;
 
   /**
@@ -75,13 +75,13 @@ export interface CallModel extends PrintableMachine {
    *
    * @throws ImpossibleReply if the reply is wrong in every state.
    */
-  read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined;
+  read(request: Request, reply: Bytes | undefined): PartitionedCall | undefined;
 
   /**
    * Replaces `read` in a model that needs the times of calls. Also returns, as unanswered calls, the internal steps
    * that the service may take because of the call.
    */
-  readTimed?(call: HistoryCall): readonly TimedCall[];
+  readTimed?(call: HistoryCall<Request>): readonly TimedCall[];
 
   /** Called after all calls are read. Returns inferred calls that must also be ordered, or a conflict. */
   conclude?(): readonly TimedCall[] | CallConflict;
@@ -185,7 +185,7 @@ export class HistoryViolation extends BoundaryViolation {
       }
     | undefined;
   /** The complete history, if all of it was checked. */
-  history: CallHistory | undefined;
+  history: CallHistory<unknown> | undefined;
 
   constructor(location: StepLocation, violation: Violation, details: readonly string[]) {
     super(location, violation);
@@ -195,7 +195,7 @@ export class HistoryViolation extends BoundaryViolation {
 
 /** A call whose reply is wrong in every state, with the request and the reply as text. */
 export interface ImpossibleCall {
-  readonly call: HistoryCall;
+  readonly call: HistoryCall<unknown>;
   readonly request: string;
   readonly reply: string;
   readonly refusal: HistoryViolation;
@@ -203,7 +203,7 @@ export interface ImpossibleCall {
 
 /** The calls of a history. */
 export interface HistoryContent {
-  readonly model: CallModel;
+  readonly model: CallModel<unknown>;
   /** The names of the clients in the tables. */
   readonly clients: readonly string[];
   readonly partitions: ReadonlyMap<string, CallTable>;
@@ -270,15 +270,15 @@ class Partition implements CallTable {
 }
 
 /** A history, to which calls are added in any order, and which is then checked. */
-export class CallHistory {
-  readonly #model: CallModel;
+export class CallHistory<Request = Bytes> {
+  readonly #model: CallModel<Request>;
   readonly #partitions = new Map<string, Partition>();
   readonly #clients = new Map<string, number>();
   #calls = 0;
   #unanswered = 0;
   #impossible: ImpossibleCall | undefined;
 
-  constructor(model: CallModel) {
+  constructor(model: CallModel<Request>) {
     this.#model = model;
   }
 
@@ -313,7 +313,7 @@ export class CallHistory {
   /**
    * Adds a call. Throws a TypeError if it has only one of `reply` and `completed`, or completes before its invocation.
    */
-  add(call: HistoryCall): void {
+  add(call: HistoryCall<Request>): void {
     const { invoked, completed = Number.POSITIVE_INFINITY } = call;
     if ((call.completed === undefined) !== (call.reply === undefined)) {
       throw new TypeError('a call has a reply if and only if it was completed');
@@ -420,7 +420,10 @@ export class CallHistory {
     }
   }
 
-  #impossibleCall(call: HistoryCall, { request, reply, message }: ImpossibleReply): ImpossibleCall {
+  #impossibleCall(
+    call: HistoryCall<Request>,
+    { request, reply, message }: ImpossibleReply,
+  ): ImpossibleCall {
     const location = { host: call.client, step: this.#calls - 1, action: request };
     const refusal = new HistoryViolation(location, { failed: message }, [`    answer    ${reply}`]);
     return { call, request, reply, refusal };

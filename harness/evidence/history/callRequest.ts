@@ -1,5 +1,4 @@
-/** # The request of a call to a register or a counter */
-import { type Bytes, toUtf8 } from '../../../spec/framework/bytes.ts';
+/** # A call to a register or a counter. Keys and values are normalised EDN. */
 
 export interface CallRequest {
   readonly f: 'read' | 'write' | 'cas' | 'append' | 'add';
@@ -7,9 +6,6 @@ export interface CallRequest {
   readonly key?: string | undefined;
   /** The value to write, append or add. For a compare-and-set, the expected value and the new one. */
   readonly values: readonly string[];
+  /** The version that the call read or wrote, if its reply has one. */
+  readonly version?: number | undefined;
 }
-
-export const encodeCallRequest = (call: CallRequest): Uint8Array =>
-  Buffer.from(JSON.stringify(call));
-
-export const decodeCallRequest = (request: Bytes): CallRequest => JSON.parse(toUtf8(request));

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { CallTable } from '../../../refinement/framework/linearizing/timeline.ts';
-import { encodeCallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
 
 type Row = readonly [invoked: number, completed: number, op: number];
@@ -9,8 +8,8 @@ const CLIENTS = 30;
 const counter = new CounterCalls();
 
 const call = (f: 'add' | 'read', value: number): number => {
-  const request = encodeCallRequest({ f, values: f === 'add' ? [`${value}`] : [] });
-  const read = counter.read(Buffer.from(request).toString(), f === 'add' ? 'ok' : `${value}`);
+  const request = { f, values: f === 'add' ? [`${value}`] : [] };
+  const read = counter.read(request, f === 'add' ? 'ok' : `${value}`);
   return read?.op ?? expect.fail();
 };
 

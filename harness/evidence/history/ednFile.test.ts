@@ -7,15 +7,15 @@ import { EdnFile, isJepsenHistory } from './ednFile.ts';
 
 const folder = testFolder();
 
-function formsIn(bytes: Buffer): readonly string[] {
+function formsIn(bytes: Buffer): readonly unknown[] {
   const path = join(folder, 'history');
   writeFileSync(path, bytes);
   const source = new InputFile(path, 'history');
   expect(isJepsenHistory(source)).toBe(true);
   const file = new EdnFile(source);
   try {
-    const forms: string[] = [];
-    for (let form = file.next(); form !== undefined; form = file.next()) forms.push(form);
+    const forms: unknown[] = [];
+    for (let form = file.next(); form !== undefined; form = file.next()) forms.push(form.at(-1));
     return forms;
   } finally {
     file.close();
@@ -28,7 +28,7 @@ test.each(FORMS)('reads %s in UTF-8 and in UTF-16, also across chunks', (form) =
   const forms = Array<string>(40_000).fill(form);
   const text = `\ufeff${forms.join('\r\n')}`;
   for (const encoding of ['utf8', 'utf16le'] as const)
-    expect(formsIn(Buffer.from(text, encoding))).toEqual(forms);
+    expect(formsIn(Buffer.from(text, encoding))).toEqual(forms.map(() => '"schön"'));
 });
 
 test.each(FORMS)('rejects %s in Windows-1252, in which different values would be equal', (form) => {

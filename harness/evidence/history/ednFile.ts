@@ -1,13 +1,13 @@
 /**
  * # A streaming reader of EDN files
  *
- * Returns one form at a time, so the file may have any size. If the file is a single vector or list, returns its
- * elements. JSON values are split in the same way.
+ * Returns one map at a time, so the file may have any size. If the file is a single vector or list, returns its
+ * elements. JSON objects are read in the same way.
  */
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { EncodingError, UserTextDecoder } from '../../../impl/commandLine/userText.ts';
 import { InputFile, type InputSource } from '../trace/inputFile.ts';
-import { endOfForm, skipToForm } from './edn.ts';
+import { type EdnFields, EdnParser, IncompleteForm } from './edn.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
 
@@ -25,7 +25,7 @@ const JSON_OPERATION = /^\s*\{[^\n]*?"(?:process|type|f)"\s*:/;
 /** True if the file holds Jepsen operations, in EDN or JSON. Closes it, and throws a {@link UsageError}, if it is not text. */
 export function isJepsenHistory(file: InputFile): boolean {
   try {
-    const start = [...new UserTextDecoder().write(file.peek(PEEKED_BYTES))].join('');
+    const start = new UserTextDecoder().decode(file.peek(PEEKED_BYTES));
     return EDN_START.test(start) || JSON_OPERATION.test(start);
   } catch (error) {
     file.close();
@@ -37,11 +37,9 @@ export function isJepsenHistory(file: InputFile): boolean {
 export class EdnFile extends InputFile {
   readonly #decoder = new UserTextDecoder();
   readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-  /** The buffered text, the offset up to which it is consumed, and the line number at that offset. */
-  #text = '';
-  #offset = 0;
-  #endLine = 1;
-  /** The offset of the next line break. */
+  /** Holds the buffered text. */
+  #parser = new EdnParser('');
+  /** The offset of the first line break that has not been counted. */
   #nextNewline = Number.POSITIVE_INFINITY;
   #line = 1;
   #isAtEof = false;
@@ -53,90 +51,95 @@ export class EdnFile extends InputFile {
     super(source, 'history');
     const first = this.#skipToForm();
     this.#closingBracket = first === '[' ? ']' : first === '(' ? ')' : undefined;
-    if (this.#closingBracket !== undefined) this.#offset++;
+    if (this.#closingBracket !== undefined) this.#parser.offset++;
   }
 
-  /** The line on which the latest form starts, counted from 1. */
+  /** The line on which the latest map starts, counted from 1. */
   get line(): number {
     return this.#line;
   }
 
-  /** Returns the next form, or `undefined` after the last. Throws a {@link UsageError} on invalid EDN. */
-  next(): string | undefined {
+  /** Returns the next map, or `undefined` after the last. Throws a {@link UsageError} for anything else. */
+  next(): EdnFields | undefined {
     const first = this.#skipToForm();
     if (first === this.#closingBracket) {
       if (first === undefined) return undefined;
-      this.#offset++;
+      this.#parser.offset++;
       this.#closingBracket = undefined;
       if (this.#skipToForm() === undefined) return undefined;
       throw this.parseError('unexpected data after the end of the history');
     }
     if (first === undefined)
       throw this.parseError(`the file ends before its last "${this.#closingBracket}"`);
-    for (;;) {
-      const end = this.#endOfForm();
-      if (end !== undefined) {
-        const form = this.#text.slice(this.#offset, end);
-        this.#moveTo(end);
-        return form;
-      }
-      const isTooLong = this.#text.length - this.#offset > MAX_FORM_LENGTH;
-      if (isTooLong) throw this.parseError('the operation that starts here is too long');
-      if (!this.#readChunk())
-        throw this.parseError('the file ends inside the operation that starts here');
-    }
+    const fields = this.#parse(readFields);
+    if (fields === undefined)
+      throw this.parseError('this is not an operation; it must be a map such as {:type :invoke …}');
+    if (fields.length % 2 !== 0) throw this.parseError('this map has a key without a value');
+    return fields;
   }
 
-  /** Creates an error for a line, by default that of the latest form. */
+  /** Creates an error for a line, by default that of the latest map. */
   parseError(problem: string, line = this.#line): UsageError {
     return new UsageError(`History ${this.path}, line ${line}: ${problem}`);
   }
 
-  #endOfForm(): number | undefined {
-    try {
-      return endOfForm(this.#text, this.#offset);
-    } catch (error) {
-      if (error instanceof SyntaxError) throw this.parseError(error.message);
-      throw error;
-    }
-  }
-
   /** Advances to the next form or the closing bracket, and returns its first character. */
   #skipToForm(): string | undefined {
-    let next = skipToForm(this.#text, this.#offset);
-    while (next === this.#text.length && this.#readChunk())
-      next = skipToForm(this.#text, this.#offset);
-    this.#moveTo(next);
-    this.#line = this.#endLine;
-    return this.#text[next];
+    const first = this.#parse(this.#firstCharacter);
+    this.#countLinesTo(this.#parser.offset);
+    return first;
   }
 
-  #moveTo(offset: number): void {
+  readonly #firstCharacter = (parser: EdnParser): string | undefined => {
+    if (!Number.isNaN(parser.skipToForm())) return parser.text[parser.offset];
+    if (this.#isAtEof) return undefined;
+    throw new IncompleteForm();
+  };
+
+  /** If `read` reaches the end of the buffer, it is repeated with more text. */
+  #parse<Result>(read: (parser: EdnParser) => Result): Result {
+    for (;;) {
+      const start = this.#parser.offset;
+      try {
+        return read(this.#parser);
+      } catch (error) {
+        if (error instanceof SyntaxError) throw this.parseError(error.message);
+        if (!(error instanceof IncompleteForm)) throw error;
+      }
+      if (this.#parser.text.length - start > MAX_FORM_LENGTH)
+        throw this.parseError('the operation that starts here is too long');
+      if (this.#isAtEof)
+        throw this.parseError('the file ends inside the operation that starts here');
+      this.#readChunk(start);
+    }
+  }
+
+  #countLinesTo(offset: number): void {
     while (this.#nextNewline < offset) {
-      this.#endLine++;
+      this.#line++;
       this.#nextNewline = this.#newlineAfter(this.#nextNewline + 1);
     }
-    this.#offset = offset;
   }
 
   #newlineAfter(offset: number): number {
-    const index = this.#text.indexOf('\n', offset);
+    const index = this.#parser.text.indexOf('\n', offset);
     return index < 0 ? Number.POSITIVE_INFINITY : index;
   }
 
-  /** Appends the next chunk to the buffer. Returns false if the end of the file had already been reached. */
-  #readChunk(): boolean {
-    if (this.#isAtEof) return false;
+  /** Drops the text before `start`, and appends the next chunk. */
+  #readChunk(start: number): void {
     const count = this.readInto(this.#chunk);
     this.#isAtEof = count === 0;
     const decoded = this.withUsageErrors(() => {
-      if (count > 0) return [...this.#decoder.write(this.#chunk.subarray(0, count))].join('');
+      if (count > 0) return this.#decoder.decode(this.#chunk.subarray(0, count));
       this.#decoder.end();
       return '\n';
     });
-    this.#text = this.#text.slice(this.#offset) + decoded;
-    this.#offset = 0;
+    this.#countLinesTo(start);
+    // Unlike `+`, `join` returns a flat string, which is faster to scan.
+    this.#parser = new EdnParser([this.#parser.text.slice(start), decoded].join(''));
     this.#nextNewline = this.#newlineAfter(0);
-    return true;
   }
 }
+
+const readFields = (parser: EdnParser): EdnFields | undefined => parser.fields();

@@ -390,6 +390,43 @@ test.each<[string, string, string]>([
     edn('1 invoke add 1\n2 invoke read nil\n2 ok read #{1}'),
     'line 3: counter values must be integers',
   ],
+  [
+    'completes another call',
+    edn('1 invoke write 1\n1 ok read 2'),
+    'line 2: process 1 has invoked :write',
+  ],
+  [
+    'completes a call on another key',
+    edn('1 invoke write [a 1]\n1 ok write [b 1]'),
+    'line 2: process 1 has not invoked a call on the key b',
+  ],
+  [
+    'has a field twice',
+    edn('1 invoke write 1 :value 2'),
+    'line 1: this operation has more than one :value',
+  ],
+  ['has half a map', edn('1 invoke write {1}'), 'line 1: a map has a key without a value'],
+  ['nests too deeply', edn(`1 invoke write ${'['.repeat(9_999)}`), 'line 1: a value is nested'],
+  [
+    'has no such day',
+    edn('1 invoke write 1 :time "2025-02-30T10:00:00Z"'),
+    'line 1: a :time must be',
+  ],
+  [
+    'has a fraction that rounds to an integer',
+    sequential('add 1.00000000000000000001'),
+    'line 1: counter values',
+  ],
+  [
+    'has sums that round',
+    sequential('add 9007199254740991; add 2'),
+    'line 3: the additions sum to 2^53',
+  ],
+  [
+    'has a version that is no number',
+    sequential('write [nil 5] -> ["x" 5]'),
+    'line 2: versions must be integers',
+  ],
   ['has only reads', edn('1 invoke read nil'), '--model register, kv, counter'],
   ['completes a call that was never invoked', edn('1 ok write 1'), 'line 1: process 1 has no call'],
   [
@@ -435,6 +472,8 @@ describe('values are compared by value', () => {
     ['"😀\\n"', '"\\ud83d\\ude00\\u000a"'],
     ['{"é":10}', '{"\\u00E9":1e1}'],
     ['10', '10.0'],
+    ['1e1', '10.0'],
+    ['{"a":{"x":1,"y":null},"b":[2]}', '{ "b" : [2.0], "a" : {"y":null,"x":1} }'],
     ['0', '-0.0'],
     ['0.015', '1.50E-2'],
   ])('%s equals %s, also as a key', (one, other) => {
@@ -447,6 +486,8 @@ describe('values are compared by value', () => {
     ['9007199254740993', '9007199254740992'],
     ['0.1', '0.10000000000000001'],
     ['100', '1e1'],
+    ['{"a":1,"b":2}', '{"a":2,"b":1}'],
+    ['{"a":"null"}', '{"a":null}'],
     ['"10"', '10'],
     ['"\\\\n"', '"\\n"'],
   ])('%s differs from %s', (one, other) => {
@@ -459,6 +500,26 @@ describe('values are compared by value', () => {
   ])('%s is rejected', (value, message) => {
     expect(() => readAfterWrite(value, value)).toThrow(message);
   });
+});
+
+test.each([
+  ['#my.Row{:a 1, :b "\\u00e9"}', '#my.Row {:b "é" :a 1.0}'],
+  ['#uuid "F81D4FAE-7DEC-11D0-A765-00A0C91E6BF6"', '#uuid"f81d4fae-7dec-11d0-a765-00a0c91e6bf6"'],
+  ['#{#{1 2} {:a (1M)}}', '#{{:a [1]} #{2 1N}}'],
+  ['"a\tb"', '"a\\tb"'],
+])('in EDN, %s equals %s', (one, other) => {
+  expect(verdictOf(check(sequential(`write ${one}; read nil -> ${other}`)))).toBe('linearizable');
+});
+
+test('the initial value may be JSON', () => {
+  const history = sequential('read nil -> {:a 1}; write 1').replace('{:a 1}', '{"a" [1 nil]}');
+  expect(verdictOf(check(history, { initial: '{"a":[1.0,null]}' }))).toBe('linearizable');
+});
+
+test('a client that is named by a keyword is not skipped, unlike a nemesis', () => {
+  const others = ':nemesis-2 info kill "C:\\data"\n:reader invoke read nil\n:reader ok read nil';
+  const report = check(`${sequential('write 1; read nil -> 1')}\n${edn(others)}`);
+  expect([verdictOf(report), report.calls]).toEqual(['refused', 3]);
 });
 
 describe('operations are ordered', () => {

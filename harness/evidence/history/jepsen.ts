@@ -15,16 +15,15 @@
 
 import { match } from 'ts-pattern';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { CallModel } from '../../../refinement/framework/linearizability.ts';
+import type { CallModel, HistoryCall } from '../../../refinement/framework/linearizability.ts';
 import { FileReader, readerOf } from '../trace/fileReader.ts';
 import type { InputSource } from '../trace/inputFile.ts';
-import { type CallRequest, encodeCallRequest } from './callRequest.ts';
+import type { CallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
-import { canonical, EMPTY_STRING, endOfForm, formsIn, NIL } from './edn.ts';
-import { type JepsenOperation, OperationFile } from './jepsenOperations.ts';
+import { EdnParser, type EdnValue, EMPTY_STRING, NIL, textOf } from './edn.ts';
+import { FUNCTIONS, type JepsenOperation, OperationFile } from './jepsenOperations.ts';
 import { isInNanoseconds, type OperationTime, shownTime } from './jepsenTime.ts';
 import { OperationOrder } from './operationOrder.ts';
-import type { RecordedCall } from './reader.ts';
 import { RegisterCalls } from './registerCalls.ts';
 import { VersionedRegisterCalls } from './versionedRegisterCalls.ts';
 
@@ -32,23 +31,11 @@ import { VersionedRegisterCalls } from './versionedRegisterCalls.ts';
 export const JEPSEN_MODELS = ['register', 'kv', 'counter'] as const;
 export type JepsenModel = (typeof JEPSEN_MODELS)[number];
 
-const FUNCTIONS: Readonly<Record<string, CallRequest['f']>> = {
-  ':read': 'read',
-  ':get': 'read',
-  ':write': 'write',
-  ':put': 'write',
-  ':cas': 'cas',
-  ':append': 'append',
-  ':add': 'add',
-};
+type Pair = readonly [EdnValue, EdnValue];
 
-/** Returns the elements of a two-element vector, or `undefined` for any other value. */
-function parsePair(value: string): readonly [string, string] | undefined {
-  const [first, second, ...others] = value.startsWith('[') ? formsIn(value) : [];
-  return first === undefined || second === undefined || others.length > 0
-    ? undefined
-    : [first, second];
-}
+const isPair = (value: EdnValue): value is Pair => typeof value !== 'string' && value.length === 2;
+
+const parsePair = (value: EdnValue): Pair | undefined => (isPair(value) ? value : undefined);
 
 /** The structure of a history's values. A field is `undefined` while it is unknown. */
 interface ValueLayout {
@@ -68,17 +55,17 @@ interface ValueLayout {
  *     cas   [old new]   [nil [old new]]   [key [old new]]   [key [nil [old new]]]
  */
 function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
-  const isCounter = FUNCTIONS[f] === 'read' ? undefined : f === ':add';
+  const isCounter = FUNCTIONS.get(f) === 'read' ? undefined : f === ':add';
   if (key !== undefined) return { isCounter, hasKeys: false, hasVersions: false };
   if (type !== ':invoke') return { isCounter };
-  const isCas = FUNCTIONS[f] === 'cas';
+  const isCas = FUNCTIONS.get(f) === 'cas';
   /** True if the pair is a still unknown (nil) version followed by the request's argument. */
-  const isVersioned = (pair: readonly [string, string]): boolean =>
+  const isVersioned = (pair: Pair): boolean =>
     pair[0] === NIL && (isCas ? parsePair(pair[1]) !== undefined : pair[1] === NIL);
   const pair = parsePair(value);
   if (isCas && value === NIL) return { isCounter };
   if (pair === undefined) return { isCounter, hasKeys: false, hasVersions: false };
-  if (!isCas && FUNCTIONS[f] !== 'read') return { isCounter };
+  if (!isCas && FUNCTIONS.get(f) !== 'read') return { isCounter };
   if (isVersioned(pair)) return { isCounter, hasKeys: false, hasVersions: true };
   const inner = parsePair(pair[1]);
   return {
@@ -100,19 +87,21 @@ function layoutOfWrites(operations: readonly JepsenOperation[]): Partial<ValueLa
 /** The decoded key, version and value of an operation. */
 interface Payload {
   readonly key: string | undefined;
-  readonly version: string;
-  readonly value: string;
+  readonly version: EdnValue;
+  readonly value: EdnValue;
 }
+
+type JepsenCall = HistoryCall<CallRequest>;
 
 interface OpenCall {
   readonly invocation: JepsenOperation;
-  readonly invoked: bigint;
+  readonly invoked: number;
 }
 
 /** Facts about a Jepsen history that the file itself does not contain. */
 export interface JepsenOptions {
   readonly model?: JepsenModel | undefined;
-  /** The initial value, in EDN. */
+  /** The initial value, in EDN or JSON. */
   readonly initial?: string | undefined;
   /** If true, a read that returns nil matches any value, as in Knossos. By default it has found no value. */
   readonly ignoreNilReads?: boolean | undefined;
@@ -121,7 +110,7 @@ export interface JepsenOptions {
 export class JepsenReader extends FileReader<OperationFile> {
   /** `service` describes the inferred model. Jepsen files never share a clock. */
   readonly header: { readonly service: string; readonly clock: undefined };
-  readonly model: CallModel;
+  readonly model: CallModel<CallRequest>;
   readonly unit: 'nanoseconds' | 'events';
   readonly #order: OperationOrder;
   /** Operations read ahead to infer the model, in reverse order. */
@@ -134,7 +123,11 @@ export class JepsenReader extends FileReader<OperationFile> {
   readonly #firstTime: OperationTime | undefined;
   #lastTime: OperationTime | undefined;
   #now = 0;
+  /** The time of the first invocation, from which all times count. */
+  #start: number | undefined;
   #nilReads = 0;
+  /** The magnitudes of the initial value and of all additions, which bound every sum. */
+  #maxSum = 0;
 
   private constructor(file: OperationFile, { model, initial, ignoreNilReads }: JepsenOptions) {
     super(file);
@@ -183,6 +176,7 @@ export class JepsenReader extends FileReader<OperationFile> {
     // Without `initial`, the values of a key-value store (with `:key`) start as "", and other models use their default.
     const value =
       initial === undefined ? first.key && EMPTY_STRING : parseInitialValue(initial, isCounter);
+    if (isCounter && initial !== undefined) this.#maxSum = Math.abs(Number(value));
     this.model = match({ isCounter, hasVersions: this.#hasVersions })
       .with({ isCounter: true }, () => new CounterCalls(initial && value, ignoreNilReads))
       .with({ hasVersions: true }, () => new VersionedRegisterCalls(value, ignoreNilReads))
@@ -204,7 +198,7 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   /** Returns the next call, or `undefined` after the last. Calls that never completed are returned at the end. */
-  next(): RecordedCall | undefined {
+  next(): JepsenCall | undefined {
     for (let operation = this.#read(); operation !== undefined; operation = this.#read()) {
       const call = this.#process(operation);
       if (call !== undefined) return call;
@@ -221,7 +215,7 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   /** Returns the call that this operation completes, unless it certainly had no effect. */
-  #process(operation: JepsenOperation): RecordedCall | undefined {
+  #process(operation: JepsenOperation): JepsenCall | undefined {
     const { type, process, time, line } = operation;
     this.#advanceTo(time);
     const open = this.#open.get(process);
@@ -233,15 +227,29 @@ export class JepsenReader extends FileReader<OperationFile> {
         );
       }
       this.#requireSupported(operation);
-      this.#open.set(process, { invocation: operation, invoked: BigInt(this.#now) });
+      this.#start ??= this.#now;
+      this.#open.set(process, { invocation: operation, invoked: this.#elapsed });
       return undefined;
     }
     if (open === undefined) {
       throw this.file.parseError(`process ${process} has no call to complete`, line);
     }
     this.#open.delete(process);
+    if (type !== ':info' && FUNCTIONS.get(operation.f) !== FUNCTIONS.get(open.invocation.f))
+      throw this.#mismatch(operation, `has invoked ${open.invocation.f}, not ${operation.f}`);
     if (type === ':fail') return undefined;
     return this.#callOf(open, type === ':ok' ? operation : undefined);
+  }
+
+  #mismatch({ process, line }: JepsenOperation, problem: string): UsageError {
+    return this.file.parseError(
+      `process ${process} ${problem}; give each concurrent client its own :process`,
+      line,
+    );
+  }
+
+  get #elapsed(): number {
+    return this.#now - (this.#start ?? 0);
   }
 
   /** If the order is known, no two events get the same time. */
@@ -253,7 +261,9 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   #requireSupported({ f, line }: JepsenOperation): void {
-    const kind = FUNCTIONS[f];
+    const kind = FUNCTIONS.get(f);
+    if (kind === 'append' && this.#hasVersions)
+      throw this.file.parseError(`${f} is not supported for registers with versions`, line);
     if (kind !== undefined && (kind === 'read' || this.#isCounter === (kind === 'add'))) return;
     const supported = this.#isCounter
       ? ':read and :add'
@@ -262,21 +272,25 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   /** Builds a call. Without `completion`, its outcome is unknown. */
-  #callOf({ invocation, invoked }: OpenCall, completion?: JepsenOperation): RecordedCall {
+  #callOf({ invocation, invoked }: OpenCall, completion?: JepsenOperation): JepsenCall {
     const payload = this.#payloadOf(invocation);
     const answer = completion && this.#completedPayload(completion, payload);
-    const call = {
+    const version = completion && answer && this.#versionOf(answer, completion.line);
+    return {
       client: `process ${invocation.process}`,
       invoked,
-      request: encodeCallRequest(this.#requestOf(invocation, answer ?? payload)),
+      completed: completion && this.#elapsed,
+      request: this.#requestOf(invocation, answer ?? payload, version),
+      reply: completion && answer && this.#replyOf(completion, answer),
     };
-    if (completion === undefined || answer === undefined) return { ...call, answer: undefined };
-    const reply = this.#replyOf(completion, answer);
-    return { ...call, answer: { completed: BigInt(this.#now), reply: Buffer.from(reply) } };
   }
 
-  #requestOf({ f, line }: JepsenOperation, { key, value }: Payload): CallRequest {
-    const kind = FUNCTIONS[f] as CallRequest['f'];
+  #requestOf(
+    { f, line }: JepsenOperation,
+    { key, value }: Payload,
+    version: number | undefined,
+  ): CallRequest {
+    const kind = FUNCTIONS.get(f) as CallRequest['f'];
     const values = kind === 'read' ? [] : kind === 'cas' ? parsePair(value) : [value];
     if (values === undefined) {
       throw this.file.parseError(
@@ -284,31 +298,42 @@ export class JepsenReader extends FileReader<OperationFile> {
         line,
       );
     }
-    if (kind === 'add') this.#requireNumber(value, line);
-    if (kind === 'append' && !value.startsWith('"')) {
+    if (kind === 'add') this.#maxSum += Math.abs(this.#integerOf(value, 'counter values', line));
+    if (this.#maxSum > Number.MAX_SAFE_INTEGER)
+      throw this.file.parseError('the additions sum to 2^53 or more; use smaller amounts', line);
+    if (kind === 'append' && !textOf(value).startsWith('"')) {
       throw this.file.parseError(`only strings can be appended, not ${abbreviate(value)}`, line);
     }
-    return { f: kind, key, values };
+    return { f: kind, key, values: values.map(textOf), version };
   }
 
-  #replyOf({ f, line }: JepsenOperation, { version, value }: Payload): string {
-    const isRead = FUNCTIONS[f] === 'read';
-    if (isRead && value !== NIL && this.#isCounter) this.#requireNumber(value, line);
-    if (isRead && value === NIL) this.#nilReads++;
-    if (this.#hasVersions) return `[${version} ${isRead ? value : NIL}]`;
-    return isRead ? value : 'ok';
+  #versionOf({ version }: Payload, line: number): number | undefined {
+    return version === NIL ? undefined : this.#integerOf(version, 'versions', line);
   }
 
-  #requireNumber(value: string, line: number): void {
-    if (Number.isSafeInteger(Number(value))) return;
-    throw this.file.parseError(`counter values must be integers, not ${abbreviate(value)}`, line);
+  #replyOf({ f, line }: JepsenOperation, { value }: Payload): string {
+    if (FUNCTIONS.get(f) !== 'read') return 'ok';
+    if (value === NIL) this.#nilReads++;
+    else if (this.#isCounter) this.#integerOf(value, 'counter values', line);
+    return textOf(value);
+  }
+
+  #integerOf(value: EdnValue, subject: string, line: number): number {
+    if (isSafeInteger(value)) return Number(value);
+    throw this.file.parseError(
+      `${subject} must be integers below 2^53, not ${abbreviate(value)}`,
+      line,
+    );
   }
 
   /** Merges a completion's payload with that of its invocation, which normally has the written value already. */
   #completedPayload(operation: JepsenOperation, request: Payload): Payload {
-    const isRead = FUNCTIONS[operation.f] === 'read';
-    if (isRead && operation.value === NIL) return { key: request.key, version: NIL, value: NIL };
+    const isRead = FUNCTIONS.get(operation.f) === 'read';
     const isKnown = !isRead && request.value !== NIL;
+    const key = operation.key ?? (this.#hasKeys ? parsePair(operation.value)?.[0] : undefined);
+    if (key !== undefined && key !== NIL && textOf(key) !== request.key)
+      throw this.#mismatch(operation, `has not invoked a call on the key ${abbreviate(key)}`);
+    if (isRead && operation.value === NIL) return { key: request.key, version: NIL, value: NIL };
     if (operation.value === NIL || (isKnown && !this.#hasVersions)) return request;
     const { version, value } = this.#payloadOf(operation);
     return { key: request.key, version, value: isKnown ? request.value : value };
@@ -330,34 +355,45 @@ export class JepsenReader extends FileReader<OperationFile> {
         line,
       );
     }
-    return { key: tuple[0], version: pair[0], value: pair[1] };
+    return { key: tuple[0] && textOf(tuple[0]), version: pair[0], value: pair[1] };
   }
 }
 
+/** `Number` alone would round 1.0000000000000000001 to an integer. */
+const isSafeInteger = (value: EdnValue): boolean =>
+  typeof value === 'string' && /^-?\d+$/.test(value) && Number.isSafeInteger(Number(value));
+
 /** Shortens a value for an error message. */
-const abbreviate = (value: string): string =>
-  value.length > 60 ? `${value.slice(0, 60)}…` : value;
+function abbreviate(value: EdnValue): string {
+  const text = textOf(value);
+  return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+}
 
 /** Recognises an EDN value by its start. Rejects a bare word, such as a string whose quotes the shell removed. */
 const EDN_LITERAL = /^(?:[-+\d:"#[{]|(?:nil|true|false)$)/;
 
 /** Parses the argument of `--initial`. */
 function parseInitialValue(text: string, isCounter: boolean): string {
-  const form = text.trim();
-  const value = canonicalIfSingle(form);
-  const isValue = isCounter
-    ? value !== '' && Number.isSafeInteger(Number(value))
-    : EDN_LITERAL.test(value);
-  if (isValue) return value;
+  const value = normalisedOrEmpty(text);
+  if (isCounter ? isSafeInteger(value) : EDN_LITERAL.test(value)) return value;
   const expected = isCounter ? 'an integer' : `an EDN value, such as 0, nil or '"text"'`;
   throw new UsageError(`--initial must be ${expected}, not ${text}`);
 }
 
-/** Returns an empty string unless the text is one valid form. */
-function canonicalIfSingle(form: string): string {
+/** Returns an empty string unless the text is one valid value. */
+function normalisedOrEmpty(text: string): string {
   try {
-    return endOfForm(`${form} `, 0) === form.length ? canonical(form) : '';
+    return textOf(EdnParser.parse(text, isJson(text)));
   } catch {
     return '';
+  }
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -7,7 +7,8 @@
  *
  * https://github.com/jepsen-io/history describes them.
  */
-import { canonical, formsIn, jsonToEdn, NIL } from './edn.ts';
+import type { CallRequest } from './callRequest.ts';
+import { type EdnFields, type EdnValue, NIL, textOf } from './edn.ts';
 import { EdnFile } from './ednFile.ts';
 import { type OperationTime, parseTime } from './jepsenTime.ts';
 
@@ -18,8 +19,7 @@ export interface JepsenOperation {
   readonly process: string;
   /** The function called, such as `:write`. */
   readonly f: string;
-  /** In EDN, as are all values. */
-  readonly value: string;
+  readonly value: EdnValue;
   /** The `:key` field, if present. */
   readonly key: string | undefined;
   readonly time: OperationTime | undefined;
@@ -30,42 +30,72 @@ export interface JepsenOperation {
   readonly line: number;
 }
 
-/** Fault-injecting processes are named by keywords, which are strings in JSON. */
-const NEMESIS_PROCESS = /^(?::|"(?::|nemesis"))/;
+export const FUNCTIONS: ReadonlyMap<string, CallRequest['f']> = new Map([
+  [':read', 'read'],
+  [':get', 'read'],
+  [':write', 'write'],
+  [':put', 'write'],
+  [':cas', 'cas'],
+  [':append', 'append'],
+  [':add', 'add'],
+]);
+
+/** Maps the spellings of each keyword to a result. JSON has a string, with or without the colon. */
+const bySpelling = <Keyword extends string, Result>(
+  keywords: readonly Keyword[],
+  resultOf: (keyword: Keyword, index: number) => Result,
+): ReadonlyMap<unknown, Result> =>
+  new Map(
+    keywords.flatMap((keyword, index) =>
+      [keyword, `"${keyword}"`, `"${keyword.slice(1)}"`].map(
+        (spelling) => [spelling, resultOf(keyword, index)] as const,
+      ),
+    ),
+  );
+
+const FIELDS = [':process', ':type', ':f', ':value', ':key', ':time', ':index'];
+const FIELD_INDICES = bySpelling(FIELDS, (_, index) => index);
+const TYPE_KEYWORDS = bySpelling(TYPES, (type) => type);
+const FUNCTION_KEYWORDS = bySpelling([...FUNCTIONS.keys()], (f) => f);
+const NEMESIS = bySpelling([':nemesis'], () => true);
+
+/** Other fault-injecting processes are named by keywords too, but so may clients be. */
+const KEYWORD = /^"?:/;
 
 /** Some tools write -1 for a missing time or index. */
-const MISSING = [NIL, '-1'];
+const isMissing = (form: string): boolean => form === NIL || form === '-1';
+
+type Field = EdnFields[number] | undefined;
 
 export class OperationFile extends EdnFile {
   #position = -1;
 
   /** Returns the next client operation. Throws a UsageError on a malformed one. */
   nextOperation(): JepsenOperation | undefined {
-    for (let form = this.next(); form !== undefined; form = this.next()) {
+    for (let fields = this.next(); fields !== undefined; fields = this.next()) {
       this.#position++;
-      const fields = this.#fieldsOf(form);
-      const get = (name: string): string | undefined => this.#canonical(fieldIn(fields, name));
-      const process = get(':process');
+      const [processField, typeField, fField, value, key, time, indexField] = this.#known(fields);
+      const process = this.#text(processField);
       if (process === undefined) throw this.parseError('an operation must have a :process');
-      if (NEMESIS_PROCESS.test(process)) continue;
-      const typeKeyword = toKeyword(get(':type'));
-      const type = TYPES.find((each) => each === typeKeyword);
+      const clientFunction = FUNCTION_KEYWORDS.get(fField);
+      if (NEMESIS.has(process) || (clientFunction === undefined && KEYWORD.test(process))) continue;
+      const type = TYPE_KEYWORDS.get(typeField);
       if (type === undefined)
         throw this.parseError(`the :type of an operation must be one of ${TYPES.join(', ')}`);
-      const f = toKeyword(get(':f'));
+      const f = clientFunction ?? this.#text(fField)?.replace(/^":?(.*)"$/, ':$1');
       if (f === undefined) {
         throw this.parseError(
           'an operation must have an :f, such as :read; transactions are not checked',
         );
       }
-      const index = this.#indexOf(get(':index'));
+      const index = this.#indexOf(this.#text(indexField));
       return {
         type,
-        process: process.replaceAll('"', ''),
+        process: unquoted(process),
         f,
-        value: get(':value') ?? NIL,
-        key: get(':key'),
-        time: this.#timeOf(get(':time'), index),
+        value: this.#valid(value) ?? NIL,
+        key: this.#text(key),
+        time: this.#timeOf(this.#text(time), index),
         index,
         place: this.#position,
         line: this.line,
@@ -74,24 +104,40 @@ export class OperationFile extends EdnFile {
     return undefined;
   }
 
-  #canonical(form: string | undefined): string | undefined {
-    try {
-      return form && canonical(form);
-    } catch (error) {
-      throw error instanceof SyntaxError ? this.parseError(error.message) : error;
+  /** Returns the values of {@link FIELDS}, in that order. */
+  #known(fields: EdnFields): readonly Field[] {
+    const values = new Array<Field>(FIELDS.length);
+    for (let at = 0; at < fields.length; at += 2) {
+      const index = FIELD_INDICES.get(fields[at]);
+      if (index === undefined) continue;
+      if (values[index] !== undefined)
+        throw this.parseError(`this operation has more than one ${FIELDS[index]}`);
+      values[index] = fields[at + 1];
     }
+    return values;
+  }
+
+  #valid(field: Field): EdnValue | undefined {
+    if (field instanceof SyntaxError) throw this.parseError(field.message);
+    return field;
+  }
+
+  #text(field: Field): string | undefined {
+    const value = this.#valid(field);
+    return value && textOf(value);
   }
 
   #indexOf(form = NIL): number | undefined {
-    if (MISSING.includes(form)) return undefined;
-    const index = Number(form.replaceAll('"', '') || Number.NaN);
-    if (Number.isSafeInteger(index) && index >= 0) return index;
+    if (isMissing(form)) return undefined;
+    const digits = unquoted(form);
+    const index = Number(digits);
+    if (/^\d+$/.test(digits) && Number.isSafeInteger(index)) return index;
     throw this.parseError('an :index must be a whole number from 0; put a timestamp into :time');
   }
 
   /** With an index, the time is only shown, so it may have any form. */
   #timeOf(form = NIL, index: number | undefined): OperationTime | undefined {
-    if (MISSING.includes(form)) return undefined;
+    if (isMissing(form)) return undefined;
     const time = parseTime(form);
     if (time !== undefined || index !== undefined) return time;
     throw this.parseError(
@@ -99,26 +145,6 @@ export class OperationFile extends EdnFile {
         + 'otherwise number all operations with :index, in the order in which they happened',
     );
   }
-
-  /** Returns the map's keys and values, alternating. */
-  #fieldsOf(form: string): readonly string[] {
-    // A Clojure record has a tag before the map.
-    if (!/^(#[\w.]+\s*)?\{/.test(form)) {
-      throw this.parseError('this is not an operation; it must be a map such as {:type :invoke …}');
-    }
-    const fields = formsIn(/^\{\s*"/.test(form) ? jsonToEdn(form) : form);
-    if (fields.length % 2 !== 0) throw this.parseError('this map has a key without a value');
-    return fields;
-  }
 }
 
-function fieldIn(fields: readonly string[], name: string): string | undefined {
-  for (let index = 0; index < fields.length; index += 2) {
-    if (toKeyword(fields[index]) === name) return fields[index + 1];
-  }
-  return undefined;
-}
-
-/** Converts a JSON string, with or without a leading colon, to an EDN keyword. */
-const toKeyword = (form: string | undefined): string | undefined =>
-  form?.startsWith('"') ? `:${form.replace(/^":?|"$/g, '')}` : form;
+const unquoted = (form: string): string => (form.startsWith('"') ? form.slice(1, -1) : form);

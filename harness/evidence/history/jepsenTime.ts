@@ -15,12 +15,14 @@ export interface OperationTime {
   readonly scaled: bigint;
 }
 
+const INTEGER = /^\d+$/;
 const DECIMAL = /^(-?\d+)(?:\.(\d+))?$/;
 const DATE = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))? ?(Z|[+-]\d\d(?::?\d\d)?)?$/i;
 
 /** Parses a canonical form. JSON writers often quote long numbers. Returns `undefined` if the form is not a time. */
 export function parseTime(form: string): OperationTime | undefined {
-  const text = /^(?:#inst\s*)?"(.*)"$/.exec(form)?.[1] ?? form;
+  if (INTEGER.test(form)) return { kind: 'number', scaled: BigInt(form) * SCALE };
+  const text = /^(?:#inst )?"(.*)"$/.exec(form)?.[1] ?? form;
   const [, whole, fraction = ''] = DECIMAL.exec(text) ?? [];
   if (whole === undefined) return parseDate(text);
   if (fraction.length > FRACTION_DIGITS) return undefined;
@@ -33,6 +35,8 @@ function parseDate(text: string): OperationTime | undefined {
   const offset = zone?.length === 3 ? `${zone}:00` : (zone ?? 'Z');
   const milliseconds = Date.parse(`${day}T${clock}${offset}`);
   if (Number.isNaN(milliseconds) || fraction.length > digits) return undefined;
+  // `Date.parse` takes 30 February for a day in March.
+  if (!new Date(`${day}`).toISOString().startsWith(`${day}`)) return undefined;
   return {
     kind: zone === undefined ? 'date without a time zone' : 'date with a time zone',
     scaled: BigInt(milliseconds) * 1_000_000n * SCALE + BigInt(fraction.padEnd(digits, '0')),

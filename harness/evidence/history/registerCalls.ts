@@ -6,9 +6,8 @@
  */
 import type { CallModel, PartitionedCall } from '../../../refinement/framework/linearizability.ts';
 import { ILLEGAL, NO_STATE } from '../../../refinement/framework/linearizing/machine.ts';
-import { type Bytes, toUtf8 } from '../../../spec/framework/bytes.ts';
 import { Interner } from '../../simulation/interner.ts';
-import { type CallRequest, decodeCallRequest } from './callRequest.ts';
+import type { CallRequest } from './callRequest.ts';
 import { EMPTY_STRING, NIL } from './edn.ts';
 
 interface Operation {
@@ -25,7 +24,7 @@ interface Operation {
 const INITIAL = 0;
 const ANY = 1;
 
-export class RegisterCalls implements CallModel {
+export class RegisterCalls implements CallModel<CallRequest> {
   readonly service = 'registers';
   readonly initial = INITIAL;
   readonly others = [ANY];
@@ -46,9 +45,8 @@ export class RegisterCalls implements CallModel {
     for (const value of [initial, 'some value']) this.#values.idOf(value);
   }
 
-  read(request: Bytes, reply: Bytes | undefined): PartitionedCall | undefined {
-    const { f, key, values } = decodeCallRequest(request);
-    const read = reply === undefined || f !== 'read' ? undefined : toUtf8(reply);
+  read({ f, key, values }: CallRequest, reply: string | undefined): PartitionedCall | undefined {
+    const read = f === 'read' ? reply : undefined;
     if (f === 'read' && (read === undefined || (read === NIL && this.#ignoreNilReads)))
       return undefined;
     const [value, next] = f === 'read' ? [read] : values;

@@ -25,7 +25,7 @@ const BUDGET_PER_CALL = 1_000;
 
 /** Builds the record of a history that was checked with this outcome. A violation is always included. */
 export function recordHistory(
-  history: CallHistory,
+  history: CallHistory<unknown>,
   outcome: HistoryOutcome,
   metadata: HistoryMetadata,
 ): HistoryRecord {
