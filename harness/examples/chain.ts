@@ -6,7 +6,7 @@
  * its entire history to a new successor. In the paper it sends only the updates that the tail has not yet
  * acknowledged.
  *
- *     npx ironfleet explore harness/examples/chain.ts
+ *     npx ironfleet explore harness/examples/chain.ts --hosts 4
  *     npx ironfleet explore harness/examples/chain.ts --wrong query-at-head
  */
 import { defineSystem } from 'ironfleet/harness';

@@ -6,7 +6,7 @@
  * Replicas exchange their full state and merge by union, which is commutative, associative and idempotent. So the
  * network may lose, duplicate and reorder messages: the replicas *converge* once it delivers them.
  *
- *     npx ironfleet explore harness/examples/crdt.ts
+ *     npx ironfleet explore harness/examples/crdt.ts --hosts 2
  *     npx ironfleet explore harness/examples/crdt.ts --wrong no-tombstones
  */
 import { defineSystem } from 'ironfleet/harness';

@@ -6,7 +6,7 @@
  * because channels keep their order: an older request of another host has arrived before that host's acknowledgement.
  * For three hosts and clocks up to 6, TLC counts 724,274 states in the TLA+ specification.
  *
- *     npx ironfleet explore harness/examples/mutex.ts
+ *     npx ironfleet explore harness/examples/mutex.ts --hosts 3 --no-liveness
  *     npx ironfleet explore harness/examples/mutex.ts --wrong any-order
  */
 import { defineSystem } from 'ironfleet/harness';

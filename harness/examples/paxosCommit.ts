@@ -6,7 +6,7 @@
  * A manager proposes its own vote in ballot 0. If it is slow, the leader tries ballot 1 on its behalf. The leader has no
  * state but the messages that it collects, as in the TLA+ specification, for which TLC counts 1,321,761 states.
  *
- *     npx ironfleet explore harness/examples/paxosCommit.ts
+ *     npx ironfleet explore harness/examples/paxosCommit.ts --hosts 6
  *     npx ironfleet explore harness/examples/paxosCommit.ts --wrong always-abort
  */
 import { defineSystem } from 'ironfleet/harness';

@@ -2,7 +2,7 @@
  * The alternating bit protocol of Bartlett, Scantlebury and Wilkinson. One bit is enough to deliver a stream exactly once
  * over channels that lose packets, provided that they keep their order. The items of the stream are 1, 2, 3, and so on.
  *
- *     npx ironfleet prove harness/examples/provedAlternatingBit.ts
+ *     npx ironfleet prove harness/examples/provedAlternatingBit.ts --property safety
  *     npx ironfleet prove harness/examples/provedAlternatingBit.ts --wrong any-order
  *
  * The pair invariant says that old packets are ahead of current ones. So when a current packet arrives, its channel has

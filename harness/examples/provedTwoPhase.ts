@@ -2,7 +2,7 @@
  * The protocol of twoPhase.ts, with the invariants that prove it for any number of transactions. They trace a commit
  * back to its cause: from a participant to the coordinator's decision, to the votes that it counted, to the voters.
  *
- *     npx ironfleet prove harness/examples/provedTwoPhase.ts
+ *     npx ironfleet prove harness/examples/provedTwoPhase.ts --property safety
  *     npx ironfleet prove harness/examples/provedTwoPhase.ts --wrong old-vote
  */
 import { defineSystem } from 'ironfleet/harness';

@@ -1,5 +1,6 @@
 /** # The proof of a system: a built-in service for any number of hosts, or a description in its configurations */
 import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { formatGaps, type Gap, gapsJson, isNotGreen } from '../evidence/gaps.ts';
 import type { System } from '../system/system.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
 import { type Claim, claimOf, type ProofSelection } from './verdict/claim.ts';
@@ -13,16 +14,23 @@ import { type ServiceClaim, serviceClaimOf, triedVariants } from './verdict/serv
 import { formatServiceVerdict, serviceVerdictJson } from './verdict/serviceReport.ts';
 
 interface ProofVerdict {
-  /** What `--json` prints. */
-  readonly json: { readonly verdict: VerdictName };
+  /** What `--json` prints. `incomplete` means that all is proved that was tried, but that is NOT GREEN. */
+  readonly json: { readonly verdict: VerdictName | 'incomplete' };
+  /** True for exit code 0. */
+  readonly isGreen: boolean;
   readonly counterexample: ExplainedCounterexample | undefined;
   format(showsTypes: boolean, isBrief?: boolean): string;
 }
 
-interface Proof {
+/** A verdict before its gaps are added. */
+interface ProofResult extends Omit<ProofVerdict, 'isGreen'> {
+  readonly json: { readonly verdict: VerdictName };
+}
+
+interface Proof<Verdict = ProofVerdict> {
   /** The total for `onProgress`. */
   readonly parts: number;
-  run(options: ProofSolverOptions, onProgress?: OnProgress): Promise<ProofVerdict>;
+  run(options: ProofSolverOptions, onProgress?: OnProgress): Promise<Verdict>;
 }
 
 /** The options that only the command has. */
@@ -46,18 +54,58 @@ export async function proofOf(
       throw new UsageError(
         `liveness is proved only for lock, rsl and sht; check that of ${system.name} with \`ironfleet explore\``,
       );
-    if (only === undefined) return describedProof(described, suggest);
+    const lacksLiveness =
+      selection.property === undefined
+      && Object.keys(described.description.eventually ?? {}).length > 0;
+    if (only === undefined)
+      return withGaps(
+        describedProof(described, suggest),
+        selection,
+        lacksLiveness ? [LIVENESS] : [],
+      );
     throw new UsageError(
       `--only is for lock, rsl and sht; to prove less of ${system.name}, fix --hosts or its settings`,
     );
   }
-  if (!suggest) return serviceProof({ ...claim, only });
+  if (!suggest) return withGaps(serviceProof({ ...claim, only }), selection, []);
   throw new UsageError(
     `--suggest needs a description made with defineSystem; prove ${system.name} without it`,
   );
 }
 
-const serviceProof = (claim: ServiceClaim): Proof => ({
+const LIVENESS: Gap = {
+  text: '`eventually` was not proved',
+  remedy: 'Check it with `ironfleet explore` or a campaign, and pass --property safety here',
+};
+
+const UNDECIDED: Gap = {
+  text: 'the proof is undecided',
+  remedy: 'Follow the hints above, or check the system with `ironfleet explore` or a campaign',
+};
+
+/** `unproved` lists what even a successful proof leaves out. */
+const withGaps = (
+  { parts, run }: Proof<ProofResult>,
+  { strict = true }: ProofSelection,
+  unproved: readonly Gap[],
+): Proof => ({
+  parts,
+  async run(options, onProgress) {
+    const { json, counterexample, format } = await run(options, onProgress);
+    const { verdict } = json;
+    const isRefused = verdict === 'counterexample';
+    const gaps = isRefused ? [] : [...(verdict === 'undecided' ? [UNDECIDED] : []), ...unproved];
+    const isIncomplete = verdict === 'proved' && isNotGreen(gaps, strict);
+    return {
+      json: { ...json, verdict: isIncomplete ? 'incomplete' : verdict, ...gapsJson(gaps, strict) },
+      isGreen: !isRefused && !isNotGreen(gaps, strict),
+      counterexample,
+      format: (...style) => [format(...style), ...formatGaps(gaps, strict)].join('\n'),
+    };
+  },
+});
+
+const serviceProof = (claim: ServiceClaim): Proof<ProofResult> => ({
   parts: triedVariants(claim).length,
   async run(options, onProgress) {
     const result = await proveService(claim, options, onProgress);
@@ -69,7 +117,7 @@ const serviceProof = (claim: ServiceClaim): Proof => ({
   },
 });
 
-const describedProof = (claim: Claim, suggests: boolean): Proof => ({
+const describedProof = (claim: Claim, suggests: boolean): Proof<ProofResult> => ({
   parts: claim.configurations.length,
   async run(options, onProgress) {
     const prove: typeof proveOrSuggest = suggests ? proveOrSuggest : proveClaim;

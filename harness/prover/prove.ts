@@ -5,7 +5,6 @@ import type { System } from '../system/system.ts';
 import { proofOf } from './proofOf.ts';
 import type { ProofSelection } from './verdict/claim.ts';
 import type { ProofSolverOptions } from './verdict/proofSolver.ts';
-import { hasPassed } from './verdict/proveInTurn.ts';
 
 /** The configurations to prove, and the solver to use. See the example of {@link prove}. */
 export interface ProveOptions extends ProofSelection, ProofSolverOptions {}
@@ -14,6 +13,7 @@ const OPTIONS: readonly string[] = [
   'hosts',
   'settings',
   'property',
+  'strict',
   'solver',
   'jobs',
   'effort',
@@ -25,7 +25,7 @@ const OPTIONS: readonly string[] = [
  * Proves that the invariants of a described system are inductive, that no handler throws, and that the system refines
  * its specification. It also proves safety and liveness of the built-in lock, RSL and SHT, for any number of hosts.
  * Resolves to the verdict, as `ironfleet prove` prints it. Otherwise rejects with an Error that shows the counterexample,
- * or why the proof is undecided. It needs the package `z3-solver`, and often a longer test timeout.
+ * or what was left unproved. It needs the package `z3-solver`, and often a longer test timeout.
  *
  * @example
  * const system = defineSystem({
@@ -45,6 +45,6 @@ export async function prove(system: System, options: ProveOptions = {}): Promise
   const proof = await proofOf(system, options);
   const verdict = await proof.run(options);
   const report = verdict.format(false);
-  if (!hasPassed(verdict.json)) throw new Error(report);
+  if (!verdict.isGreen) throw new Error(report);
   return report;
 }

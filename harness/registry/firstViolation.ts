@@ -8,6 +8,7 @@
 
 import type { BehaviourRecord } from '../evidence/record/record.ts';
 import type { CampaignSettings } from '../search/campaign/generation/settings.ts';
+import { settingsBySize } from '../search/explorer/exploration.ts';
 import {
   type ExploreInstanceOptions,
   exploreInstance,
@@ -28,7 +29,7 @@ export async function firstViolation(
   const { name, exploration } = await loadExploration(nameOrPath);
   const { maxStates = Number.POSITIVE_INFINITY } = options;
   const found = exploreUntilViolation(
-    exploration.instances(settings),
+    settingsBySize(exploration, settings).flatMap((sized) => exploration.instances(sized)),
     maxStates,
     (instance, limit) =>
       findingsOf(name, exploreInstance(instance, { ...options, maxStates: limit })),

@@ -93,8 +93,14 @@ test('the verdict on traces names replies that were not checked', () => {
   };
   const retransmitted = describeReport(checkRequests(1, 1));
   expect(retransmitted).toContain('LEGAL');
-  expect(retransmitted).not.toContain('Not checked');
+  expect(retransmitted).not.toContain('NOT GREEN');
   const abandoned = checkRequests(1, 2);
-  expect(describeReport(abandoned)).toContain('Not checked: some replies to clients');
+  expect(describeReport(abandoned)).toContain('NOT GREEN: not checked: some replies to clients');
+  expect(describeReport(abandoned)).not.toContain('LEGAL');
+  expect(describeReport(abandoned, { strict: false })).toMatch(/^LEGAL.*\nNote: not checked/s);
+  expect(JSON.parse(reportJson(abandoned))).toMatchObject({
+    verdict: 'incomplete',
+    notGreen: true,
+  });
   expect(JSON.parse(reportJson(abandoned)).unchecked).toContain('some replies to clients');
 });

@@ -26,7 +26,6 @@ test('the search is exhaustive if the explorer understands every part of the des
 
 test.each([
   [{ strangers: true }, 'messages that `strangers` forge'],
-  [{ hosts: [2, 3, 5] }, 'systems of 3 or 5 hosts'],
   [{ within: 500, eventually: { done: () => true } }, 'the deadline of 500 ms'],
   [{ clocks: { jump: 10 } }, 'clocks that are set'],
   [{ clocks: () => ({ drift: 0 }) }, 'hosts that start at different times'],

@@ -7,7 +7,7 @@
 import { showCount } from '../../impl/commandLine/counts.ts';
 import { type ClockBounds, clockBounds } from '../../protocol/framework/described/handlers.ts';
 import type { AnyDescription } from './description.ts';
-import { type AnyConfiguration, sizesOf } from './roles.ts';
+import type { AnyConfiguration } from './roles.ts';
 
 /** Returns the aspects of a part that the explorer does not check, each as a noun phrase. */
 type FindGaps = (system: AnyDescription, configuration: AnyConfiguration) => readonly string[];
@@ -41,7 +41,7 @@ const CLIENTS: Record<KeysOf<'clients'>, FindGaps> = {
   count: NO_GAPS,
   sends: NO_GAPS,
   request: () => ['more than one request of each of the `clients`'],
-  answers: ({ eventually }) => (eventually ? ['that `clients` get answers'] : []),
+  answers: () => ['that `clients` get answers'],
   machine: (system, configuration) =>
     gapsOfKeys(MACHINE, 'clients.machine.', system.clients?.machine, system, configuration),
 };
@@ -60,11 +60,15 @@ const CLOCKS: Record<keyof ClockBounds, FindGaps> = {
   tick: NO_GAPS,
 };
 
+const FORGED = 'messages that `strangers` forge';
+const SKEWED = 'hosts that start at different times (`clocks.skew`)';
+const JUMPING = 'clocks that are set (`clocks.jump`)';
+
 const gapsOfTime = ({ drift, skew, jump, wall }: ClockBounds): readonly string[] => [
   'times between two ticks',
   ...(drift === 0 ? [] : ['clock rates between the limits of `clocks.drift`']),
-  ...(skew === 0 ? [] : ['hosts that start at different times (`clocks.skew`)']),
-  ...(jump ? ['clocks that are set (`clocks.jump`)'] : []),
+  ...(skew === 0 ? [] : [SKEWED]),
+  ...(jump ? [JUMPING] : []),
   ...(wall ? ['readings between the limits of `clocks.wall`'] : []),
 ];
 
@@ -73,10 +77,8 @@ const DELAYED_ACTION: Record<'after' | 'do', FindGaps> = { after: NO_GAPS, do: N
 const PARTS: Record<keyof AnyDescription, FindGaps> = {
   name: NO_GAPS,
   about: NO_GAPS,
-  hosts(system, { hosts }) {
-    const others = sizesOf(system).filter((size) => size !== hosts.length);
-    return others.length > 0 ? [`systems of ${others.join(' or ')} hosts (--hosts)`] : [];
-  },
+  // The report names the sizes that were not explored.
+  hosts: NO_GAPS,
   counts: NO_GAPS,
   // The report names the combinations of settings that were not explored.
   settings: NO_GAPS,
@@ -115,9 +117,22 @@ const PARTS: Record<keyof AnyDescription, FindGaps> = {
   exploreWhile: NO_GAPS,
   clients: (system, configuration) =>
     gapsOfKeys(CLIENTS, 'clients.', system.clients, system, configuration),
-  strangers: ({ strangers }) => (strangers ? ['messages that `strangers` forge'] : []),
+  strangers: ({ strangers }) => (strangers ? [FORGED] : []),
   implementation: () => ['the `implementation`'],
 };
+
+/** Lists the faults that the description asks for, and that only campaigns inject. */
+export function omittedFaultsIn(
+  system: AnyDescription,
+  configuration: AnyConfiguration,
+): readonly string[] {
+  const { skew, jump } = clockBounds(system, configuration) ?? {};
+  return [
+    ...(system.strangers ? [FORGED] : []),
+    ...(skew ? [SKEWED] : []),
+    ...(jump ? [JUMPING] : []),
+  ];
+}
 
 /** Lists everything in the description that the explorer does not check. */
 export const notExploredIn = (

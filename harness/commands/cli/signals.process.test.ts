@@ -93,7 +93,8 @@ describe('an interrupted long-running command', () => {
       await until(() => child.stderr.includes('distinct states'));
       const { code, stdout } = await child.stop(signal);
       expect(stdout).toContain('The search was incomplete: an interruption left');
-      expect(code).toBe(0);
+      expect(stdout).toContain('NOT GREEN: the search was interrupted');
+      expect(code).toBe(1);
     },
   );
 

@@ -7,6 +7,7 @@
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import type { Gap } from '../../evidence/gaps.ts';
 import type { ServiceFolder } from '../local/folder.ts';
 import { CLI, type LocalService } from '../local/services.ts';
 
@@ -16,6 +17,8 @@ export interface RoundResult {
   readonly restarts: number;
   /** The message of the first check that failed, if any. */
   readonly refusal: string | undefined;
+  /** What the checks have left out. */
+  readonly gaps: readonly Gap[];
 }
 
 export async function checkRound(
@@ -29,10 +32,11 @@ export async function checkRound(
   const historyCheck =
     histories.length === 0
       ? undefined
-      : await runCheck(['check-history'], [...moduleArgs, ...histories]);
+      : await runCheck(['check-history'], [...moduleArgs, ...histories], REPORT_GAPS);
   const traceCheck = await runCheck(
     ['check-trace'],
     [...moduleArgs, ...servers.map(({ trace }) => trace)],
+    REPORT_GAPS,
   );
   const dataCheck = await runCheck(
     ['data', 'verify'],
@@ -43,28 +47,41 @@ export async function checkRound(
     steps: Number(traceCheck.report['steps'] ?? 0),
     restarts: Number(Object(traceCheck.report['checked'])['B5'] ?? 0),
     refusal: historyCheck?.violation ?? traceCheck.violation ?? dataCheck.violation,
+    gaps: [...(historyCheck?.gaps ?? []), ...traceCheck.gaps],
   };
 }
 
 interface Outcome {
   readonly report: Readonly<Record<string, unknown>>;
   readonly violation: string | undefined;
+  readonly gaps: readonly Gap[];
 }
+
+/** With this, a checker fails only for a violation. Its gaps are in its report. */
+const REPORT_GAPS = ['--no-strict'];
 
 const MAX_REPORT_BYTES = 64 * 1024 * 1024;
 
 /** Runs a command that checks files. */
-const runCheck = (command: readonly string[], files: readonly string[]): Promise<Outcome> =>
+const runCheck = (
+  command: readonly string[],
+  files: readonly string[],
+  flags: readonly string[] = [],
+): Promise<Outcome> =>
   new Promise((resolve) => {
-    const args = [CLI, ...command, '--json', ...files];
+    const args = [CLI, ...command, ...flags, '--json', ...files];
     const options = { maxBuffer: MAX_REPORT_BYTES };
     execFile(process.execPath, args, options, (error, stdout, stderr) => {
       const report = stdout.startsWith('{') ? JSON.parse(stdout) : {};
-      const { refusal, problems } = report;
+      const { refusal, problems, gaps = [] } = report;
       const reason = refusal?.message ?? refusal?.clause ?? problems?.join('\n') ?? stderr;
       const rerunHint = `  See it again: ironfleet ${[...command, ...files].join(' ')}`;
       resolve({
         report,
+        gaps: gaps.map(({ text }: Gap) => ({
+          text: `in ${command.join(' ')}, ${text}`,
+          remedy: 'Try other values of --rate and --cycles',
+        })),
         violation:
           error === null ? undefined : `${command.join(' ')} failed: ${reason}\n${rerunHint}`,
       });

@@ -7,6 +7,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { removeTree } from '../../../impl/storage/removePath.ts';
+import type { Gap } from '../../evidence/gaps.ts';
 import { Random } from '../../simulation/random.ts';
 import { openFolder } from '../local/folder.ts';
 import type { LocalService } from '../local/services.ts';
@@ -45,6 +46,8 @@ export interface CrashTally {
 export interface CrashReport extends CrashTally {
   /** The reason for the failure, and the folder with all files of the failed round. */
   readonly failure?: { readonly reason: string; readonly folder: string };
+  /** What the checks of the rounds have left out. */
+  readonly gaps: readonly Gap[];
 }
 
 /** Depends on the process id, so that a concurrent run does not take the ports of servers that are currently down. */
@@ -81,6 +84,7 @@ export async function runCrashes(
     options: service.busyOptions ?? service.options,
     port: FIRST_PORT,
   };
+  const gaps = new Map<string, Gap>();
   makeFolder(parent);
   for (let number = 1; tally.cycles < cycles && !signal.aborted; number++) {
     const path = join(parent, `round${number}`);
@@ -98,13 +102,15 @@ export async function runCrashes(
       const result = await checkRound(service, folder, round.histories);
       for (const counter of ['calls', 'steps', 'restarts'] as const)
         tally[counter] += result[counter];
+      for (const gap of result.gaps) gaps.set(gap.text, gap);
       return result;
     });
-    if (failure !== undefined) return { ...tally, failure: { reason: failure, folder: path } };
+    if (failure !== undefined)
+      return { ...tally, gaps: [], failure: { reason: failure, folder: path } };
     removeTree(path);
   }
   removeTree(parent);
-  return tally;
+  return { ...tally, gaps: [...gaps.values()] };
 }
 
 async function failureOf(check: () => Promise<RoundResult>): Promise<string | undefined> {

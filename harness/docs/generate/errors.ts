@@ -35,7 +35,7 @@ const VERDICTS = [
   [
     'the search was incomplete',
     'search/explorer/results/report.ts',
-    '`explore` found no violation, and lists what it left out. Raise its limits, or make the instance smaller.',
+    '`explore` found no violation, and lists what it left out. Unless NOT GREEN follows, those are your own bounds and what only campaigns check.',
   ],
   [
     'COUNTEREXAMPLE to induction',

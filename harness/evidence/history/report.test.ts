@@ -15,10 +15,11 @@ test('an undecided report names the partitions and suggests what to do', () => {
   const report = undecided('a', 'b\n');
   expect(verdictOf(report)).toBe('undecided');
   expect(describeReport(report)).toMatch(
-    /^UNDECIDED: .* to "a", "b\\n"\n.* Record a shorter history.*\n.*\nChecked 5,000 calls by 1 client, on 30 keys$/,
+    /^UNDECIDED: .* to "a", "b\\n"\n.*\nChecked 5,000 calls by 1 client, on 30 keys\nNOT GREEN: the search gave up\.\n {2}Record fewer/,
   );
   expect(JSON.parse(reportJson(report))).toMatchObject({
     verdict: 'undecided',
+    notGreen: true,
     undecided: ['a', 'b\n'],
     calls: 5_000,
   });

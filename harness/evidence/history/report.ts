@@ -1,6 +1,7 @@
 /** # The result of a history check, as text and as JSON */
 import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import type { HistoryOutcome } from '../../../refinement/framework/linearizability.ts';
+import { formatGaps, type Gap, gapsJson } from '../gaps.ts';
 import type { HistoryRecord } from '../record/history.ts';
 
 /** The result of checking a history. */
@@ -28,7 +29,7 @@ export interface HistoryReport {
 }
 
 /**
- * Returns the verdict that determines the exit code. A history in which no reply depends on the state has nothing to
+ * Returns the verdict. A history in which no reply depends on the state has nothing to
  * check, so it is vacuous.
  */
 export function verdictOf({
@@ -41,6 +42,21 @@ export function verdictOf({
   return calls > unanswered && hasObservation ? 'linearizable' : 'vacuous';
 }
 
+/** Lists what the check has left out. A search that has given up is a gap even if the user set its time limit. */
+export function gapsOf(report: HistoryReport): readonly Gap[] {
+  const verdict = verdictOf(report);
+  if (verdict === 'vacuous')
+    return [{ text: 'no reply was checked', remedy: 'Record reads that return a result' }];
+  if (verdict !== 'undecided') return [];
+  return [
+    report.isLate
+      ? { text: 'the search timed out', remedy: `Raise the limit with --time, or record ${EASIER}` }
+      : { text: 'the search gave up', remedy: `Record ${EASIER}` },
+  ];
+}
+
+const EASIER = 'fewer concurrent calls, more keys, or fewer writes of the same value';
+
 const MAX_LISTED_PARTITIONS = 10;
 
 const NIL_READ_HINT = [
@@ -50,7 +66,7 @@ const NIL_READ_HINT = [
 ];
 
 /** Formats the report as text. */
-export function describeReport(report: HistoryReport): string {
+export function describeReport(report: HistoryReport, strict = true): string {
   const { outcome, service } = report;
   switch (outcome.verdict) {
     case 'refused':
@@ -61,32 +77,33 @@ export function describeReport(report: HistoryReport): string {
         '  If other clients took part, or calls were made before, their histories are needed, too.',
         formatStatistics(report),
       ].join('\n');
-    case 'undecided': {
-      const { partitions } = outcome;
-      const names = partitions.slice(0, MAX_LISTED_PARTITIONS).map((name) => JSON.stringify(name));
-      const more =
-        partitions.length > MAX_LISTED_PARTITIONS
-          ? `, and ${showCount(partitions.length - MAX_LISTED_PARTITIONS)} more`
-          : '';
+    case 'undecided':
       return [
-        `UNDECIDED: there are too many orders of the calls to ${names.join(', ')}${more}`,
-        '  They may be linearizable or not; all else is. Record a shorter history, with fewer calls',
-        '  running concurrently, with more keys, or with fewer writes of the same value.',
-        ...(report.isLate ? ['  The search timed out; raise the limit with --time.'] : []),
+        `UNDECIDED: there are too many orders of the calls to ${listPartitions(outcome.partitions)}`,
+        '  They may be linearizable or not; all else is.',
         formatStatistics(report),
+        ...formatGaps(gapsOf(report), strict),
       ].join('\n');
-    }
     default:
-      return verdictOf(report) === 'vacuous'
-        ? `NOTHING CHECKED: ${whyVacuous(report)}\n${formatStatistics(report)}`
-        : `LINEARIZABLE: what clients of ${service} saw is consistent with a single machine\n`
-            + formatStatistics(report);
+      return [
+        verdictOf(report) === 'vacuous'
+          ? `NOTHING CHECKED: ${whyVacuous(report)}`
+          : `LINEARIZABLE: what clients of ${service} saw is consistent with a single machine`,
+        formatStatistics(report),
+        ...formatGaps(gapsOf(report), strict),
+      ].join('\n');
   }
+}
+
+function listPartitions(partitions: readonly string[]): string {
+  const names = partitions.slice(0, MAX_LISTED_PARTITIONS).map((name) => JSON.stringify(name));
+  const unlisted = partitions.length - names.length;
+  return names.join(', ') + (unlisted > 0 ? `, and ${showCount(unlisted)} more` : '');
 }
 
 const whyVacuous = ({ calls, unanswered }: HistoryReport): string =>
   calls > unanswered
-    ? 'no reply observed the state, so a lost write would not show; record reads that return a result'
+    ? 'no reply observed the state, so a lost write would not show'
     : 'no call was answered';
 
 function formatStatistics(report: HistoryReport): string {
@@ -103,10 +120,11 @@ function formatStatistics(report: HistoryReport): string {
 }
 
 /** Formats the report as one line of JSON. */
-export function reportJson(report: HistoryReport): string {
+export function reportJson(report: HistoryReport, strict = true): string {
   const { outcome, record: _, ...rest } = report;
   return JSON.stringify({
     verdict: verdictOf(report),
+    ...gapsJson(gapsOf(report), strict),
     ...rest,
     ...(outcome.verdict === 'undecided' && { undecided: outcome.partitions }),
     ...(outcome.verdict === 'refused' && { refusal: violationJson(outcome.refusal) }),

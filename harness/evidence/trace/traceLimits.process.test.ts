@@ -31,8 +31,10 @@ test('a server keeps running when its trace file is full, and the trace records 
     /^WARNING - Trace file \S+ ends after \d+ steps, and the server goes on without recording: EFBIG.*\n$/,
   );
   const { code, stdout } = await ironfleet('check-trace', ...service.traceFiles);
-  expect(stdout).toMatch(/^LEGAL: /);
+  expect(stdout).toMatch(/^NOT GREEN: the later steps of .*EFBIG/m);
   expect(stdout).toMatch(/2\.trace, which ends early: EFBIG/);
   expect(stdout).toMatch(/\d+ later steps were not checked: they depend on unrecorded ones/);
-  expect(code).toBe(0);
+  expect(code).toBe(1);
+  const accepted = await ironfleet('check-trace', '--no-strict', ...service.traceFiles);
+  expect(accepted).toMatchObject({ code: 0, stdout: expect.stringMatching(/^LEGAL: /) });
 });

@@ -24,10 +24,12 @@ export interface ProofSelection {
   /** Fixes these settings. The others take all their values, or only the first if they are `onlyIfAsked`. */
   readonly settings?: Readonly<Record<string, number | string | boolean | undefined>> | undefined;
   /**
-   * Proves only one of the two. Default: both for the lock, RSL and SHT, and safety for a description. Liveness alone
-   * presupposes the safety proof, so its verdict is `PARTIAL`.
+   * Proves only one of the two. Default: both. Only the safety of a description can be proved, so one with
+   * `eventually` needs `'safety'`. Liveness alone presupposes the safety proof, so its verdict is `PARTIAL`.
    */
   readonly property?: 'safety' | 'liveness' | undefined;
+  /** If false, an undecided proof or an unproved `eventually` is only a note. Default: true. */
+  readonly strict?: boolean | undefined;
 }
 
 export interface Configuration {

@@ -29,10 +29,32 @@ export interface SystemExploration {
   readonly note?: string;
   /** The names of the protocol's mutants, for `--wrong`. */
   readonly mistakes?: readonly string[];
+  /** The numbers of hosts that a description lists. Without the setting `hosts`, `instances` uses the first. */
+  readonly sizes?: readonly number[];
   /** The instances to explore. Throws a UsageError if there are none with these settings. */
   instances(settings: CampaignSettings): readonly ExploredInstance[];
   /** Returns how many further instances were omitted because there are too many. */
   leftOut?(settings: CampaignSettings): number;
+}
+
+/** Returns the settings for each size to explore: every listed one, unless `hosts` is set. */
+export const settingsBySize = (
+  { sizes }: SystemExploration,
+  settings: CampaignSettings,
+): readonly CampaignSettings[] =>
+  sizes === undefined || settings['hosts'] !== undefined
+    ? [settings]
+    : sizes.map((hosts) => ({ ...settings, hosts }));
+
+/** The parts of a user's description that decide whether a search has checked all of it. */
+export interface NamedParts {
+  /** The actions that some host must take. */
+  readonly actions: readonly string[];
+  /** The faults that only campaigns inject, each as a noun phrase. */
+  readonly omittedFaults: readonly string[];
+  readonly hasClocks: boolean;
+  /** The origin of the state constraint, if there is one. */
+  readonly constraint: 'exploreWhile' | 'default' | undefined;
 }
 
 /** A model, with the metadata for its report. */
@@ -44,6 +66,7 @@ export interface ExploredInstance<State = unknown, Label = unknown> {
   readonly without: readonly ActionOmission[];
   /** Features of the system that the model lacks, each as a noun phrase. The verdict lists them. */
   readonly notChecked?: readonly string[] | undefined;
+  readonly named?: NamedParts | undefined;
   /** Extra fields for the JSON report. */
   readonly json: Readonly<Record<string, unknown>>;
   /** The equivalent system in a campaign, if there is one. */
@@ -110,6 +133,7 @@ export interface SmallSystem<State, Message, Ghost, Spec>
   /** Lines of description for the report. */
   readonly about?: readonly string[];
   readonly notChecked?: ExploredInstance['notChecked'];
+  readonly named?: NamedParts;
   /** The equivalent system in a campaign, if there is one. */
   readonly simulated?: SimulatedInstance<State>;
   /** Liveness properties: every state `then` must be followed by a state `now` for which the predicate holds. */

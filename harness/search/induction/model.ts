@@ -3,6 +3,7 @@
  */
 import type { SystemRefinement } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
+import type { Gap } from '../../evidence/gaps.ts';
 import type { Random } from '../../simulation/random.ts';
 import type { InductionState } from './systemState.ts';
 
@@ -18,8 +19,10 @@ export interface InductionModel<State, Message, Ghost, Spec> {
   readonly dependsOnHosts?: boolean;
   /** The possible clock readings. */
   readonly times: readonly number[];
-  /** A feature of the system that this model lacks, as a noun phrase. The verdict lists it. */
-  readonly notChecked?: string;
+  /** What the user's description names, and this test cannot check. */
+  readonly gaps?: readonly Gap[];
+  /** The actions of a description that some sampled state must enable. */
+  readonly requiredActions?: readonly string[];
   /** The senders other than hosts. */
   readonly others: readonly EndPoint[];
   /** Generates a client's next request in a random behaviour, or `undefined` if it waits. */

@@ -44,6 +44,14 @@ const traceOf = (trace: readonly CommitState[]) => ({
   })),
 });
 
+test('a variable of the hosts that the system lacks is a gap, unlike the network', () => {
+  const gapsOf = (trace) => followTrace(campaignAt(twoPhase, 'protocol'), 'trace', trace).gaps;
+  const trace = traceOf(transaction(true));
+  expect(gapsOf(trace)).toEqual([]);
+  const misspelt = JSON.parse(JSON.stringify(trace).replaceAll('::outcome', '::outcomes'));
+  expect(gapsOf(misspelt)).toMatchObject([{ text: expect.stringContaining('variable outcomes') }]);
+});
+
 /** One complete transaction, and the start of the next. */
 const transaction = (yes: boolean): readonly CommitState[] => {
   const outcome = yes ? 'commit' : 'abort';

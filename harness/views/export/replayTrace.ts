@@ -8,6 +8,7 @@ import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
 import { difference, showBoth } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import type { Gap } from '../../evidence/gaps.ts';
 import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import type { AnyCampaignService } from '../../search/campaign/services.ts';
 import { namesOf } from '../../simulation/names.ts';
@@ -31,6 +32,8 @@ interface FollowResult {
   /** The variables of the trace that were compared, and those that the system does not have. */
   readonly compared: readonly string[];
   readonly others: readonly string[];
+  /** One for each of the others that is a map from hosts, since it is probably meant to be a state field. */
+  readonly gaps: readonly Gap[];
 }
 
 /** Drives a system through the trace of a model. Throws a UsageError if no variable can be compared. */
@@ -59,12 +62,19 @@ export function followTrace(
   if (outcome?.record === undefined) {
     throw new UsageError(`${service.name} cannot follow a trace`);
   }
+  const others = Object.keys(variables).filter((name) => !compared.has(name));
   return {
     record: { ...outcome.record, config },
     refusal: outcome.refusal,
     parting: divergence,
     compared: [...compared],
-    others: Object.keys(variables).filter((name) => !compared.has(name)),
+    others,
+    gaps: others
+      .filter((name) => states.some((state) => isMapFromHosts(state.variables[name], hosts)))
+      .map((name) => ({
+        text: `the variable ${name} was not compared, because hosts have no such field`,
+        remedy: 'Name it as the description does, or pass --no-strict if only the model has it',
+      })),
   };
 }
 
@@ -86,6 +96,12 @@ function rejectAmbiguousNames(path: string, variables: ModelFields, snapshot: Tr
         + 'rename all but one in the model',
     );
   }
+}
+
+/** True if the value has some of the hosts as its keys. A host whose value is `None` has no key. */
+function isMapFromHosts(value: unknown, hosts: number): boolean {
+  const keys = isFields(value) ? Object.keys(value) : [];
+  return keys.length > 0 && keys.every((key) => namesOf(hosts).includes(key));
 }
 
 /** Infers the number of hosts from the first variable that is keyed by host names. */

@@ -1,7 +1,9 @@
 import type { Command } from 'commander';
 import { seconds } from '../../../../impl/commandLine/quantity.ts';
+import { checkExitCode, gapsJson } from '../../../evidence/gaps.ts';
 import { optionValue, wholeNumber } from '../keyValueArguments.ts';
 import type { ProgressDisplay } from '../output/progress.ts';
+import { withStrictOption } from '../strictOption.ts';
 
 const HELP = `
 Runs the servers of a service on this machine, as \`ironfleet local\` does, under client
@@ -21,7 +23,8 @@ Examples:
   $ ironfleet crash kv --cycles 1000
   $ ironfleet crash sht --time 10m --seed 7
 
-The exit code is 0 if all checks passed, 1 if one failed, and 2 for wrong usage.`;
+The exit code is 0 if all checks passed; 1 if one failed, or for NOT GREEN, as when
+no client used the service; and 2 for wrong usage.`;
 
 interface Options {
   readonly cycles: number;
@@ -30,12 +33,12 @@ interface Options {
   readonly servers: number;
   readonly rate: number;
   readonly data?: string;
+  readonly strict: boolean;
   readonly json?: boolean;
 }
 
 export function register(program: Command): void {
-  program
-    .command('crash')
+  withStrictOption(program.command('crash'))
     .description('repeatedly kill the servers of a service, and check that nothing is lost')
     .argument('<service>', 'store, kv, counter, sht, lock, or your own module, such as ./poll.ts')
     .option('--cycles <count>', 'number of kill-and-restart cycles', wholeNumber(1), 100)
@@ -61,13 +64,14 @@ async function run(name: string, options: Options): Promise<void> {
   const { stopSignal } = await import('../../../../impl/server/stopSignals.ts');
   const { abortAfter } = await import('../../../../impl/framework/timers.ts');
   const { runCrashes } = await import('../../crash/program.ts');
-  const { formatCrashReport } = await import('../../crash/report.ts');
+  const { crashGaps, formatCrashReport } = await import('../../crash/report.ts');
   const { findService } = await import('../../local/services.ts');
   const { printReport } = await import('../output/printReport.ts');
   const { showProgress } = await import('../output/progress.ts');
-  const { cycles, time, seed = randomInt(2 ** 31), servers, rate, json = false } = options;
+  const { cycles, time, seed = randomInt(2 ** 31), servers, rate, strict, json = false } = options;
   const service = await findService(name);
-  const limits = [stopSignal(), ...(time === undefined ? [] : [abortAfter(time * 1_000)])];
+  const interrupt = stopSignal();
+  const limits = [interrupt, ...(time === undefined ? [] : [abortAfter(time * 1_000)])];
   const progress: ProgressDisplay = showProgress(`crash ${service.name}`, cycles, !json);
   const startedAt = performance.now();
   const onCycle = (tally: { readonly cycles: number; readonly kills: number }): void => {
@@ -91,12 +95,13 @@ async function run(name: string, options: Options): Promise<void> {
       onCycle,
     });
     progress.stop();
+    const gaps = crashGaps(service, report, interrupt.aborted && report.cycles < cycles);
     printReport(
       json
-        ? JSON.stringify({ service: service.name, seed, ...report })
-        : formatCrashReport(service, seed, report),
+        ? JSON.stringify({ service: service.name, seed, ...report, ...gapsJson(gaps, strict) })
+        : formatCrashReport(service, seed, { ...report, gaps }, strict),
     );
-    process.exitCode = report.failure === undefined && report.cycles > 0 ? 0 : 1;
+    process.exitCode = checkExitCode(report.failure !== undefined, gaps, strict);
   } finally {
     progress.stop();
   }

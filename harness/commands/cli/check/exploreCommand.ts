@@ -7,13 +7,27 @@
 
 import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
 import { storedActionNames } from '../../../../impl/trace/storedActionNames.ts';
+import { checkExitCode, formatGaps, gapsJson } from '../../../evidence/gaps.ts';
 import { loadExploration } from '../../../registry/load.ts';
 import { firstItems } from '../../../search/campaign/firstItems.ts';
 import { type CampaignSettings, LIST } from '../../../search/campaign/generation/settings.ts';
-import type { ExploreOptions } from '../../../search/explorer/engine/breadthFirst.ts';
-import type { ExploredInstance } from '../../../search/explorer/exploration.ts';
-import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
+import type { ExploreOptions, SearchBound } from '../../../search/explorer/engine/breadthFirst.ts';
+import {
+  type ExploredInstance,
+  type SystemExploration,
+  settingsBySize,
+} from '../../../search/explorer/exploration.ts';
+import {
+  exploreInstance,
+  hasCounterexample,
+  NOT_REQUESTED,
+} from '../../../search/explorer/exploreInstance.ts';
 import { exploreUntilViolation } from '../../../search/explorer/exploreUntilViolation.ts';
+import {
+  type Consent,
+  explorationGaps,
+  type Unexplored,
+} from '../../../search/explorer/results/explorationGaps.ts';
 import {
   counterexampleRecord,
   findingsOf,
@@ -21,6 +35,7 @@ import {
 } from '../../../search/explorer/results/findings.ts';
 import {
   combinedJson,
+  type InstanceStatistics,
   type SummaryOptions,
   summary,
 } from '../../../search/explorer/results/systemReport.ts';
@@ -48,11 +63,70 @@ export async function exploreCommand(
   }
   // Reading the signal starts hang detection, so a function that never returns is noticed from here on.
   options.signal.aborted;
-  const instances = exploration.instances(chosenSettings);
-  const { json = false, signal, jobs, report: folder } = options;
-  prepareViews(options);
-  const results: InstanceFindings[] = [];
+  const { json = false, strict, report: folder } = options;
   const startedAt = performance.now();
+  const { results, unexplored } = await exploreAllSizes(
+    { system: nameOrPath, name, exploration, settings: chosenSettings, isMutant },
+    options,
+  );
+  const figures = results.map((result) => result.figures);
+  const hasViolation = figures.some(hasCounterexample);
+  const gaps = explorationGaps(figures, unexplored, consentOf(options, chosenSettings));
+  const mutantSurvived = isMutant && !hasViolation && isExhaustive(results, unexplored);
+  const seconds = (performance.now() - startedAt) / 1_000;
+  const otherSizes = sizesLeftOut(exploration, chosenSettings);
+  const bounds = typedBounds(figures, options);
+  const lines = json
+    ? [
+        storedActionNames(nameOrPath).encodeAll(
+          formatJson(results, unexplored, {
+            otherSizes,
+            typedBounds: bounds,
+            ...gapsJson(gaps, strict),
+          }),
+        ),
+      ]
+    : [
+        formatSummary(
+          results,
+          unexplored,
+          {
+            note: mutantSurvived ? MUTANT_SURVIVED : note,
+            seconds,
+            missing: [
+              ...(otherSizes.length > 0
+                ? [`--hosts left out ${otherSizes.join(' and ')} hosts`]
+                : []),
+              ...(bounds.length > 0 ? [`you set ${bounds.join(', ')}`] : []),
+            ],
+          },
+          options,
+        ),
+        ...formatGaps(gaps, strict),
+      ];
+  process.stdout.write(`${lines.join('\n')}\n`);
+  return writeResults(checkExitCode(hasViolation, gaps, strict), () => {
+    if (folder !== undefined || options.export !== undefined)
+      writeCounterexamples(results, options);
+  });
+}
+
+interface Subject {
+  /** The name or path, as it was typed. */
+  readonly system: string;
+  readonly name: string;
+  readonly exploration: SystemExploration;
+  readonly settings: CampaignSettings;
+  readonly isMutant: boolean;
+}
+
+/** Explores one size after the other, until one has a violation. */
+async function exploreAllSizes(
+  { system, name, exploration, settings: chosenSettings, isMutant }: Subject,
+  options: ExploreCommandOptions,
+): Promise<{ readonly results: readonly InstanceFindings[]; readonly unexplored: Unexplored }> {
+  const { json = false, signal, jobs } = options;
+  const results: InstanceFindings[] = [];
   const onResult = (result: InstanceFindings): void => {
     if (!json) printInstance(result, results, options);
     results.push(result);
@@ -71,50 +145,78 @@ export async function exploreCommand(
       exploreInstance(instance, { ...bounds, ...checksOf(options) });
     return findingsOf(name, exploreWithProgress({ ...options, maxStates, maxSeconds }, search));
   };
-  if (isMutant) {
-    for (const result of exploreUntilViolation(instances, options.maxStates, exploreOne))
-      onResult(result);
-  } else if (Math.min(jobs, instances.length) > 1) {
-    const task = { system: nameOrPath, settings: chosenSettings, instances: instances.length };
-    await exploreInParallel(task, { ...options, time }, onResult);
-  } else {
-    for (const [index, instance] of instances.entries()) {
-      const result = exploreOne(instance, options.maxStates, instances.length - index);
-      if (result === undefined) break;
-      onResult(result);
+  const sizes = settingsBySize(exploration, chosenSettings);
+  const notBegun: string[] = [];
+  let leftOut = 0;
+  for (const [sizeIndex, settings] of sizes.entries()) {
+    const instances = exploration.instances(settings);
+    if (sizeIndex === 0) prepareViews(options);
+    const later = instances.length * (sizes.length - sizeIndex - 1);
+    if (isMutant) {
+      for (const result of exploreUntilViolation(instances, options.maxStates, exploreOne))
+        onResult(result);
+    } else if (Math.min(jobs, instances.length) > 1) {
+      const task = { system, settings, instances: instances.length, later };
+      await exploreInParallel(task, { ...options, time }, onResult);
+    } else {
+      for (const [index, instance] of instances.entries()) {
+        const result = exploreOne(instance, options.maxStates, instances.length - index + later);
+        if (result === undefined) break;
+        onResult(result);
+      }
     }
-  }
-  const hasViolation = results.some(({ figures }) => hasCounterexample(figures));
-  const names = new Set(results.map(({ figures }) => figures.instance.name));
-  const unexplored = {
+    const hasViolation = results.some(({ figures }) => hasCounterexample(figures));
+    const explored = new Set(results.map(({ figures }) => figures.instance.name));
     // Once a mutant is killed, the remaining instances are not needed.
-    notBegun:
-      isMutant && hasViolation
-        ? []
-        : instances.flatMap((instance) => (names.has(instance.name) ? [] : [instance.name])),
-    leftOut: exploration.leftOut?.(chosenSettings) ?? 0,
-  };
-  const mutantSurvived = isMutant && !hasViolation && isExhaustive(results, unexplored);
-  const seconds = (performance.now() - startedAt) / 1_000;
-  const report = json
-    ? storedActionNames(nameOrPath).encodeAll(formatJson(results, unexplored))
-    : formatSummary(
-        results,
-        unexplored,
-        { note: mutantSurvived ? MUTANT_SURVIVED : note, seconds },
-        options,
-      );
-  process.stdout.write(`${report}\n`);
-  return writeResults(hasViolation ? 1 : 0, () => {
-    if (folder !== undefined || options.export !== undefined)
-      writeCounterexamples(results, options);
-  });
+    if (!(isMutant && hasViolation))
+      notBegun.push(...instances.flatMap((each) => (explored.has(each.name) ? [] : each.name)));
+    leftOut += exploration.leftOut?.(settings) ?? 0;
+    if (hasViolation) break;
+  }
+  return { results, unexplored: { notBegun, leftOut, isInterrupted: signal.aborted } };
 }
 
-/** The names of instances that were not started, and the number of omitted combinations of settings. */
-interface Unexplored {
-  readonly notBegun: readonly string[];
-  readonly leftOut: number;
+const LIMIT_FLAGS = [
+  ['maxStates', '--max-states'],
+  ['maxSeconds', '--max-seconds'],
+  ['maxMemory', '--max-memory'],
+] as const;
+
+const consentOf = ({ typed }: ExploreCommandOptions, settings: CampaignSettings): Consent => ({
+  ...typed,
+  limits: LIMIT_FLAGS.flatMap(([limit]) => (typed[limit] === undefined ? [] : limit)),
+  hasLivenessLimit: typed.maxLivenessStates !== undefined,
+  isNarrowed: Object.values(settings).some((value) => value !== undefined),
+});
+
+/** The listed sizes that `--hosts` excludes. */
+const sizesLeftOut = (
+  { sizes = [] }: SystemExploration,
+  { hosts }: CampaignSettings,
+): readonly number[] => (hosts === undefined ? [] : sizes.filter((size) => size !== hosts));
+
+/** The user's own bounds that have cut a check short. */
+function typedBounds(
+  figures: readonly InstanceStatistics[],
+  { typed }: ExploreCommandOptions,
+): readonly string[] {
+  const cutsOf = (bounds: readonly SearchBound[] = []) => bounds.map(({ bound }) => bound);
+  const cuts = figures.flatMap(({ found }) => cutsOf(found.bounds));
+  const livenessCuts = figures.flatMap(({ liveness }) => cutsOf(liveness?.bounds));
+  if (livenessCuts.includes('maxSeconds')) cuts.push('maxSeconds');
+  const isTooLarge =
+    livenessCuts.includes('maxStates') || figures.some((each) => each.isTooLargeForLiveness);
+  const hasConstraint = figures[0]?.instance.named?.constraint === 'exploreWhile';
+  return [
+    ...(hasConstraint && cuts.includes('constraint') ? ['`exploreWhile`'] : []),
+    ...LIMIT_FLAGS.flatMap(([limit, flag]) =>
+      typed[limit] !== undefined && cuts.includes(limit) ? `${flag} ${typed[limit]}` : [],
+    ),
+    ...(typed.maxLivenessStates !== undefined && isTooLarge
+      ? [`--max-liveness-states ${typed.maxLivenessStates}`]
+      : []),
+    ...(figures.some((each) => each.whyNotLiveness === NOT_REQUESTED) ? ['--no-liveness'] : []),
+  ];
 }
 
 /** True if all instances were explored, and only the system's own state constraint limited the searches. */
@@ -130,6 +232,7 @@ const isExhaustive = (
 const formatJson = (
   results: readonly InstanceFindings[],
   { notBegun, leftOut }: Unexplored,
+  verdict: object,
 ): string =>
   JSON.stringify({
     ...combinedJson(
@@ -138,12 +241,13 @@ const formatJson = (
       notBegun,
     ),
     ...(leftOut > 0 && { leftOut }),
+    ...verdict,
   });
 
 function formatSummary(
   results: readonly InstanceFindings[],
   { notBegun, leftOut }: Unexplored,
-  { note, seconds }: SummaryOptions,
+  { note, seconds, missing = [] }: SummaryOptions,
   options: ExploreCommandOptions,
 ): string {
   const omittedNote = `${showCount(leftOut)} more combinations of settings are too many to explore; choose some`;
@@ -151,7 +255,7 @@ function formatSummary(
     results.map(({ figures }) => figures),
     {
       notBegun,
-      missing: leftOut > 0 ? [omittedNote] : [],
+      missing: [...(leftOut > 0 ? [omittedNote] : []), ...missing],
       note,
       seconds,
       isBrief: isBrief(options),

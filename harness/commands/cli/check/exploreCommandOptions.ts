@@ -5,8 +5,12 @@ export interface ExploreFlags {
   readonly liveness: boolean;
   readonly invariants: boolean;
   readonly checkDeadlock?: boolean;
+  readonly allowDeadlock?: boolean;
   readonly checkOrder?: boolean;
-  readonly maxStates: number;
+  readonly skipFaults?: boolean;
+  readonly strict: boolean;
+  readonly maxStates?: number;
+  readonly maxLivenessStates?: number;
   readonly maxSeconds?: number | undefined;
   readonly maxMemory?: number;
   readonly jobs: number;
@@ -17,7 +21,10 @@ export interface ExploreFlags {
 }
 
 export interface ExploreCommandOptions extends ExploreFlags {
+  readonly maxStates: number;
   readonly maxMemory: number;
+  /** The options as they were typed, without the default limits. */
+  readonly typed: ExploreFlags;
   /** Stops the search, which then reports its results so far. */
   readonly signal: StopRequest;
 }

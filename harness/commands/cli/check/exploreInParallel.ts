@@ -19,6 +19,8 @@ interface Instances {
   readonly settings: CampaignSettings;
   /** The number of instances that the system has with these settings. */
   readonly instances: number;
+  /** The number of instances of other sizes that follow, and share the time limit. */
+  readonly later: number;
 }
 
 /** The options that select the checks. */
@@ -27,16 +29,18 @@ export const checksOf = ({
   invariants,
   checkDeadlock = false,
   checkOrder,
+  maxLivenessStates,
 }: ExploreCommandOptions) => ({
   liveness,
   invariants,
   refuseDeadlocks: checkDeadlock,
   keepOrder: checkOrder,
+  maxLivenessStates,
 });
 
 /** Reports results in the order of the instances. Starts no further instance after a stop signal. */
 export async function exploreInParallel(
-  { system, settings, instances }: Instances,
+  { system, settings, instances, later }: Instances,
   options: ExploreCommandOptions & { readonly time: TimeBudget },
   onResult: (result: InstanceFindings) => void,
 ): Promise<void> {
@@ -88,7 +92,7 @@ export async function exploreInParallel(
   });
   const runWorker = async (): Promise<void> => {
     while (nextIndex < instances && !signal.aborted) {
-      const maxSeconds = time.share(instances - nextIndex, jobs);
+      const maxSeconds = time.share(instances - nextIndex + later, jobs);
       if (maxSeconds === 0) return;
       const index = nextIndex++;
       const bounds = { ...task.options, ...(maxSeconds !== undefined && { maxSeconds }) };

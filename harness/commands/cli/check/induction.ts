@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { wholeNumber } from '../keyValueArguments.ts';
+import { withStrictOption } from '../strictOption.ts';
 import { inThread, type StopRequest } from '../thread.ts';
 import type { InductionFlags } from './inductionCommand.ts';
 import { addSystemCommand } from './systemCommand.ts';
@@ -17,15 +18,16 @@ Examples:
   $ ironfleet induction rsl --states 20000 --seed 7
   $ ironfleet induction rsl --only R6
 
-The exit code is 0 if no counterexample was found, 1 if one was, and 2 for wrong
-usage.`;
+The exit code is 0 if no counterexample was found; 1 if one was, or for NOT GREEN,
+as when no sampled state enables an action; and 2 for wrong usage.`;
 
 export function register(program: Command): void {
-  addSystemCommand(program, {
+  const command = addSystemCommand(program, {
     name: 'induction',
     description: 'look for states in which all invariants hold, and a step that breaks one',
     inThread: true,
-  })
+  });
+  withStrictOption(command)
     .option('--states <count>', 'number of states to generate', wholeNumber(1))
     .option('--seed <seed>', 'random seed, to repeat a search', wholeNumber(0, 2 ** 31 - 1), 1)
     .option('--only <invariant>', 'find the invariants that this one depends on, such as R8')

@@ -99,7 +99,8 @@ test.each([
   const { code, stdout } = await prove(...args);
   expect(stdout).toMatch(/^UNDECIDED: echo, 1 host/);
   expect(stdout).toMatch(reason);
-  expect(code).toBe(2);
+  expect(stdout).toContain('NOT GREEN: the proof is undecided');
+  expect(code).toBe(1);
 });
 
 test('a solver that crashes in the search for a counterexample leaves the obligation', {
@@ -111,7 +112,7 @@ test('a solver that crashes in the search for a counterexample leaves the obliga
   );
   const { code, stdout } = await prove('--wrong', 'weak', '--solver', solver);
   expect(stdout).toMatch(/no proof for ".+" and .+ A crash ended the search .*SIGKILL/);
-  expect(code).toBe(2);
+  expect(code).toBe(1);
 });
 
 test('--only is rejected for a description', async () => {

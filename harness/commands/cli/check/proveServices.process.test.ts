@@ -95,5 +95,5 @@ test('a solver that gives up leaves the proof undecided, whatever its seed', {
   expect(stdout).toMatch(/^UNDECIDED: lock, .*\.ts:\d+.*Not tried: durable hosts/s);
   expect(stdout).not.toContain('PROVED');
   expect(readFileSync(log, 'utf8')).toContain('(set-option :smt.random_seed 7)');
-  expect(code).toBe(2);
+  expect(code).toBe(1);
 });

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { withStrictOption } from '../strictOption.ts';
 import { inThread } from '../thread.ts';
 import type { MonitorOptions } from './monitorCommand.ts';
 
@@ -20,12 +21,11 @@ how far behind it is. A million writes to a replicated service need about 2 GB o
 GB of memory, or 1 GB while a server is down for a long time. If members join, supply their
 traces too; a folder is scanned for new ones.
 
-The exit code is 0 if every step is allowed, 1 for a violation or if no host took a step, and
-2 for wrong usage, or if a trace could not be read to its end.`;
+The exit code is 0 if every step is allowed, 1 for a violation or NOT GREEN, as for check-trace,
+and 2 for wrong usage, or if a trace could not be read to its end.`;
 
 export function register(program: Command): void {
-  program
-    .command('monitor')
+  withStrictOption(program.command('monitor'))
     .description('check servers at every boundary while they run')
     .argument(
       '<trace...>',

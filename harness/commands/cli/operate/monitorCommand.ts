@@ -3,10 +3,11 @@ import { setTimeout as pause, setImmediate as turn } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8';
 import { showCount } from '../../../../impl/commandLine/counts.ts';
 import { watchHeap } from '../../../../impl/server/heapWatch.ts';
+import { checkExitCode, formatGaps, gapsJson, isNotGreen } from '../../../evidence/gaps.ts';
 import { Display } from '../../../evidence/monitor/display.ts';
 import { LiveCheck } from '../../../evidence/monitor/liveCheck.ts';
 import type { TraceReport } from '../../../evidence/trace/checkTraces.ts';
-import { describeReport, reportJson, verdictOf } from '../../../evidence/trace/report.ts';
+import { describeReport, gapsOf, NO_STEPS, reportJson } from '../../../evidence/trace/report.ts';
 import { systemsOf } from '../../../registry/load.ts';
 import { printReport } from '../output/printReport.ts';
 import { writeResults } from '../output/writeResults.ts';
@@ -14,6 +15,7 @@ import { prepareViews, writeViews } from '../output/writeViews.ts';
 import type { StopRequest } from '../thread.ts';
 
 export interface MonitorOptions {
+  readonly strict?: boolean;
   readonly json?: boolean;
   readonly report?: string;
 }
@@ -28,7 +30,7 @@ const NEARLY_FULL = 0.8;
 
 export async function monitor(
   args: readonly string[],
-  { json = false, report: folder }: MonitorOptions,
+  { json = false, strict = true, report: folder }: MonitorOptions,
   stop: StopRequest,
 ): Promise<number> {
   const { systems, files } = await systemsOf(args);
@@ -44,9 +46,11 @@ export async function monitor(
     await follow(live, display, stop);
     const report = live.end();
     display.clear();
-    if (report === undefined) return reportNothingChecked(json);
-    printReport(json ? reportJson(report) : describeReport(report, true));
-    return writeResults(exitCodeFor(report, live), () => {
+    if (report === undefined) return reportNothingChecked(json, strict);
+    printReport(
+      json ? reportJson(report, strict) : describeReport(report, { isLive: true, strict }),
+    );
+    return writeResults(exitCodeFor(report, live, strict), () => {
       const { serviceType, record, refusal } = report;
       if (record === undefined || refusal === undefined) return;
       const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};
@@ -88,8 +92,8 @@ export function memoryWarning(
   );
 }
 
-function exitCodeFor(report: TraceReport, live: LiveCheck): number {
-  if (verdictOf(report) !== 'legal') return 1;
+function exitCodeFor(report: TraceReport, live: LiveCheck, strict: boolean): number {
+  if (report.refusal !== undefined || isNotGreen(gapsOf(report), strict)) return 1;
   return live
     .progress()
     .some(({ path, trouble: error }) => path !== undefined && error !== undefined)
@@ -97,11 +101,14 @@ function exitCodeFor(report: TraceReport, live: LiveCheck): number {
     : 0;
 }
 
-function reportNothingChecked(json: boolean): number {
+function reportNothingChecked(json: boolean, strict: boolean): number {
+  const gaps = [NO_STEPS];
   printReport(
     json
-      ? JSON.stringify({ verdict: 'vacuous', steps: 0 })
-      : 'NOTHING CHECKED: no server has recorded anything',
+      ? JSON.stringify({ verdict: 'vacuous', steps: 0, ...gapsJson(gaps, strict) })
+      : ['NOTHING CHECKED: no server has recorded anything', ...formatGaps(gaps, strict)].join(
+          '\n',
+        ),
   );
-  return 1;
+  return checkExitCode(false, gaps, strict);
 }

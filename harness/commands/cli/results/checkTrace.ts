@@ -1,9 +1,11 @@
 import type { Command } from 'commander';
 import { showCount } from '../../../../impl/commandLine/counts.ts';
+import { checkExitCode } from '../../../evidence/gaps.ts';
 import type { TraceProgress, TraceReport } from '../../../evidence/trace/checkTraces.ts';
 import { isBrief, repeatHint, VERBOSE_OPTION } from '../output/brief.ts';
 import { printReport } from '../output/printReport.ts';
 import type { ProgressDisplay } from '../output/progress.ts';
+import { withStrictOption } from '../strictOption.ts';
 import { inThread } from '../thread.ts';
 
 const HELP = `
@@ -18,10 +20,12 @@ A module exports a system, or passes a class to defineServer. It may also export
 the \`application\` that the class is meant to implement.
 
 The exit code is 0 if every step is allowed; 1 for a violation, a modified trace,
-or if no host took a step; and 2 for wrong usage, such as a missing trace.`;
+or NOT GREEN: no host took a step, a server stopped recording, or replies were left
+unchecked; and 2 for wrong usage, such as a missing trace.`;
 
 interface Options {
   readonly allowTorn?: boolean;
+  readonly strict: boolean;
   readonly verbose?: boolean;
   readonly json?: boolean;
   readonly report?: string;
@@ -29,8 +33,7 @@ interface Options {
 }
 
 export function register(program: Command): void {
-  program
-    .command('check-trace')
+  withStrictOption(program.command('check-trace'))
     .description('check the traces of real servers at every boundary')
     .argument(
       '<file...>',
@@ -48,10 +51,10 @@ export function register(program: Command): void {
 }
 
 async function run(args: readonly string[], options: Options): Promise<number> {
-  const { allowTorn, json, report: folder } = options;
+  const { allowTorn, json, strict, report: folder } = options;
   const { systemsOf } = await import('../../../registry/load.ts');
   const { checkTracesOf } = await import('../../../evidence/trace/checkTraces.ts');
-  const { briefReport, describeReport, reportJson, verdictOf } = await import(
+  const { briefReport, describeReport, gapsOf, reportJson } = await import(
     '../../../evidence/trace/report.ts'
   );
   const { writeResults } = await import('../output/writeResults.ts');
@@ -70,10 +73,10 @@ async function run(args: readonly string[], options: Options): Promise<number> {
     progress.stop();
   }
   const format = isBrief(options) ? briefReport : describeReport;
-  printReport(json ? reportJson(report) : format(report));
+  printReport(json ? reportJson(report, strict) : format(report, { strict }));
   if (isBrief(options) && report.refusal && 'boundary' in report.refusal.cause)
     printReport(repeatHint(options));
-  return writeResults(verdictOf(report) === 'legal' ? 0 : 1, () => {
+  return writeResults(checkExitCode(report.refusal !== undefined, gapsOf(report), strict), () => {
     const { serviceType, record } = report;
     if (record === undefined) return;
     const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { withStrictOption } from '../strictOption.ts';
 import { inThread } from '../thread.ts';
 import type { ReplayOptions } from './replayCommand.ts';
 
@@ -8,8 +9,7 @@ function parsePort(text: string): number {
 }
 
 export function register(program: Command): void {
-  program
-    .command('replay')
+  withStrictOption(program.command('replay'))
     .description('replay a counterexample, step by step')
     .argument('<file>', 'a failure file that a campaign wrote, or an ITF trace')
     .option('--system <module>', 'the module of the system, if it has moved')
@@ -42,8 +42,9 @@ states are compared. For an example see harness/docs/check/tla.md in the package
 
   $ ironfleet replay trace.itf.json --system ./twoPhase.ts
 
-The exit code is 1 if the violation still occurs or the behaviour diverges from
-the trace, 0 if every step is allowed now, and 2 for wrong usage.`,
+The exit code is 0 if every step is allowed now; 1 if the violation still occurs, if
+the behaviour diverges from the trace, or for NOT GREEN: the failure cannot be
+repeated, or a variable of the hosts was not compared; and 2 for wrong usage.`,
     )
     .action(async (file: string, options: ReplayOptions) => {
       process.exitCode = await inThread(async () => {

@@ -53,7 +53,8 @@ export interface CheckedState {
   readonly memory: CheckerMemory;
 }
 
-const TOO_MANY_HISTORIES = 'answers to `clients` after which too many histories were possible';
+export const TOO_MANY_HISTORIES =
+  'answers to `clients` after which too many histories were possible';
 
 /** The capacity of each cache, and the maximum number of interned memories. */
 const CACHE_SIZE = 2 ** 16;

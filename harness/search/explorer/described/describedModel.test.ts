@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { exploreDescription } from '../../../testing/checkers/exploreDescription.ts';
+import { explorationGaps } from '../results/explorationGaps.ts';
 
 const invariants = { any: () => true };
 
@@ -66,9 +67,12 @@ describe('a timeout that is restarted for ever', () => {
   });
 
   test('leaves liveness undecided if it may expire between restarts', async () => {
-    const { liveness, verdict } = await exploreDescription(takeover(5_000, resets));
+    const result = await exploreDescription(takeover(5_000, resets));
+    const { liveness, verdict } = result;
     expect([liveness.holds, liveness.starved]).toEqual([undefined, ['`election` of b']]);
     expect(verdict).toContain('liveness was not decided');
+    const [gap] = explorationGaps([result], { notBegun: [], leftOut: 0, isInterrupted: false });
+    expect(gap.text).toContain('depends on the lengths of timeouts');
   });
 
   test('expires without the restarts', async () => {

@@ -118,10 +118,8 @@ test('the explorer does not claim that clients are answered', async () => {
     machine: { initial: 0, handle: (state) => ({ state, reply: { type: 'answer' } }) },
   };
   const result = await exploreSystem(polling(() => {}, { clients, eventually: undefined }));
-  expect(instanceReport(result)).toContain(
-    'because only campaigns check that clients are answered',
-  );
-  expect(summary([result])).toContain('the search was incomplete: liveness was not decided');
+  expect(instanceReport(result)).toMatch(/Not checked: .*that `clients` get answers/);
+  expect(summary([result])).toMatch(/the search was incomplete: .*that `clients` get answers/);
 });
 
 test('the summary reports undecided liveness', async () => {

@@ -39,10 +39,11 @@ export interface InstanceFindings {
 
 export function findingsOf(system: string, explored: InstanceResult): InstanceFindings {
   const { instance, model, found, liveness, whyNotLiveness, standFor, notChecked } = explored;
-  const { distinctStates, seconds, coverage, bounds, counterexample } = found;
+  const { unmet, vacuous, isTooLargeForLiveness } = explored;
+  const { distinctStates, seconds, coverage, bounds, counterexample, stuck } = found;
   return {
     figures: {
-      instance: { name: instance.name },
+      instance: { name: instance.name, named: instance.named },
       model: { checks: model.checks ?? [] },
       found: {
         distinctStates,
@@ -50,10 +51,19 @@ export function findingsOf(system: string, explored: InstanceResult): InstanceFi
         coverage,
         bounds,
         ...(counterexample && { counterexample: true }),
+        ...(stuck && { stuck: true }),
       },
       standFor,
-      liveness: liveness && { seconds: liveness.seconds, holds: liveness.holds },
+      unmet,
+      liveness: liveness && {
+        seconds: liveness.seconds,
+        holds: liveness.holds,
+        bounds: liveness.bounds,
+        starved: liveness.starved ?? [],
+      },
       whyNotLiveness,
+      isTooLargeForLiveness,
+      vacuous,
       notChecked,
     },
     about: instance.about,

@@ -8,8 +8,9 @@ import { BOUNDARIES, formatBoundary } from '../../../../refinement/framework/vio
 import { firstItems } from '../../campaign/firstItems.ts';
 import type { Exploration } from '../engine/breadthFirst.ts';
 import { collisionProbability } from '../engine/stateTable.ts';
-import type { ActionOmission } from '../exploration.ts';
+import type { ActionOmission, ExploredInstance } from '../exploration.ts';
 import { hasCounterexample, type InstanceResult, NOT_REQUESTED } from '../exploreInstance.ts';
+import type { LivenessResult } from '../liveness/liveness.ts';
 import {
   BOUND_NAMES,
   checksReport,
@@ -24,7 +25,7 @@ import {
 /** Formats the result of one instance. `isBrief` omits the instance's description. */
 export function instanceReport(result: InstanceResult, isBrief = false): string {
   const { instance, model, found, standFor, unmet, notChecked = [] } = result;
-  const { liveness, livenessModel, whyNotLiveness } = result;
+  const { liveness, livenessModel, whyNotLiveness, vacuous = [] } = result;
   const { distinctStates, transitions, depth, seconds } = found;
   // `standFor` is the number of states without symmetry reduction.
   const reduction =
@@ -45,10 +46,14 @@ export function instanceReport(result: InstanceResult, isBrief = false): string 
     ...deadlockReport(result),
     ...(unmet.length > 0 ? [`  Coverage goals that no state meets: ${unmet.join('; ')}.`] : []),
     ...(liveness ? [`  ${livenessReport(livenessModel, liveness)}`] : []),
+    ...vacuous.map((property) => `  ${vacuityNote(property)}`),
     ...(whyNotLiveness ? [`  Liveness: not checked because ${whyNotLiveness}.`] : []),
     ...violationReport(model, found),
   ].join('\n');
 }
+
+const vacuityNote = (property: string): string =>
+  `Liveness: "${property}" never changes from false to true.`;
 
 /** The result of one instance, for a report on one screen. */
 export interface BriefInstanceReport {
@@ -73,6 +78,7 @@ export function briefInstanceReport(result: InstanceResult): BriefInstanceReport
     ...found.bounds.map(({ bound }) => `A search was cut by ${BOUND_NAMES[bound]}.`),
     ...(instance.without.length > 0 ? ['Instances leave out some actions.'] : []),
     ...livenessLines,
+    ...(result.vacuous ?? []).map(vacuityNote),
     ...(skipsLiveness ? [`Liveness: not checked because ${whyNotLiveness}.`] : []),
   ];
   return {
@@ -108,16 +114,21 @@ function showOmission({ actions, because, exceptAt = [] }: ActionOmission): stri
 
 /** The part of an {@link InstanceResult} that the summary needs, and that threads send back. */
 export interface InstanceStatistics {
-  readonly instance: { readonly name: string };
+  readonly instance: Pick<ExploredInstance, 'name' | 'named'>;
   readonly model: { readonly checks?: readonly string[] };
   readonly found: Pick<
     Exploration<unknown, unknown>,
     'distinctStates' | 'seconds' | 'coverage' | 'bounds'
-  > & { readonly counterexample?: unknown };
+  > & { readonly counterexample?: unknown; readonly stuck?: unknown };
   /** The number of states without symmetry reduction, if known. */
   readonly standFor: number | undefined;
-  readonly liveness: { readonly seconds: number; readonly holds: boolean | undefined } | undefined;
+  readonly unmet?: readonly string[];
+  readonly liveness:
+    | Pick<LivenessResult<unknown, unknown>, 'seconds' | 'holds' | 'bounds' | 'starved'>
+    | undefined;
   readonly whyNotLiveness?: string | undefined;
+  readonly isTooLargeForLiveness?: boolean | undefined;
+  readonly vacuous?: readonly string[] | undefined;
   readonly notChecked?: readonly string[] | undefined;
 }
 
@@ -225,7 +236,7 @@ const sum = (
 ): number => results.reduce((total, result) => total + select(result), 0);
 
 /** How often each action was taken, in all instances together. */
-function coverageOf(
+export function coverageOf(
   results: readonly InstanceStatistics[],
 ): (readonly [action: string, times: number])[] {
   const total = new Map<string, number>();
@@ -265,11 +276,13 @@ export const instanceJson = ({
   liveness,
   livenessModel,
   whyNotLiveness,
+  vacuous = [],
   notChecked = [],
 }: InstanceResult) => ({
   ...instance.json,
   standFor: standFor ?? null,
   unmet,
+  vacuous,
   notChecked,
   warnings: model.warnings ?? [],
   without: instance.without.map(({ actions, because, exceptAt = [] }) => ({

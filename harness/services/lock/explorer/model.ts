@@ -112,7 +112,7 @@ const SETTINGS = {
 
 const HELP = `Examples:
   $ ironfleet explore lock --compatible               one lost transfer stops it for ever
-  $ ironfleet explore lock --hosts 10 --epochs 1000   a million states
+  $ ironfleet explore lock --hosts 10 --epochs 1000 --no-liveness   a million states
   $ ironfleet explore lock --wrong grants-to-itself   a deliberate bug`;
 
 const unmutated: SystemExploration = {
