@@ -14,7 +14,7 @@ export interface OpenQueue {
   readonly summary: string;
   /** Throws a UsageError if the campaign ran nothing because Redis or workers were unavailable. */
   requireWork(result: CampaignResult): void;
-  /** Must be called if the campaign is never started. */
+  /** Closes the connection unless a runner has taken it over. */
   close(): void;
   /** Throws a UsageError if the campaign stopped because Redis was unavailable for too long. */
   requireRedis(): void;
@@ -40,7 +40,9 @@ export async function openQueue(url: string | true, nameOrPath: string): Promise
       const reason = isIdle ? queue?.idleReason : undefined;
       if (reason !== undefined) throw new UsageError(`no behaviour was run: ${reason}`);
     },
-    close: () => link.close(),
+    close() {
+      if (queue === undefined) link.close();
+    },
     requireRedis() {
       if (link.isLost) throw new UsageError(`the campaign was stopped after ${link.outage}`);
     },

@@ -1,10 +1,11 @@
 /** # A thread that explores the first states of a system */
 
 import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
+import { type ExplorationResult, NOTHING_EXPLORED } from '../search/campaign/phases/exploration.ts';
 import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
 import { StopFlag } from '../search/campaign/threads/stopFlag.ts';
 import { wrapTask } from '../search/campaign/threads/threadResult.ts';
-import { type FirstStatesResult, firstStates } from '../search/explorer/firstStates.ts';
+import { exploreForCampaign } from '../search/explorer/campaignExploration.ts';
 import { processMs } from '../simulation/supervision/processorTime.ts';
 import { campaignAt } from '../system/system.ts';
 import { loadExploration, loadSystem } from './load.ts';
@@ -12,7 +13,7 @@ import { loadExploration, loadSystem } from './load.ts';
 export interface FirstStatesJob {
   readonly system: string;
   readonly options: CampaignOptions;
-  /** If absent, the limit is in CPU time, so that the machine's load makes no difference. */
+  /** The campaign's time limit. It counts CPU time here, so that the machine's load makes no difference. */
   readonly maxSeconds: number | undefined;
   /** The memory of a StopFlag. */
   readonly stop: Int32Array;
@@ -20,25 +21,20 @@ export interface FirstStatesJob {
   readonly live: Int32Array;
 }
 
-/** Several times the expected duration. */
-const MAX_SECONDS = 20;
-
 /** The CPU time of the process, whose other threads are idle meanwhile. */
 const processorTime = (): number => processMs() / 1_000;
 
 /** The entry point for the thread pool. */
-export const exploreFirst = wrapTask(async (job: FirstStatesJob): Promise<FirstStatesResult> => {
+export const exploreFirst = wrapTask(async (job: FirstStatesJob): Promise<ExplorationResult> => {
   const { system, options, maxSeconds, stop, live } = job;
   const { exploration } = await loadExploration(system);
   const protocol = campaignAt(await loadSystem(system), 'protocol');
   const counts = new LiveCounts(live);
   const signal = counts.countPolls(new StopFlag(stop));
   // The first poll of the signal arms the watchdog.
-  if (signal.aborted) return { explored: [] };
-  return firstStates(exploration, protocol, options, {
-    ...(maxSeconds === undefined
-      ? { maxSeconds: MAX_SECONDS, clock: processorTime }
-      : { maxSeconds }),
+  if (signal.aborted) return NOTHING_EXPLORED;
+  return exploreForCampaign(exploration, protocol, options, {
+    ...(maxSeconds !== undefined && { maxSeconds, clock: processorTime }),
     signal,
     progressEvery: 0.1,
     onProgress: ({ distinctStates: steps }) => counts.setProgress({ behaviours: 0, steps }),

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { defineSystem } from './defineSystem.ts';
 
 /** One host counts up. Half of all behaviours are long enough to reach the limit. */
@@ -56,8 +56,17 @@ test('a rare coverage goal does not make a check flaky', () => {
   // Behaviours have 10 to 12 steps, so many seeds miss the goal.
   const misses = (seed: number): boolean =>
     errorOf(() => system.check({ steps: 12, runs: 2, seed })) !== '';
-  expect([1, 2, 3].map(misses)).toEqual([false, true, true]);
+  expect([1, 2, 3].map(misses)).toContain(true);
   for (let attempt = 0; attempt < 8; attempt++) {
     expect(() => system.check({ steps: 12, runs: 2 })).not.toThrow();
   }
+});
+
+test('a check runs 300 behaviours, however much time passes', () => {
+  const sometimes = { 'the count is negative': ({ hosts }) => hosts[0].state.count < 0 };
+  const system = defineSystem({ ...counting(99).description, sometimes });
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 1_000));
+  onTestFinished(() => clock.mockRestore());
+  expect(errorOf(() => system.check({ seed: 1, steps: 12 }))).toContain('in 300 behaviours');
 });

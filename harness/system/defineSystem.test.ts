@@ -242,7 +242,7 @@ describe('in a test suite', () => {
   test('check() reports missed coverage goals', () => {
     const sometimes = { 'all count to ten': ({ hosts }) => hosts[0].state.n === 10 };
     expect(() => defineSystem(counting({ sometimes })).check({ runs: 5 })).toThrow(
-      /never happened:\n {2}all count to ten/,
+      /NOT GREEN.*never happened that all count to ten/,
     );
   });
 

@@ -102,7 +102,11 @@ describe('clocks', () => {
 
   test('deviate from real time within the declared bounds', () => {
     // Time also passes between ticks, so the host reads its clock continually.
-    const polling = { actions: { readClock: ({ now, update }) => update({ at: now }) } };
+    // Only the simulator takes that action promptly.
+    const polling = {
+      actions: { readClock: ({ now, update }) => update({ at: now }) },
+      exploreWhile: () => false,
+    };
     expect(checkInvariant('the clock is right', isAccurate, polling)).not.toThrow();
     const wrong = { ...polling, clocks: { drift: 0.2, skew: 0 } };
     expect(checkInvariant('the clock is right', isAccurate, wrong)).toThrow('the clock is right');

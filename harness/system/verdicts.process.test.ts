@@ -19,11 +19,7 @@ const FILES = {
   'dies.js': "setTimeout(() => { throw new Error('no table'); }, 5);",
   'ticker.js':
     "import { observe } from 'ironfleet/harness'; setInterval(() => observe('tick'), 50);",
-  'poller.js': "setInterval(() => console.log('poll'), 5000);",
-  'lost.js': "import './idle.js'; await fetch('http://nowhere').catch(() => {});",
-  'api.js': `import { Redis } from 'ioredis';
-    let count = 0;
-    let redis;
+  'api.js': `let count = 0;
     ${serverWith(`{
       '/add': () => [200, ++count],
       '/count': () => [200, count],
@@ -31,11 +27,6 @@ const FILES = {
       '/broken': () => [500],
       async '/ticket'() { const ticket = count + 1; await sleep(5); count++; return [200, { ticket }]; },
       async '/limited'() { if (count >= 6) return [409]; await sleep(50); count++; return [200]; },
-      async '/logged'() {
-        const old = count;
-        await (redis ??= new Redis('redis://cache')).rpush('log', 'edit');
-        return old === count ? [200, ++count] : [409];
-      },
     }`)}`,
 };
 
@@ -61,12 +52,24 @@ const leadsToZero = (count: number) =>
 const THROWING_CLIENTS = `clients: { request: () => 1, call: () => fetch('http://a/'),
   machine: { initial: 0, handle: (state) => ({ state, reply: 0 }) } }`;
 
-/** `strict` fails with that option. `goal` is a warning, except that `check()` expects a test to meet its own goals. */
-type Row = [
-  description: string,
-  verdict: 'passes' | 'warns' | 'fails' | 'strict' | 'goal',
-  text?: RegExp,
-];
+/** One host sends itself the numbers 1 and 2. */
+const sender = (parts: string) => `defineSystem({ name, hosts: 1, messages: { m: { n: 'number' } },
+  initial: () => ({ sent: 0 }), on: { m() {} },
+  actions: { go({ state, me, send, update }) {
+    if (state.sent < 2) { update({ sent: state.sent + 1 }); send(me, { type: 'm', n: state.sent + 1 }); }
+  } },
+  invariants: { few: ({ hosts }) => hosts[0].state.sent <= 2 }, ${parts} })`;
+
+const timers = (parts: string) => `defineSystem({ name, hosts: 1, messages: {},
+  initial({ set }) { set('early', 100); set('late', 900); return { log: '' }; },
+  timers: { early: ({ state, update }) => update({ log: state.log + 'e' }),
+    late: ({ state, update }) => update({ log: state.log + 'l' }) },
+  invariants: { ordered: ({ hosts }) => !hosts[0].state.log.startsWith('l') }, ${parts} })`;
+
+const BROKEN_BOUND = "exploreWhile() { throw new Error('no bound'); }";
+
+/** `lax` passes with a note, and `lax fails` still fails, when `strict` is off. */
+type Row = [description: string, verdict: 'passes' | 'fails' | 'lax' | 'lax fails', text?: RegExp];
 
 const COMMON: Record<string, Row> = {
   'only 401': [
@@ -74,12 +77,12 @@ const COMMON: Record<string, Row> = {
     'fails',
     /no concurrent request succeeded \(status 401/,
   ],
-  'a timer that never fires': [
-    backend('', "poller: './poller.js'"),
-    'warns',
-    /poller.js:1 never fired .*settle: 6000/,
+  'a premise that never holds': [leadsToZero(3), 'fails', /"reset" .* premise never held/],
+  'a violated pair invariant': [
+    sender('pairInvariants: { same: (a, b) => a.msg.n === b.msg.n }'),
+    'fails',
+    /violates "same.*ironfleet explore/s,
   ],
-  'a premise that never holds': [leadsToZero(3), 'warns', /"reset" .* premise never held/],
 };
 
 const OTHERS: Record<string, Row> = {
@@ -87,35 +90,23 @@ const OTHERS: Record<string, Row> = {
   'only 500': [backend("concurrent: ['POST /broken']"), 'fails', /succeeded \(status 500/],
   'a request that never succeeds': [
     backend("setup: ['POST /private']"),
-    'warns',
+    'fails',
     /`setup` never succeeded/,
   ],
-  'state that is not read': [backend('after: []'), 'warns', /no state was read/],
-  'an unknown host': [backend('', "lost: './lost.js'"), 'warns', /tried to reach nowhere/],
-  'a body that differs': [
+  'a request that never succeeds, without `strict`': [
+    backend("setup: ['POST /private'], strict: true"),
+    'lax',
+    /`setup` never succeeded/,
+  ],
+  'a body that differs, without `strict`': [
     backend("concurrent: ['POST /ticket']"),
-    'warns',
-    /body.ticket is \d+ instead of \d/,
-  ],
-  'a body that differs, with `requests.strict`': [
-    backend("concurrent: ['POST /ticket'], strict: true"),
-    'fails',
+    'lax fails',
     /ignore: \['POST \/ticket.body.ticket'\]/,
-  ],
-  'a log of retryable requests': [
-    backend("concurrent: ['POST /logged'], retryable: [409]", 'cache: redis()'),
-    'warns',
-    /added to cache.log \(.*"edit"/,
   ],
   'a race that needs a burst': [
     backend("concurrent: ['POST /limited']"),
     'fails',
     /All 7 POST \/limited got 200/,
-  ],
-  'a timer that never fires, with `strict`': [
-    backend('', "poller: './poller.js'"),
-    'strict',
-    /never fired/,
   ],
   'a program that never starts': [
     programs("programs: { a: './ticker.js', b: { run: './idle.js', after: 'a' } }"),
@@ -129,8 +120,7 @@ const OTHERS: Record<string, Row> = {
   ],
   'calls that always throw': [programs(THROWING_CLIENTS), 'fails', /got no reply/],
   'an impossible fault': [programs("faults: ['crash']"), 'fails', /crash cannot happen/],
-  'a fault without effect': [programs("faults: ['dns']"), 'warns', /dns never took effect/],
-  'no property': [programs('spec: undefined'), 'warns', /no `spec`/],
+  'a fault without effect': [programs("faults: ['dns']"), 'fails', /dns never took effect/],
   'no observation': [
     programs("programs: { a: './idle.js' }"),
     'fails',
@@ -139,7 +129,7 @@ const OTHERS: Record<string, Row> = {
   'a premise of programs that holds': [programs('eventually: { ticked: (n) => n > 0 }'), 'passes'],
   'a premise of programs that never holds': [
     programs('eventually: { done: (now, then) => then >= 0 || now === 0 }'),
-    'warns',
+    'fails',
     /premise never held/,
   ],
   'a premise that holds': [leadsToZero(4), 'passes'],
@@ -148,12 +138,34 @@ const OTHERS: Record<string, Row> = {
     'fails',
     /never took a step/,
   ],
-  'an action that is never taken': [model('timers: { ping() {} }'), 'warns', /a host takes ping/],
+  'an action that is never taken': [model('timers: { ping() {} }'), 'fails', /a host takes ping/],
   'a missed goal': [
     model('sometimes: { odd: ({ hosts }) => hosts[0].state.count === 3 }'),
-    'goal',
+    'fails',
     /\bodd\b/,
   ],
+  'a missed goal, without `strict`': [model('sometimes: { odd: () => false }'), 'lax', /\bodd\b/],
+  'a goal that is `impossible`': [
+    model("sometimes: { odd: () => false }, impossible: () => ['odd']"),
+    'passes',
+  ],
+  'a violated packet invariant': [
+    sender('packetInvariants: { latest: ({ msg }, { hosts }) => msg.n === hosts[0].state.sent }'),
+    'fails',
+    /violates "latest/,
+  ],
+  'a pair invariant that only the second size violates': [
+    sender('hosts: [1, 2], pairInvariants: { alone: (a, b) => a.src === b.src }'),
+    'lax fails',
+    /violates "alone/,
+  ],
+  'a pair invariant that cannot be explored': [
+    sender(`pairInvariants: { any: () => true }, ${BROKEN_BOUND}`),
+    'fails',
+    /`pairInvariants` need the first exploration, which failed/,
+  ],
+  'a reliance on the order of timers': [timers(''), 'fails', /"ordered.*declare `clocks`/s],
+  'the same with `clocks`': [timers('clocks: { drift: 0, skew: 0 }'), 'passes'],
 };
 
 const ROWS = Object.entries(byTier({ gate: COMMON, deep: { ...COMMON, ...OTHERS } }));
@@ -171,7 +183,7 @@ const TESTS = {
 const DESCRIPTIONS = Object.fromEntries(
   ROWS.map(([, [description]], index) => [
     `system${index}.js`,
-    `import { definePrograms, defineSystem, redis } from 'ironfleet/harness';
+    `import { definePrograms, defineSystem } from 'ironfleet/harness';
       const name = 'system${index}';
       export default ${description};`,
   ]),
@@ -183,36 +195,38 @@ const node = (cwd: string, file: string, args: string) =>
     encoding: 'utf8',
   });
 
+const isStrict = (verdict: Row[1]): boolean => !verdict.startsWith('lax');
+
 function expectVerdicts(
-  way: string,
-  resultOf: (index: number, isStrict: boolean) => { failure?: string; warning?: string },
+  resultOf: (index: number, strict: boolean) => { failure?: string; warning?: string },
 ) {
   for (const [index, [name, [, verdict, text]]] of ROWS.entries()) {
-    const fails = ['fails', 'strict'].includes(verdict) || (verdict === 'goal' && way === 'check');
-    const expected = { [fails ? 'failure' : 'warning']: text && expect.stringMatching(text) };
-    expect.soft(resultOf(index, verdict === 'strict'), name).toEqual(expected);
+    const expected = {
+      [verdict.endsWith('fails') ? 'failure' : 'warning']: text && expect.stringMatching(text),
+    };
+    expect.soft(resultOf(index, isStrict(verdict)), name).toEqual(expected);
   }
 }
 
 test('the verdicts of the command', () => {
   const folder = projectWith({ ...FILES, ...DESCRIPTIONS });
-  expectVerdicts('command', (index, isStrict) => {
-    const args = `campaign ./system${index}.js --seed 1 --jobs 1 --runs ${RUNS} ${isStrict ? '--strict' : ''}`;
+  expectVerdicts((index, strict) => {
+    const args = `campaign ./system${index}.js --seed 1 --jobs 1 --runs ${RUNS} ${strict ? '' : '--no-strict'}`;
     const { status, stdout, stderr } = node(folder, 'dist/harness/cli.js', args);
     expect([0, 1], stderr).toContain(status);
     return status === 1
       ? { failure: stdout }
-      : { warning: /^(?:GREEN, but|But this never).*/ms.exec(stdout)?.[0] };
+      : { warning: /^Not checked, which passes.*/ms.exec(stdout)?.[0] };
   });
 });
 
-test.for(Object.entries(TESTS))('the verdicts of %s under vitest', ([way, testOf]) => {
+test.for(Object.entries(TESTS))('the verdicts of %s under vitest', ([, testOf]) => {
   const source = [
     "import { fc, test } from '@fast-check/vitest';",
     'fc.configureGlobal({ includeErrorInReport: true });',
     ...ROWS.map(
       ([, [, verdict]], index) =>
-        `import system${index} from './system${index}.js'; ${testOf(`system${index}`, verdict === 'strict')}`,
+        `import system${index} from './system${index}.js'; ${testOf(`system${index}`, isStrict(verdict))}`,
     ),
   ];
   const folder = projectWith({
@@ -232,8 +246,30 @@ test.for(Object.entries(TESTS))('the verdicts of %s under vitest', ([way, testOf
   ).testResults;
   expect(assertionResults, message).toHaveLength(ROWS.length);
   expect(stderr).not.toContain('nothing is wrong');
-  expectVerdicts(way, (index) => ({
+  expectVerdicts((index) => ({
     failure: assertionResults[index].failureMessages[0],
-    warning: new RegExp(`IronfleetWarning: system${index}: .*`).exec(stderr)?.[0],
+    warning: new RegExp(`IronfleetWarning: system${index}: no violation.*`).exec(stderr)?.[0],
   }));
+});
+
+test('the command and `check` run the same behaviours, and require each listed size', () => {
+  const folder = projectWith({
+    'sizes.js': `import { defineSystem } from 'ironfleet/harness';
+      const name = 'sizes';
+      export default ${model('hosts: [1, 2, 3]')};`,
+    'check.js': `import sizes from './sizes.js';
+      try { sizes.check({ seed: 1, runs: 2 }); } catch ({ message }) { console.log(message); }`,
+  });
+  const campaign = (options: string) =>
+    node(
+      folder,
+      'dist/harness/cli.js',
+      `campaign ./sizes.js --seed 1 --jobs 1 --runs 2 ${options}`,
+    );
+  const missedIn = (text: string) => text.split('NOT GREEN')[1]?.match(/a behaviour has \d/g);
+  const { status, stdout } = campaign('');
+  expect([status, missedIn(stdout)?.length]).toEqual([1, expect.any(Number)]);
+  const inTest = spawnSync(process.execPath, ['check.js'], { cwd: folder, encoding: 'utf8' });
+  expect(missedIn(inTest.stdout)).toEqual(missedIn(stdout));
+  expect(campaign('--hosts 2').status).toBe(0);
 });

@@ -89,7 +89,7 @@ export async function searchReachable(
   const first = maxStates > 0 ? await exploreFirst(system, options, maxStates) : NOT_EXPLORED;
   // Code that hangs or is impure cannot be searched. Locating it is left to the prover's interpreter.
   if (first === undefined || first.impurity !== undefined) return NOT_RUNNABLE;
-  const { explored, failure: shortest, report, isExhaustive = false } = first;
+  const { explored, failure: shortest, exploredViolation: violation, isExhaustive = false } = first;
   const request = { ...BATCH, runs: behaviours, options: { ...options, ...(steps && { steps }) } };
   const batch = shortest
     ? undefined
@@ -104,7 +104,8 @@ export async function searchReachable(
     states: explored.reduce((sum, { states }) => sum + states, 0),
     behaviours: batch?.tally.behaviours ?? 0,
     failure,
-    exploredViolation: failure === undefined ? report : undefined,
+    exploredViolation:
+      failure === undefined ? violation && `${violation.verdict}\n${violation.report}` : undefined,
     // The explorer forges no messages.
     isExhaustive: isExhaustive && 'description' in system && !Object(system.description).strangers,
   };

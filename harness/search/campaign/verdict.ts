@@ -44,7 +44,10 @@ type Requirements = Partial<
   >
 >;
 
-type Findings = Pick<CampaignResult, 'failure' | 'never' | 'tally' | 'stoppedBy'>;
+type Findings = Pick<
+  CampaignResult,
+  'failure' | 'exploredViolation' | 'explorationGap' | 'never' | 'tally' | 'stoppedBy'
+>;
 
 /** A verdict with its reasons. After a violation there are none, because it ends a campaign early. */
 export interface Assessment {
@@ -71,13 +74,17 @@ const REFUSED: Assessment = {
 };
 
 export function assess(request: Requirements, result: Findings): Assessment {
-  const { failure, never, tally, stoppedBy } = result;
-  if (failure !== undefined) return REFUSED;
+  const { failure, exploredViolation, explorationGap, never, tally, stoppedBy } = result;
+  if (failure !== undefined || exploredViolation !== undefined) return REFUSED;
   const needsAllGoals = request.requireCoverage === true || isDefaultCampaign(request, tally);
   const isRequired = (goal: string): boolean =>
     needsAllGoals || request.namedGoals?.includes(goal) === true;
   const vacuity = vacuityOf(tally, request.specifiesOnlyPackets);
-  const gaps = [...gapsIn(tally.exercised), ...undecidedChecks(request, tally, needsAllGoals)];
+  const gaps = [
+    ...gapsIn(tally.exercised),
+    ...undecidedChecks(request, tally, needsAllGoals),
+    ...(explorationGap === undefined ? [] : [{ text: explorationGap, isFatal: false }]),
+  ];
   const requiredGoals = never.filter(isRequired);
   const unchecked = [
     ...(vacuity === undefined ? [] : [{ text: vacuity, isFatal: true }]),

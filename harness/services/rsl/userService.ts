@@ -24,6 +24,7 @@ export function userService(
   service: ServiceClass,
   application?: Application,
   request?: RequestGenerator,
+  ignore?: readonly string[],
 ): System {
   const ownSpec = new ClassAsSpecification(service);
   // Creating it calls the class, which a campaign must do under its checks.
@@ -35,7 +36,7 @@ export function userService(
     name,
     about: 'a replicated service',
     campaigns: [],
-    userClass: { service, application, request },
+    userClass: { service, application, request, ignore },
     clients: request && clientsFor(request),
     get traces() {
       const traced = replicaTrace({ service, application: spec() });

@@ -3,7 +3,7 @@ import { plural, showCount } from '../../../impl/commandLine/counts.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../search/campaign/campaign.ts';
 import { formatNeverRun } from '../../search/campaign/coverage/gaps.ts';
-import { formatSpeed } from '../../search/campaign/report.ts';
+import { formatExploredViolation, formatSpeed } from '../../search/campaign/report.ts';
 import { assess, verdictOf } from '../../search/campaign/verdict.ts';
 import { disabledByClauseKey } from '../../simulation/hosts/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
@@ -36,7 +36,7 @@ const warning = (heading: string, items: readonly string[]): Markup | undefined 
     : undefined;
 
 export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
-  const { tally } = result;
+  const { tally, exploredViolation: violation } = result;
   const { verdict, requiredGoals, optionalGoals, ...assessment } = assess(request, result);
   const never = [...requiredGoals, ...optionalGoals];
   const gaps = [assessment.vacuity ?? [], assessment.gaps.map(({ text }) => text)].flat();
@@ -47,7 +47,7 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
     ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,
   );
   return html`<p class="quiet">${formatSummary(request, result)}</p>
-${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
+${violation && html`<div class="refusal"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
 <div class="levels">
 ${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
 ${countTable('Coverage goals, and in how many behaviours each was met', tally.sometimes)}

@@ -15,21 +15,11 @@ import {
   writeFailureFile,
 } from '../../../search/campaign/behaviour/failure.ts';
 import type { Corpus } from '../../../search/campaign/corpus.ts';
-import {
-  explainFailure,
-  markIfFlaky,
-} from '../../../search/campaign/counterexamples/explainFailure.ts';
+import { explainFailure } from '../../../search/campaign/counterexamples/explainFailure.ts';
+import { unlessInterrupted } from '../../../search/campaign/phases/confirmation.ts';
+import { runAsync } from '../../../search/campaign/phases/task.ts';
 import { headline } from '../../../search/campaign/report.ts';
 import { type AnyCampaignService, defaultConfigFor } from '../../../search/campaign/services.ts';
-import { isOfClass } from '../../../simulation/isOfClass.ts';
-import {
-  AttemptTimeoutError,
-  runWithTimeout,
-  Stopped,
-} from '../../../simulation/supervision/stepTimeout.ts';
-
-/** The time limit for rerunning a behaviour after a signal. */
-const RERUN_MS = 1_500;
 
 /** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
 function saveEarly(path: string, failure: CampaignFailure, module: string | undefined): void {
@@ -75,42 +65,6 @@ export function saveFailure(
   return `${prefix} to ${path}${replayHint}`;
 }
 
-/** The result of `rerun`, which runs the failure's behaviour again; undefined if a signal leaves no time for it. */
-async function unlessInterrupted<Result>(
-  { programs }: AnyCampaignService,
-  failure: CampaignFailure,
-  rerun: () => Result,
-): Promise<Result | undefined> {
-  const signal = stopSignal();
-  try {
-    if (programs === undefined) return signal.aborted ? runWithTimeout(RERUN_MS, rerun) : rerun();
-    if (!signal.aborted)
-      await programs.preload({ config: failure.config, plan: failure.plan }, signal);
-    return signal.aborted ? undefined : rerun();
-  } catch (error) {
-    if (error instanceof AttemptTimeoutError || isOfClass(error, Stopped)) return undefined;
-    throw error;
-  }
-}
-
-/** Reruns each failure, and marks those that do not reproduce. */
-export async function confirmFailures(
-  failures: readonly CampaignFailure[],
-  serviceOf: (failure: CampaignFailure) => AnyCampaignService,
-): Promise<readonly CampaignFailure[]> {
-  const results: CampaignFailure[] = [];
-  // In reverse order: the first failure is printed afterwards, and programs cache only their latest run.
-  for (const failure of failures.toReversed()) {
-    const service = serviceOf(failure);
-    const confirm = (): CampaignFailure => markIfFlaky(service, failure);
-    const checked = stopSignal().aborted
-      ? undefined
-      : await unlessInterrupted(service, failure, confirm);
-    results.unshift(checked ?? failure);
-  }
-  return results;
-}
-
 type ReplayedFailure = ReturnType<typeof explainFailure>;
 export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
   Partial<ReplayedFailure>;
@@ -121,8 +75,10 @@ export async function showFailure(
   failure: CampaignFailure,
   explain: boolean,
 ): Promise<FormattedFailure> {
-  const withSteps = await unlessInterrupted(service, failure, () =>
-    explainFailure(service, failure, false, explain),
+  const withSteps = await runAsync(
+    unlessInterrupted(service, failure, stopSignal(), () =>
+      explainFailure(service, failure, false, explain),
+    ),
   );
   if (withSteps !== undefined) return withSteps;
   const text = [

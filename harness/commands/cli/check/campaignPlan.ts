@@ -1,5 +1,4 @@
 /** # Decides from the options of `ironfleet campaign` what to run, and which files to write */
-import { randomInt } from 'node:crypto';
 import { parse, resolve } from 'node:path';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { loadSystem } from '../../../registry/load.ts';
@@ -10,10 +9,11 @@ import {
   flagOf,
   LIST,
 } from '../../../search/campaign/generation/settings.ts';
+import { requestFor } from '../../../search/campaign/phases/request.ts';
+import type { Companion } from '../../../search/campaign/phases/turns.ts';
 import type { AnyCampaignService } from '../../../search/campaign/services.ts';
 import type { Level } from '../../../simulation/simulatedLevel.ts';
 import { campaignAt, isModule, type System } from '../../../system/system.ts';
-import type { Companion } from './campaignTurns.ts';
 
 export interface CampaignCommandOptions {
   readonly level?: Level;
@@ -53,7 +53,7 @@ export async function planCampaign(
   const service = chosenCampaign(system, options);
   const module = isModule(nameOrPath) ? resolve(nameOrPath) : undefined;
   rejectOptionsOfOtherLevels(system, service, options);
-  const request = requestFor(service, module, options);
+  const request = requestOf(service, module, options);
   const companions = await companionsOf(system, request, options);
   const { name } = parse(nameOrPath);
   const failureFile = options.failureFile ?? `${name}.failure.json`;
@@ -62,12 +62,12 @@ export async function planCampaign(
 }
 
 /** Throws a UsageError if the options are invalid or contradict each other. */
-function requestFor(
+function requestOf(
   service: AnyCampaignService,
   module: string | undefined,
   options: CampaignCommandOptions,
 ): CampaignRequest {
-  const { runs, time, jobs, hosts, replicas, steps, compatible, requireCoverage } = options;
+  const { hosts, replicas, steps, compatible } = options;
   if (hosts !== undefined && replicas !== undefined && hosts !== replicas) {
     throw new UsageError('--hosts and --replicas are the same, and cannot be different');
   }
@@ -78,35 +78,7 @@ function requestFor(
     wrongSteps: options.wrongSteps,
     settings: pickSettings(service, options),
   };
-  const errors = service.objections(campaignOptions);
-  if (errors.length > 0) throw new UsageError(errors.join('; '));
-  // The bug that `--wrong` plants, if any.
-  const mistake = service.mistakeIn?.(campaignOptions);
-  if (mistake !== undefined && options.corpus !== undefined)
-    throw new UsageError(
-      '--wrong would leave its failure in the corpus for all later campaigns; omit --corpus',
-    );
-  return {
-    service: service.name,
-    module,
-    level: service.level,
-    options: campaignOptions,
-    mistake,
-    seed: options.seed ?? randomInt(2 ** 31),
-    runs: runs ?? (time === undefined ? service.runs : undefined),
-    seconds: time,
-    jobs,
-    requireCoverage: requireCoverage ?? false,
-    strict: options.strict ?? requireCoverage ?? service.strict ?? true,
-    namedGoals: service.namedGoals?.(campaignOptions),
-    usualRuns: service.runs,
-    specifiesOnlyPackets: service.specifiesOnlyPackets || undefined,
-    batch: service.programs?.batch,
-    // Only programs with probes, which mark rare states in their code, have the method `steer`.
-    hasProbes: service.programs?.steer && true,
-    keepGoing: options.keepGoing ?? options.corpus !== undefined,
-    guided: options.guided || options.corpus !== undefined,
-  };
+  return requestFor(service, campaignOptions, { ...options, module });
 }
 
 /** The campaign at `--level`, or else at the level that a setting implies, or else the first. */
@@ -164,7 +136,7 @@ async function companionsOf(
     const service = campaignAt(companion);
     // With only `--time`, `runs` is undefined, and the companion gets the same time limit.
     const length = runs && { runs: Math.ceil((service.runs * runs) / usualRuns) };
-    return { service, request: requestFor(service, undefined, { ...options, seed, ...length }) };
+    return { service, request: requestOf(service, undefined, { ...options, seed, ...length }) };
   });
 }
 

@@ -1,34 +1,21 @@
-/** # Runs the phases of a campaign, and shows their progress */
+/** # Runs the phases of a campaign in threads or on workers, and shows their progress */
 import { plural } from '../../../../impl/commandLine/counts.ts';
 import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
 import { stopSignal } from '../../../../impl/server/stopSignals.ts';
 import type { OpenQueue } from '../../../queue/openQueue.ts';
-import { emptyTally } from '../../../search/campaign/batch.ts';
-import { violationKey } from '../../../search/campaign/behaviour/failure.ts';
 import {
   type CampaignHooks,
   type CampaignRequest,
-  type CampaignResult,
   runCampaign,
 } from '../../../search/campaign/campaign.ts';
 import type { Corpus } from '../../../search/campaign/corpus.ts';
-import { failuresIn } from '../../../search/campaign/counterexamples/violationSet.ts';
 import type { CampaignTally } from '../../../search/campaign/coverage/coverage.ts';
 import { gapsIn, transcriptsIn } from '../../../search/campaign/coverage/gaps.ts';
+import type { PhaseRunner } from '../../../search/campaign/phases/conduct.ts';
+import { type Companion, runInTurns } from '../../../search/campaign/phases/turns.ts';
 import type { AnyCampaignService } from '../../../search/campaign/services.ts';
 import { showProgress } from '../output/progress.ts';
-import { type CombinedResult, type Companion, runInTurns } from './campaignTurns.ts';
-import { EXPLORE_TIME_SHARE, exploreFirst, preparePrograms } from './exploreFirst.ts';
-
-/** The result of a campaign that ran no behaviours, for example because a saved failure still fails. */
-export const EMPTY_RESULT: CampaignResult = {
-  tally: emptyTally(),
-  failure: undefined,
-  never: [],
-  seconds: 0,
-  jobs: 0,
-};
+import { exploreFirst, preparePrograms } from './exploreFirst.ts';
 
 interface RunContext {
   readonly service: AnyCampaignService;
@@ -36,50 +23,27 @@ interface RunContext {
   readonly queue?: OpenQueue | undefined;
   readonly corpus?: Corpus | undefined;
   readonly showsProgress: boolean;
+  readonly note: PhaseRunner['note'];
   readonly onFailure: NonNullable<CampaignHooks['onFailure']>;
   readonly onInterim: CampaignHooks['onInterim'];
 }
 
-/** The maximum number of behaviours to run after the explorer has found that a function of the model is not pure. */
-const RUNS_AFTER_IMPURITY = 100;
-
-/** Explores short behaviours, then runs random ones. A violation found by the explorer ends it, unless `keepGoing`. */
-export async function exploreAndRun(
-  request: CampaignRequest,
-  context: RunContext,
-): Promise<CombinedResult> {
-  const startedAt = performance.now();
-  const { showsProgress } = context;
-  const { programs } = context.service;
-  const { explored, failure, impurity } = await (programs
-    ? preparePrograms(programs, request, showsProgress)
-    : exploreFirst(request, showsProgress));
-  if (impurity !== undefined) return reproduceImpurity(impurity, request, context);
-  const elapsed = (performance.now() - startedAt) / 1_000;
-  const { known = [], seconds: limit } = request;
-  const remaining = {
-    ...request,
-    known: failure ? [...known, violationKey(failure.refusal)] : known,
-    // Random behaviours get their share of the time even if starting the explorer took long.
-    seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
+export function threadedRunner(context: RunContext): PhaseRunner {
+  const { service, queue, showsProgress, note, onFailure } = context;
+  return {
+    explore: (request) =>
+      service.programs
+        ? preparePrograms(service.programs, request, showsProgress)
+        : exploreFirst(request, showsProgress),
+    async run(request) {
+      const result = await runWithProgress(request, context);
+      queue?.requireWork(result);
+      return result;
+    },
+    note,
+    onFailure,
+    signal: stopSignal(),
   };
-  if (failure === undefined || known.includes(violationKey(failure.refusal)))
-    return { ...(await runWithProgress(remaining, context)), explored };
-  context.onFailure(failure);
-  if (request.keepGoing) {
-    const result = await runWithProgress(remaining, context);
-    return { ...result, explored, failure, others: failuresIn(result) };
-  }
-  context.queue?.close();
-  return { ...EMPTY_RESULT, seconds: elapsed, explored, failure };
-}
-
-/** Looks for a random behaviour that shows the impurity, because that can be replayed. Throws if there is none. */
-async function reproduceImpurity(message: string, request: CampaignRequest, context: RunContext) {
-  const runs = Math.min(request.runs ?? RUNS_AFTER_IMPURITY, RUNS_AFTER_IMPURITY);
-  const result = await runWithProgress({ ...request, runs, keepGoing: false }, context);
-  if (result.failure === undefined) throw new UsageError(message);
-  return result;
 }
 
 async function runWithProgress(request: CampaignRequest, context: RunContext) {

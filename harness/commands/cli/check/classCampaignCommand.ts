@@ -10,7 +10,6 @@ import { checkedService } from '../../../../refinement/apps/checkedService.ts';
 import { loadSystem } from '../../../registry/load.ts';
 import { transcriptsInOtherProcess } from '../../../registry/otherProcess.ts';
 import { flagOf } from '../../../search/campaign/generation/settings.ts';
-import type { CampaignVerdict } from '../../../search/campaign/verdict.ts';
 import { runEvents } from '../../../services/apps/checkService.ts';
 import {
   ClassCampaign,
@@ -23,8 +22,6 @@ import {
   writeClassFailure,
 } from '../../../services/apps/userClass/failureFile.ts';
 import {
-  caveatsOf,
-  conclusionOf,
   formatDeployments,
   formatFinding,
   formatTally,
@@ -36,6 +33,7 @@ import {
   DEFAULT_RUNS,
   requestsOf,
 } from '../../../services/apps/userClass/sequences.ts';
+import { assessClass } from '../../../services/apps/userClass/verdict.ts';
 import { withoutOutput } from '../../../services/apps/userClass/withoutOutput.ts';
 import { printReport } from '../output/printReport.ts';
 import { showProgress } from '../output/progress.ts';
@@ -88,10 +86,13 @@ export async function classCampaignCommand(module: string, options: Options): Pr
 
   const { findings, hasFailed, deployments, tally } = campaign;
   const service = campaign.current.service.serviceName;
-  const verdict = verdictOf(campaign, options);
   const signal = stopSignal();
+  const { verdict, caveats, conclusion } = assessClass(campaign, {
+    strict: options.strict,
+    isInterrupted: signal.aborted,
+    formatIgnore: (names) => `add to ${module}: export const ignore = ${names};`,
+  });
   const unchecked = uncheckedBy(campaign, steps);
-  const conclusion = conclusionOf(campaign, verdict);
   const text = paragraphs(
     `Campaign of the service ${service}, seed ${seed}\n${formatTally(campaign)}`,
     ...findings.map((each) => formatFinding(each, module)),
@@ -110,19 +111,16 @@ export async function classCampaignCommand(module: string, options: Options): Pr
     tally,
     findings: findings.map((each) => findingAsJson(each, module)),
     deployments,
-    caveats: hasFailed ? [] : caveatsOf(campaign),
+    caveats,
     unchecked,
   };
   if (signal.aborted) process.stderr.write(`Interrupted by ${signal.reason}; seen so far:\n`);
   printReport(options.json ? JSON.stringify(json) : text);
   const isGreen = verdict === 'green';
   if (options.ci) {
-    const location = locationInRepository(json.findings[0]?.source);
-    const properties = { ...location, title: `campaign ${service}` };
-    const levelIfGreen = json.caveats.length > 0 ? 'warning' : 'notice';
-    const level = isGreen ? levelIfGreen : 'error';
-    process.stderr.write(`${formatAnnotation(level, properties, text)}
-`);
+    const at = { ...locationInRepository(json.findings[0]?.source), title: `campaign ${service}` };
+    const level = !isGreen ? 'error' : caveats.length > 0 ? 'warning' : 'notice';
+    process.stderr.write(`${formatAnnotation(level, at, text)}\n`);
   }
   const testCase = {
     name: 'the class keeps the rules for a service',
@@ -194,7 +192,9 @@ async function loadVersion(module: string, successor?: Version): Promise<Version
   const { userClass } = await loadSystem(module, { hostsOnly: true });
   if (userClass === undefined) throw new UsageError(`${module} passes no class to defineServer`);
   const request = userClass.request ?? successor?.request;
-  const { service, application } = userClass;
+  const { service, application, ignore = [] } = userClass;
+  if (!Array.isArray(ignore) || ignore.some((name) => typeof name !== 'string'))
+    throw new UsageError(`${module} exports \`ignore\`, which must be an array of strings`);
   const checkApplication: Version['checkApplication'] =
     application
     && ((events) => runEvents(checkedService(service, application, { every: 1 }), events));
@@ -243,14 +243,6 @@ async function runWithProgress(
     progress.stop();
   }
   return seconds();
-}
-
-function verdictOf(campaign: ClassCampaign, { strict }: Options): CampaignVerdict {
-  const { hasFailed, seen } = campaign;
-  if (hasFailed) return 'refused';
-  if (stopSignal().aborted) return 'incomplete';
-  if (seen.states.size < 2 && seen.replies.size < 2) return 'vacuous';
-  return strict && caveatsOf(campaign).length > 0 ? 'incomplete' : 'green';
 }
 
 function findingAsJson(finding: Finding, module: string) {

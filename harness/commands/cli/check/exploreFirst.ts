@@ -4,37 +4,35 @@ import { stopSignal } from '../../../../impl/server/stopSignals.ts';
 import type { FirstStatesJob } from '../../../registry/firstStatesThread.ts';
 import type { CampaignRequest } from '../../../search/campaign/campaign.ts';
 import { timeLimit } from '../../../search/campaign/counterexamples/shrink.ts';
+import {
+  type ExplorationResult,
+  HANG_TIMEOUT_MS,
+  HUNG_EXPLORATION,
+  NOTHING_EXPLORED,
+} from '../../../search/campaign/phases/exploration.ts';
 import type { ProgramSupport } from '../../../search/campaign/services.ts';
 import { LiveCounts } from '../../../search/campaign/threads/liveCounts.ts';
 import { keepThread, takeThread } from '../../../search/campaign/threads/spareThread.ts';
 import { StopFlag } from '../../../search/campaign/threads/stopFlag.ts';
-import type { FirstStatesResult } from '../../../search/explorer/firstStates.ts';
 import { isOfClass } from '../../../simulation/isOfClass.ts';
 import { Stopped } from '../../../simulation/supervision/stepTimeout.ts';
 import { Watchdog } from '../../../simulation/supervision/watchdog.ts';
 import { showProgress } from '../output/progress.ts';
 
-const NOTHING_EXPLORED: FirstStatesResult = { explored: [] };
-
-/** The fraction of a campaign's time limit that exploration may use. */
-export const EXPLORE_TIME_SHARE = 0.25;
-
-/** A thread that makes no progress for this long is considered hung. The campaign then names the step that hangs. */
-const HANG_TIMEOUT_MS = 10_000;
 const HANG_TIMEOUT_AFTER_STOP_MS = 1_000;
 const POLL_MS = 100;
 
-/** Returns an empty result for built-in systems, and if the exploration hangs or throws. */
+/** Built-in systems are not explored. */
 export async function exploreFirst(
   { service, module, options, seconds }: CampaignRequest,
   showsProgress: boolean,
-): Promise<FirstStatesResult> {
+): Promise<ExplorationResult> {
   if (module === undefined) return NOTHING_EXPLORED;
   const stop = new StopFlag();
   const killThread = new AbortController();
   const counts = new LiveCounts();
   const filename = new URL('../../../registry/firstStatesThread.js', import.meta.url).href;
-  const thread = takeThread<FirstStatesJob, FirstStatesResult>(module, filename);
+  const thread = takeThread<FirstStatesJob, ExplorationResult>(module, filename);
   const progress = showProgress(`campaign ${service}`, 1, showsProgress);
   const watchdog = new Watchdog(counts);
   const timer = setInterval(() => {
@@ -44,17 +42,19 @@ export async function exploreFirst(
     const states = showCount(counts.steps);
     progress.update(undefined, `exploring the shortest behaviours, ${states} states`);
   }, POLL_MS);
-  const maxSeconds = seconds && EXPLORE_TIME_SHARE * seconds;
-  const task = { system: module, options, maxSeconds, stop: stop.shared, live: counts.shared };
+  const task = {
+    system: module,
+    options,
+    maxSeconds: seconds,
+    stop: stop.shared,
+    live: counts.shared,
+  };
   try {
     return await thread.run(task, { filename, name: 'exploreFirst', signal: killThread.signal });
   } catch (error) {
-    // Campaigns can run systems that the explorer cannot, such as one with a function in a state.
-    if (!killThread.signal.aborted && !stopSignal().aborted) {
-      const reason = (error as Error).message.split('\n')[0];
-      process.stderr.write(`NOTE - The shortest behaviours were not explored first: ${reason}\n`);
-    }
-    return NOTHING_EXPLORED;
+    if (stopSignal().aborted) return NOTHING_EXPLORED;
+    if (killThread.signal.aborted) return HUNG_EXPLORATION;
+    return { explored: [], error: (error as Error).message.split('\n')[0] ?? '' };
   } finally {
     clearInterval(timer);
     progress.stop();
@@ -67,7 +67,7 @@ export async function preparePrograms(
   programs: ProgramSupport,
   { service, seconds }: CampaignRequest,
   showsProgress: boolean,
-): Promise<FirstStatesResult> {
+): Promise<ExplorationResult> {
   const progress = showProgress(`campaign ${service}`, 1, showsProgress);
   const timer = setInterval(
     () => progress.update(undefined, 'preparing the files of programs'),

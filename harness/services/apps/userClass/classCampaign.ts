@@ -109,6 +109,10 @@ export class ClassCampaign {
     return this.findings.some(({ check }) => check !== 'lateRollback' || !this.#isVersionRaised);
   }
 
+  get version(): number {
+    return versionOf(this.#subjects[0]);
+  }
+
   get #isVersionRaised(): boolean {
     const [current, previous] = this.#subjects;
     return versionOf(current) > versionOf(previous);

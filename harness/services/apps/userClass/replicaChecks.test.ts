@@ -8,7 +8,13 @@ import { RULES } from './rules.ts';
 
 const requests: RequestGenerator = ({ choose }) => toJson(choose(['add', 'get']));
 const check = (options: JsonOptions) =>
-  checkService(jsonService(options), { requests, seed: 1, runs: 100, length: 30 });
+  checkService(jsonService(options), {
+    requests,
+    seed: 1,
+    runs: 100,
+    length: 30,
+    ignore: ['constant state'],
+  });
 
 const shared = { count: 0, reply: new Uint8Array(1) };
 const first: JsonOptions['handle'] = ({ items }, request) => items.push(request) && items[0];

@@ -6,18 +6,15 @@ import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
 import { asTextOrBytes } from '../../../../refinement/apps/decoded.ts';
 import { toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { show } from '../../../../spec/framework/difference.ts';
-import type { CampaignVerdict } from '../../../search/campaign/verdict.ts';
 import type { ClassCampaign, Finding } from './classCampaign.ts';
-import { formatRead } from './environment.ts';
 import { ClassViolation } from './guardedClass.ts';
 import { RULES } from './rules.ts';
 import type { ClassEvent } from './transcript.ts';
 
 const MAX_SHOWN_LENGTH = 200;
 const MAX_SHOWN_EVENTS = 20;
-const MAX_SHOWN_READS = 4;
 
-function showRequest(request: Uint8Array): string {
+export function showRequest(request: Uint8Array): string {
   const value = asTextOrBytes(toBytes(request));
   const isOneLine = typeof value === 'string' && /^.+$/.test(value);
   return isOneLine && value.length <= MAX_SHOWN_LENGTH ? value : show(value, MAX_SHOWN_LENGTH);
@@ -74,27 +71,6 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
   ].join('\n');
 }
 
-/** Reasons to doubt a green verdict, which the user can remove. */
-export function caveatsOf(campaign: ClassCampaign): readonly string[] {
-  const { seen, tally, ambiguousRequest, findings } = campaign;
-  // A read without a source is a library's, in a callback.
-  const located = campaign.reads.filter(({ source }) => source !== undefined);
-  const reads = (located.length > 0 ? located : campaign.reads).map(formatRead);
-  const more = reads.length > MAX_SHOWN_READS ? ` and ${reads.length - MAX_SHOWN_READS} more` : '';
-  return [
-    reads.length > 0
-      && `the service calls ${reads.slice(0, MAX_SHOWN_READS).join(', ')}${more} (no effect on a reply or state was seen)`,
-    seen.states.size < 2 && 'no request changed the snapshot',
-    tally.restarts === 0 && 'the service was never restarted',
-    tally.malformed === 0 && 'no request was malformed',
-    // The only finding that does not fail a campaign is `lateRollback`: see `ClassCampaign.hasFailed`.
-    findings.length > 0 && 'a rollback after new requests is unsafe',
-    ambiguousRequest
-      && `the previous version executes the new request ${showRequest(ambiguousRequest)} differently; `
-        + 'if old clients can send it, add it to their generator',
-  ].filter((text) => typeof text === 'string');
-}
-
 export function uncheckedBy(
   { current, previous }: ClassCampaign,
   maxLength: number,
@@ -147,19 +123,8 @@ export function formatDeployments({ deployments, findings, previous }: ClassCamp
   return rows.join('\n');
 }
 
-export function conclusionOf(campaign: ClassCampaign, verdict: CampaignVerdict): string {
-  const { findings, deployments, current } = campaign;
+export function formatRefusal({ findings, deployments, current }: ClassCampaign): string {
   const name = current.service.serviceName;
-  const caveats = caveatsOf(campaign).join('; ');
-  if (verdict === 'vacuous')
-    return `NOT GREEN: no request changed the snapshot or got another reply. Does ${name} accept the generator's requests?`;
-  if (verdict === 'incomplete') return `NOT GREEN: ${caveats || 'the campaign was interrupted'}.`;
-  if (verdict === 'green') {
-    const upgrade = deployments.length > 0 ? ', and the upgrade is safe' : '';
-    return caveats
-      ? `GREEN, but ${caveats}.`
-      : `GREEN: ${name} kept all rules for a service${upgrade}.`;
-  }
   if (deployments.length === 0) return `REFUSED: ${name} violates "${findings[0]?.refusal.clause}"`;
   // The first three deployments are the upgrades: after clean stops, after a crash, and rolling.
   const [clean, crash, rolling] = deployments.map((each) => each.verdict);

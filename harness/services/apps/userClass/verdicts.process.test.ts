@@ -30,19 +30,20 @@ function write(name: string, variation: ShopVariation, ending = ''): string {
   return file;
 }
 
-function check(name: string, variation: ShopVariation, runs = 1_000) {
+function check(name: string, variation: ShopVariation, runs = 1_000, options = {}) {
   const { Shop, request } = createRequire(import.meta.url)(write(name, variation));
-  return checkService(Shop, { requests: request, seed: 1, runs })?.refusal;
+  return checkService(Shop, { requests: request, seed: 1, runs, ...options })?.refusal;
 }
 
-function campaign(name: string, variation: ShopVariation) {
-  const ending = "await (await import('ironfleet')).defineServer(Shop);";
+function campaign(name: string, variation: ShopVariation, exports = '', ...options: string[]) {
+  const ending = `${exports} await (await import('ironfleet')).defineServer(Shop);`;
   const args = [
     join(PACKAGE, 'dist/harness/cli.js'),
     'campaign',
     write(name, variation, ending),
     '--seed=1',
     '--json',
+    ...options,
   ];
   const { status, stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
   return { status, ...JSON.parse(stdout) };
@@ -52,7 +53,7 @@ const tierOf = (name: string) => (IN_GATE.test(name) ? {} : { tags: 'deep' });
 
 for (const [name, variation] of Object.entries(CORRECT)) {
   test(`${name} passes`, tierOf(name), () => {
-    expect(check(name, variation, 100)?.message).toBeUndefined();
+    expect(check(name, variation, 100, { strict: false })?.message).toBeUndefined();
   });
 }
 
@@ -67,17 +68,32 @@ for (const [name, [rule, variation, detail = /./]] of Object.entries(WRONG)) {
   });
 }
 
-test('checkService warns of a read without an effect, and refuses one that it cannot vary', () => {
-  check('read', 'Date.now()', 10);
+test('checkService throws for a read without an effect, and refuses one that it cannot vary', () => {
+  const read = (options = {}) => check('read', 'Date.now()', 10, options);
+  expect(read).toThrow(
+    /NOT GREEN.*`Date.now` at .*read\.mjs:29.*ignore: \['Date.now in read.mjs'\]/s,
+  );
+  expect(read({ ignore: ['Date.now in read.mjs'] })).toBeUndefined();
+  expect(() => read({ ignore: ['Date.now in other.mjs'] })).toThrow('NOT GREEN');
+  expect(read({ strict: false })).toBeUndefined();
   expect(warn.mock.calls.join()).toMatch(/`Date.now` at .*read\.mjs:29/);
   const cached = { top: 'let start;', handle: 'data.start = start ??= Date.now()' };
   expect(check('cached', cached, 10)?.clause).toBe(RULES.cachedRead.clause);
 });
 
-test('a campaign lists such a read, and hides the log', { tags: 'deep' }, () => {
+test('a campaign fails on such a read until it is accepted, and hides the log', {
+  tags: 'deep',
+}, () => {
   const caveats = [expect.stringContaining('`Date.now` at log.mjs:29')];
-  expect(campaign('log', 'fs.writeSync(1, String(Date.now()))')).toMatchObject({
-    status: 0,
-    caveats,
-  });
+  const log = (...args: string[]) =>
+    campaign('log', 'fs.writeSync(1, String(Date.now()))', ...args);
+  expect(log()).toMatchObject({ status: 1, verdict: 'incomplete', caveats });
+  expect(log('', '--no-strict')).toMatchObject({ status: 0, verdict: 'green', caveats });
+  const ignore = "export const ignore = ['Date.now in log.mjs'];";
+  expect(log(ignore)).toMatchObject({ status: 0, caveats: [] });
+});
+
+test('`ignore` hides no effect of a read', () => {
+  const options = { ignore: ['Date.now in effect.mjs'], strict: false };
+  expect(check('effect', 'data.at = Date.now()', 10, options)?.message).toContain('Date.now');
 });

@@ -7,21 +7,18 @@
  */
 import { availableParallelism } from 'node:os';
 import { plural } from '../../../../impl/commandLine/counts.ts';
-import { emptyTally } from '../../../search/campaign/batch.ts';
+import { emptyTally } from '../batch.ts';
 import {
   type CampaignHooks,
   type CampaignRequest,
   type CampaignResult,
   runCampaign,
-} from '../../../search/campaign/campaign.ts';
-import { failuresIn } from '../../../search/campaign/counterexamples/violationSet.ts';
-import type { AnyCampaignService } from '../../../search/campaign/services.ts';
-import type {
-  BatchRunner,
-  BatchStopSignals,
-} from '../../../search/campaign/threads/batchRunner.ts';
-import { BatchThreads } from '../../../search/campaign/threads/batchThreads.ts';
-import { verdictOf } from '../../../search/campaign/verdict.ts';
+} from '../campaign.ts';
+import { failuresIn } from '../counterexamples/violationSet.ts';
+import type { AnyCampaignService } from '../services.ts';
+import type { BatchRunner, BatchStopSignals } from '../threads/batchRunner.ts';
+import { BatchThreads } from '../threads/batchThreads.ts';
+import { verdictOf } from '../verdict.ts';
 
 export interface Companion {
   readonly service: AnyCampaignService;

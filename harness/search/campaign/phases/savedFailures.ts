@@ -1,12 +1,12 @@
 /** # `--corpus`: opens the folder with the behaviours and failures of earlier campaigns, and replays the failures */
 import { terminalText } from '../../../../impl/commandLine/terminalText.ts';
 import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import type { CampaignFailure } from '../../../search/campaign/behaviour/failure.ts';
-import { Corpus, type SavedFailure } from '../../../search/campaign/corpus.ts';
-import { explainFailure } from '../../../search/campaign/counterexamples/explainFailure.ts';
-import { reproduceInCurrentWorld } from '../../../search/campaign/counterexamples/worldVersion.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import type { AnyCampaignService } from '../../../search/campaign/services.ts';
+import type { CampaignFailure } from '../behaviour/failure.ts';
+import { Corpus, type SavedFailure } from '../corpus.ts';
+import { explainFailure } from '../counterexamples/explainFailure.ts';
+import { reproduceInCurrentWorld } from '../counterexamples/worldVersion.ts';
+import type { CampaignOptions } from '../generation/settings.ts';
+import type { AnyCampaignService } from '../services.ts';
 
 const DEFAULT_CORPUS_BYTES = 16_000_000;
 

@@ -1,8 +1,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { emptyTally } from '../../../search/campaign/batch.ts';
-import { verdictOf } from '../../../search/campaign/verdict.ts';
-import { decisivePart, runInTurns } from './campaignTurns.ts';
+import { emptyTally } from '../batch.ts';
+import { verdictOf } from '../verdict.ts';
+import { decisivePart, runInTurns } from './turns.ts';
 
 /** Runs two campaigns on one core. `failing` have a violation, and a signal arrives after `maxBatches`. */
 async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {

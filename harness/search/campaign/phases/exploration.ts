@@ -1,0 +1,28 @@
+/**
+ * # What a campaign needs from its first exploration
+ *
+ * The explorer depends on campaigns, to replay what it finds. So this is only the contract; `explorer/firstStates.ts`
+ * implements it.
+ */
+import type { CampaignFailure } from '../behaviour/failure.ts';
+import type { ExploredViolation, FirstStates } from '../campaign.ts';
+
+export interface ExplorationResult {
+  readonly explored: readonly FirstStates[];
+  /** A violation that the simulator reproduces. */
+  readonly failure?: CampaignFailure | undefined;
+  readonly exploredViolation?: ExploredViolation | undefined;
+  /** Why the description cannot be checked: one of its functions is not pure. */
+  readonly impurity?: string;
+  /** Why the explorer cannot run the system, such as a function in a state. Random behaviours may still run. */
+  readonly error?: string;
+  /** Why the search ended before its limit of states, unless by a violation or a signal. */
+  readonly abortedBy?: 'hang' | 'time';
+}
+
+export const NOTHING_EXPLORED: ExplorationResult = { explored: [] };
+
+/** An exploration hangs if it spends this long on one state. Time spent waiting for a processor does not count. */
+export const HANG_TIMEOUT_MS = 10_000;
+
+export const HUNG_EXPLORATION: ExplorationResult = { explored: [], abortedBy: 'hang' };
