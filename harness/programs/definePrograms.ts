@@ -47,7 +47,7 @@ export interface DescribedPrograms<Description> extends System {
  *     db: postgres({ prepare: './schema.sql' }),
  *     api: { run: './api.mjs', env: { DATABASE_URL: 'postgres://postgres@db/postgres' } },
  *   },
- *   requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'], strict: true },
+ *   requests: { to: 'http://api:3000', concurrent: ['POST /deposit'], after: ['GET /balance'] },
  * });
  */
 export function definePrograms<

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runBatch } from '../search/campaign/batch.ts';
 import { reproduceInCurrentWorld } from '../search/campaign/counterexamples/worldVersion.ts';
-import { functionsNeverRun, gapsIn } from '../search/campaign/coverage/gaps.ts';
+import { functionsNeverRun, gapsIn, notesIn } from '../search/campaign/coverage/gaps.ts';
 import { ROOT } from '../testing/pages.ts';
 import { projectWith } from '../testing/programs.ts';
 
@@ -50,7 +50,7 @@ test.for([
   [
     'an ignored Node option',
     `programs: { a: { run: 'ticker.js', env: { NODE_OPTIONS: '--conditions=x' } } }, faults: [], ${SPEC}`,
-    [[/^--conditions=x in NODE_OPTIONS of a was ignored/, false]],
+    [[/^--conditions=x in NODE_OPTIONS of a was ignored/, 'note']],
   ],
   [
     'a program that never starts',
@@ -96,12 +96,12 @@ test.for([
   [
     'races that PGlite hides',
     `programs: { a: 'ticker.js', db: 'pglite.js' }, faults: [], ${SPEC}`,
-    [[/^PGlite ran transactions one after the other.*postgres\(\)/, false]],
+    [[/^PGlite ran transactions one after the other.*postgres\(\)/, 'note']],
   ],
   [
     'a description without checks',
     "programs: { a: 'idle.js' }, faults: []",
-    [[/no `spec`/, false]],
+    [[/no `spec`/, 'note']],
   ],
 ])('a campaign reports as unchecked: %s', async ([, parts, gaps]) => {
   const dies = "setTimeout(() => { throw new Error('no table'); }, 5);";
@@ -109,7 +109,8 @@ test.for([
   const files = { 'dies.js': dies, 'api.js': IDLE, 'pglite.js': pglite };
   const system = await load(projectOf(parts, files));
   const { tally, failure } = batchOf(system);
-  expect([failure, gapsIn(tally.exercised)]).toEqual([
+  const notes = notesIn(tally.exercised).map((text) => ({ text, isFatal: 'note' }));
+  expect([failure, [...gapsIn(tally.exercised), ...notes]]).toEqual([
     undefined,
     gaps.map(([text, isFatal]) => ({ text: expect.stringMatching(text), isFatal })),
   ]);

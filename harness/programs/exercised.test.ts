@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { addExercised, gapsIn } from '../search/campaign/coverage/gaps.ts';
+import { addExercised, gapsIn, notesIn } from '../search/campaign/coverage/gaps.ts';
 import { postgres } from './databases/definitions.ts';
 import { redisStandIn } from './definePrograms.ts';
 import { Deployment } from './deployment.ts';
@@ -29,7 +29,8 @@ function gapsOf(program, covered, ...behaviours): readonly string[] {
       exercisedBy(deployment, { worldConfig: { machines }, checker, coverage } as never, []),
     );
   }
-  return gapsIn(sum).map(({ text, isFatal }) => `${isFatal ? 'fatal: ' : ''}${text}`);
+  const gaps = gapsIn(sum).map(({ text, isFatal }) => `${isFatal ? 'fatal: ' : ''}${text}`);
+  return [...gaps, ...notesIn(sum).map((text) => `note: ${text}`)];
 }
 
 const WORKS = { time: 2_000, output: [STATEMENT] };
@@ -51,16 +52,16 @@ test('a server that never listens is not green, and its last line is shown', () 
   ]);
 });
 
-test('SQLite is reported as a gap only after a disk fault', () => {
+test('SQLite gets a note only after a disk fault', () => {
   const gaps = (kind: string) => gapsOf({ run: FILE }, { embedded: ['SQLite'] }, [fault(kind)]);
   expect([gaps('crash'), gaps('powerCut')]).toEqual([
     [],
-    [expect.stringMatching(/^faults of the disk did not reach SQLite/)],
+    [expect.stringMatching(/^note: faults of the disk did not reach SQLite/)],
   ]);
 });
 
-test('the Redis stand-in is reported as a gap', () => {
+test('the Redis stand-in gets a note', () => {
   expect(gapsOf(redisStandIn, {}, [])).toEqual([
-    expect.stringMatching(/^the stand-in .*redis\(\)/),
+    expect.stringMatching(/^note: the stand-in .*redis\(\)/),
   ]);
 });

@@ -48,15 +48,15 @@ export function exercisedBy(
   countFaults(deployment, run, chosen ?? faults, count);
   for (const { group, command } of run.worldConfig.machines)
     for (const option of command?.startup?.ignored ?? [])
-      count('expected', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
+      count('notes', `${option} in NODE_OPTIONS of ${group} was ignored`, 0);
   for (const [index, { group }] of run.worldConfig.machines.entries())
     for (const host of run.coverage?.machines[index]?.unknownHosts ?? [])
-      count('expected', `${group} ${formatUnknownHost(host)}`, 0);
+      count('notes', `${group} ${formatUnknownHost(host)}`, 0);
   for (const text of [...hiddenByStandIns(run), ...run.checker.limitations(run.worldConfig)])
-    count('expected', text, 0);
+    count('notes', text, 0);
   if (!hasChecks(deployment)) {
     const text = 'the description has no `spec` and no `clients`, so only crashes and hangs count';
-    count('expected', text, 0);
+    count('notes', text, 0);
   }
   return exercised;
 }
@@ -224,7 +224,7 @@ function countFaults(
         : hasPackets || !FAULTS[kind].hasPeer,
     );
   if (chosen === undefined) {
-    count('expected', 'no fault took effect', effective.length);
+    count('notes', 'no fault took effect', effective.length);
     return;
   }
   const reasons = chosen.map((kind) => whyImpossible(kind, deployment));

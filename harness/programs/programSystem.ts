@@ -42,12 +42,8 @@ export interface ProgramSystem<Scenario extends AnyScenario> {
   prepare?(signal: CancelSignal): Coroutine<void>;
   worldConfig(scenario: Scenario, seed: number, signal: CancelSignal): Coroutine<WorldConfig>;
   createChecker(scenario: Scenario): ProgramChecker;
-  /** Compares a run that passed the checker with additional runs. */
-  review?(
-    run: ProgramsRun,
-    scenario: Scenario,
-    signal: CancelSignal,
-  ): Coroutine<BoundaryViolation | undefined>;
+  /** Compares a run that passed the checker with additional runs. Returns the run to report, with its violation. */
+  review?(run: ProgramsRun, scenario: Scenario, signal: CancelSignal): Coroutine<ProgramsRun>;
   /** Counts what a run exercised, for the campaign's coverage gaps. If this is defined, the world measures coverage. */
   exercised?(run: ProgramsRun, options: CampaignOptions): ExerciseCounts;
   /** The scenarios that a campaign tries before random ones, and what their search needs to know of a run. */

@@ -13,7 +13,7 @@ import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import { type AddCount, errorKey } from '../search/campaign/coverage/gaps.ts';
+import type { AddCount } from '../search/campaign/coverage/gaps.ts';
 import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
 import { GoalTracker } from '../simulation/goals/goalTracker.ts';
 import { PremiseTracker } from '../simulation/goals/premiseTracker.ts';
@@ -31,10 +31,8 @@ import { lostWork } from './lostWork.ts';
 import { OBSERVER } from './observe.ts';
 import { type CheckSummary, type Observation, ProgramChecker } from './programChecker.ts';
 import type { DeploymentScenario } from './scenario.ts';
-import { matcherOf } from './serial/outcomeMasks.ts';
 import { StateChecks } from './stateChecks.ts';
-import { formatUnfired, unfiredTimersIn } from './unfiredTimers.ts';
-import type { ProgramStep, StepOutput, WorldConfig } from './worldMessages.ts';
+import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 /** The observation name used for new results of the view. */
 const VIEW = 'the view';
@@ -123,25 +121,8 @@ export class SpecChecker extends ProgramChecker {
     };
   }
 
-  #unfiredTimers(areIgnored: boolean) {
-    const { requests } = this.#deployment.description;
-    const all = requests ? unfiredTimersIn(this.steps) : [];
-    // Without a line, a table's name such as `worker` would match `worker.js:11`.
-    const isIgnored = matcherOf((requests?.ignore ?? []).filter((name) => name.includes(':')));
-    return all.filter(({ line }) => isIgnored(line) === areIgnored);
-  }
-
-  override limitations(config: Pick<WorldConfig, 'machines'>): readonly string[] {
-    return [
-      ...super.limitations(config),
-      ...new Set(this.#unfiredTimers(false).map(formatUnfired)),
-    ];
-  }
-
   override countExercised(count: AddCount): void {
     this.#committed.countExercised(count);
-    for (const { line } of this.#unfiredTimers(true))
-      count('uncompared', errorKey('ignored', `the timer at ${line}`), 1);
     for (const [gap, isMet] of Object.entries(this.#premises.met)) count('expected', gap, isMet);
     if (!this.#hasView || this.observations.length === 0) return;
     // Without `next` a view may well be constant, as a sum of balances is.
@@ -151,7 +132,7 @@ export class SpecChecker extends ProgramChecker {
         'no change of the view was seen, so `spec.next` checked nothing',
         this.#changes,
       );
-    else count('expected', 'the view never changed', this.observations.length - 1);
+    else count('notes', 'the view never changed', this.observations.length - 1);
   }
 
   protected onOutput({ program: name, time }: ProgramStep, output: StepOutput): void {

@@ -7,7 +7,12 @@ import type { CampaignFailure } from '../search/campaign/behaviour/failure.ts';
 import type { CampaignRequest, CampaignResult } from '../search/campaign/campaign.ts';
 import { explainFailure } from '../search/campaign/counterexamples/explainFailure.ts';
 import { type CampaignTally, neverHappened } from '../search/campaign/coverage/coverage.ts';
-import { formatGaps, missedGoals, transcriptsIn } from '../search/campaign/coverage/gaps.ts';
+import {
+  formatGaps,
+  missedGoals,
+  notesIn,
+  transcriptsIn,
+} from '../search/campaign/coverage/gaps.ts';
 import type { CampaignOptions } from '../search/campaign/generation/settings.ts';
 import { conductCampaign } from '../search/campaign/phases/conduct.ts';
 import { type ExplorationResult, NOTHING_EXPLORED } from '../search/campaign/phases/exploration.ts';
@@ -127,7 +132,8 @@ export class TestCampaign {
   warn(): void {
     if (this.#result === undefined) return;
     const { unchecked, optionalGoals } = assess(this.request, this.#result);
-    const gaps = [...unchecked, ...missedGoals(optionalGoals)];
+    const notes = notesIn(this.#result.tally.exercised).map((text) => ({ text, isFatal: false }));
+    const gaps = [...unchecked, ...missedGoals(optionalGoals), ...notes];
     const keys = gaps.map(({ text }) => text.replace(/\d+ \w+| \(.*/gs, ''));
     this.#warnOnce(keys, this.#formatUnchecked(formatGaps(gaps)));
   }

@@ -5,7 +5,7 @@ import { campaignOf } from '../programs/programs.ts';
 import type { FaultKind } from '../programs/scenario.ts';
 import { runBatch } from '../search/campaign/batch.ts';
 import { explainFailure } from '../search/campaign/counterexamples/explainFailure.ts';
-import { formatGaps, formatUncompared, gapsIn } from '../search/campaign/coverage/gaps.ts';
+import { formatGaps, formatLimits, gapsIn } from '../search/campaign/coverage/gaps.ts';
 import { projectWith } from './programs.ts';
 
 /** `routes` is the source of an object of handlers by path. Each returns a status, a body and headers. */
@@ -35,13 +35,17 @@ export async function deploymentIn(folder: string): Promise<Deployment> {
   return new Deployment(description, join(folder, 'system.js'));
 }
 
-/** Returns the counterexample, or else `green` or `not green` with the gaps and what was not compared. */
+/** Returns the counterexample, or else `green` or `not green` with the gaps and the notes. */
 export async function verdictIn(folder: string, runs: number, faults?: FaultKind): Promise<string> {
   const campaign = campaignOf(await deploymentIn(folder));
   const options = faults === undefined ? {} : { settings: { faults } };
   const { tally, failure } = runBatch(campaign, { options, seed: 1, runs });
   if (failure !== undefined) return `refused: ${explainFailure(campaign, failure).text}`;
   const gaps = gapsIn(tally.exercised);
-  const verdict = gaps.some(({ isFatal }) => isFatal) ? 'not green' : 'green';
-  return [`${verdict}: ${formatGaps(gaps)}`, ...formatUncompared(tally.exercised)].join('\n');
+  const verdict = gaps.length > 0 ? 'not green' : 'green';
+  return [`${verdict}: ${formatGaps(gaps)}`, ...formatLimits(tally.exercised)].join('\n');
 }
+
+/** Returns the first line that a verdict offers for `requests`, such as `ignore: ['db.log']`. */
+export const offerIn = (verdict: string): string | undefined =>
+  /add to `requests`: (.*?\])(?:$|\))/m.exec(verdict)?.[1];

@@ -89,7 +89,6 @@ function requestLines(port: number, { routes, isIncomplete }: Api): readonly str
     '// Sent last. Their bodies are compared too, which shows a lost update.',
     ...block('after: [', suggestions(reads), '],'),
     '// A difference from every serial order fails, unless `ignore` names it. The report offers that line.',
-    'strict: true,',
   ];
 }
 

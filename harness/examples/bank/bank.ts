@@ -16,6 +16,5 @@ export default definePrograms({
     to: 'http://api:3000',
     concurrent: ['POST /deposit'],
     after: ['GET /balance'],
-    strict: true,
   },
 });

@@ -44,7 +44,11 @@ const SUM = "invariants: { 'the sum is 100': 'select sum(balance) = 100 from acc
 
 test.for([
   ['is seen where the procedure waits', 'perform pg_sleep(0.005);', /^refused.*✗ the sum is 100/s],
-  ['is a warning where it does not', '', /^green: a procedure or script ran on db without a flush/],
+  [
+    'gets a note where it does not',
+    '',
+    /^green: \nNote: a procedure or script ran on db without a flush/,
+  ],
 ] as const)('a commit without a flush %s', async ([, wait, verdict]) => {
   const schema = `${ACCOUNTS} create procedure transfer() language plpgsql as $$ begin
     update accounts set balance = 40 where id = 1; commit; ${wait} update accounts set balance = 60 where id = 2; end $$;`;
@@ -61,7 +65,10 @@ test('the events of MariaDB run', async () => {
 });
 
 test.for([
-  [undefined, /^not green: no program used database 0 of db.*; a program used database 1 of db/],
+  [
+    undefined,
+    /^not green: no program used database 0 of db.*\nNote: a program used database 1 of db/,
+  ],
   ['1', /✗ there are no jobs/],
 ] as const)('queries of Redis with the database %s', async ([database, verdict]) => {
   const checks = `invariants: { 'there are no jobs': ['EVAL_RO', "return 1 - redis.call('EXISTS', 'jobs')", '0'] }`;

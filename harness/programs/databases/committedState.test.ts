@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { addExercised, gapsIn } from '../../search/campaign/coverage/gaps.ts';
+import { addExercised, gapsIn, notesIn } from '../../search/campaign/coverage/gaps.ts';
 import { Deployment } from '../deployment.ts';
 import { exercisedBy } from '../exercised.ts';
 import { mariadb, postgres, redis } from './definitions.ts';
@@ -215,13 +215,12 @@ describe('a view', () => {
     expect(checkResults({ spec }, orders(2), LOCKED, orders(2), orders(1)).violation).toBeDefined();
   });
 
-  test('that never changes is reported as a gap', () => {
+  test('that never changes is a gap only with `next`', () => {
     expect(gapsOf(checkResults({ spec }, orders(0)))).toEqual([
       expect.stringMatching(/^fatal: no change of the view/),
     ]);
-    expect(gapsOf(checkResults({ spec: { view: 's' } }, orders(0)))).toEqual([
-      'the view never changed',
-    ]);
+    const run = checkResults({ spec: { view: 's' } }, orders(0));
+    expect([gapsOf(run), notesIn(run.exercised)]).toEqual([[], ['the view never changed']]);
   });
 
   test('is passed to the functions of the description only once it has a result', () => {

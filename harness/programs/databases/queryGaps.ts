@@ -28,7 +28,7 @@ function countUnflushedCommits(
     && (isOff || steps[step]?.time === steps[result?.step ?? -1]?.time);
   if (statements.some(isUnseen))
     count(
-      'expected',
+      'notes',
       `a procedure or script ran on ${server} without a flush, so queries may have missed commits within it`,
       0,
     );
@@ -58,7 +58,7 @@ function countRedisDatabases(
   );
   if (other !== undefined)
     count(
-      'expected',
+      'notes',
       `a program used database ${other} of ${server}, which its queries do not read`,
       0,
     );

@@ -20,7 +20,6 @@ export interface ShownDifference {
   readonly text: string;
   /** The entries of `ignore` that hide it. */
   readonly names: readonly string[];
-  readonly isShortLived?: boolean;
 }
 
 type Row = Readonly<Record<string, unknown>>;
@@ -65,7 +64,7 @@ export const showField = (field: Difference): ShownDifference => ({
 });
 
 function showChangedRow(
-  { name, mask, isShortLived }: TableDifference,
+  { name, mask }: TableDifference,
   { row, expected, columns }: ReturnType<typeof changedRows>[number],
 ): ShownDifference {
   const fields = columns
@@ -76,20 +75,23 @@ function showChangedRow(
   const isUnmasked = (column: string): boolean => [...mask.child(column).entries()].length === 0;
   const key = others.includes('id') ? 'id' : others.find(isUnmasked);
   const where = key === undefined ? '' : ` where ${key} is ${show(row[key], 40)}`;
-  return { text: `In ${name}${where}, ${changes}.`, names: fields.map(nameOf), isShortLived };
+  return {
+    text: `In ${name}${where}, ${changes}.`,
+    names: fields.length > 0 ? fields.map(nameOf) : [name],
+  };
 }
 
-export function showTable(table: TableDifference): readonly ShownDifference[] {
-  const { name, kind, extra, missing, isShortLived } = table;
+function showTable(table: TableDifference): readonly ShownDifference[] {
+  const { name, kind, extra, missing } = table;
   if (extra.length === missing.length) {
     const rows = changedRows(table).map((changed) => showChangedRow(table, changed));
     const text = `${name} differs in ${plural(extra.length - MAX_ROWS, 'more row')}.`;
-    return extra.length > MAX_ROWS ? [...rows, { text, names: [], isShortLived }] : rows;
+    return extra.length > MAX_ROWS ? [...rows, { text, names: [] }] : rows;
   }
   const showRows = (verb: string, noun: string, rows: readonly unknown[]) => {
     const details = show(rows[0]) === '{}' ? '' : `: ${formatRows(rows)}`;
     const text = `${name} ${verb} ${plural(rows.length, noun)}${details}.`;
-    return rows.length > 0 ? [{ text, names: [name], isShortLived }] : [];
+    return rows.length > 0 ? [{ text, names: [name] }] : [];
   };
   const noun = NOUNS[kind];
   return [...showRows('has', `extra ${noun}`, extra), ...showRows('lacks', noun, missing)];
@@ -114,6 +116,7 @@ function formatValue({ kind, mask: { path }, actual, expected }: ValueDifference
       return actual?.amount === 1
         ? `${path} is ${value} as before the requests, instead of a new value.`
         : `${path} has the new value ${value} instead of one from before the requests.`;
+    case 'duplicates':
     case 'equality':
       return `${path} has the value ${value} ${plural(actual?.amount ?? 0, 'time')} instead of ${expected?.amount ?? 0}.`;
     default:
@@ -134,9 +137,12 @@ export function showEffects(differences: EffectDifferences): readonly ShownDiffe
   ];
 }
 
+const storedValues = (differences: EffectDifferences): readonly ValueDifference[] =>
+  mainValues(differences).filter(({ part }) => part.kind !== 'bodies' && part.kind !== 'replies');
+
 export const differingTables = (differences: EffectDifferences): readonly DifferingTable[] => [
   ...differences.tables.map((table) => ({ table: table.name, columns: differingColumns(table) })),
-  ...mainValues(differences).map(({ part, mask }) => ({
+  ...storedValues(differences).map(({ part, mask }) => ({
     table: part.mask.path,
     // The column follows the table in the path: `items` in `db.orders.items.id`.
     columns: mask.path.slice(part.mask.path.length).split('.').slice(1, 2),
@@ -150,6 +156,10 @@ export function formatAdvice(differences: EffectDifferences): readonly string[] 
     return ['Claim the work in one atomic step before the call, or send an idempotency key.'];
   const stored = tables.filter(({ kind }) => kind !== 'calls');
   const kinds = mainValues(differences).map(({ kind }) => kind);
+  if (kinds.includes('duplicates'))
+    return [
+      'Requests that overlap may read the same time. Take ids from a sequence, or from `randomUUID`.',
+    ];
   const hasLostRow = stored.some(({ missing }) => missing.length > 0);
   // Extra rows and repeated ids (`equality`) suggest duplicates. Anything else suggests a wrong update.
   if (hasLostRow || kinds.some((kind) => kind !== 'equality'))
@@ -161,10 +171,5 @@ export function formatAdvice(differences: EffectDifferences): readonly string[] 
     : [];
 }
 
-export function formatIgnoreHint(shown: readonly Pick<ShownDifference, 'names'>[]): string[] {
-  const names = [...new Set(shown.flatMap((each) => each.names))];
-  const entries = names.map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`).join(', ');
-  return entries
-    ? [`If the difference is harmless, add to \`requests\`: ignore: [${entries}]`]
-    : [];
-}
+export const formatIgnore = (names: readonly string[]): string =>
+  `ignore: [${names.map((name) => `'${name.replace(/['\\]/g, '\\$&')}'`).join(', ')}]`;

@@ -8,61 +8,69 @@
 import { plural } from '../../../impl/commandLine/counts.ts';
 import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
-import { showBoth } from '../../../spec/framework/difference.ts';
 import type { Coroutine } from '../worldThread.ts';
-import type { ForeignValue } from './bodies.ts';
-import { differingTables, formatAdvice, formatIgnoreHint } from './effectsExplanation.ts';
-import { formatSerial, formatTally, list, ORDINALS, showData } from './orderExplanation.ts';
-import { serialOrders } from './orders.ts';
-import { routeOf } from './outcomes.ts';
-import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
-import { formatIndex } from './requests.ts';
+import { formatAcceptance } from './acceptance.ts';
+import { differingTables, formatAdvice } from './effectsExplanation.ts';
 import {
-  agreesExceptInBodies,
-  type Order,
-  type SerialComparer,
-  type SerialComparison,
-} from './serialComparer.ts';
+  formatInstability,
+  formatSerial,
+  formatTally,
+  list,
+  ORDINALS,
+} from './orderExplanation.ts';
+import { type HttpExchange, RETRY_MS } from './requestPlan.ts';
+import type { Finding } from './serialCheck.ts';
+import type { Order, SerialComparer } from './serialComparer.ts';
 
 const CLAUSES = {
   responses: 'the responses are those of some serial order of the requests',
   effects: 'the stored data and the calls are those of some serial order of the requests',
-  strict: 'the outcome is exactly that of some serial order of the requests',
   crash: 'a request that is repeated after a crash has the outcome of one or two serial requests',
 };
 
 const MAX_ORDERS = 3;
 
-/** One for each serial order, the closest first. There are none if the evidence is a foreign value or a warning. */
-type Comparisons = readonly SerialComparison[];
+type Comparisons = Finding['comparisons'];
 
-export function* violationOf(
-  comparer: SerialComparer,
-  all: Comparisons,
-  foreign?: ForeignValue,
-): Coroutine<HistoryViolation> {
-  const { checker, concurrent, kind } = comparer;
+export function* explain(comparer: SerialComparer, finding: Finding): Coroutine<string[]> {
+  const { comparisons, others } = finding;
+  const { concurrent, executed, kind } = comparer;
+  const [closest] = comparisons;
+  const instability = closest?.mismatches.length && (yield* comparer.findInstability(closest));
+  const isRace = closest && kind !== 'crash' && executed.length === concurrent.length;
+  return [
+    ...(kind === 'crash'
+      ? formatCrash(comparer, comparisons)
+      : formatRace(concurrent, comparisons)),
+    ...others.map(({ text }) => text),
+    ...(instability ? formatInstability(instability) : []),
+    ...(isRace ? formatAdvice(closest) : []),
+    ...(yield* formatAcceptance(comparer, finding)),
+  ];
+}
+
+export function violationOf(
+  { checker, concurrent, kind }: SerialComparer,
+  { comparisons: all }: Finding,
+  lines: readonly string[],
+): HistoryViolation {
   const [closest] = all;
-  const isInReplies = foreign !== undefined || Boolean(closest?.mismatches.length);
+  checker.differing = closest ? differingTables(closest) : [];
+  const isInReplies =
+    closest !== undefined && (closest.mismatches.length > 0 || checker.differing.length === 0);
   const hasValueInReply = closest?.values.some(({ part }) => part.kind === 'replies');
   const mismatched = all.flatMap(({ observed, mismatches }) =>
     mismatches.flatMap((index) => observed[index] ?? []),
   );
   const shown = [...concurrent, ...(hasValueInReply ? checker.exchanges('after') : mismatched)];
   checker.causes = shown.flatMap(({ startStep, lastStep }) => [startStep, lastStep]);
-  checker.differing = closest ? differingTables(closest) : [];
-  checker.differsOnlyInResponses =
-    (closest ?? foreign) !== undefined && checker.differing.length === 0;
 
   // The violating step is the last one that the message mentions: a response, or the reading of the databases.
   const responseSteps = shown.map(({ lastStep }) => lastStep);
   const step = Math.max(...responseSteps, isInReplies ? 0 : checker.contentsStep);
   const { program: host = '', action = '' } = checker.steps[step] ?? {};
-  const differing = isInReplies ? 'responses' : closest ? 'effects' : 'strict';
+  const differing = isInReplies ? 'responses' : 'effects';
   const failed = CLAUSES[kind === 'crash' ? 'crash' : differing];
-  const lines = [...(kind === 'crash' ? formatCrash(comparer, all) : formatRace(concurrent, all))];
-  if (foreign) lines.push(...formatForeign(foreign));
-  else lines.push(...(closest ? yield* formatHint(comparer, closest) : comparer.strictFailures));
   const indented = lines.map((line) => `    ${terminalLine(line)}`);
   return new HistoryViolation({ host, step, action }, { failed }, indented);
 }
@@ -92,19 +100,6 @@ function* formatCrash(comparer: SerialComparer, all: Comparisons): Generator<str
   yield* formatAfter(all);
   for (const each of all.toSorted((a, b) => a.order.length - b.order.length))
     yield* formatSerial(`Sent ${each.order.length === 1 ? 'once' : 'twice'} without a crash`, each);
-}
-
-function formatForeign({ request, actual, expected, owner }: ForeignValue): readonly string[] {
-  const [serial, concurrent] = showBoth(expected?.value, actual.value);
-  const name = routeOf(request.name) + actual.field.replace(/\[\]|\.length$/g, '');
-  return [
-    `In the response to ${request.name}, ${actual.field.slice(1)} is ${concurrent}.`,
-    `No serial order gives it that value${expected ? `; one gives ${serial}` : ''}.`,
-    owner
-      ? `The value belongs to ${owner.name} (${owner.planned && formatIndex(owner.planned.request)}). Look for a variable that requests share across an await.`
-      : 'Look for a variable that requests share across an await, or for reads and writes outside a transaction.',
-    ...formatIgnoreHint([{ names: [name] }]),
-  ];
 }
 
 function formatConcurrent(exchanges: readonly HttpExchange[]): string {
@@ -137,38 +132,6 @@ function nameOfOrder(order: Order, orderCount: number, retryableCount: number): 
   );
   return `In the order ${names.join(' → ')}`;
 }
-
-/** Servers with optimistic or advisory locks send these to the loser of a race, on purpose. */
-const CONFLICTS = [409, 412, 423, 429, 503];
-
-/** Offers `retryable` only if the rejected requests have had no effect. Otherwise it shows the effect. */
-function* formatHint(comparer: SerialComparer, closest: SerialComparison): Coroutine<string[]> {
-  const { order, mismatches } = closest;
-  const isBurst = comparer.kind === 'burst';
-  if (comparer.kind === 'crash') return formatDataHint(closest);
-  const [conflict] = mismatches.flatMap((index) => {
-    const { status = 0, rejection } = order[index]?.reply ?? {};
-    return rejection ?? (CONFLICTS.includes(status) || (isBurst && status >= 400) ? status : []);
-  });
-  const advice = order.length < comparer.concurrent.length ? [] : formatAdvice(closest);
-  if (conflict === undefined) return [...advice, ...formatDataHint(closest)];
-  const rest = order.filter(({ reply }) => ![reply?.status, reply?.rejection].includes(conflict));
-  const verdict = yield* comparer.compare(isBurst ? [rest] : serialOrders(rest));
-  const [effect] = verdict === 'explained' ? [] : verdict;
-  const text = JSON.stringify(conflict);
-  if (effect === undefined || agreesExceptInBodies(effect))
-    return [
-      `If ${text} means "nothing was done, try again", add to \`requests\`: retryable: [${text}]`,
-    ];
-  const start = `Without the requests that got ${text}`;
-  const after = formatAfter([effect]).filter((line) => !formatAfter([closest]).includes(line));
-  return [...after, ...formatSerial(start, effect), ...formatDataHint(effect)];
-}
-
-const formatDataHint = (comparison: SerialComparison): string[] =>
-  comparison.mismatches.some((index) => index < comparison.order.length)
-    ? []
-    : formatIgnoreHint(showData(comparison));
 
 const observedText = ({ reply, failure }: HttpExchange): string =>
   reply?.text ?? `no response (${failure})`;

@@ -9,8 +9,9 @@
  * `renaming.ts` compares the features. A `Mask` stands for one field, and a *cell* is one generated value in it.
  * An id's *domain* is its generator: one database sequence, or randomness. Equal texts of one domain are the same id.
  */
+import { groupBy } from '../statements.ts';
 import type { EffectTable } from './effects.ts';
-import { MIN_RANDOM_LENGTH } from './generatedValues.ts';
+import { isIdentifier, MIN_RANDOM_LENGTH } from './generatedValues.ts';
 import type { GeneratedCell, Mask, MaskedRow } from './mask.ts';
 import { RESPONSE_PREFIX, type SetupIndex } from './setupState.ts';
 import { RANDOM_DOMAIN } from './valueSource.ts';
@@ -32,6 +33,8 @@ export const FEATURE_KINDS = [
   'lifetime',
   /** Which values are those that `setup` has left. */
   'age',
+  /** How often the commonest value occurs, in a field of identifiers that may come from the clock. */
+  'duplicates',
   /** How often each id occurs in the field. */
   'equality',
   /** Which rows have the same id, and then to which rows those refer. */
@@ -122,16 +125,10 @@ export class Features {
       }
       capacity -= size;
       for (const row of rows) this.#addRow(part, row);
+      this.#addDuplicates(part, rows);
     }
     for (let round = 1; round <= ROUNDS; round++) this.#refine(round);
     for (const id of this.#ids.values()) this.#addId(id);
-  }
-
-  /** Returns a label that corresponding ids share. It is undefined for other values, and for an id that is stored nowhere. */
-  labelOf(cell: GeneratedCell): string | undefined {
-    const id = this.#ids.get(`${cell.source?.domain} ${cell.text}`);
-    const isKnown = id?.references.some(isAuthoritative) || this.#isFromSetup(cell);
-    return id && isKnown ? `id ${id.directColour}` : undefined;
   }
 
   #add(
@@ -152,6 +149,24 @@ export class Features {
     for (const [index, amount] of lifetimes.entries()) {
       const shape = this.#interner.numberOf(mask.keyOf(rows[index]));
       this.#add('lifetime', { part, shape }, mask, { label: `${shape}`, text: '', amount });
+    }
+  }
+
+  #addDuplicates(part: OutcomePart, rows: readonly MaskedRow[]): void {
+    const cells = rows
+      .flatMap((row) => row.cells)
+      .filter(({ mask, source, text }) => {
+        const isTime = source?.timeOf(text) !== undefined;
+        // `equality` covers the values that have a domain.
+        return (
+          source && (isTime || source.domain === undefined) && isIdentifier(mask.path, text, isTime)
+        );
+      });
+    for (const [mask, ofField] of groupBy(cells, (cell) => cell.mask)) {
+      const [text, { length: amount }] = [...groupBy(ofField, (cell) => cell.text)].reduce(
+        (a, b) => (b[1].length > a[1].length ? b : a),
+      );
+      this.#add('duplicates', { part, shape: 0 }, mask, { label: `${amount}`, text, amount });
     }
   }
 

@@ -19,6 +19,20 @@ const MEASUREMENT = /^-?\d+\.\d+ ?[a-zµ]{0,2}$/;
 
 export const isUniqueId = (text: string): boolean => TIMED_ID.test(text) || text.search(UUIDS) >= 0;
 
+const IDENTIFIER_WORD =
+  /^(?:id|number|num|nr|no|ref|reference|code|key|token|serial|name|invoice|order|ticket|receipt)s?$/i;
+
+/**
+ * Whether a generated value should be unique, such as `INV-1893456001`. Two rows often have the same time, so a plain
+ * time counts only if it is a number, in a field with a name like `orderId`.
+ */
+export function isIdentifier(path: string, text: string, isTime: boolean): boolean {
+  if (text.length < MIN_RANDOM_LENGTH || MEASUREMENT.test(text)) return false;
+  if (!isTime) return /\d/.test(text) && !/\s|\d:\d\d/.test(text);
+  const words = path.replace(/\.value$/, '').match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])/g);
+  return /^\d+$/.test(text) && IDENTIFIER_WORD.test(words?.at(-1) ?? '');
+}
+
 export function areCloseTimes(texts: readonly string[], twinTexts: readonly string[]): boolean {
   const earliest = (all: readonly string[]): number =>
     all.reduce((min, text) => Math.min(min, timeOf(text) ?? min), Number.POSITIVE_INFINITY);

@@ -77,17 +77,6 @@ export interface MaskedRow {
   readonly cells: GeneratedCell[];
 }
 
-/** A scalar within a value, or the length of a list. */
-export interface Leaf {
-  /** Such as `.body.items[].price`. */
-  readonly field: string;
-  readonly value: unknown;
-  /** Equal for corresponding values of two runs. Undefined if the value is generated and identifies nothing. */
-  readonly label: string | undefined;
-  /** False for an id and for a length. */
-  readonly isNumber: boolean;
-}
-
 export class Mask {
   readonly path: string;
   /** How the scalars at this path are generated. It has a `domain` unless they may be equal by coincidence. */
@@ -248,32 +237,6 @@ export class Mask {
       return { mask: this, source: undefined, text: scalar };
     if (this.#reason !== 'generated' || scalar === null) return undefined;
     return { mask: this, source: this.source, text: textOf(scalar) };
-  }
-
-  /** Yields the scalars and list lengths that are not left out. `labelOf` labels the generated scalars. */
-  *leavesOf(
-    original: unknown,
-    labelOf: (cell: GeneratedCell) => string | undefined,
-    field = '',
-  ): Generator<Leaf> {
-    if (this.isLeftOut) return;
-    const value = parsed(original);
-    if (this.#depth < MAX_DEPTH && Array.isArray(value)) {
-      if (this.#itemMask.isLeftOut) return;
-      for (const item of value) yield* this.#itemMask.leavesOf(item, labelOf, `${field}[]`);
-      const { length } = value;
-      yield { field: `${field}.length`, value: length, label: `${length}`, isNumber: false };
-    } else if (this.#depth < MAX_DEPTH && isFields(value)) {
-      for (const [key, each] of Object.entries(value)) {
-        const child = this.child(key);
-        yield* child.leavesOf(each, labelOf, field + child.path.slice(this.path.length));
-      }
-    } else {
-      const cell = this.#cellOf(value);
-      const label = cell?.source ? labelOf(cell) : this.keyOf(value);
-      // Drivers return sums and decimals as text.
-      yield { field, value, label, isNumber: !cell && /^-?\d+(?:\.\d+)?$/.test(textOf(value)) };
-    }
   }
 
   /** Returns the innermost difference between two values that is not masked, if there is one. */

@@ -81,7 +81,11 @@ test.for([
   ['node', 'SMTP', `await mail(() => tls.connect(465, 'peer', { ${TLS_CLIENT} }))`],
   ['node', 'port 9', "sink.write('paid\\n')"],
   ['ws', 'port 80', "socket.send('paid'); socket.ping()"],
-  ['redis', 'SPUBLISH user:*', "await redis.multi().spublish('user:' + Date.now(), 'a b').exec()"],
+  [
+    'redis',
+    'SPUBLISH user:*',
+    "await redis.multi().spublish('user:' + crypto.randomUUID(), 'a b').exec()",
+  ],
   ['redis', 'XADD events', "await redis.xadd('events', '*', 'paid', 1)"],
   ['postgres', 'NOTIFY paid', `await sql('begin', "notify paid, 'a;b'", 'commit')`],
   [
@@ -109,11 +113,15 @@ test('what is not compared is named', async () => {
     await once(net.connect(7, 'peer').end('get\\n'), 'data');
     await once(http.get('http://peer/rates'), 'response');
     await post('http://api/other')`;
-  expect((await verdictOf('node', '/once', send)).split('\n').slice(1)).toEqual([
+  expect(await verdictOf('node', '/once', send)).toContain(
+    'peer.port 7 got 2 messages instead of 1',
+  );
+  expect((await verdictOf('node', '/each', send)).split('\n').slice(1)).toEqual([
     'Not compared (calls to the server itself): api.port 80.',
     'Not compared (files): audit.log of api.',
     'Not compared (reads): peer.GET /rates.',
     'Not compared (unknown protocol): peer.port 7.',
+    expect.stringMatching(/^Note: .*no state was read/),
   ]);
 });
 
@@ -138,5 +146,6 @@ test('a NOTIFY counts only if it is known to be committed', { tags: 'deep' }, as
   expect((await verdictOf('postgres', '/once', send)).split('\n').slice(1)).toEqual([
     'Not compared (NOTIFY in a function): peer.f().',
     'Not compared (number unknown): peer.NOTIFY d, peer.NOTIFY e.',
+    expect.stringMatching(/^Note: .*no state was read/),
   ]);
 });

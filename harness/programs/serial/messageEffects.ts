@@ -2,7 +2,7 @@
  * # Turns the messages that are not HTTP calls into tables, one for each destination
  *
  * Some destinations get other messages than in a serial run even from a correct program, such as heartbeats. They are
- * listed as omitted instead. If they get more messages, that is only a warning.
+ * listed as omitted instead. If they get more messages, that is still a violation.
  */
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';

@@ -1,11 +1,10 @@
 /** # Explains what one serial run did differently: `the second gets 409` */
 import { plural } from '../../../impl/commandLine/counts.ts';
-import { terminalLine } from '../../../impl/commandLine/terminalText.ts';
 import { showBoth } from '../../../spec/framework/difference.ts';
 import { groupBy } from '../statements.ts';
 import { type ShownDifference, showEffects, showField } from './effectsExplanation.ts';
 import type { Outcome } from './outcomes.ts';
-import { formatIndex, type NamedReply } from './requests.ts';
+import type { NamedReply } from './requests.ts';
 import type { Instability, SerialComparison } from './serialComparer.ts';
 
 export const ORDINALS = ['the first', 'the second', 'the third', 'the fourth'];
@@ -14,19 +13,27 @@ const MAX_TALLIED = 4;
 /** `start` names the run, such as `One after the other`. */
 export function formatSerial(start: string, comparison: SerialComparison): readonly string[] {
   const sentence = `${start}, ${formatReplies(comparison)}.`;
-  const effects = showEffects(comparison).map(({ text }) => `  ${text}`);
+  const effects = showContents(comparison).map(({ text }) => `  ${text}`);
   return effects.length === 0 ? [sentence] : [`${sentence} Compared with that:`, ...effects];
 }
 
-/** The differences in the data and in the replies to `after`. `ignore` can hide only the fields of a body. */
-export function showData(comparison: SerialComparison): readonly ShownDifference[] {
-  const { order, observed, serial, masks } = comparison;
-  const fields = observed.flatMap((each, index) => {
-    const found = index >= order.length && masks.replies.difference(each, serial.replies[index]);
-    if (!found) return [];
-    return found.path.includes('.body') ? showField(found) : { ...showField(found), names: [] };
+const showContents = (comparison: SerialComparison): readonly ShownDifference[] => [
+  ...comparison.bodyFields.map(showField),
+  ...showEffects(comparison),
+];
+
+/** All that `formatSerial` reports, with the entries of `ignore` that accept it. */
+export function showDifferences(comparison: SerialComparison): readonly ShownDifference[] {
+  const { observed, serial, mismatches, masks } = comparison;
+  const replies = observed.flatMap((each, index) => {
+    if (!mismatches.includes(index)) return [];
+    const field = masks.replies.ignorableField(each, serial.replies[index]);
+    if (field) return showField(field);
+    const text = `${each.name} got ${each.reply?.text ?? 'no response'} instead of ${serialText(serial, index)}.`;
+    return { text, names: [masks.replies.nameOf(each)] };
   });
-  return [...showEffects(comparison), ...fields];
+  const distinct = new Map(replies.map((each) => [String(each.names), each]));
+  return [...distinct.values(), ...showContents(comparison)];
 }
 
 function formatReplies(comparison: SerialComparison): string {
@@ -50,18 +57,13 @@ function formatReply(comparison: SerialComparison, index: number): string {
   return `${subject} gets ${serialText(serial, index)}${detail}`;
 }
 
-export function formatInstability(instability: Instability): string {
+export function formatInstability(instability: Instability): readonly string[] {
   const { observed, serial, rerun, index } = instability;
-  const { name = '', planned } = observed[index] ?? {};
   const detail = formatDetail(instability, serial.replies[index], rerun.replies[index]);
   return [
-    `the responses to ${name} (${planned && formatIndex(planned.request)}) differ even if no requests overlap, so they cannot show a race.`,
-    `One serial run got ${serialText(serial, index)}, and another of the same order got ${serialText(rerun, index)}${detail}.`,
-    'Leave out what varies with `requests.ignore`, or with `compare`: ({ status, body }) => [status, body.balance].',
-    'If work continues for long after a response, raise `requests.settle`.',
-  ]
-    .map(terminalLine)
-    .join('\n  ');
+    `The response to ${observed[index]?.name} varies even if no requests overlap: another run of that order got ${serialText(rerun, index)}${detail}.`,
+    'If work continues for long after a response, raise `requests.settle`. Leave ids and times out of the result of `compare`.',
+  ];
 }
 
 /** Such as ` (GET /cart.body.total is 2, not 1)`. Empty unless the truncated texts of the replies may hide that. */

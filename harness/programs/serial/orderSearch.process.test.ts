@@ -231,13 +231,13 @@ test.for([
     'work that never ends',
     "concurrent: ['POST /endless'], settle: 50",
     2,
-    /^green: the number of calls of pay.POST.*Not compared \(varying\): pay.POST/s,
+    /^refused: .*pay.POST \/none has \d+ and \d+ calls in two runs of one serial order/s,
   ],
 ] as const)('the verdict on %s', async ([, requests, runs, verdict]) => {
   expect(await verdictIn(backendFor(requests), runs)).toMatch(verdict);
 });
 
-test('a call that is repeated after a crash is a warning', async () => {
+test('a call that is repeated after a crash is refused, unless it has an idempotency key', async () => {
   const verdict = await verdictIn(backendFor("concurrent: ['POST /keyed']"), 6, 'crash');
   expect(verdict).toBe('green: ');
   const folder = backendWith(
@@ -251,20 +251,19 @@ test('a call that is repeated after a crash is a warning', async () => {
   );
   const deployment = await deploymentIn(folder);
   const search = deployment.systematicSearch(1, ['crash']);
-  const warnings = new Set<string>();
+  const stories = [];
   for (let taken = search.take(1); taken.length > 0; taken = search.take(1)) {
     const [{ config }] = taken;
     const result =
       config.calls.length === 1 || config.faults.length > 0
         ? run(deployment, config, 1, undefined)
         : undefined;
-    expect(result?.violation).toBeUndefined();
-    for (const warning of result?.checker.warnings.keys() ?? []) warnings.add(warning);
+    stories.push(...(result?.violation?.story ?? []));
     search.record(result && deployment.feedbackOf(result));
   }
-  expect([...warnings]).toEqual([
-    'pay.POST /charge was called again after a crash, without an idempotency key',
-  ]);
+  expect(stories.join('\n')).toMatch(
+    /was killed.*pay.POST \/charge has 1 extra call.*ignore: \['POST \/paid', 'pay.POST \/charge'\]/s,
+  );
 });
 
 test('the verdict says what was exhausted and what was cut, on any number of threads', {

@@ -22,8 +22,3 @@ export function serialOrders<Call extends StepInterval>(calls: readonly Call[]):
       serialOrders(calls.filter((call) => call !== first)).map((rest) => [first, ...rest]),
     );
 }
-
-export function permutations<Call>(calls: readonly Call[]): readonly Call[][] {
-  const overlapping = calls.map((call) => ({ call, startStep: 0, endStep: 1 }));
-  return serialOrders(overlapping).map((order) => order.map(({ call }) => call));
-}

@@ -9,7 +9,7 @@
 import { without } from '../databases/rows.ts';
 import { TOO_LARGE_REASON } from '../databases/wire/contents.ts';
 import { Features, Interner, type OutcomePart } from './features.ts';
-import type { LabelledBody, Outcome, PartPair } from './outcomes.ts';
+import type { Outcome, PartPair } from './outcomes.ts';
 import { type FeaturePair, Renaming, type ValueDifference } from './renaming.ts';
 import { ReplyMasks } from './replyMasks.ts';
 import { indexOf, type SetupIndex } from './setupState.ts';
@@ -41,10 +41,6 @@ export class OutcomeMasks {
     return [...masks.flatMap((mask) => [...mask.entries()]), ...this.#leftOut];
   }
 
-  get twins(): readonly Outcome[] {
-    return [...this.#twins.keys()];
-  }
-
   /**
    * Masks `all` differences from the twin, or only `ids` from sequences. `clock` only finds values computed from the
    * time. Twins for `all` and `ids` are kept if their statuses agree: they show `Renaming` what varies without a race.
@@ -55,35 +51,20 @@ export class OutcomeMasks {
       // A twin with other statuses has done something else, so not every difference is generated.
       const lesson = wanted === 'all' ? 'ids' : wanted;
       this.replies.learn(one, twin, { replies: lesson, bodies: lesson });
-      this.learnEffects(one, twin, lesson);
+      this.#learnEffects(one, twin, lesson);
     } else {
       // A body may have an id in an encoding such as Base64.
       this.replies.learn(one, twin, { replies: wanted, bodies: 'all' });
-      this.learnEffects(one, twin, wanted);
+      this.#learnEffects(one, twin, wanted);
       this.#twins.set(twin, one);
     }
   }
 
   /** Also notes the tables whose number of rows varies, unless other statuses explain that. */
-  learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
+  #learnEffects(one: Outcome, twin: Outcome, lesson: Lesson): void {
     this.#renaming = undefined;
     if (haveSameStatuses(one, twin)) this.tables.learnCounts(one, twin);
     this.tables.learn(one, twin, lesson);
-  }
-
-  /** Compares the effects and the replies to `after`. */
-  haveSameData(a: Outcome, b: Outcome): boolean {
-    const withOnlyAfter = (outcome: Outcome): Outcome => ({
-      ...outcome,
-      replies: outcome.replies.filter(({ planned }) => planned?.request.part === 'after'),
-    });
-    const first = withOnlyAfter(a);
-    const second = withOnlyAfter(b);
-    return (
-      this.replies.mismatches(first.replies, second.replies).length === 0
-      && this.tables.differences(first, second).length === 0
-      && this.valueDifferences(first, second).length === 0
-    );
   }
 
   /** Compares the generated values of those parts that are otherwise equal. */
@@ -92,20 +73,6 @@ export class OutcomeMasks {
       this.#leftOut.set(name, 'varying'),
     );
     return this.#renaming.differences(this.#featurePair(a, b));
-  }
-
-  /** Splits the concurrent bodies into values. Corresponding ids of two runs get the same label. */
-  bodiesOf(outcome: Outcome): readonly LabelledBody[] {
-    // Parts come in pairs, so the outcome is paired with itself.
-    const parts = this.#generatedParts(outcome, outcome).map(([part]) => part);
-    const features = this.#featuresOf(outcome, parts);
-    return outcome.replies.flatMap((request) => {
-      const content = request.reply?.content;
-      if (content === undefined) return [];
-      const mask = this.replies.maskOf(request, 'bodies');
-      const leaves = [...mask.leavesOf(content, (cell) => features.labelOf(cell))];
-      return { request, route: mask.path, leaves };
-    });
   }
 
   *#twinFeatures(): Generator<FeaturePair> {
@@ -136,7 +103,7 @@ export class OutcomeMasks {
   }
 }
 
-export const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
+const haveSameStatuses = (a: Outcome, b: Outcome): boolean =>
   a.replies.every(({ reply }, index) => reply?.status === b.replies[index]?.reply?.status);
 
 const haveEqualRows = ([{ mask, rows }, other]: PartPair): boolean =>

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { effectsOf } from './effects.ts';
-import { formatIgnoreHint, showEffects } from './effectsExplanation.ts';
+import { showEffects } from './effectsExplanation.ts';
 import { OutcomeMasks } from './outcomeMasks.ts';
 import type { Outcome } from './outcomes.ts';
 
@@ -167,7 +167,7 @@ test.for([
   expect(differences.length === 0).toBe(isHidden);
 });
 
-test('a key that expires may be missing, but not stale', () => {
+test('a key may be missing or extra only if it is about to expire', () => {
   const cache = (values: readonly number[], lifetime = 600_000) =>
     stored(
       values.map((value) => ({ value })),
@@ -175,7 +175,8 @@ test('a key that expires may be missing, but not stale', () => {
     );
   const count = (observed: Outcome, serial: Outcome) =>
     new OutcomeMasks().tables.differences(observed, serial).length;
-  expect([count(cache([]), cache([6])), count(cache([5], 900), cache([]))]).toEqual([0, 0]);
+  expect([count(cache([]), cache([6], 900)), count(cache([5], 900), cache([]))]).toEqual([0, 0]);
+  expect(count(cache([]), cache([6]))).toBe(1);
   expect([count(cache([5]), cache([6])), count(cache([5]), cache([]))]).toEqual([1, 1]);
 });
 
@@ -238,7 +239,7 @@ test('the explanation names the columns that differ', () => {
   const tables = new OutcomeMasks().tables.differences(rows(110), rows(120));
   const shown = showEffects({ tables, values: [] });
   expect(shown).toMatchObject([{ text: 'In db.t where id is 2, n is 110 instead of 120.' }]);
-  expect(formatIgnoreHint(shown).join()).toContain("ignore: ['db.t.n']");
+  expect(shown[0].names).toEqual(['db.t.n']);
 });
 
 test('the first call with an idempotency key counts, with all values of a repeated field', () => {

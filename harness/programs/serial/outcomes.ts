@@ -2,7 +2,6 @@
 import { patternOf } from '../databases/wire/contents.ts';
 import type { Effects } from './effects.ts';
 import type { OutcomePart } from './features.ts';
-import type { Leaf } from './mask.ts';
 import type { NamedReply } from './requests.ts';
 import type { SetupState } from './setupState.ts';
 
@@ -21,18 +20,8 @@ export interface Outcome {
   readonly violatedClause?: string | undefined;
 }
 
-export interface LabelledBody {
-  readonly request: NamedReply;
-  /** Such as `GET /users/*`. */
-  readonly route: string;
-  readonly leaves: readonly Leaf[];
-}
-
 /** The same table, or the replies to the same request, in two outcomes. */
 export type PartPair = readonly [OutcomePart, OutcomePart];
-
-export const hasRows = ({ effects }: Outcome): boolean =>
-  effects?.tables.some(({ kind }) => kind === 'rows') === true;
 
 /** Such as `GET /users/*`. */
 export function routeOf(request: string): string {

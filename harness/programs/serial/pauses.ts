@@ -1,39 +1,39 @@
 /**
- * # Accepts an outcome that only a serial run without pauses has
+ * # Compares an outcome with serial runs that pause, and with those that do not
  *
  * Serial runs pause between requests, so that *late work*, which continues after a response, can end. But a rate limit
  * resets during a pause: two requests get 200 and 200 with it, and 200 and 429 without it, as when they overlap.
+ *
+ * Without pauses, late work can race with the next request. So such a run counts only for what time alone explains.
  */
 import type { Coroutine } from '../worldThread.ts';
 import type { NamedReply } from './requests.ts';
-import type { Order, SerialComparer, SerialComparison } from './serialComparer.ts';
-import { acceptWithWarnings, mayDependOnPauses } from './tolerance.ts';
+import type { Order, SerialComparer, SerialComparison, Verdict } from './serialComparer.ts';
 
-const PAUSES_WARNING =
-  'some responses match only a serial order without pauses, so a race in work that continues after a response may be hidden';
-
-export function* acceptWithoutPauses(
+export function* compareWithAndWithoutPauses(
   comparer: SerialComparer,
   orders: readonly Order[],
-  paused: readonly SerialComparison[],
-): Coroutine<boolean> {
-  if (comparer.executed.length < 2 || comparer.kind === 'crash') return false;
+): Coroutine<Verdict> {
+  const paused = yield* comparer.compare(orders);
+  if (paused === 'explained') return paused;
+  if (comparer.executed.length < 2 || comparer.kind === 'crash') return paused;
   const hasLateWork = paused.some(({ serial }) => serial.hasLateWork);
   const isRateLimited = paused.every(
     ({ observed, serial }) => rejectionsIn(observed) > rejectionsIn(serial.replies),
   );
-  // Without pauses, late work can race with the next request. Such a run must not excuse damaged data.
-  if (hasLateWork && !isRateLimited && !paused.some(agreesInData)) return false;
-  const unpaused = yield* comparer.compareAll(orders, comparer.unpausedTiming);
-  if (unpaused !== 'explained') {
-    for (const { order, serial, masks } of unpaused) {
-      const tables = masks.tables.differences(serial, yield* comparer.run(order));
-      for (const { name } of tables.filter(mayDependOnPauses)) comparer.pauseDependent.add(name);
-    }
-    if (!(yield* acceptWithWarnings(comparer, unpaused))) return false;
+  if (!isRateLimited && !paused.some((each) => mayDependOnTime(each, hasLateWork))) return paused;
+  const timing = comparer.unpausedTiming;
+  let unpaused = yield* comparer.compareAll(orders, timing);
+  const [closest] = unpaused === 'explained' ? [] : unpaused;
+  if (closest?.mismatches.length === 0 && !hasLateWork) {
+    // A token bucket holds fractions that depend on the latency.
+    yield* comparer.learnFromTwin(closest.order, undefined, timing);
+    unpaused = yield* comparer.compareAll(orders, timing);
   }
-  if (hasLateWork || !isRateLimited) comparer.warn(PAUSES_WARNING);
-  return true;
+  if (unpaused !== 'explained') return paused;
+  if (hasLateWork || !isRateLimited)
+    comparer.checker.addUncompared('depends on the time between requests', 'work after a response');
+  return unpaused;
 }
 
 const rejectionsIn = (replies: readonly NamedReply[]): number =>
@@ -41,8 +41,25 @@ const rejectionsIn = (replies: readonly NamedReply[]): number =>
     ({ reply }) => reply && (reply.rejection || (reply.status >= 400 && reply.status !== 500)),
   ).length;
 
-/** True if the lasting data and the responses to `after` are those of the serial run. */
-export const agreesInData = ({ order, mismatches, tables, values }: SerialComparison): boolean =>
-  mismatches.every((index) => index < order.length)
-  && values.every(({ part }) => part.kind === 'expiring keys')
-  && tables.every(mayDependOnPauses);
+/**
+ * True if only concurrent responses and short-lived keys differ. With late work, a read may lag behind it, and a body
+ * may show a growing backlog. Anything else could be a race of that work.
+ */
+function mayDependOnTime(comparison: SerialComparison, hasLateWork: boolean): boolean {
+  const { order, serial, mismatches, tables, values, bodyFields, masks } = comparison;
+  const mayDiffer = (name: string): boolean => !hasLateWork || name.startsWith('GET ');
+  const keyOf = (each: NamedReply) =>
+    masks.replies.maskOf(each, 'bodies').keyOf(each.reply?.content);
+  const countBodies = (replies: readonly NamedReply[]): number =>
+    new Set(replies.slice(0, order.length).map(keyOf)).size;
+  // A race repeats a value, such as a ticket's number. A backlog makes equal bodies differ.
+  const showsBacklog = countBodies(order) > countBodies(serial.replies);
+  return (
+    mismatches.every((index) => index < order.length && mayDiffer(order[index]?.name ?? ''))
+    && (showsBacklog || bodyFields.every(({ path }) => mayDiffer(path)))
+    && values.every(
+      ({ part, mask }) => ['bodies', 'expiring keys'].includes(part.kind) && mayDiffer(mask.path),
+    )
+    && tables.every(({ isShortLived }) => isShortLived && !hasLateWork)
+  );
+}

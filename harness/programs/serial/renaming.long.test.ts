@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { SEQUENCE_OFFSET } from '../databases/wire/contents.ts';
 import { WORLD_EPOCH } from '../worldMessages.ts';
 import { effectsOf } from './effects.ts';
-import { permutations } from './orders.ts';
+import { serialOrders } from './orders.ts';
 import { OutcomeMasks } from './outcomeMasks.ts';
 import type { Outcome } from './outcomes.ts';
 import { setupStateOf, withStableKeys } from './setupState.ts';
@@ -57,7 +57,8 @@ function isIsomorphic(a, b): boolean {
     )
       .map((rows) => rows.map((row) => JSON.stringify(row)).sort())
       .join();
-  const all = permutations(IDS);
+  const overlapping = IDS.map((id) => ({ id, startStep: 0, endStep: 1 }));
+  const all = serialOrders(overlapping).map((order) => order.map(({ id }) => id));
   return all.some((people) =>
     all.some((groups) => textOf(a, people, groups) === textOf(b, IDS, IDS)),
   );
@@ -147,19 +148,20 @@ test.for([
   ['codes', ['481902', '730155'], ['265347', '918463'], 'equality'],
   ['durations', ['12.48190 ms', '3.730155 ms'], ['7.265347 ms', '9.918463 ms'], undefined],
   ['words', ['Amsterdam', 'Barcelona'], ['Edinburgh', 'Stockholm'], undefined],
-  ['numbered files', ['avatar-1.png', 'avatar-2.png'], ['avatar-3.png', 'avatar-4.png'], undefined],
+  ['numbered files', ['avatar-1.png', 'avatar-2.png'], ['avatar-3.png', 'avatar-3.png'], undefined],
+  ['numbers of invoices', ['INV-1001', 'INV-2001'], ['INV-1138', 'INV-2138'], 'duplicates'],
 ])('two equal %s', ([, serial, twin, kind]) => {
   const observed = stored(column(serial[0], serial[0]));
   expect(differenceOf(observed, stored(column(...serial)), [stored(column(...twin))])).toBe(kind);
 });
 
-test('hashes of the clock may be equal', () => {
+test('equal hashes of the clock are duplicates', () => {
   const run = (name: string, second = 1) =>
     stored(column(randomId(name, 0), randomId(name, second)));
   const withClockTwin = (twin: Outcome) =>
     differenceOf(run('observed', 0), run('serial'), [run('twin')], [twin, 'clock']);
   expect(withClockTwin(run('serial'))).toBe('equality');
-  expect(withClockTwin(run('later'))).toBeUndefined();
+  expect(withClockTwin(run('later'))).toBe('duplicates');
 });
 
 test('a value of Redis has its key if `setup` has left that', () => {

@@ -108,12 +108,13 @@ export class Renaming {
   /** False for a difference that twins have too, or that the lengths of the runs explain. */
   #isSignificant(
     key: string,
-    { kind, mask, distanceMs }: ValueDifference,
+    { kind, mask, distanceMs, actual, expected }: ValueDifference,
     toleranceMs: number,
   ): boolean {
     const differsInTwins = this.#differing.has(key);
     if (kind === 'value')
       return this.#agreeing.has(key) && !differsInTwins && !this.#unreliable.has(mask);
+    if (kind === 'duplicates' && (actual?.amount ?? 0) <= (expected?.amount ?? 1)) return false;
     const excessMs = (distanceMs ?? Number.POSITIVE_INFINITY) - toleranceMs;
     if (excessMs <= 0) return false;
     const varies = differsInTwins || excessMs <= JITTER_FACTOR * (this.#jitterMs.get(key) ?? 0);

@@ -134,16 +134,19 @@ export function replyOf(
   const { status, headers, body } = response;
   const error = status < 400 ? errorIn(body) : undefined;
   const rejection = error && (error.code ?? error.message ?? 'error');
-  const common = { status, ...(rejection !== undefined && { rejection }) };
+  const location = status >= 300 && status < 400 ? headers['location'] : undefined;
+  const common = {
+    status,
+    ...(rejection !== undefined && { rejection }),
+    ...(location !== undefined && { location: String(location) }),
+  };
   const byStatus = { ...common, compared: status, text: `${status}` };
   const content = contentOf(response, text);
   if (part === 'setup') return { ...byStatus, ...content };
   if (compare === 'status') return byStatus;
   if (typeof compare === 'function')
     return { ...common, ...comparedBy(compare, response), isExact: true };
-  const location =
-    compare === undefined && status >= 300 && status < 400 ? headers['location'] : undefined;
-  if (location !== undefined)
+  if (location !== undefined && compare === undefined)
     return {
       ...common,
       ...(part === 'concurrent' && content),

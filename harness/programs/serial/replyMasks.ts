@@ -8,17 +8,22 @@ import { type Outcome, type PartPair, routeOf } from './outcomes.ts';
 import type { HttpReply, NamedReply } from './requests.ts';
 import type { Lesson } from './valueSource.ts';
 
-/** A request has two masks: for what must be equal, such as the status, and for a body that `bodies.ts` judges. */
+/** A request has two masks: for what must be equal, such as the status, and for a concurrent body, which equal requests may swap. */
 type ReplyPart = 'replies' | 'bodies';
+
+const WHOLE_RESPONSE = '.response';
 
 export class ReplyMasks {
   readonly masks = new Map<string, Mask>();
+  readonly #ignore: readonly string[];
   readonly #isIgnored: (route: string, path: string) => boolean;
 
-  /** `ignore` may have a field, `total`, or a whole path, `GET /cart.body.total`. A status is never ignored. */
+  /** `ignore` may have a field, `total`, or a whole path, `GET /cart.body.total`. Only `nameOf` covers a status. */
   constructor(ignore: readonly string[], isIgnoredField: (field: string) => boolean) {
+    this.#ignore = ignore;
     this.#isIgnored = (route, path) => {
       const field = path.slice(route.length);
+      if (ignore.includes(route + WHOLE_RESPONSE)) return true;
       if (field === '.status') return false;
       return isIgnoredField(field) || (field !== '' && ignore.includes(path));
     };
@@ -40,12 +45,26 @@ export class ReplyMasks {
     const isSame = (each: NamedReply, other: HttpReply | undefined): boolean => {
       const { reply } = each;
       if (isDeepStrictEqual(reply?.compared, other?.compared)) return true;
+      if (this.#ignore.includes(this.nameOf(each))) return true;
       if (reply === undefined || other === undefined) return false;
       if (reply.isExact || reply.status !== other.status) return false;
       const mask = this.maskOf(each);
       return mask.keyOf(reply.compared) === mask.keyOf(other.compared);
     };
     return a.flatMap((each, index) => (isSame(each, b[index]?.reply) ? [] : index));
+  }
+
+  /** The entry of `ignore` that leaves out the whole response, with its status. */
+  nameOf(request: NamedReply): string {
+    return this.maskOf(request).path + WHOLE_RESPONSE;
+  }
+
+  /** Returns the first difference between two replies, if it is in a field that `ignore` can name. */
+  ignorableField(request: NamedReply, expected: NamedReply | undefined): Difference | undefined {
+    const { reply } = request;
+    if (reply?.isExact || reply?.status !== expected?.reply?.status) return undefined;
+    const found = this.difference(request, expected);
+    return found?.path === this.maskOf(request).path ? undefined : found;
   }
 
   /** Returns the first difference between two replies. */

@@ -14,13 +14,14 @@ import type { CheckSummary } from '../programChecker.ts';
 import type { HttpRequest } from '../programDescription.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import { SpecChecker } from '../specChecker.ts';
-import type { GateReport, ProgramStep, StepOutput } from '../worldMessages.ts';
+import type { GateReport, ProgramStep, RecordedTimer, StepOutput } from '../worldMessages.ts';
 import { minStallMs, stallViolation } from './burst.ts';
 import { serverOf } from './checkRequests.ts';
 import { type Effects, effectsOf, type ReceivedCall } from './effects.ts';
 import { messageEffectsOf } from './messageEffects.ts';
 import { type Outcome, routeOf } from './outcomes.ts';
-import { countRequests, problemOf } from './requestGaps.ts';
+import { countTimers } from './pendingTimers.ts';
+import { countRequests, isAsIntended, problemOf } from './requestGaps.ts';
 import {
   type HttpExchange,
   isRequest,
@@ -42,11 +43,8 @@ export class RequestChecker extends SpecChecker {
   /** Known once the contents of the databases have been read, which is in the step `contentsStep`. */
   effects: Effects | undefined;
   contentsStep = 0;
-  /** True if a response violates the comparison, although the stored data and the calls match a serial order. */
-  differsOnlyInResponses = false;
-  /** Sentences for the verdict, each with the difference that it is about. */
-  readonly warnings = new Map<string, string>();
-  readonly uncompared = new Set<string>();
+  timers: readonly RecordedTimer[] = [];
+  readonly #uncompared = new Set<string>();
   readonly #deployment: ResolvedDescription;
   readonly #scenario: DeploymentScenario;
   readonly #plan: readonly PlannedCall[];
@@ -79,7 +77,17 @@ export class RequestChecker extends SpecChecker {
   }
 
   addUncompared(name: string, reason: string): void {
-    this.uncompared.add(errorKey(reason, name));
+    this.#uncompared.add(errorKey(reason, name));
+  }
+
+  addUncomparedOf(other: RequestChecker): void {
+    for (const key of other.#uncompared) this.#uncompared.add(key);
+  }
+
+  /** True if a request of `concurrent` has succeeded, or has failed as it is meant to. */
+  get hasSuccess(): boolean {
+    const { requests } = this.#deployment.description;
+    return this.exchanges('concurrent').some((each) => isAsIntended(each, requests));
   }
 
   /** Returns the completed exchanges of these parts, in plan order. */
@@ -115,13 +123,6 @@ export class RequestChecker extends SpecChecker {
     return (
       gate?.hasLateTimer
       || pauses.some(({ program, output }) => output.some((each) => isWork(program, each)))
-    );
-  }
-
-  /** For each copy of a program, the program's name. */
-  get groups(): ReadonlyMap<string, string> {
-    return new Map(
-      this.#deployment.copies(this.#scenario.counts).map(({ name, group }) => [name, group]),
     );
   }
 
@@ -176,15 +177,14 @@ export class RequestChecker extends SpecChecker {
 
   override countExercised(count: AddCount): void {
     super.countExercised(count);
-    countRequests(this.#deployment.description, this, count);
-    // The verdict lists each expected item whose count stays 0.
-    for (const [warning, difference] of this.warnings) {
-      count('expected', warning, 0);
-      if (difference) count('errors', errorKey(warning, difference), 1);
-    }
+    const { description } = this.#deployment;
+    countRequests(description, this, count);
+    if (description.requests) countTimers(this.timers, description.requests, count);
+    if (this.hasSent && !this.isComplete)
+      count('expected', 'a behaviour ended before its outcome was read', 0);
     for (const { name, reply } of this.exchanges('concurrent'))
       if (reply?.isTooLarge) this.addUncompared(`${routeOf(name)}.body`, TOO_LARGE_REASON);
-    for (const key of this.uncompared) count('uncompared', key, 1);
+    for (const key of this.#uncompared) count('uncompared', key, 1);
   }
 
   protected override onOutput(step: ProgramStep, output: StepOutput): void {
@@ -197,6 +197,7 @@ export class RequestChecker extends SpecChecker {
       const bodies = this.exchanges('setup').map(({ reply }) => reply?.content);
       this.#setup = setupStateOf(output.afterSetup, bodies);
       this.contentsStep = this.steps.length - 1;
+      this.timers = output.recorded?.timers ?? [];
       for (const { name, reason } of this.effects.omitted) this.addUncompared(name, reason);
     }
     // The rest handles a client's request: its start (`call`), and then its `reply` or `failure`.

@@ -74,21 +74,21 @@ export interface RequestsDescription {
   readonly after?: readonly DescribedRequest[];
   /**
    * What is compared of a response: `'status'`, `'body'` (status and body), or the result of a function of
-   * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target and the body; for
-   * `concurrent`, a body that mixes several states is only a warning. Generated ids and times are renamed, except in a
-   * function's result.
+   * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target, the body and
+   * the cookies. Generated ids and times are renamed, except in a function's result.
    * @example compare: ({ status, body }) => [status, body.balance]
    */
   readonly compare?: Compare;
   /**
    * Statuses, or errors in a body, that mean "nothing was done, try again", as with optimistic locking. Such a request
-   * is left out of the serial orders, so it may call no other program, and change or delete no stored data.
+   * is left out of the serial orders, so it must call no other program and store nothing.
    * @example retryable: [409, 'VERSION_CONFLICT']
    */
   readonly retryable?: readonly (number | string)[];
   /**
-   * Tables, columns, Redis keys, fields of responses, programs that receive calls, and timers, which are not checked.
-   * Each is the end of a name in the verdict, and `*` stands for any text.
+   * What is not checked: tables, columns, Redis keys, fields of responses, programs that receive calls, and timers. Each
+   * is the end of a name in the verdict, and `*` stands for any text. It also names the requests that are meant to fail.
+   * A report prints the line that accepts what it has found.
    * @example ignore: ['access_log', 'jobs.attempts', 'session:*']
    */
   readonly ignore?: readonly string[];
@@ -99,9 +99,9 @@ export interface RequestsDescription {
    */
   readonly settle?: number;
   /**
-   * A difference in lasting data, calls or responses is a violation unless `ignore` names it. By default, those that
-   * correct programs often have are only warnings.
-   * @example strict: true
+   * With `false`, a campaign passes although something was not checked, such as a request that never succeeds. A
+   * violation fails either way.
+   * @example strict: false
    */
   readonly strict?: boolean;
 }
@@ -151,12 +151,14 @@ export interface HttpReply {
   readonly status: number;
   /** The value by which replies are compared. */
   readonly compared: unknown;
-  /** The body and the cookies, if `compared` lacks them by default. See `bodies.ts`. */
+  /** The body and the cookies, if `compared` lacks them by default. */
   readonly content?: object;
   /** The length of the body, if it is kept. */
   readonly size?: number;
   /** True if the body is too large for `content`. */
   readonly isTooLarge?: true;
+  /** The target of a redirect. */
+  readonly location?: string;
   /** The member of a GraphQL union that the body has. */
   readonly member?: string;
   /** A short form of `compared` for messages. */

@@ -6,7 +6,7 @@ import type { ProgramSystem } from '../programSystem.ts';
 import type { DeploymentScenario } from '../scenario.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { RequestChecker } from './requestChecker.ts';
-import { problemOf } from './requestGaps.ts';
+import { isAsIntended } from './requestGaps.ts';
 import { BURST_SIZE, scenarioOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
 import { NEVER_LISTENED } from './transcript.ts';
@@ -35,7 +35,9 @@ export function* runOnce(
   const transcript = checker.transcript(MAX_LINES);
   const exchanges = checker.exchanges('setup', 'concurrent', 'after');
   const unanswered = checker.unansweredCall;
-  const failed = exchanges.filter(problemOf).map(({ name }) => `  ${name}`);
+  const failed = exchanges
+    .filter((each) => !isAsIntended(each, requests))
+    .map(({ name }) => `  ${name}`);
   const total = [requests.setup ?? [], requests.concurrent, requests.after ?? []].flat().length;
   const successes = exchanges.length - failed.length;
   const isSuccess = successes === total && violation === undefined;

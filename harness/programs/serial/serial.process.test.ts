@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { addExercised, formatGaps, gapsIn } from '../../search/campaign/coverage/gaps.ts';
+import { addExercised, formatGaps, gapsIn, notesIn } from '../../search/campaign/coverage/gaps.ts';
 import { Random } from '../../simulation/random.ts';
 import { backendWith, deploymentIn, serverWith } from '../../testing/backends.ts';
 import { ROOT } from '../../testing/pages.ts';
@@ -54,7 +54,7 @@ async function verdictOf(requests: string): Promise<string> {
     return `error: ${error.message}`;
   }
   const gaps = gapsIn(exercised);
-  return `${gaps.some(({ isFatal }) => isFatal) ? 'not green' : 'green'}: ${formatGaps(gaps)}`;
+  return gaps.length > 0 ? `not green: ${formatGaps(gaps)}` : `green: ${notesIn(exercised)}`;
 }
 
 const BALANCE = "after: ['GET /balance']";
@@ -80,7 +80,7 @@ test.for([
   [
     'a conflict with an effect',
     `concurrent: ['POST /halfDone'], ${BALANCE}`,
-    /^(?!.*retryable).*Without the requests that got 409, GET \/balance gets/,
+    /Apart from that: GET \/balance.body.balance is .*retryable: \[409\], ignore: /,
   ],
   [
     'a retryable conflict',
@@ -96,7 +96,7 @@ test.for([
   [
     'a serial run that crashes after its responses',
     "concurrent: ['POST /fragile']",
-    /a serial run ended early/,
+    /A serial run ended before its data was read: it is false that/,
   ],
   ['a rate limit', "concurrent: ['GET /limited']", /^green: $/],
   [
@@ -113,7 +113,7 @@ test.for([
   [
     'times that `compare` returns',
     "concurrent: ['POST /later'], after: [{ path: '/clock', compare: ({ body }) => body }]",
-    /^error: .*requests.after\[0\].*\(.now is \d+, not \d+\)/s,
+    /GET \/clock varies even if no requests overlap.*\(.now is \d+, not \d+\)/s,
   ],
   [
     'times at a path with an id from `setup`',
@@ -162,7 +162,7 @@ test.for([
   [
     'one wrong path',
     "concurrent: ['POST /later', 'POST /private']",
-    /^green: POST \/private in `concurrent` never succeeded/,
+    /^not green: POST \/private in `concurrent` never succeeded/,
   ],
   [
     'a `compare` that returns undefined',

@@ -6,67 +6,62 @@
  *
  * - The outcome includes the contents of the databases and the calls to other programs.
  * - Generated values are compared up to renaming: see `outcomeMasks.ts`.
- * - The body of a concurrent response may mix several states: see `bodies.ts`.
  * - Work may continue after a response, so a serial run pauses between requests: see `pauses.ts`.
  * - Work that no request has started takes turns in a serial run: see `../world/turns.ts`.
  * - A request that a crash has interrupted was executed once or not at all.
  * - A server under load may reject a part of a burst of equal requests: see `burstCheck.ts`.
+ *
+ * Any other difference is a violation, unless the description accepts it by name: see `acceptance.ts`.
  */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import type { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
 import type { Coroutine } from '../worldThread.ts';
-import { searchForeignValue } from './bodies.ts';
 import { checkBurst } from './burstCheck.ts';
-import { violationOf } from './explanation.ts';
-import { formatInstability } from './orderExplanation.ts';
+import type { ShownDifference } from './effectsExplanation.ts';
 import { serialOrders } from './orders.ts';
-import { acceptWithoutPauses } from './pauses.ts';
-import { agreesExceptInBodies, type SerialComparer, type Verdict } from './serialComparer.ts';
-import { acceptWithWarnings, compareTolerantly, withoutTolerated } from './tolerance.ts';
+import { compareWithAndWithoutPauses } from './pauses.ts';
+import type { SerialComparer, SerialComparison, Verdict } from './serialComparer.ts';
 
-/** Returns a violation if no serial order explains the outcome of the comparer's behaviour. */
-export function* checkSerial(comparer: SerialComparer): Coroutine<HistoryViolation | undefined> {
-  const verdict = yield* comparer.kind === 'burst' ? checkBurst(comparer) : checkOrders(comparer);
-  reportUncompared(comparer);
-  if (verdict === 'explained')
-    return comparer.strictFailures.length > 0 ? yield* violationOf(comparer, []) : undefined;
-  const inBodies = verdict.find(agreesExceptInBodies);
-  const foreign = inBodies && (yield* searchForeignValue(comparer, inBodies));
-  return yield* violationOf(comparer, foreign ? [] : verdict, foreign);
+/** Why an outcome is that of no serial run. */
+export interface Finding {
+  /** One for each serial order, the closest first. Empty if an order matches in all but `others`. */
+  readonly comparisons: readonly SerialComparison[];
+  readonly others: readonly ShownDifference[];
 }
 
-function* checkOrders(comparer: SerialComparer): Coroutine<Verdict> {
+export function* checkSerial(comparer: SerialComparer): Coroutine<Finding | undefined> {
+  const verdict = yield* comparer.kind === 'burst' ? checkBurst(comparer) : checkOrders(comparer);
+  if (verdict !== 'explained') return { comparisons: verdict, others: [] };
+  const others = [...earlyEnds(comparer), ...varyingCounts(comparer), ...extraMessages(comparer)];
+  return others.length > 0 ? { comparisons: [], others } : undefined;
+}
+
+function checkOrders(comparer: SerialComparer): Coroutine<Verdict> {
   const { executed, interrupted } = comparer;
   const orders = interrupted ? [executed.slice(1), executed] : serialOrders(executed);
-  const verdict = yield* compareTolerantly(comparer, orders);
-  if (verdict === 'explained') return verdict;
-  if (yield* acceptWithoutPauses(comparer, orders, verdict)) return 'explained';
-  // The runs without pauses may have shown that a differing table depends on them.
-  if (yield* acceptWithWarnings(comparer, verdict)) return 'explained';
-  const instability = yield* comparer.findInstability(verdict);
-  if (instability) throw new UsageError(formatInstability(instability));
-  return withoutTolerated(comparer, verdict);
+  return compareWithAndWithoutPauses(comparer, orders);
 }
 
-function reportUncompared(comparer: SerialComparer): void {
-  const { checker, masks, compared } = comparer;
-  const serial = [...compared].flatMap(({ effects }) => effects ?? []);
-  if (serial.length < compared.size)
-    comparer.warn('a serial run ended early, so its data and calls were not compared');
-  for (const [name, reason] of masks.entries) checker.addUncompared(name, reason);
-  for (const { name, reason } of serial.flatMap(({ omitted }) => omitted))
-    checker.addUncompared(name, reason);
-  for (const [name, { kind, counts }] of masks.tables.varyingCounts)
-    comparer.warn(
-      `the number of ${kind} of ${name} differs between serial runs, so background work may be repeated or lost: claim each job in one atomic step, or raise \`requests.settle\``,
-      [{ text: `Two runs of one order have ${counts.join(' and ')}.`, names: [name] }],
-    );
+/** A serial run without data and calls would match any outcome. */
+function earlyEnds({ compared }: SerialComparer): readonly ShownDifference[] {
+  const ended = [...compared].find(({ effects }) => effects === undefined);
+  if (ended === undefined) return [];
+  const reason = ended.violatedClause ? `: it is false that ${ended.violatedClause}` : '';
+  return [{ text: `A serial run ended before its data was read${reason}.`, names: [] }];
+}
+
+const varyingCounts = ({ masks }: SerialComparer): readonly ShownDifference[] =>
+  Array.from(masks.tables.varyingCounts, ([name, { kind, counts }]) => ({
+    text: `${name} has ${counts.join(' and ')} ${kind} in two runs of one serial order, so background work may be repeated or lost. Claim each job in one atomic step, or raise \`requests.settle\`.`,
+    names: [name],
+  }));
+
+/** For the messages that are only counted, such as those of an unknown protocol. */
+function* extraMessages({ checker, masks, compared, kind }: SerialComparer) {
   // A burst fills every pool, and each connection has a handshake.
-  if (comparer.kind === 'burst') return;
+  if (kind === 'burst') return;
   for (const [name, count] of checker.effects?.messageCounts ?? []) {
-    const max = Math.max(0, ...serial.map(({ messageCounts }) => messageCounts?.get(name) ?? 0));
-    const text = `It got ${count} instead of ${max}.`;
+    const counts = [...compared].map(({ effects }) => effects?.messageCounts?.get(name) ?? 0);
+    const max = Math.max(0, ...counts);
     if (count > max && !masks.isIgnored(name))
-      comparer.warn(`${name} got more messages than in a serial order`, [{ text, names: [name] }]);
+      yield { text: `${name} got ${count} messages instead of ${max}.`, names: [name] };
   }
 }

@@ -26,6 +26,8 @@ export interface SerialTiming
   extends Pick<DeploymentScenario, 'latency' | 'clockOffset' | 'advancesSequences' | 'drainMs'> {
   readonly seed: number;
   readonly pauseMs: number;
+  /** Added to the pauses between requests, so that timers fire during them. */
+  readonly gapMs: number;
 }
 
 export type SerialOrder = readonly ScenarioCall['request'][];
@@ -99,14 +101,14 @@ export class SerialRuns {
   *run(
     programs: Pick<DeploymentScenario, 'counts' | 'leftOut'>,
     order: SerialOrder,
-    { seed, pauseMs, ...timing }: SerialTiming,
+    { seed, pauseMs, gapMs, ...timing }: SerialTiming,
     signal: CancelSignal,
   ): Coroutine<Outcome> {
     const firstWait = Math.max(pauseMs, settleOf(this.#requests));
     const calls = order.map((request, round) => ({
       request,
       round,
-      wait: round === 0 ? firstWait : pauseMs,
+      wait: round === 0 ? firstWait : pauseMs + gapMs,
     }));
     const scenario = {
       ...scenarioOf(this.#requests, programs, calls),

@@ -9,11 +9,8 @@ export interface TableDifference extends Pick<EffectTable, 'name' | 'kind'> {
   /** The rows that only the first outcome has, and those that only the second has. */
   readonly extra: readonly unknown[];
   readonly missing: readonly unknown[];
-  /** True if each extra row only repeats one that both have. */
-  readonly onlyRepeats: boolean;
   /** True for keys that all expire within a minute. */
   readonly isShortLived: boolean;
-  readonly isAbsentFromSecond: boolean;
   readonly mask: Mask;
 }
 
@@ -50,7 +47,7 @@ export class TableMasks {
     }
   }
 
-  /** A key that expires may be missing from the first outcome, as an entry may be missing from any cache. */
+  /** A key that is about to expire may be missing from the other outcome. */
   differences(a: Outcome, b: Outcome): readonly TableDifference[] {
     const minMs = minLifetimeOf(a, b);
     return differingTablePairs(a, b).flatMap(({ name, kind, first, second }) => {
@@ -58,22 +55,18 @@ export class TableMasks {
       if (mask.isLeftOut) return [];
       const keyed = (rows: readonly unknown[]) =>
         rows.map((row) => ({ row, key: mask.keyOf(row) }));
-      const lifetimes = first?.lifetimes;
-      if (lifetimes?.some((ms) => ms < minMs)) this.#leftOut.set(name, 'expires too soon');
-      const ours = keyed(lastingRowsOf(first, minMs));
-      const theirs = keyed(rowsOf(second));
-      const extra = without(ours, theirs, ({ key }) => key);
-      const missing = without(theirs, ours, ({ key }) => key);
-      if (extra.length === 0 && (missing.length === 0 || kind === 'expiring keys')) return [];
-      const keys = new Set(theirs.map(({ key }) => key));
-      const onlyRepeats = missing.length === 0 && extra.every(({ key }) => keys.has(key));
+      const lifetimes = [...(first?.lifetimes ?? []), ...(second?.lifetimes ?? [])];
+      if (lifetimes.some((ms) => ms < minMs)) this.#leftOut.set(name, 'expires too soon');
+      const onlyIn = (table: EffectTable | undefined, other: EffectTable | undefined) =>
+        without(keyed(lastingRowsOf(table, minMs)), keyed(rowsOf(other)), ({ key }) => key);
+      const extra = onlyIn(first, second);
+      const missing = onlyIn(second, first);
+      if (extra.length + missing.length === 0) return [];
       return {
         name,
         kind,
         mask,
-        onlyRepeats,
-        isShortLived: lifetimes?.every((ms) => ms < SHORT_LIFETIME_MS) ?? false,
-        isAbsentFromSecond: theirs.length === 0,
+        isShortLived: kind === 'expiring keys' && lifetimes.every((ms) => ms < SHORT_LIFETIME_MS),
         extra: extra.map(({ row }) => row),
         missing: missing.map(({ row }) => row),
       };

@@ -93,7 +93,7 @@ test('a request that fails among others is shown while the campaign goes on', {
     "concurrent: ['POST /add', 'POST /broken']",
     ...options,
   );
-  expect(status).toBe(0);
+  expect(status).toBe(1);
   expect(stderr).toContain(`NOTE - This request has not succeeded so far:\n${BROKEN}`);
   expect(stdout).toContain(BROKEN);
 });

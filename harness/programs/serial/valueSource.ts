@@ -10,7 +10,8 @@
  * | from the clock | two hashes of a time | also if made at once   | which values are new since `setup`              |
  * | repeatable     | `12 ms`, `15 ms`     | also by chance         | neither                                         |
  *
- * Times are compared by their distance, whatever the kind.
+ * Times are compared by their distance, whatever the kind. A value that looks like an identifier must not occur more
+ * often than in a serial run.
  */
 import { without } from '../databases/rows.ts';
 import { areCloseTimes, differRandomly, isUniqueId, offsetBetween } from './generatedValues.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Random } from '../../simulation/random.ts';
-import { backendWith, deploymentIn, serverWith, verdictIn } from '../../testing/backends.ts';
+import { backendWith, deploymentIn, serverWith } from '../../testing/backends.ts';
 import { byTier } from '../../testing/tiers.ts';
 import { runIsolated } from '../behaviour.ts';
 import { scenarioOf } from '../serial/requestPlan.ts';
@@ -28,11 +28,11 @@ const API = serverWith(`{
   '/deadline': () => Promise.race([sleep(9000), [200]]),
 }`);
 
-const backendFor = (worker: string, requests = '', count = 2) =>
+const backendFor = (worker: string, count: number) =>
   backendWith(
     { 'api.js': API, 'worker.js': `${serverWith('{}')}\n${worker}` },
     `programs: { api: './api.js', worker: { run: './worker.js', count: ${count} } },
-      requests: { to: 'http://api', concurrent: ['GET /deadline'], after: ['GET /slow'], ${requests} }`,
+      requests: { to: 'http://api', concurrent: ['GET /deadline'], after: ['GET /slow'] }`,
   );
 
 test('by their own logs, generated pollers overlap in behaviours and never in serial runs', {
@@ -45,7 +45,7 @@ test('by their own logs, generated pollers overlap in behaviours and never in se
       async function work() { console.log('('); ${steps} console.log(')'); }
       ${POLLERS[seed % POLLERS.length]}`;
     const count = random.pick([2, 3]);
-    const deployment = await deploymentIn(backendFor(source, '', count));
+    const deployment = await deploymentIn(backendFor(source, count));
     const calls = [{ request: { index: 0, copy: 0 } }];
     const scenario = scenarioOf(
       deployment.description.requests,
@@ -70,33 +70,4 @@ test('by their own logs, generated pollers overlap in behaviours and never in se
       { overlaps: false, workers: count },
     ]);
   }
-});
-
-const slow = (poller: string) => `const PERIOD = 4500, work = async () => 1; ${poller}`;
-
-test.for(POLLERS)(
-  'a timer that never fires is named, with a `settle` that suffices: %s',
-  async (poller) => {
-    expect(await verdictIn(backendFor(slow(poller)), 1)).toMatch(
-      /^green: the timer at worker.js:\d+ never fired[^:]*`settle: 6000`[^)]*\)$/,
-    );
-    expect(await verdictIn(backendFor(slow(poller), 'settle: 6000'), 1)).toBe('green: ');
-  },
-);
-
-test('of two loops that share a helper, one can be ignored', async () => {
-  const loops = `${slow(POLLERS[2])}\n${POLLERS[1]}`;
-  expect(await verdictIn(backendFor(loops, "ignore: ['worker.js:11']"), 1)).toMatch(
-    /^green: the timer at worker.js:12 .*\nNot compared \(ignored\): the timer at worker.js:11.$/,
-  );
-  expect(await verdictIn(backendFor(loops, "ignore: ['worker.js:*']"), 1)).not.toMatch(/never/);
-  expect(await verdictIn(backendFor(loops, "ignore: ['worker']"), 1)).toMatch(/:11 never fired/);
-});
-
-test.for([
-  ['is cleared', 'clearInterval(setInterval(console.log, 5000));'],
-  ['does nothing', 'setInterval(() => {}, 5000);'],
-  ["is Node's", 'AbortSignal.timeout(5000);'],
-])('a timer that %s is not named', async ([, worker]) => {
-  expect(await verdictIn(backendFor(worker), 1)).toBe('green: ');
 });

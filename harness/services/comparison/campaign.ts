@@ -128,7 +128,7 @@ function* runEarlier(
  * One run may be unlucky: a load just misses its turn before another, or meets a periodic timer. So a late load must be
  * late again in a second pair of runs, with other jitter, in which the earlier release starts it a round trip later.
  */
-function* review(
+function* findRegression(
   { checker, worldConfig: { seed } }: ProgramsRun,
   scenario: ComparisonScenario,
   signal: CancelSignal,
@@ -213,7 +213,9 @@ export const comparisonPrograms: ProgramSystem<ComparisonScenario> = {
   unreachableGoals: (_, { settings }) => (settings?.['mixed'] ? [] : Object.values(MIXED_GOALS)),
   worldConfig: buildWorld,
   createChecker: (scenario) => new ComparisonChecker(scenario),
-  review,
+  *review(run, scenario, signal) {
+    return { ...run, violation: yield* findRegression(run, scenario, signal) };
+  },
   tryShortcuts,
   simplify,
   describe: ({ setup }) => formatSetup(setup),

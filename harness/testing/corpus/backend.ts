@@ -28,10 +28,8 @@ export interface CorpusBackend {
   readonly requests: Omit<RequestsDescription, 'to'>;
   /** How many interleavings to try beyond the fixed behaviours that `runsOf` counts. */
   readonly orders?: number;
-  /** Matches the green verdict of a racy form whose outcome a correct program may have too. */
-  readonly warning?: RegExp;
-  /** The lines that reports offer, until the correct form passes with `strict`. */
-  readonly strictNeeds?: readonly string[];
+  /** The lines that reports offer, until the correct form passes. */
+  readonly needs?: readonly string[];
 }
 
 export type Corpus = Readonly<Record<string, CorpusBackend>>;

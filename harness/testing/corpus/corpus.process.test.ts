@@ -1,5 +1,6 @@
 /** @module-tag deep */
 import { describe, expect, test } from 'vitest';
+import { offerIn } from '../backends.ts';
 import { type CorpusBackend, verdictOf } from './backend.ts';
 import { BACKGROUND_RACES, NEEDED_COPIES } from './backgroundWork.ts';
 import { FALSE_ALARMS } from './falseAlarms.ts';
@@ -7,48 +8,48 @@ import { RACES } from './races.ts';
 import { HARMLESS_REJECTIONS, REJECTION_RACES } from './rejections.ts';
 
 const RACY = { ...RACES, ...BACKGROUND_RACES, ...REJECTION_RACES };
-const CORRECT = { ...FALSE_ALARMS, ...NEEDED_COPIES, ...HARMLESS_REJECTIONS };
+const ALL = { ...RACY, ...FALSE_ALARMS, ...NEEDED_COPIES, ...HARMLESS_REJECTIONS };
 
 // A program that crashes or hangs is refused too, but not by comparison with a serial order.
 const REFUSED = /^refused: .*✗[^\n]*\bserial\b/s;
 const MAX_OFFERS = 5;
+const MAX_BACKENDS_WITH_IGNORE = 16;
 
 /** Each offer is a line of a report, such as `ignore: ['db.log']`. */
-function strictly(backend: CorpusBackend, offers: readonly string[]): CorpusBackend {
-  const requests = { ...backend.requests, strict: true };
-  for (const offer of offers) {
-    const [[option, entries]] = Object.entries(new Function(`return { ${offer} }`)());
-    requests[option] = [...(requests[option] ?? []), ...entries];
-  }
-  return { ...backend, requests };
-}
+const pasted = (backend: CorpusBackend, offers: readonly string[]): CorpusBackend => ({
+  ...backend,
+  requests: { ...backend.requests, ...new Function(`return { ${offers.join()} }`)() },
+});
 
-describe.for(Object.entries({ ...RACY, ...CORRECT }))('%s', ([name, backend]) => {
-  const { warning, strictNeeds = [] } = backend;
+test('few correct forms need `ignore`, and none has it beforehand', () => {
+  const backends = Object.values(ALL);
+  expect(backends.filter(({ requests }) => requests.ignore || requests.strict)).toEqual([]);
+  const needy = backends.filter(({ needs }) => needs?.join().includes('ignore: '));
+  expect(needy.length).toBeLessThanOrEqual(MAX_BACKENDS_WITH_IGNORE);
+});
 
-  test('the correct form is green', async () => {
-    const verdict = await verdictOf(backend, 'correct');
-    expect(verdict).toMatch(/^green: /);
-    expect(verdict).not.toMatch(/never succeeded|was never sent|never fired/);
-  });
+describe.for(Object.entries(ALL))('%s', ([name, backend]) => {
+  const { needs = [] } = backend;
 
-  test('with `strict`, it is green after the lines that the reports offer', async () => {
+  test('the correct form is green after the lines that its reports offer', async () => {
     const offers = [];
     while (offers.length < MAX_OFFERS) {
-      const verdict = await verdictOf(strictly(backend, offers), 'correct');
+      const verdict = await verdictOf(pasted(backend, offers), 'correct');
       if (verdict.startsWith('green: ')) break;
-      offers.push(/add to `requests`: (.*)/.exec(verdict)?.[1] ?? expect.fail(verdict));
+      offers.push(offerIn(verdict) ?? expect.fail(verdict));
     }
-    expect(offers).toEqual(strictNeeds);
+    expect(offers).toEqual(needs);
   });
 
   if (!(name in RACY)) return;
 
-  test(`the racy form ${warning ? 'gets a warning' : 'is refused'}`, async () => {
-    expect(await verdictOf(backend, 'racy')).toMatch(warning ?? REFUSED);
+  test('the racy form is refused', async () => {
+    expect(await verdictOf(backend, 'racy')).toMatch(REFUSED);
   });
 
-  test('with `strict`, it is refused, also with those lines', async () => {
-    expect(await verdictOf(strictly(backend, strictNeeds), 'racy')).toMatch(REFUSED);
+  if (needs.length === 0) return;
+
+  test('it is refused with those lines too', async () => {
+    expect(await verdictOf(pasted(backend, needs), 'racy')).toMatch(REFUSED);
   });
 });

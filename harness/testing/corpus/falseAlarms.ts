@@ -1,7 +1,7 @@
 /**
- * # Correct backends that a strict comparison of outcomes refuses
+ * # Correct backends that an exact comparison of outcomes refuses
  *
- * Their concurrent outcomes differ from the serial ones in ways that applications accept.
+ * Their concurrent outcomes differ from the serial ones in ways that applications accept. Some need a line for that.
  */
 import { serverWith } from '../backends.ts';
 import type { Corpus } from './backend.ts';
@@ -22,7 +22,7 @@ const LATER_READS: Corpus = {
     }`,
     requests: { concurrent: ['GET /posts', 'POST /write'] },
     orders: 8,
-    strictNeeds: ["ignore: ['GET /posts.body.items']", "ignore: ['GET /posts.body.hasMore']"],
+    needs: ["ignore: ['GET /posts.body.items', 'GET /posts.body.hasMore']"],
   },
 
   'a count and a list are read after the write': {
@@ -37,10 +37,7 @@ const LATER_READS: Corpus = {
     }`,
     requests: { concurrent: ['POST /comment'] },
     orders: 6,
-    strictNeeds: [
-      "ignore: ['POST /comment.body.count']",
-      "ignore: ['POST /comment.body.comments']",
-    ],
+    needs: ["ignore: ['POST /comment.body.count', 'POST /comment.body.comments']"],
   },
 
   'a balance is read after a deposit or a withdrawal': {
@@ -57,7 +54,7 @@ const LATER_READS: Corpus = {
       concurrent: ['POST /add?amount=5', 'POST /add?amount=-3'],
       after: ['GET /balance'],
     },
-    strictNeeds: ["ignore: ['POST /add.body.balance']"],
+    needs: ["ignore: ['POST /add.body.balance']"],
   },
 
   'the last writer wins, and each reloads the record': {
@@ -77,7 +74,10 @@ const LATER_READS: Corpus = {
       after: ['GET /profile'],
     },
     orders: 8,
-    strictNeeds: ["ignore: ['PUT /save.body.etag']", "ignore: ['PUT /save.body.theme']"],
+    needs: [
+      "ignore: ['PUT /save.body.etag']",
+      "ignore: ['PUT /save.body.etag', 'PUT /save.body.theme']",
+    ],
   },
 };
 
@@ -111,7 +111,7 @@ const GENERATED_VALUES: Corpus = {
     }`,
     requests: { concurrent: ['POST /ping'] },
     orders: 0,
-    strictNeeds: ["ignore: ['POST /ping.body.device.pings']"],
+    needs: ["ignore: ['POST /ping.body.device.pings']"],
   },
 
   'the times of creation and update are equal by chance': {
@@ -142,6 +142,7 @@ const GENERATED_VALUES: Corpus = {
       },
     }`,
     requests: { setup: ['POST /login'], concurrent: ['POST /login'] },
+    needs: ["ignore: ['cache.fingerprints:ann.value']"],
   },
 
   'a taken slug gets a random suffix': {
@@ -187,7 +188,7 @@ const GENERATED_VALUES: Corpus = {
       },
     }`,
     requests: { concurrent: ['POST /render'] },
-    strictNeeds: ["ignore: ['POST /render.body.took']", "ignore: ['POST /render.body.message']"],
+    needs: ["ignore: ['POST /render.body.took', 'POST /render.body.message']"],
   },
 
   'lists are sorted by time or UUID, and have a limit': {
@@ -262,7 +263,10 @@ const EXPIRING_KEYS: Corpus = {
     }`,
     requests: { concurrent: ['GET /price', 'POST /raise'] },
     orders: 12,
-    strictNeeds: ["ignore: ['GET /price.body.cached']"],
+    needs: [
+      "ignore: ['GET /price.body.cached']",
+      "ignore: ['GET /price.body.cached', 'cache.price:*']",
+    ],
   },
 
   'a lock has a TTL, and its release is published': {
@@ -367,7 +371,7 @@ const LOAD: Corpus = {
       '/statistics': () => [200, { version, received }],
     }`,
     requests: { concurrent: ['POST /edit'], after: ['GET /statistics'] },
-    strictNeeds: ["ignore: ['GET /statistics.body.received']", 'retryable: [409]'],
+    needs: ["retryable: [409], ignore: ['GET /statistics.body.received']"],
   },
 
   'a serializable transaction gives up after four attempts': {
@@ -394,7 +398,7 @@ const LOAD: Corpus = {
     }`,
     requests: { concurrent: ['POST /spend'] },
     orders: 0,
-    strictNeeds: ['retryable: [500]'],
+    needs: ['retryable: [500]'],
   },
 
   'reindexing is debounced': {
@@ -408,6 +412,8 @@ const LOAD: Corpus = {
       },
     }`,
     requests: { concurrent: ['POST /edit'] },
+    // A call that is saved cannot be told from one that is lost.
+    needs: ["ignore: ['search.POST /reindex']"],
   },
 
   'writes and their notifications are batched': {
@@ -422,8 +428,9 @@ const LOAD: Corpus = {
         return [202];
       },
     }`,
+    requests: { concurrent: ['POST /click'] },
     // A stored count of batches cannot be told from a lost update.
-    requests: { concurrent: ['POST /click'], ignore: ['flushes'] },
+    needs: ["ignore: ['cache.flushes.value']"],
     orders: 20,
   },
 
@@ -443,7 +450,7 @@ const LOAD: Corpus = {
       }`,
     routes: "{ '/rate': async () => [200, await (flight ??= load())] }",
     requests: { concurrent: ['GET /rate'] },
-    strictNeeds: ["ignore: ['GET /rate.body.snapshot']"],
+    needs: ["ignore: ['GET /rate.body.snapshot']"],
   },
 
   'BullMQ needs longer than `settle` for a burst': {

@@ -32,11 +32,9 @@ export const REJECTION_RACES: Corpus = {
 
   'a retryable request uses up a Redis quota': racyCheckout("redis.decr('quota')"),
 
-  'a retryable request adds a payment': {
-    ...racyCheckout("sql('insert into payments (amount) values (10)')"),
-    warning:
-      /`retryable` added to db.payments \(db.payments has \d+ extra rows?: {id: \d+, amount: 10/,
-  },
+  'a retryable request adds a payment': racyCheckout(
+    "sql('insert into payments (amount) values (10)')",
+  ),
 
   'requests beyond a quota are billed': {
     routes: `{
@@ -51,7 +49,6 @@ export const REJECTION_RACES: Corpus = {
       },
     }`,
     requests: { concurrent: ['POST /convert'] },
-    warning: /cache.billed has a higher count .*value is "\d+" instead of "5"/,
     orders: 0,
   },
 };
@@ -59,11 +56,11 @@ export const REJECTION_RACES: Corpus = {
 export const HARMLESS_REJECTIONS: Corpus = {
   'retryable requests are logged in a Redis list': {
     ...checkout("await redis.rpush('log', JSON.stringify({ path: '/checkout', at: Date.now() }))"),
-    strictNeeds: ["ignore: ['cache.log']"],
+    needs: ["ignore: ['cache.log.value']"],
   },
 
   'retryable requests count towards a rate limit': {
     ...checkout("await redis.multi().incr('rate:ann').expire('rate:ann', 50).exec()"),
-    strictNeeds: ["ignore: ['cache.rate:ann.value']"],
+    needs: ["ignore: ['cache.rate:ann.value']"],
   },
 };

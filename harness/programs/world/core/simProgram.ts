@@ -343,6 +343,9 @@ export interface TimerSite {
   readonly stack: string;
   /** Set if the user's own code has called Node. */
   readonly position: SourcePosition | undefined;
+  /** For a package's timer: the package, and the user's line that has called it. */
+  readonly packageName: string | undefined;
+  readonly userCall: SourcePosition | undefined;
   readonly callback: unknown;
   readonly repeats: boolean;
 }

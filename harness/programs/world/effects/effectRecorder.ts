@@ -80,7 +80,7 @@ class EffectRecorder {
         ...this.#changedFiles(machine, files).map(named('files')),
       ];
     });
-    return { requestSteps: this.#requestSteps, messages, omitted, timers: this.timers.unfired };
+    return { requestSteps: this.#requestSteps, messages, omitted, timers: this.timers.recorded };
   }
 
   #messagesOf({ server, port, tap }: TappedConnection): readonly SentMessage[] {

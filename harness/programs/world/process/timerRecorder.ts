@@ -1,11 +1,12 @@
 /**
- * # Finds the repeating timers that have not fired since the requests
+ * # Records the timers that are pending after the requests
  *
- * A poller whose period exceeds `settle` has not done its work when the outcome is read. It may use `setInterval`, or a
- * loop that sleeps. A loop cannot be seen before it repeats, so any timer counts that was set outside of a request.
+ * A scheduled job has not done its work when the outcome is read. It may use `setInterval`, a loop that sleeps, or a
+ * package. A loop cannot be seen before it repeats, so any timer counts as background work that was set outside of a
+ * request. `../../serial/pendingTimers.ts` decides what follows.
  */
 import { isAbsolute } from 'node:path';
-import type { UnfiredTimer } from '../../worldMessages.ts';
+import type { RecordedTimer } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
 import type { ProgramEvent, ProgramWorld, TimerSite } from '../core/simProgram.ts';
 import { userLinesOf } from '../tracing/callSites.ts';
@@ -18,15 +19,35 @@ const TIMER_MODULE = /^node:(?:internal\/)?timers/;
 /** Such a callback only keeps its process alive. */
 const EMPTY_FUNCTION = /^(?:function\s*)?\(\)\s*(?:=>)?\s*\{\s*\}$/;
 
+const PACKAGE_NAME = /.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
+/** The timers of these packages only close or probe idle connections. Waiting for them would slow down every backend. */
+const CONNECTION_PACKAGES = new Set([
+  'agentkeepalive',
+  'generic-pool',
+  'ioredis',
+  'ironfleet',
+  'mariadb',
+  'mysql2',
+  'pg',
+  'pg-pool',
+  'postgres',
+  'sequelize-pool',
+  'tarn',
+  'undici',
+]);
+
 /** The internals of Node's `Timeout`. */
 export interface NodeTimer {
   readonly _onTimeout: unknown;
   readonly _repeat: number | null;
+  hasRef(): boolean;
 }
 
-interface UserTimer {
+interface TrackedTimer {
+  readonly timer: NodeTimer;
   readonly event: ProgramEvent;
-  readonly setAt: number;
+  readonly site: TimerSite;
+  readonly isBackground: boolean;
 }
 
 function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | undefined {
@@ -41,9 +62,12 @@ function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | 
   const [, , helpersCaller] = callers;
   const isExecutor = all[all.indexOf(caller) + 1]?.getFunctionName() === 'Promise';
   const named = isExecutor && helpersCaller && isInUserFile(helpersCaller) ? helpersCaller : caller;
+  const userCall = callers.find(isInUserFile);
   return {
     stack: positions.map(({ file, line, column }) => `${file}:${line}:${column} `).join(''),
     position: isInUserFile(caller) ? positionOf(named) : undefined,
+    packageName: PACKAGE_NAME.exec(fileOf(caller))?.[1],
+    userCall: userCall && positionOf(userCall),
     callback,
     repeats: Boolean(_repeat),
   };
@@ -52,11 +76,12 @@ function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | 
 export class TimerRecorder {
   readonly #world: ProgramWorld;
   readonly #sites = new WeakMap<NodeTimer, TimerSite | undefined>();
-  readonly #pending = new Map<NodeTimer, UserTimer>();
+  readonly #pending = new Map<NodeTimer, TrackedTimer>();
+  /** By stack: the longest timer that has fired or was cleared since the latest response. */
+  readonly #ended = new Map<string, TrackedTimer>();
   /** The stacks at which a timer was set outside of a request. A loop may set its next one during a request. */
   readonly #backgroundStacks = new Set<string>();
   #openRequests = 0;
-  #respondedAt = 0;
 
   constructor(world: ProgramWorld) {
     this.#world = world;
@@ -68,7 +93,7 @@ export class TimerRecorder {
 
   onResponse(): void {
     this.#openRequests--;
-    this.#respondedAt = this.#world.time;
+    this.#ended.clear();
   }
 
   /** Called for each period of a timer. Gives the event its `site`. */
@@ -76,30 +101,47 @@ export class TimerRecorder {
     if (event.program?.machine.config.client) return;
     if (!this.#sites.has(timer)) this.#sites.set(timer, currentSite(timer));
     event.site = this.#sites.get(timer);
-    if (event.site?.position === undefined) return;
-    const { stack, repeats } = event.site;
+    const { site } = event;
+    if (site === undefined || CONNECTION_PACKAGES.has(site.packageName ?? '')) return;
+    const { stack, repeats } = site;
     if (this.#openRequests === 0) this.#backgroundStacks.add(stack);
-    const mayRepeat = repeats || [...this.#backgroundStacks].some((each) => each.startsWith(stack));
-    if (mayRepeat) this.#pending.set(timer, { event, setAt: this.#world.time });
+    const isBackground =
+      repeats || [...this.#backgroundStacks].some((each) => each.startsWith(stack));
+    this.#pending.set(timer, { timer, event, site, isBackground });
   }
 
   /** Called when a timer fires or is cleared. */
   onRemove(timer: NodeTimer): void {
+    const tracked = this.#pending.get(timer);
+    if (tracked === undefined) return;
     this.#pending.delete(timer);
+    const { stack } = tracked.site;
+    if (periodOf(tracked) >= periodOf(this.#ended.get(stack))) this.#ended.set(stack, tracked);
   }
 
-  /** The timers that have been pending since the latest response. */
-  get unfired(): readonly UnfiredTimer[] {
-    return [...this.#pending.values()].flatMap(({ event, setAt }) => {
-      const { site, program, duration: periodMs = 0 } = event;
-      const { position, callback } = site ?? {};
-      if (position === undefined || setAt > this.#respondedAt || program?.isTerminated) return [];
-      if (EMPTY_FUNCTION.test(String(callback))) return [];
-      const lines = asSimulator(() => userLinesOf([position], this.#world.config.folder));
-      return lines.map((line) => ({ line, periodMs }));
-    });
+  get recorded(): readonly RecordedTimer[] {
+    return [
+      ...[...this.#pending.values()].flatMap((each) => this.#recordOf(each, true)),
+      ...[...this.#ended.values()].flatMap((each) => this.#recordOf(each, false)),
+    ];
+  }
+
+  #recordOf(tracked: TrackedTimer, isPending: boolean): readonly RecordedTimer[] {
+    const { timer, event, site, isBackground } = tracked;
+    if (event.program?.isTerminated || EMPTY_FUNCTION.test(String(site.callback))) return [];
+    // A scheduler keeps its process alive. A package's own housekeeping does not.
+    const isJob = isBackground && timer.hasRef();
+    const position = site.position ?? (isJob ? site.userCall : undefined);
+    const { folder } = this.#world.config;
+    const [line] = position ? asSimulator(() => userLinesOf([position], folder)) : [];
+    const name = line ?? site.packageName ?? 'a bundled package';
+    return [
+      { name, isOfUser: line !== undefined, isBackground, isPending, periodMs: periodOf(tracked) },
+    ];
   }
 }
+
+const periodOf = (tracked: TrackedTimer | undefined): number => tracked?.event.duration ?? 0;
 
 const recorders = new WeakMap<ProgramWorld, TimerRecorder | undefined>();
 

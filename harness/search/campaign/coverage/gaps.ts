@@ -35,6 +35,8 @@ type ExercisedTable =
   | 'skipped'
   /** By {@link errorKey} of a reason and the name of a table or field that was not compared. */
   | 'uncompared'
+  /** By a sentence on a limit of the tool, which the verdict shows if the count stays 0. It is no gap. */
+  | 'notes'
   /** By {@link errorKey}. */
   | 'errors'
   /** By {@link errorKey} of the gap of a request, and what happened when it failed. */
@@ -210,12 +212,20 @@ export function uncomparedIn({ uncompared = {} }: ExerciseCounts = {}): Record<s
   return byReason;
 }
 
-export const formatUncompared = (exercised: ExerciseCounts | undefined): readonly string[] =>
+const formatUncompared = (exercised: ExerciseCounts | undefined): readonly string[] =>
   Object.entries(uncomparedIn(exercised)).map(([reason, names]) => {
     const rest = names.length - MAX_UNCOMPARED;
     const more = rest > 0 ? ` and ${showCount(rest)} more; --json lists all` : '';
     return `Not compared (${reason}): ${names.slice(0, MAX_UNCOMPARED).join(', ')}${more}.`;
   });
+
+export const notesIn = ({ notes }: ExerciseCounts = {}): readonly string[] => subjectsAtZero(notes);
+
+/** The limits of the tool that a campaign has met. */
+export const formatLimits = (exercised: ExerciseCounts | undefined): readonly string[] => [
+  ...formatUncompared(exercised),
+  ...notesIn(exercised).map((note) => `Note: ${note}.`),
+];
 
 /** The functions of the user's own files that ran in no behaviour, by file and line. */
 export const functionsNeverRun = (exercised: ExerciseCounts = {}): readonly string[] =>
