@@ -21,7 +21,9 @@ const never = (count: number) => ({
 const Z3 = { solver: 'z3' };
 
 test('a system that is defined in a test is proved with the package', async () => {
-  const verdict = await prove(counter({ eventually: { impossible: () => false } }));
+  const system = counter({ eventually: { impossible: () => false } });
+  await expect(prove(system, Z3)).rejects.toThrow('NOT GREEN: `eventually` was not proved');
+  const verdict = await prove(system, { property: 'safety' });
   expect(verdict).toMatch(/hold in every behaviour.*even.*counters.*2\^48.*z3-solver 5/s);
   expect(verdict).toMatch(
     /Not proved: `eventually`, other numbers of hosts.\n\nPROVED: counter, 1 host.$/,
