@@ -592,6 +592,12 @@ describe('operations are ordered', () => {
     expect(() => check(staleRead(byClient, extraFields))).toThrow(message);
   });
 
+  test('or rejected, if times or unordered indices follow lines without them', () => {
+    const late = (fields) => staleRead(byClient, ['', '', ...fields.slice(2)]);
+    expect(() => check(late(numbered(':time')))).toThrow('line 2: this operation has no :time');
+    expect(() => check(late(numbered(':index')))).toThrow('line 2: this operation has no :index');
+  });
+
   test('with equal times treated as concurrent', () => {
     const extraFields = numbered(':time', [0, 1, 2, 3, 3, 4]);
     expect(verdictOf(check(staleRead(byClient, extraFields)))).toBe('linearizable');

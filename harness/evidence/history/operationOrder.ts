@@ -6,7 +6,7 @@
  * leaves the order open.
  *
  * While each operation's index equals its position in the file, no later line can precede it. So a file written by
- * Jepsen is streamed; any other is read into memory.
+ * Jepsen is streamed, as is one without indices and times; any other is read into memory.
  */
 import type { JepsenOperation, OperationFile } from './jepsenOperations.ts';
 import type { OperationTime } from './jepsenTime.ts';
@@ -19,12 +19,17 @@ const REMEDY =
 const isTimed = (operation: JepsenOperation): operation is TimedOperation =>
   operation.time !== undefined;
 
+const isInPlace = ({ index, place }: JepsenOperation): boolean => index === place;
+
+const hasOnlyLine = ({ index, time }: JepsenOperation): boolean =>
+  index === undefined && time === undefined;
+
 const compareTimes = (a: TimedOperation, b: TimedOperation): number =>
   Number(a.time.scaled - b.time.scaled);
 
 export class OperationOrder {
   readonly #file: OperationFile;
-  /** The operations from the first whose index differs from its position, in reverse order. */
+  /** The operations from the first that cannot be streamed, in reverse order. */
   #rest: JepsenOperation[] | undefined;
   #lastStreamed: JepsenOperation | undefined;
   #isByTime = false;
@@ -43,7 +48,8 @@ export class OperationOrder {
     if (this.#rest !== undefined) return this.#rest.pop();
     const operation = this.#file.nextOperation();
     if (operation === undefined) return undefined;
-    if (operation.index === operation.place) {
+    const previous = this.#lastStreamed ?? operation;
+    if (isInPlace(previous) ? isInPlace(operation) : hasOnlyLine(operation)) {
       this.#lastStreamed = operation;
       return operation;
     }
@@ -57,10 +63,11 @@ export class OperationOrder {
 
   #sort(operations: JepsenOperation[]): JepsenOperation[] {
     const all = this.#lastStreamed ? [this.#lastStreamed, ...operations] : operations;
-    const unindexed = operations.find(({ index }) => index === undefined);
+    const unindexed = all.find(({ index }) => index === undefined);
     if (unindexed === undefined) return this.#sortByIndex(operations);
     const indices = all.flatMap(({ index }) => index ?? []);
-    if (indices.length === 0) return this.#sortByTime(operations);
+    // A streamed operation without an index has no time either, so it is rejected there.
+    if (indices.length === 0) return this.#sortByTime(all);
     const isInOrder =
       isSorted(indices, (a, b) => a - b) && isSorted(all.filter(isTimed), compareTimes);
     if (isInOrder) return operations;

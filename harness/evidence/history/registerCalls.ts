@@ -24,12 +24,20 @@ interface Operation {
 const INITIAL = 0;
 const ANY = 1;
 
+const KINDS = { read: 0, write: 1, append: 2, add: 3 } as const;
+
+/** Where it can, this returns a number, which is much faster to look up than a string. */
+function keyOf({ f, value, next, isAnswered, isNilRead }: Operation): number | string {
+  const flags = 2 * Number(isAnswered) + Number(isNilRead);
+  return f === 'cas' ? `${value} ${next} ${flags}` : 16 * value + 4 * KINDS[f] + flags;
+}
+
 export class RegisterCalls implements CallModel<CallRequest> {
   readonly service = 'registers';
   readonly initial = INITIAL;
   readonly others = [ANY];
   readonly #values: Interner<string>;
-  readonly #ops = new Interner<Operation>((operation) => Object.values(operation).join());
+  readonly #ops = new Interner<Operation>(keyOf);
   /** The result of an append depends on the previous value. */
   #hasAppends = false;
   /** The expected and the new values of all compare-and-sets. */
