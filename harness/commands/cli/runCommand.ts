@@ -87,7 +87,7 @@ function requireNode(command: string): void {
  * | --- | --- |
  * | 0 | The command succeeded, or the server was stopped cleanly. |
  * | 1 | A check found a violation or checked too little, a request failed, or a server had to stop. |
- * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. Or `prove` is undecided. |
+ * | 2 | The usage or the environment is wrong: an unknown option, a missing file, a port in use. |
  * | 3 | An unexpected exception, printed as `INTERNAL ERROR` with a stack trace. Report it as a bug. |
  * | 4 | `kv` and `sht`: the key has no value. |
  * | 5 | `kv`: the condition of a write does not hold. |

@@ -129,7 +129,7 @@ class Mortal {
   static initialize() {
     const file = process.argv[3] + '.started';
     if (existsSync(file)) process.exit(3);
-    if (process.argv[3]) writeFileSync(file, '');
+    if (process.argv.some((each) => each.startsWith('data='))) writeFileSync(file, '');
     return new Mortal();
   }
   static deserialize() { return new Mortal(); }
