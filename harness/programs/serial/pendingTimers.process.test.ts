@@ -4,7 +4,7 @@ import { backendWith, offerIn, serverWith, verdictIn } from '../../testing/backe
 const SCHEDULER = `export function every(ms, job) {
     setTimeout(() => { every(ms, job); job(); }, ms - (Date.now() % ms));
   }
-  export function eachMinute(job) {
+  export function cron(_expression, job) {
     const tick = () => setTimeout(() => { tick(); if (new Date().getSeconds() === 0) job(); }, 1000);
     tick();
   }
@@ -21,7 +21,7 @@ interface Backend {
 }
 
 function verdictOf({ schedule = '', onRequest = '', isRacy, requests = '', runs = 1 }: Backend) {
-  const api = `import { eachMinute, every, later, prune } from 'scheduler';
+  const api = `import { cron, every, later, prune } from 'scheduler';
     queueMicrotask(async () => { ${schedule} });
     let due = 0, points = 0;
     async function credit() { const read = points; await sleep(5); points = ${isRacy ? 'read' : 'points'} + 10; }
@@ -44,7 +44,8 @@ test.for<Backend>([
   { schedule: 'for (;;) { await sleep(45_000); work(); }' },
   { schedule: 'const poll = () => { work(); setTimeout(poll, 30_000); }; poll()' },
   { schedule: 'every(60_000, work)' },
-  { schedule: 'eachMinute(work)' },
+  { schedule: "cron('* * * * *', work)" },
+  { schedule: "cron('0 * * * * *', work)" },
   { onRequest: 'setTimeout(credit, 20_000)' },
   { onRequest: 'later(20_000, credit)' },
   { schedule: 'setInterval(work, 90_000)', requests: 'settle: 100_000' },
@@ -59,6 +60,8 @@ test.for<[Backend, string]>([
   [{ schedule: 'setInterval(work, 90_000)' }, 'api.js:2 .*`settle: 100000`'],
   [{ schedule: 'for (;;) { await sleep(300_000); work(); }' }, 'api.js:2 .*`settle: 400000`'],
   [{ schedule: 'every(3_600_000, work)' }, 'api.js:2 .*a shorter period'],
+  [{ schedule: "cron('0 3 * * *', work)" }, 'api.js:2 .*a shorter period'],
+  [{ schedule: "cron('0 */5 * * * *', work)" }, 'api.js:2 .*`settle: 400000`'],
   [{ onRequest: 'setTimeout(credit, 900_000)' }, 'api.js:\\d+ .*a shorter period'],
   [{ schedule: 'for (const ms of [2000, 90_000]) setInterval(work, ms)' }, 'api.js:2'],
 ])('a slower timer is not green until `ignore` names it: %j', async ([backend, gap]) => {

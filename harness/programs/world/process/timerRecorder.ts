@@ -5,10 +5,11 @@
  * package. A loop cannot be seen before it repeats, so any timer counts as background work that was set outside of a
  * request. `../../serial/pendingTimers.ts` decides what follows.
  */
-import { isAbsolute } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 import type { RecordedTimer } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
-import type { ProgramEvent, ProgramWorld, TimerSite } from '../core/simProgram.ts';
+import type { ProgramEvent, ProgramWorld, SourcePosition, TimerSite } from '../core/simProgram.ts';
 import { userLinesOf } from '../tracing/callSites.ts';
 import { captureFrames, fileOf, isInUserFile, positionOf } from '../tracing/stackFrames.ts';
 
@@ -73,6 +74,23 @@ function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | 
   };
 }
 
+/** A quoted cron expression, with optional seconds. The group has its minutes. */
+const CRON_EXPRESSION = /['"`](?:[\d*,/-]+ )?([\d*,/-]+)(?: [\d*,/-]+)(?: [\w*,/?#-]+){3}['"`]/;
+
+/**
+ * Some schedulers wake each second to read the clock, so only the call at `line` shows that a job is slow. Returns the
+ * period of its cron expression, at most an hour, if that exceeds a minute.
+ */
+function slowPeriodAt(line: string, folder: string): number | undefined {
+  const [, path = '', number = ''] = /^(.*):(\d+)$/.exec(line) ?? [];
+  const file = join(folder, path);
+  const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
+  const call = lines.slice(Number(number) - 1, Number(number) + 1).join('\n');
+  const [, minutes = '*'] = CRON_EXPRESSION.exec(call) ?? [];
+  const step = minutes === '*' ? 1 : Number(/^\*\/(\d+)$/.exec(minutes)?.[1] ?? 60);
+  return step > 1 ? step * 60_000 : undefined;
+}
+
 export class TimerRecorder {
   readonly #world: ProgramWorld;
   readonly #sites = new WeakMap<NodeTimer, TimerSite | undefined>();
@@ -81,6 +99,8 @@ export class TimerRecorder {
   readonly #ended = new Map<string, TrackedTimer>();
   /** The stacks at which a timer was set outside of a request. A loop may set its next one during a request. */
   readonly #backgroundStacks = new Set<string>();
+  /** By stack: the user's calls that have started a scheduler. */
+  readonly #schedules = new Map<string, SourcePosition>();
   #openRequests = 0;
 
   constructor(world: ProgramWorld) {
@@ -107,6 +127,7 @@ export class TimerRecorder {
     if (this.#openRequests === 0) this.#backgroundStacks.add(stack);
     const isBackground =
       repeats || [...this.#backgroundStacks].some((each) => each.startsWith(stack));
+    if (isBackground && site.userCall && !site.position) this.#schedules.set(stack, site.userCall);
     this.#pending.set(timer, { timer, event, site, isBackground });
   }
 
@@ -123,7 +144,18 @@ export class TimerRecorder {
     return [
       ...[...this.#pending.values()].flatMap((each) => this.#recordOf(each, true)),
       ...[...this.#ended.values()].flatMap((each) => this.#recordOf(each, false)),
+      ...asSimulator(() => this.#slowJobs()),
     ];
+  }
+
+  #slowJobs(): readonly RecordedTimer[] {
+    const { folder } = this.#world.config;
+    return userLinesOf([...this.#schedules.values()], folder).flatMap((name) => {
+      const periodMs = slowPeriodAt(name, folder);
+      return periodMs
+        ? { name, periodMs, isOfUser: true, isBackground: true, isPending: true }
+        : [];
+    });
   }
 
   #recordOf(tracked: TrackedTimer, isPending: boolean): readonly RecordedTimer[] {
