@@ -71,3 +71,17 @@ const excludesConfigs = (
   || Object.entries(settingValuesOf(system)).some(
     ([name, values]) => settings[name] !== undefined && values.length > 1,
   );
+
+const EMPTY_FUNCTION = /^[\w$'"\s]*\([^()]*\)\s*(?:=>\s*)?\{(?:\s|\/\/.*\n|\/\*[^*]*\*\/)*\}$/;
+
+/**
+ * The actions of handlers with an empty body, which drop their messages on purpose. A handler without an effect does
+ * not count as taken. `description` must be the user's own, whose functions are not wrapped.
+ */
+export function emptyHandlersOf(description: AnyDescription): readonly string[] {
+  const programs = [description, ...Object.values(description.roles ?? {})];
+  const handlers = programs.flatMap(({ on = {} }) => Object.entries(on));
+  const isEmpty = (type: string): boolean =>
+    handlers.every(([name, handler]) => name !== type || EMPTY_FUNCTION.test(String(handler)));
+  return handlers.flatMap(([type]) => (isEmpty(type) ? actionOfHandler(type) : []));
+}

@@ -190,7 +190,7 @@ describe('state outside of the hosts is reported', () => {
     const system = defineSystem(
       counting({ invariants: { low: ({ hosts }) => hosts[0].state.n < limit } }),
     );
-    system.check({ seed: 1, runs: 3, strict: false });
+    system.check({ seed: 1, runs: 3 });
     limit = 2;
     expect(() => system.check({ seed: 1, runs: 3 })).toThrow('✗ low');
   });

@@ -72,11 +72,12 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
 }
 
 export function uncheckedBy(
-  { current, previous }: ClassCampaign,
+  { current, previous, tally }: ClassCampaign,
   maxLength: number,
 ): readonly string[] {
   return [
     `requests that the generator never makes, and sequences of over ${plural(maxLength, 'step')} (--steps)`,
+    tally.malformed === 0 && 'malformed requests, which need more sequences (--runs)',
     'input from environment variables, files or the machine',
     !current.application && 'whether the replies are right (export an `application`)',
     current.service.limitedTo && 'a state that fills its budget',

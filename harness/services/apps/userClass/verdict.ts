@@ -38,7 +38,6 @@ function caveatsOf(campaign: ClassCampaign): readonly Caveat[] {
     ...(located.length > 0 ? located : reads).map(readCaveat),
     isConstant && !isVacuous && caveat('no request changed the snapshot', 'constant state'),
     tally.restarts === 0 && caveat('the service was never restarted, so run more sequences'),
-    tally.malformed === 0 && caveat('no request was malformed, so run more sequences'),
     // The only finding that is no violation is `lateRollback`: see `ClassCampaign.hasFailed`.
     findings.length > 0
       && caveat('a rollback after new requests is unsafe', `rollback from version ${version}`),
