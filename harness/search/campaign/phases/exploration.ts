@@ -1,7 +1,7 @@
 /**
  * # What a campaign needs from its first exploration
  *
- * The explorer depends on campaigns, to replay what it finds. So this is only the contract; `explorer/firstStates.ts`
+ * The explorer depends on campaigns, to replay what it finds. So this is only the contract, and the explorer
  * implements it.
  */
 import type { CampaignFailure } from '../behaviour/failure.ts';
