@@ -159,6 +159,31 @@ test('the first epoch of a new replica is overdue if nothing is executed in it',
   expect(election.isOverdue).toBe(true);
 });
 
+test('a follower that returns with overdue requests does not suspect a leader that is ahead', () => {
+  const cluster = new PartitionedReplicas(3);
+  cluster.write(0);
+  cluster.isolate(2);
+  cluster.send('02', 'c0', { type: 'request', seqno: 1, request: new Uint8Array(8) });
+  for (let count = 0; count < 5; count++) cluster.write(0);
+  cluster.advance(4_000);
+  const follower = cluster.hosts[2];
+  expect(follower.election.isOverdue).toBe(true);
+  // The leader now needs this follower, which is slow to catch up.
+  cluster.cutLink(0, 1);
+  const isCut = cluster.isLost;
+  cluster.isLost = (packet) =>
+    isCut(packet) || (packet.src === 'c0' && parse(packet.bytes, false)?.type !== 'heartbeat');
+  cluster.advance(3_000);
+  expect(follower.executor.operationsComplete).toBeLessThan(6);
+  expect(viewChanges(cluster)).toBe(0);
+  // Once it has caught up, a request that stays pending is the leader's fault again.
+  cluster.isLost = (packet) =>
+    isCut(packet) || parse(packet.bytes, false)?.type === 'passedRequest';
+  cluster.advance(8_000);
+  expect(follower.executor.operationsComplete).toBeGreaterThanOrEqual(6);
+  expect(viewChanges(cluster)).toBeGreaterThan(0);
+});
+
 describe('a leader hands over', () => {
   test('to a replica that is up to date, rather than the next', () => {
     const cluster = new PartitionedReplicas(3);

@@ -80,10 +80,20 @@ export function scheduleHeartbeatNow(
   r.nextHeartbeat = boundedSum(now, 0, r.constants.parameters);
 }
 
+/**
+ * True if requests are overdue, and the leader is to blame. It is not while this replica is stalled behind it, as after
+ * a partition: the operations that it lacks may contain those requests.
+ */
+function blamesLeader(r: FailoverContext): boolean {
+  const { election, executor } = r;
+  const isBehind = executor.operationsComplete < checkpointOf(r, election.view.proposer);
+  return election.isOverdue && (election.hasProgressed || !isBehind);
+}
+
 /** This replica's suspicion ends with its cause. Another's ends when that replica is silent or trusts this view. */
 function isStaleSuspicion(r: FailoverContext, suspector: number): boolean {
   const { constants, election, links } = r;
-  if (suspector === constants.index) return !election.isOverdue && !hasLeaderFailed(r);
+  if (suspector === constants.index) return !blamesLeader(r) && !hasLeaderFailed(r);
   const trusted = links.trustedViewOf(suspector);
   return (
     links.statusOf(suspector) === LINK.silent
