@@ -137,7 +137,7 @@ test.each([
 test.each([
   `defineSystem({ name: 'm', messages: {}, initial: () => ({}), actions: { idle() {} }, invariants: { ok: () => true } })`,
   `definePrograms({ name: 'p', programs: { api: './api.js' }, spec: { initial: 0, next: {} } })`,
-])('a module that is not strict gets a warning: %s', (call) => {
+])('a module that is not strict is rejected: %s', (call) => {
   const files = { 'sloppy.js': `require('ironfleet/harness').${call};` };
-  expect(run(files, ['sloppy.js'])).toContain('sloppy.js is not in strict mode');
+  expect(run(files, ['sloppy.js'], 1)).toContain('sloppy.js is not in strict mode');
 });

@@ -11,7 +11,7 @@ import {
   type GeneratedBehaviour,
   type SystemCheckOptions,
 } from '../system/checking.ts';
-import { callerOf, warnUnlessStrict } from '../system/definingModule.ts';
+import { callerOf, requireStrictMode } from '../system/definingModule.ts';
 import type { System } from '../system/system.ts';
 import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
@@ -61,7 +61,7 @@ export function definePrograms<
   const caller = callerOf(definePrograms);
   const deployment = new Deployment(description as AnyProgramsDescription, caller.file);
   const { name, about = name, spec, clients } = description;
-  if (spec || clients) warnUnlessStrict(caller);
+  if (spec || clients) requireStrictMode(caller);
   const system: DescribedPrograms<typeof description> = {
     name,
     about,

@@ -1,6 +1,7 @@
 /** # The module that defines a description */
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { UsageError } from '../../impl/commandLine/usageError.ts';
 
 export interface DefiningModule {
   readonly file: string;
@@ -24,11 +25,10 @@ export function callerOf(define: (description: never) => unknown): DefiningModul
 }
 
 /** States are frozen, and only strict code throws if it writes to one. Other code would lose the write unnoticed. */
-export function warnUnlessStrict({ file, isStrict }: DefiningModule): void {
+export function requireStrictMode({ file, isStrict }: DefiningModule): void {
   if (isStrict) return;
-  process.emitWarning(
-    `${file} is not in strict mode, so a write to a frozen state is ignored instead of reported. Begin the file with 'use strict'.`,
-    'IronfleetWarning',
+  throw new UsageError(
+    `${file} is not in strict mode, so a write to a frozen state would be ignored instead of reported. Begin the file with 'use strict'.`,
   );
 }
 

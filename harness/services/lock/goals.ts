@@ -2,7 +2,11 @@
 import type { Host, Message } from '../../../protocol/lock/host.ts';
 import { type GoalStep, type StepGoals, watchGoals } from '../../search/campaign/coverage/goals.ts';
 import type { GoalWatcher } from '../../simulation/service.ts';
-import type { LockConfig } from './hosts.ts';
+
+interface Ring {
+  readonly hosts: number;
+  readonly compatible: boolean;
+}
 
 /** Distinguishes a transfer that replaces lost ones from one that repeats a slow one. */
 class Transfers {
@@ -24,7 +28,7 @@ class Transfers {
 
 /** The goals that a configuration can meet. */
 export function goalsOf(
-  { hosts, compatible }: LockConfig,
+  { hosts, compatible }: Ring,
   transfers = new Transfers(),
 ): StepGoals<Host, Message> {
   const recordSend = ({ before }: GoalStep<Host, Message>): boolean => {
@@ -45,7 +49,7 @@ export function goalsOf(
   };
 }
 
-export function watchLockGoals(config: LockConfig): GoalWatcher<Host, Message, unknown> {
+export function watchLockGoals(config: Ring): GoalWatcher<Host, Message, unknown> {
   const transfers = new Transfers();
   return {
     ...watchGoals(goalsOf(config, transfers)),
