@@ -86,11 +86,11 @@ describe.for([5, 6])('Prisma %s', (major) => {
     );
   });
 
-  test('correct uses are green, and errors keep their codes', async () => {
+  test('correct uses are not refused, and errors keep their codes', async () => {
     const requests =
       "concurrent: ['POST /serializable', 'POST /atomic', 'POST /again'], retryable: [409]";
     const verdict = await verdictIn(prismaProject(major, major, requests), 8);
-    expect(verdict).toMatch(new RegExp(`^green: [^\\n]*${engine}`));
+    expect(verdict).toMatch(new RegExp(`^not green: [^\\n]*\\n.*Note: ${engine}`, 's'));
     expect(verdict).toMatch(
       /again in `concurrent` never succeeded \(status 409 {"code":"P2002".*"name"/,
     );
