@@ -118,7 +118,10 @@ export const library: readonly ServiceMutant[] = [
   ...bugsIn(REQUEST_QUEUE, killedBy([NO_EFFECT_IF_UNEXECUTED, ONE_RESULT]), {
     'client library: sends a request later that was aborted before it was sent': [
       'void {\n    this.#waiting.delete(request);',
-      'void {',
+      // A copy stays, since the queue never ends if a request that it still holds is added again.
+      `void {
+    this.#waiting.delete(request);
+    if (request.sentAt === undefined) this.#waiting.add({ content: request.content, ended() {} });`,
     ],
   }),
   ...bugsIn(SESSION, killedBy([SENDS_PROMPTLY, ...STUCK], CONTENDED), {
