@@ -78,6 +78,7 @@ const NO_SPECIFICATION = {
   next: nothing,
   correspondence: nothing,
   packetInvariants: {},
+  pairInvariants: {},
   hostInvariants: {},
   stepInvariants: {},
   systemInvariants: {},

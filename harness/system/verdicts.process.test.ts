@@ -81,7 +81,7 @@ const COMMON: Record<string, Row> = {
   'a violated pair invariant': [
     sender('pairInvariants: { same: (a, b) => a.msg.n === b.msg.n }'),
     'fails',
-    /violates "same.*ironfleet explore/s,
+    /violates "same/,
   ],
 };
 
@@ -158,6 +158,18 @@ const OTHERS: Record<string, Row> = {
     sender('hosts: [1, 2], pairInvariants: { alone: (a, b) => a.src === b.src }'),
     'lax fails',
     /violates "alone/,
+  ],
+  'a pair invariant that is violated beyond the exploration': [
+    sender('exploreWhile: () => false, pairInvariants: { same: (a, b) => a.msg.n === b.msg.n }'),
+    'lax fails',
+    /violates "same/,
+  ],
+  'a packet invariant that a later step violates, beyond the exploration': [
+    sender(
+      'exploreWhile: () => false, packetInvariants: { fresh: ({ msg }, { hosts }) => msg.n === hosts[0].state.sent }',
+    ),
+    'lax fails',
+    /violates "fresh/,
   ],
   'a pair invariant that cannot be explored': [
     sender(`pairInvariants: { any: () => true }, ${BROKEN_BOUND}`),

@@ -21,6 +21,7 @@ import { clause, type Verdict, type Violation } from '../../spec/framework/verdi
 import { allViolations, type InvariantCheck, invariantCheck } from './invariantCheck.ts';
 import { PacketKeys } from './packetKeys.ts';
 import { PacketSet } from './packetSet.ts';
+import { PendingPackets } from './pendingPackets.ts';
 import {
   type GlobalState,
   type MonitoredRefinement,
@@ -66,6 +67,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   readonly #persistence: PersistenceCheck<State>;
   readonly #keys = new PacketKeys();
   readonly #sent = new PacketSet();
+  readonly #pending: PendingPackets<Message> | undefined;
   #spec: Spec;
   /** Dropped after the last step that it has to check. */
   #proof: ProofCheck<State, Message> | undefined;
@@ -75,6 +77,9 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   readonly #packetInvariants: InvariantCheck<
     [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]
   >;
+  readonly #pairInvariants:
+    | InvariantCheck<[Packet<Message>, Packet<Message>, GlobalState<State, Ghost>]>
+    | undefined;
   readonly #hostInvariants: InvariantCheck<
     [state: State, globalState: GlobalState<State, Ghost>, host: number]
   >;
@@ -98,6 +103,10 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#globalState = { states: this.#states, ghost: refinement.begin() };
     this.#spec = refinement.spec(this.#globalState.ghost);
     this.#packetInvariants = invariantCheck(refinement.packetInvariants);
+    const { network, pairInvariants = {} } = refinement;
+    this.#pending = network && new PendingPackets(network.channels);
+    this.#pairInvariants =
+      Object.keys(pairInvariants).length > 0 ? invariantCheck(pairInvariants) : undefined;
     this.#hostInvariants = invariantCheck(refinement.hostInvariants);
     this.#stepInvariants = invariantCheck(refinement.stepInvariants);
     this.#restartInvariants = invariantCheck(refinement.restartInvariants ?? {});
@@ -227,10 +236,42 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     if (this.#refinement.correspondsAgain) {
       for (const packet of step.sends) this.#checkCorrespondence(packet);
     }
-    if ((seen.steps + 1) % this.#sampleEvery === 0) this.#checkSystem(this.#sampledInvariants);
+    if (this.#pending) this.#updatePending(this.#pending, systemStep);
+    if ((seen.steps + 1) % this.#sampleEvery === 0) this.#checkSampled();
     if (this.#proof && action !== IDLE) this.#checkProof(this.#proof, systemStep, newPackets);
     seen.steps++;
     seen.actions[action] = timesTaken + 1;
+  }
+
+  #updatePending(
+    pending: PendingPackets<Message>,
+    { packet, step }: SystemStep<State, Message>,
+  ): void {
+    if (packet !== undefined) pending.receive(packet);
+    for (const sent of step.sends) {
+      const index = pending.add(sent);
+      if (index !== undefined) this.#checkPairs(pending, index);
+    }
+  }
+
+  #checkPairs(pending: PendingPackets<Message>, index: number): void {
+    if (this.#pairInvariants === undefined) return;
+    for (const pair of pending.pairsOf(index)) {
+      const violation = this.#pairInvariants(...pair, this.#globalState);
+      if (violation === undefined) continue;
+      this.#assertB3(violation, pair.map((each) => this.#packetAsCause(each).failed).join(' and '));
+    }
+  }
+
+  /** A change of state can break the invariants of packets that were sent before. */
+  #checkSampled(): void {
+    this.#checkSystem(this.#sampledInvariants);
+    const pending = this.#pending;
+    if (pending === undefined) return;
+    for (const [index, packet] of pending.all.entries()) {
+      this.#checkPacketInvariants(packet);
+      this.#checkPairs(pending, index);
+    }
   }
 
   #checkProof(
@@ -275,7 +316,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#action = 'is checked';
     this.#checkHosts();
     this.#checkSystem(this.#systemInvariants);
-    this.#checkSystem(this.#sampledInvariants);
+    this.#checkSampled();
     this.#assertB3(this.#proof?.checkState(this.#states));
   }
 
@@ -354,6 +395,10 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
   #checkPacket(packet: Packet<Message>): void {
     this.seen.packets++;
     this.#checkCorrespondence(packet);
+    this.#checkPacketInvariants(packet);
+  }
+
+  #checkPacketInvariants(packet: Packet<Message>): void {
     const violation = this.#packetInvariants(packet, this.#globalState);
     if (violation !== undefined) this.#assertB3(violation, this.#packetAsCause(packet).failed);
   }

@@ -8,7 +8,9 @@
  * - the abstraction function, which returns the state of the specification,
  * - the invariants, by their numbers.
  */
+
 import type { Protocol, Step } from '../../protocol/framework/action.ts';
+import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Verdict } from '../../spec/framework/verdict.ts';
 import type { NamedInvariants } from './invariantCheck.ts';
@@ -90,7 +92,7 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
   readonly packetInvariants: NamedInvariants<
     [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]
   >;
-  /** For any two packets of hosts that may both still arrive. The monitor does not know those, and ignores this. */
+  /** For any two packets of hosts that may both still arrive. The monitor needs `network` for these. */
   readonly pairInvariants?: NamedInvariants<
     [first: Packet<Message>, second: Packet<Message>, globalState: GlobalState<State, Ghost>]
   >;
@@ -120,6 +122,8 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
 /** A refinement as the monitor of a behaviour uses it. */
 export interface MonitoredRefinement<State, Message, Ghost, Spec>
   extends SystemRefinement<State, Message, Ghost, Spec> {
+  /** With this, the monitor checks the packet and pair invariants for packets that may still arrive. */
+  readonly network?: { readonly channels: ChannelGuarantees | undefined } | undefined;
   /** A proof whose conditions the monitor evaluates in the first `steps` steps, after all other checks of a step. */
   readonly proof?: {
     readonly steps: number;
