@@ -60,11 +60,17 @@ const sender = (parts: string) => `defineSystem({ name, hosts: 1, messages: { m:
   } },
   invariants: { few: ({ hosts }) => hosts[0].state.sent <= 2 }, ${parts} })`;
 
-const timers = (parts: string) => `defineSystem({ name, hosts: 1, messages: {},
+/** Random behaviours have dropped the first packet when they see the last. */
+const LONG_BURST = `defineSystem({ name, hosts: 1, messages: { m: { n: 'number' } },
+  initial: () => ({}), on: { m() {} },
+  actions: { go({ me, send }) { for (let n = 0; n < 40; n++) send(me, { type: 'm', n }); } },
+  pairInvariants: { near: (a, b) => b.msg.n - a.msg.n < 39 } })`;
+
+const TIMERS = `defineSystem({ name, hosts: 1, messages: {},
   initial({ set }) { set('early', 100); set('late', 900); return { log: '' }; },
   timers: { early: ({ state, update }) => update({ log: state.log + 'e' }),
     late: ({ state, update }) => update({ log: state.log + 'l' }) },
-  invariants: { ordered: ({ hosts }) => !hosts[0].state.log.startsWith('l') }, ${parts} })`;
+  invariants: { ordered: ({ hosts }) => !hosts[0].state.log.startsWith('l') } })`;
 
 const BROKEN_BOUND = "exploreWhile() { throw new Error('no bound'); }";
 
@@ -176,8 +182,12 @@ const OTHERS: Record<string, Row> = {
     'fails',
     /`pairInvariants` need the first exploration, which failed/,
   ],
-  'a reliance on the order of timers': [timers(''), 'fails', /"ordered.*declare `clocks`/s],
-  'the same with `clocks`': [timers('clocks: { drift: 0, skew: 0 }'), 'passes'],
+  'a reliance on the order of timers': [TIMERS, 'fails', /violates "ordered/],
+  'a violation that only the exploration finds': [
+    LONG_BURST,
+    'lax fails',
+    /violates "near.*ironfleet explore/s,
+  ],
 };
 
 const ROWS = Object.entries(byTier({ gate: COMMON, deep: { ...COMMON, ...OTHERS } }));
