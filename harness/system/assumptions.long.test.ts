@@ -134,11 +134,11 @@ describe('pair invariants', () => {
     }
   });
 
-  test('campaigns check them in their first exploration, and induction is not offered', () => {
+  test('campaigns check them, and induction is not offered', () => {
     const system = threeMessages('lossy', { packetInvariants: {}, pairInvariants: PAIRS });
     expect(campaignAt(system, 'protocol').remarks({}).join()).toContain('pairInvariants');
     expect(system.induction).toBeUndefined();
-    expect(() => system.check({ seed: 1, runs: 1 })).toThrow(/^REFUSED.*ironfleet explore/s);
+    expect(() => system.check({ seed: 1, runs: 1 })).toThrow('✗ distinct');
   });
 });
 
