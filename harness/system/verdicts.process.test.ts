@@ -87,7 +87,7 @@ const COMMON: Record<string, Row> = {
   'a violated pair invariant': [
     sender('pairInvariants: { same: (a, b) => a.msg.n === b.msg.n }'),
     'fails',
-    /violates "same/,
+    /✗ same/,
   ],
 };
 
@@ -158,31 +158,31 @@ const OTHERS: Record<string, Row> = {
   'a violated packet invariant': [
     sender('packetInvariants: { latest: ({ msg }, { hosts }) => msg.n === hosts[0].state.sent }'),
     'fails',
-    /violates "latest/,
+    /✗ latest/,
   ],
   'a pair invariant that only the second size violates': [
     sender('hosts: [1, 2], pairInvariants: { alone: (a, b) => a.src === b.src }'),
     'lax fails',
-    /violates "alone/,
+    /✗ alone/,
   ],
   'a pair invariant that is violated beyond the exploration': [
     sender('exploreWhile: () => false, pairInvariants: { same: (a, b) => a.msg.n === b.msg.n }'),
     'lax fails',
-    /violates "same/,
+    /✗ same/,
   ],
   'a packet invariant that a later step violates, beyond the exploration': [
     sender(
       'exploreWhile: () => false, packetInvariants: { fresh: ({ msg }, { hosts }) => msg.n === hosts[0].state.sent }',
     ),
     'lax fails',
-    /violates "fresh/,
+    /✗ fresh/,
   ],
   'a pair invariant that cannot be explored': [
     sender(`pairInvariants: { any: () => true }, ${BROKEN_BOUND}`),
     'fails',
     /`pairInvariants` need the first exploration, which failed/,
   ],
-  'a reliance on the order of timers': [TIMERS, 'fails', /violates "ordered/],
+  'a reliance on the order of timers': [TIMERS, 'fails', /✗ ordered/],
   'a violation that only the exploration finds': [
     LONG_BURST,
     'lax fails',
