@@ -26,7 +26,7 @@ as_ordinary_user() (
     npm_config_update_notifier=false "$@"
 )
 
-# Installs Node and esbuild for Windows in a new Wine prefix, and sets `TEST_WINEPREFIX`. See harness/testing/wine.ts.
+# Installs Node and esbuild for Windows in a new Wine prefix, and sets `TEST_WINEPREFIX`. See harness/dev/testing/wine.ts.
 prepare_windows() {
   export TEST_WINEPREFIX=$results/wine
   local drive=$TEST_WINEPREFIX/drive_c esbuild

@@ -23,12 +23,12 @@ add_random_jobs() {
   for service in store kv sht lock; do add_campaign $service --level program --runs 4; done
   for service in store lock; do add_campaign $service --level program --runs 3 $upgrade; done
   if [ -n "$upgrade" ]; then add_campaign comparison --runs 20 --mixed $upgrade; fi
-  for service in lock rsl sht; do queue+=("node dist/harness/testing/cvc5/main.js $service --seed $seed"); done
+  for service in lock rsl sht; do queue+=("node dist/harness/dev/cvc5/main.js $service --seed $seed"); done
   queue+=(
-    "node dist/harness/testing/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
-    "node dist/harness/testing/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
-    "node dist/harness/testing/differential/main.js --collections --seed $((seed % 1000000 * 200)) --count 200"
-    "node dist/harness/testing/differential/main.js --variants --seed $((seed % 1000000 * 300)) --count 300"
+    "node dist/harness/dev/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
+    "node dist/harness/dev/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
+    "node dist/harness/dev/differential/main.js --collections --seed $((seed % 1000000 * 200)) --count 200"
+    "node dist/harness/dev/differential/main.js --variants --seed $((seed % 1000000 * 300)) --count 300"
     "$cli induction rsl --states 500 --seed $seed"
     "$mutants --ordinary protocol/rsl --prove harmful --every 50 --seed $seed"
     "$mutants --ordinary protocol/sht --prove harmful --every 50 --seed $seed"
@@ -63,7 +63,7 @@ soak() {
     check_on_cores "${queue[@]}"
     end_part "SEED=$seed"
     if [ -s "$results/failed" ]; then
-      echo "Make each finding a test of the gate: see harness/docs/contribute/testing.md."
+      echo "Make each finding a test of the gate: see harness/dev/docs/testing.md."
       return
     fi
   done

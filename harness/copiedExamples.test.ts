@@ -5,8 +5,8 @@ import { basename, dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { buildSync } from 'esbuild';
 import { expect, test } from 'vitest';
-import { PAGES, ROOT } from './testing/pages.ts';
-import { testFolder } from './testing/testFolder.ts';
+import { PAGES, ROOT } from './dev/testing/pages.ts';
+import { testFolder } from './dev/testing/testFolder.ts';
 
 const EXAMPLES = join(ROOT, 'harness/examples');
 const project = testFolder();

@@ -3,5 +3,5 @@
  *
  *     import { HistoryWriter, RecordedStore } from 'ironfleet/history';
  */
-export { HistoryWriter } from './evidence/history/writer.ts';
+export { HistoryWriter } from './histories/writer.ts';
 export { RecordedStore } from './services/rsl/recordedStore.ts';

@@ -1,13 +1,13 @@
 /**
  * Checks the links, file names, module lists and npm scripts in the documentation, including the comments that become
- * pages. Commands are checked in `harness/commands/cli/documentedCommands.smoke.test.ts`.
+ * pages. Commands are checked in `harness/commands/documentedCommands.smoke.test.ts`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { withSlashes } from '../impl/commandLine/slashes.ts';
-import { modulesListedIn } from './docs/site/readingOrder.ts';
-import { PAGES, ROOT } from './testing/pages.ts';
+import { withSlashes } from '../impl/support/slashes.ts';
+import { modulesListedIn } from './dev/site/readingOrder.ts';
+import { PAGES, ROOT } from './dev/testing/pages.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -128,7 +128,7 @@ test('every documented npm script exists', () => {
 
 test('every dependency is justified in the documentation', () => {
   const { dependencies, peerDependencies, devDependencies } = JSON.parse(read('package.json'));
-  const page = read('harness/docs/contribute/dependencies.md');
+  const page = read('harness/dev/docs/dependencies.md');
   const [table = ''] = page.split('\n## ');
   const [, , ...rows] = [...table.matchAll(/^\| ([^|]+) \|/gm)].map(([, names = '']) => names);
   const named = rows.flatMap((names) => names.split(', ').map((name) => name.replace(/ .*/, '')));

@@ -2,10 +2,15 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { ROOT } from './testing/pages.ts';
-import { freePorts, ironfleet, killServers, type ServerProcess } from './testing/serverProcess.ts';
-import { type ServiceType, TestService } from './testing/servers/testService.ts';
-import { WINE_PREFIX, WindowsMachine, windowsProject } from './testing/wine.ts';
+import { ROOT } from './dev/testing/pages.ts';
+import {
+  freePorts,
+  ironfleet,
+  killServers,
+  type ServerProcess,
+} from './dev/testing/serverProcess.ts';
+import { type ServiceType, TestService } from './dev/testing/servers/testService.ts';
+import { WINE_PREFIX, WindowsMachine, windowsProject } from './dev/testing/wine.ts';
 
 let project: string;
 let windows: WindowsMachine;

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { VERSION } from '../impl/commandLine/version.ts';
-import { currentSchemas } from './testing/formatSchemas.ts';
-import { ROOT } from './testing/pages.ts';
-import { LACKS } from './testing/platform.ts';
+import { VERSION } from '../impl/support/version.ts';
+import { currentSchemas } from './dev/testing/formatSchemas.ts';
+import { ROOT } from './dev/testing/pages.ts';
+import { LACKS } from './dev/testing/platform.ts';
 import {
   currentFormats,
   FORMATS,
@@ -14,10 +14,10 @@ import {
   SCHEMAS_FILE,
   UPGRADE_PAGE,
   VERSION_DECLARATION,
-} from './testing/releases.ts';
+} from './dev/testing/releases.ts';
 
 const RELEASES = readReleases();
-const GUIDE = 'see "Make a release" in harness/docs/contribute/architecture.md';
+const GUIDE = 'see "Make a release" in harness/dev/docs/architecture.md';
 
 const grep = (...args: readonly string[]): readonly string[] =>
   execFileSync('git', ['grep', '--no-index', '--exclude-standard', '-IE', ...args], {
@@ -43,7 +43,7 @@ const SCHEMAS = currentSchemas();
 test.each(Object.keys(FORMATS).filter((name) => name !== 'world'))(
   '%s: a schema that differs from the last release has a higher version',
   (name) => {
-    expect(SCHEMAS[name], 'add it to harness/testing/formatSchemas.ts').not.toHaveLength(0);
+    expect(SCHEMAS[name], 'add it to harness/dev/testing/formatSchemas.ts').not.toHaveLength(0);
     if (currentFormats()[name] > (RELEASES.at(-1).formats[name] ?? 0)) return;
     const { source, isExtensible } = FORMATS[name];
     const released = JSON.parse(readFileSync(SCHEMAS_FILE, 'utf8'))[name];
@@ -66,7 +66,7 @@ test("the schema of traces has each service's parameters, actions and messages",
 test.skipIf(LACKS.git)('every version number in the sources belongs to a listed format', () => {
   const declaring = grep('-l', VERSION_DECLARATION.source, '--', '*.ts', ':!*.test.ts');
   const listed = Object.values(FORMATS).flatMap(({ source, computed }) => (computed ? [] : source));
-  expect(new Set(declaring), 'update FORMATS in harness/testing/releases.ts').toEqual(
+  expect(new Set(declaring), 'update FORMATS in harness/dev/testing/releases.ts').toEqual(
     new Set(listed),
   );
 });

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { ENTRY_POINTS } from './testing/packageExports.ts';
-import { projectWith } from './testing/programs.ts';
+import { ENTRY_POINTS } from './dev/testing/packageExports.ts';
+import { projectWith } from './dev/testing/programs.ts';
 
 const JEST = fileURLToPath(import.meta.resolve('jest/bin/jest'));
 

@@ -2,9 +2,9 @@ import { execFileSync, execSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ROOT } from './testing/pages.ts';
-import { testFolder } from './testing/testFolder.ts';
-import { BUDGETS } from './testing/tiers.ts';
+import { ROOT } from './dev/testing/pages.ts';
+import { testFolder } from './dev/testing/testFolder.ts';
+import { BUDGETS } from './dev/testing/tiers.ts';
 
 const linesOf = (command: string): readonly string[] =>
   execSync(command, { cwd: ROOT, encoding: 'utf8' }).trim().split('\n');

@@ -9,7 +9,6 @@
  * `ironfleet` exports those too, along with the same classes as this module.
  */
 export type { Text } from './apps/messages.ts';
-export type { Condition, StoreEntry, StoreOperation } from './apps/storeMessages.ts';
 export type { AdministratorOptions } from './client/caller.ts';
 export {
   ClientClosedError,
@@ -28,7 +27,6 @@ export {
   StuckError,
   UnexpectedReplyError,
 } from './client/errors.ts';
-export { UsageError } from './commandLine/usageError.ts';
 export {
   type PrivateIdentity,
   readCredentials,
@@ -77,4 +75,6 @@ export {
   type StoreChange,
   type WatchOptions,
 } from './store/client/storeWatch.ts';
+export type { Condition, StoreEntry, StoreOperation } from './store/machine/storeMessages.ts';
 export { type StoreUser, StoreUsers } from './store/users.ts';
+export { UsageError } from './support/usageError.ts';

@@ -12,7 +12,6 @@
 export { CounterService } from './apps/counter.ts';
 export { KeyValueService } from './apps/keyValue.ts';
 export type { Service, ServiceClass } from './apps/service.ts';
-export { StoreService } from './apps/store.ts';
 export * from './client.ts';
 export { createCerts } from './identity/createCerts.ts';
 export { defineServer } from './main/rsl/defineServer.ts';
@@ -22,3 +21,4 @@ export type { ChangeOptions, MemberChange } from './rsl/client/changeMembers.ts'
 export type { MemberSurvey } from './rsl/client/memberStatus.ts';
 export { ImpossibleMembersError } from './rsl/client/memberSteps.ts';
 export type { Surroundings } from './server/serve.ts';
+export { StoreService } from './store/machine/store.ts';

@@ -1,15 +1,15 @@
 // @module-tag deep
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { simulate } from '../harness/dev/testing/checkers/simulate.ts';
 import { arbitraryReplicas } from '../harness/services/rsl/arbitraryReplicas.ts';
 import { rslProtocolCampaign } from '../harness/services/rsl/campaign.ts';
 import { rslProtocol } from '../harness/services/rsl/hosts.ts';
 import { arbitraryHosts } from '../harness/services/sht/arbitraryHosts.ts';
 import { shtHostCampaign } from '../harness/services/sht/campaign.ts';
 import { shtProtocol } from '../harness/services/sht/hosts.ts';
-import { ValueMutator } from '../harness/simulation/mutation/valueMutator.ts';
-import { Random } from '../harness/simulation/random.ts';
-import { simulate } from '../harness/testing/checkers/simulate.ts';
+import { ValueMutator } from '../harness/simulator/mutation/valueMutator.ts';
+import { Random } from '../harness/simulator/random.ts';
 import { CounterService } from '../impl/apps/counter.ts';
 import { beginCheckpoint } from '../protocol/rsl/backgroundWrites.ts';
 import { counter } from '../spec/apps/counter.ts';

@@ -1,10 +1,10 @@
 /** Runs the examples of each page with the packed package, and compares their output with the page. */
 import { beforeAll, onTestFinished, test } from 'vitest';
-import { parseExamples } from '../testing/manual/examples.ts';
-import { Shell } from '../testing/manual/shell.ts';
-import { packForExamples } from '../testing/manual/workspace.ts';
-import { WRITTEN_PAGES } from '../testing/pages.ts';
-import { testFolder } from '../testing/testFolder.ts';
+import { parseExamples } from '../dev/manual/examples.ts';
+import { Shell } from '../dev/manual/shell.ts';
+import { packForExamples } from '../dev/manual/workspace.ts';
+import { WRITTEN_PAGES } from '../dev/testing/pages.ts';
+import { testFolder } from '../dev/testing/testFolder.ts';
 
 const TIMEOUT_MS = 900_000;
 

@@ -1,17 +1,20 @@
 /** The structure of the manual. `harness/pages.test.ts` checks its links. */
 
 import { expect, test } from 'vitest';
-import { parseExamples } from '../testing/manual/examples.ts';
-import { applyHunk, isExcerpt } from '../testing/manual/excerpt.ts';
-import { PAGES, WRITTEN_PAGES } from '../testing/pages.ts';
-import { linksIn } from './site/markdown.ts';
-import { read } from './site/sources.ts';
+import { parseExamples } from '../dev/manual/examples.ts';
+import { applyHunk, isExcerpt } from '../dev/manual/excerpt.ts';
+import { linksIn } from '../dev/site/markdown.ts';
+import { read } from '../dev/site/sources.ts';
+import { PAGES, WRITTEN_PAGES } from '../dev/testing/pages.ts';
 
 const isInManual = (path: string): boolean => path.startsWith('harness/docs/');
 const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(path) ?? '');
 
 test('the README, the pages and the maps of folders stay short', () => {
-  const maxWords = (path: string) => (path === 'README.md' ? 900 : isInManual(path) ? 2_000 : 160);
+  const maxWords = (path: string): number => {
+    if (/^(?:harness\/|impl\/)?README\.md$/.test(path)) return 900;
+    return path.includes('/docs/') ? 2_000 : 160;
+  };
   const long = [...WRITTEN_PAGES].filter(
     ([path, text]) => text.split(/\s+/).length > maxWords(path),
   );

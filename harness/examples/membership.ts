@@ -4,12 +4,12 @@
  *     npx ironfleet explore harness/examples/membership.ts                       the right rule
  *     npx ironfleet explore harness/examples/membership.ts --wrong past-window   a wrong one, and what it leads to
  *
- * The rule is explained in `harness/search/explorer/models/membership.ts`. Each wrong rule overrides one of its methods, and is
+ * The rule is explained in `harness/explorer/models/membership.ts`. Each wrong rule overrides one of its methods, and is
  * explored in a minimal instance that has a counterexample.
  */
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { Visit } from '../search/explorer/engine/model.ts';
-import type { ExploredInstance } from '../search/explorer/exploration.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { Visit } from '../explorer/engine/model.ts';
+import type { ExploredInstance } from '../explorer/exploration.ts';
 import {
   type Acceptors,
   isQuorum,
@@ -18,9 +18,9 @@ import {
   type MembershipInstance,
   MembershipModel,
   type Replicas,
-} from '../search/explorer/models/membership.ts';
-import { type Logs, Truncation } from '../search/explorer/models/truncation.ts';
-import type { System } from '../system/system.ts';
+} from '../explorer/models/membership.ts';
+import { type Logs, Truncation } from '../explorer/models/truncation.ts';
+import type { System } from '../models/system.ts';
 
 const REQUEST = { values: ['request'] } as const;
 

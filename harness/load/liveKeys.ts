@@ -4,8 +4,9 @@
  * A load generator writes fixed keys, as the original's do. So it reads them first, and refuses to run if one has a value
  * that it cannot have written.
  */
-import { UsageError } from '../../impl/commandLine/usageError.ts';
+
 import { transientIdentity } from '../../impl/identity/transientIdentity.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 import { forEachConcurrently, type LoadProgram, type LoadTarget } from './program.ts';
 
 /** The keys that a workload sets or deletes, numbered from 0. */

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { RslClient } from '../../impl/rsl/client/client.ts';
 import { RefusedError } from '../../impl/sht/client/errors.ts';
-import { VirtualTimers } from '../simulation/clients/virtualTimers.ts';
-import { Random } from '../simulation/random.ts';
-import { FakeReplicas } from '../testing/rsl/fakeReplicas.ts';
+import { FakeReplicas } from '../dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../simulator/clients/virtualTimers.ts';
+import { Random } from '../simulator/random.ts';
 import type { LoadCall } from './loadGenerator.ts';
 import { LoadGenerator, type LoadGeneratorSettings } from './loadGenerator.ts';
 

@@ -8,7 +8,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import { RequestError } from '../../impl/client/errors.ts';
 import type { Timers } from '../../impl/framework/timers.ts';
-import type { Random } from '../simulation/random.ts';
+import type { Random } from '../simulator/random.ts';
 
 /** A request, with the check of its reply. */
 export interface LoadCall {

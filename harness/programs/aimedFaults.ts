@@ -1,6 +1,6 @@
 /** # Generates faults that are aimed at probes, and steers them towards new pairs of probe and fault */
-import type { AimCounts } from '../search/campaign/coverage/coverage.ts';
-import type { Random } from '../simulation/random.ts';
+import type { AimCounts } from '../campaign/coverage/coverage.ts';
+import type { Random } from '../simulator/random.ts';
 import { FAULTS, type Fault, type FaultKind } from './scenario.ts';
 import type { ProgramStep } from './worldMessages.ts';
 

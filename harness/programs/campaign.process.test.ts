@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith } from '../testing/programs.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith } from '../dev/testing/programs.ts';
 
 const ironfleet = (cwd: string, ...args: string[]) =>
   new Promise((done) =>

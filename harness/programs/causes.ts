@@ -4,7 +4,7 @@
  * Steps record which machine sent a packet to which, but not the call that it belongs to. So this module reports the
  * client's packets in a period, and the latest events of the servers concerned. It draws no conclusion from them.
  */
-import { showCount } from '../../impl/commandLine/counts.ts';
+import { showCount } from '../../impl/support/counts.ts';
 import { formatFault } from './scenario.ts';
 import type { ProgramStep } from './worldMessages.ts';
 

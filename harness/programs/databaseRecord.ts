@@ -1,10 +1,6 @@
 /** # Adds database traffic to a record: connections, statements and packet labels */
-import { terminalLine } from '../../impl/commandLine/terminalText.ts';
-import type {
-  BehaviourRecord,
-  RecordedPacket,
-  RecordedStatement,
-} from '../evidence/record/record.ts';
+import { terminalLine } from '../../impl/support/terminalText.ts';
+import type { BehaviourRecord, RecordedPacket, RecordedStatement } from '../record/record.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';

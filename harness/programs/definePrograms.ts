@@ -4,15 +4,15 @@
  * Defines a system of ordinary Node programs, which campaigns run in a simulated world.
  */
 
-import type { PortableArbitrary } from '../search/campaign/generation/arbitrary.ts';
+import type { PortableArbitrary } from '../campaign/generation/arbitrary.ts';
 import {
   behaviours,
   check,
   type GeneratedBehaviour,
   type SystemCheckOptions,
-} from '../system/checking.ts';
-import { callerOf, requireStrictMode } from '../system/definingModule.ts';
-import type { System } from '../system/system.ts';
+} from '../models/checking.ts';
+import { callerOf, requireStrictMode } from '../models/definingModule.ts';
+import type { System } from '../models/system.ts';
 import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyProgramsDescription, ProgramsDescription } from './description.ts';

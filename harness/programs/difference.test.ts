@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SqlSessions } from '../testing/sessions.ts';
+import { SqlSessions } from '../dev/testing/sessions.ts';
 import { differenceOf } from './difference.ts';
 
 const step = (time: number, text?: string) => ({

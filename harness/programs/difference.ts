@@ -1,7 +1,7 @@
 /** # Where two runs of the same seed diverge */
 import { show } from '../../spec/framework/difference.ts';
-import { determinismViolationWith } from '../search/campaign/behaviour/determinism.ts';
-import type { CampaignFailure } from '../search/campaign/behaviour/failure.ts';
+import { determinismViolationWith } from '../campaign/behaviour/determinism.ts';
+import type { CampaignFailure } from '../campaign/behaviour/failure.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { formatOutput } from './record.ts';
 import type { ProgramStep, StepOutput } from './worldMessages.ts';

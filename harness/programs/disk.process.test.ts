@@ -1,6 +1,6 @@
 /** Disk faults, power cuts and signals, as programs see them. */
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 
 const PRELUDE = `
   import fs from 'node:fs';

@@ -1,6 +1,6 @@
 // @module-tag deep
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 
 const PRELUDE = `import crypto from 'node:crypto'; import fs from 'node:fs'; import net from 'node:net'; import zlib from 'node:zlib';
   import { setTimeout as sleep } from 'node:timers/promises'; import { promisify } from 'node:util';\n`;

@@ -3,11 +3,11 @@ import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runBatch } from '../search/campaign/batch.ts';
-import { reproduceInCurrentWorld } from '../search/campaign/counterexamples/worldVersion.ts';
-import { functionsNeverRun, gapsIn, notesIn } from '../search/campaign/coverage/gaps.ts';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith } from '../testing/programs.ts';
+import { runBatch } from '../campaign/batch.ts';
+import { reproduceInCurrentWorld } from '../campaign/counterexamples/worldVersion.ts';
+import { functionsNeverRun, gapsIn, notesIn } from '../campaign/coverage/gaps.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith } from '../dev/testing/programs.ts';
 
 const ironfleet = (cwd: string, ...args: string[]) =>
   new Promise((done) =>

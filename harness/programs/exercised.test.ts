@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { addExercised, gapsIn, notesIn } from '../search/campaign/coverage/gaps.ts';
+import { addExercised, gapsIn, notesIn } from '../campaign/coverage/gaps.ts';
 import { postgres } from './databases/definitions.ts';
 import { redisStandIn } from './definePrograms.ts';
 import { Deployment } from './deployment.ts';

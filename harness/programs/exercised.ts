@@ -1,6 +1,6 @@
 /** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
 
-import { type AddCount, type ExerciseCounts, errorKey } from '../search/campaign/coverage/gaps.ts';
+import { type AddCount, type ExerciseCounts, errorKey } from '../campaign/coverage/gaps.ts';
 import { countUnseenStates } from './databases/queryGaps.ts';
 import type { ResolvedDescription } from './description.ts';
 import type { ProgramsRun } from './programSystem.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 
 const ONCE = { programs: { a: { run: 'a.js', exit: 'done' } } };
 const PRELUDE = `import fs from 'node:fs';

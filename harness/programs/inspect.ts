@@ -1,7 +1,7 @@
 /** # Replays a behaviour of programs in the user's debugger */
 
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { Inspection } from '../search/campaign/services.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { Inspection } from '../campaign/services.ts';
 import type { ProgramsRun } from './programSystem.ts';
 import { retrace, type StepWithSource, stepLimitOf, traceRun } from './trace.ts';
 import type { ProgramStep } from './worldMessages.ts';

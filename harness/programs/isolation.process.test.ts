@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 
 const IMPORTS = `
   import hooks from 'node:async_hooks'; import channels from 'node:diagnostics_channel'; import dns from 'node:dns';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { projectWith } from '../testing/programs.ts';
+import { projectWith } from '../dev/testing/programs.ts';
 import { projectOf } from './files.ts';
 import { HOME } from './worldMessages.ts';
 import { beginBehaviour, callWorld, runBlocking } from './worldThread.ts';

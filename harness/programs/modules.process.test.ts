@@ -9,7 +9,7 @@ import {
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { usageErrorText } from '../../impl/server/errorLines.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyProgramsDescription } from './description.ts';
 import type { ProgramDescription } from './programDescription.ts';

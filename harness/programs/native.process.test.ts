@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { redirectFiles } from './world/native/sqliteSql.ts';
 
 /** A native addon in C. It declares the Node-API functions itself, so that no headers have to be installed. */

@@ -1,5 +1,5 @@
 /** # Parses a program's Node options from `NODE_OPTIONS` and `execArgv` */
-import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 import type { StartupOptions } from './worldMessages.ts';
 
 /** Options that only concern memory, warnings, stacks or features that the world always has. */

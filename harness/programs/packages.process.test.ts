@@ -3,9 +3,9 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { backendWith, serverWith, verdictIn } from '../testing/backends.ts';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { backendWith, serverWith, verdictIn } from '../dev/testing/backends.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { engineSetupOf } from './prismaVersions.ts';
 
 const schemaFor = (provider: string): string => `

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { limitsOfVisits } from '../../refinement/framework/linearizability.ts';
 import { StoreCalls } from '../../refinement/rsl/histories/store.ts';
 import { encodeReply, encodeRequest } from '../../spec/apps/storeMessages.ts';
-import { Stopped } from '../simulation/supervision/stepTimeout.ts';
+import { Stopped } from '../simulator/supervision/stepTimeout.ts';
 import { ProgramChecker } from './programChecker.ts';
 
 const add = (amount) => encodeRequest({ type: 'add', key: 'k', amount });

@@ -6,7 +6,7 @@
  */
 
 import { stripVTControlCharacters } from 'node:util';
-import { withSlashes } from '../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../impl/support/slashes.ts';
 import type {
   HistoryCall,
   HistoryLimits,
@@ -18,11 +18,11 @@ import {
   type StepLocation,
 } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
-import type { DifferingTable } from '../evidence/record/record.ts';
-import type { BehaviourOutcome } from '../search/campaign/behaviour/behaviourRun.ts';
-import type { AddCount } from '../search/campaign/coverage/gaps.ts';
-import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
-import { Stopped } from '../simulation/supervision/stepTimeout.ts';
+import type { BehaviourOutcome } from '../campaign/behaviour/behaviourRun.ts';
+import type { AddCount } from '../campaign/coverage/gaps.ts';
+import type { DifferingTable } from '../record/record.ts';
+import type { HistoryCheckStats } from '../simulator/clients/historyRecorder.ts';
+import { Stopped } from '../simulator/supervision/stepTimeout.ts';
 import {
   type Cause,
   type ClientPeriod,

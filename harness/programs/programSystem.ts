@@ -2,13 +2,10 @@
 
 import type { z } from '../../impl/zod.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import type { ExerciseCounts } from '../search/campaign/coverage/gaps.ts';
-import type {
-  CampaignOptions,
-  SettingDefinitions,
-} from '../search/campaign/generation/settings.ts';
-import type { SerialReport, SystematicSearch } from '../search/campaign/services.ts';
-import type { Random } from '../simulation/random.ts';
+import type { ExerciseCounts } from '../campaign/coverage/gaps.ts';
+import type { CampaignOptions, SettingDefinitions } from '../campaign/generation/settings.ts';
+import type { SerialReport, SystematicSearch } from '../campaign/services.ts';
+import type { Random } from '../simulator/random.ts';
 import type { ProgramChecker } from './programChecker.ts';
 import type { AnyScenario, FaultKind } from './scenario.ts';
 import type { GateReport, ProgramStep, WorldConfig, WorldCoverage } from './worldMessages.ts';

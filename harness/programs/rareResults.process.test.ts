@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 
 function linesOf(source, rareResults) {
   const description = { programs: { app: { run: './app.js', exit: 'done' } } };

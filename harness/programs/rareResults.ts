@@ -5,7 +5,7 @@
  * correct program is unaffected, so no check makes allowances for them.
  */
 import { z } from '../../impl/zod.ts';
-import type { Random } from '../simulation/random.ts';
+import type { Random } from '../simulator/random.ts';
 
 interface RareResultDefinition {
   /** Its name in a campaign's statistics. */

@@ -6,8 +6,8 @@ import { readdirSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { selfSign } from '../../impl/identity/certificate.ts';
-import { Random } from '../simulation/random.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
+import { Random } from '../simulator/random.ts';
 
 const keys = generateKeyPairSync('rsa', { modulusLength: 2_048 });
 const TLS = JSON.stringify({

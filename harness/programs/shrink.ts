@@ -7,11 +7,11 @@
  */
 
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
-import { determinismViolationWith } from '../search/campaign/behaviour/determinism.ts';
-import { type CampaignFailure, serialiseViolation } from '../search/campaign/behaviour/failure.ts';
-import { unlessStopped } from '../search/campaign/search.ts';
-import type { ShrinkOptions } from '../search/campaign/services.ts';
-import type { Plan } from '../simulation/faults/plan.ts';
+import { determinismViolationWith } from '../campaign/behaviour/determinism.ts';
+import { type CampaignFailure, serialiseViolation } from '../campaign/behaviour/failure.ts';
+import { unlessStopped } from '../campaign/search.ts';
+import type { ShrinkOptions } from '../campaign/services.ts';
+import type { Plan } from '../simulator/faults/plan.ts';
 import { pinned } from './aimedFaults.ts';
 import { behavioursOf, hangs, run, runCached } from './behaviour.ts';
 import { CAUSES } from './difference.ts';

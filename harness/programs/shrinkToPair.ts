@@ -7,8 +7,8 @@
 
 import { show } from '../../spec/framework/difference.ts';
 import type { ScenarioShrinker } from './programSystem.ts';
+import { overlap, type StepInterval } from './races/orders.ts';
 import type { DeploymentScenario, ScenarioCall } from './scenario.ts';
-import { overlap, type StepInterval } from './serial/orders.ts';
 import type { ProgramStep } from './worldMessages.ts';
 
 interface ExecutedCall extends StepInterval {

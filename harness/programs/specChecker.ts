@@ -1,7 +1,7 @@
 /** # Checks programs against the properties in their description */
 
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 import {
   type BoundaryViolation,
   describeBoundary,
@@ -13,14 +13,14 @@ import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import type { AddCount } from '../search/campaign/coverage/gaps.ts';
-import type { HistoryCheckStats } from '../simulation/clients/historyRecorder.ts';
-import { GoalTracker } from '../simulation/goals/goalTracker.ts';
-import { PremiseTracker } from '../simulation/goals/premiseTracker.ts';
-import { callUserFunction } from '../system/checkedFunctions.ts';
-import { machineCalls } from '../system/machineCalls.ts';
-import { checkedTable } from '../system/pureFunctions.ts';
-import { PurityCheck } from '../system/purityCheck.ts';
+import type { AddCount } from '../campaign/coverage/gaps.ts';
+import { callUserFunction } from '../models/checkedFunctions.ts';
+import { machineCalls } from '../models/machineCalls.ts';
+import { checkedTable } from '../models/pureFunctions.ts';
+import { PurityCheck } from '../models/purityCheck.ts';
+import type { HistoryCheckStats } from '../simulator/clients/historyRecorder.ts';
+import { GoalTracker } from '../simulator/goals/goalTracker.ts';
+import { PremiseTracker } from '../simulator/goals/premiseTracker.ts';
 import { CommittedState } from './databases/committedState.ts';
 import {
   type AnyProgramsDescription,

@@ -1,15 +1,15 @@
 /** # Checks an observation, or a change of the view, against `spec.next` and the invariants */
 
-import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 import { checkOne } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { isInstance } from '../../spec/framework/realms.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import { observationClause } from '../search/campaign/counterexamples/sourceLocation.ts';
-import { callUserFunction } from '../system/checkedFunctions.ts';
-import { checkedTable } from '../system/pureFunctions.ts';
-import type { PurityCheck } from '../system/purityCheck.ts';
+import { observationClause } from '../campaign/counterexamples/sourceLocation.ts';
+import { callUserFunction } from '../models/checkedFunctions.ts';
+import { checkedTable } from '../models/pureFunctions.ts';
+import type { PurityCheck } from '../models/purityCheck.ts';
 import type { AnyProgramsDescription } from './description.ts';
 import type { Observation, ProgramChecker } from './programChecker.ts';
 

@@ -2,8 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { postgres } from './databases/definitions.ts';
 import { recordOf } from './record.ts';
 import { traceRun, withTrace } from './trace.ts';

@@ -1,5 +1,5 @@
 /** # Extracts statements, with their lock waits and results, from the steps of database servers */
-import type { RecordedResult } from '../evidence/record/record.ts';
+import type { RecordedResult } from '../record/record.ts';
 import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 export interface TrafficConnection {

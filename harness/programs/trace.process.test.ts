@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { transformSync } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { ROOT } from '../testing/pages.ts';
-import { projectWith, simulate } from '../testing/programs.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { traceRun } from './trace.ts';
 import { runBlocking } from './worldThread.ts';
 

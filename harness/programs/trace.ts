@@ -10,8 +10,8 @@ import type {
   Dependency,
   RecordedStatement,
   RecordedStep,
-} from '../evidence/record/record.ts';
-import { transactionsOf } from '../evidence/record/relevantStatements.ts';
+} from '../record/record.ts';
+import { transactionsOf } from '../record/relevantStatements.ts';
 import type { ProgramsRun } from './programSystem.ts';
 import { type StatementSource, sourcesOf } from './statementSources.ts';
 import type { ProgramStep, StepTrace, TraceConfig } from './worldMessages.ts';

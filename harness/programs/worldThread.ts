@@ -8,7 +8,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import { Stopped } from '../simulation/supervision/stepTimeout.ts';
+import { Stopped } from '../simulator/supervision/stepTimeout.ts';
 import { entryUrlOf, THREAD_OPTIONS } from './hosting/entry.ts';
 import {
   createSharedMemory,

@@ -1,5 +1,6 @@
 // @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
+import { runBatch } from '../campaign/batch.ts';
 import ring from '../examples/inductiveRing.ts';
 import alternatingBit from '../examples/provedAlternatingBit.ts';
 import fencing from '../examples/provedFencing.ts';
@@ -7,8 +8,7 @@ import hashTable from '../examples/provedHashTable.ts';
 import multiPaxos from '../examples/provedMultiPaxos.ts';
 import paxos from '../examples/provedPaxos.ts';
 import twoPhase from '../examples/provedTwoPhase.ts';
-import { runBatch } from '../search/campaign/batch.ts';
-import { campaignAt } from '../system/system.ts';
+import { campaignAt } from '../models/system.ts';
 import { proveSubject } from './proof/induction.ts';
 import { openSolver } from './smt/solver.ts';
 import { describedSubject } from './systems/described.ts';

@@ -1,7 +1,7 @@
 /** # The proof of a system: a built-in service for any number of hosts, or a description in its configurations */
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { formatGaps, type Gap, gapsJson, isNotGreen } from '../evidence/gaps.ts';
-import type { System } from '../system/system.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { System } from '../models/system.ts';
+import { formatGaps, type Gap, gapsJson, isNotGreen } from '../traces/gaps.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
 import { type Claim, claimOf, type ProofSelection } from './verdict/claim.ts';
 import type { ExplainedCounterexample } from './verdict/counterexample.ts';

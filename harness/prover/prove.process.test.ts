@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { defineSystem } from '../system/defineSystem.ts';
+import { defineSystem } from '../models/defineSystem.ts';
 import { prove } from './prove.ts';
 import { claimOf } from './verdict/claim.ts';
 

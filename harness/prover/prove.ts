@@ -1,7 +1,7 @@
 /** # The entry point `ironfleet/prove`: proofs in a test suite */
 
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { System } from '../system/system.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { System } from '../models/system.ts';
 import { proofOf } from './proofOf.ts';
 import type { ProofSelection } from './verdict/claim.ts';
 import type { ProofSolverOptions } from './verdict/proofSolver.ts';

@@ -10,7 +10,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { BATCH_WORKER_URL } from '../search/campaign/threads/batchWorker.ts';
+import { BATCH_WORKER_URL } from '../campaign/threads/batchWorker.ts';
 
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])([^'"\n]+)\1/g;
 

@@ -1,9 +1,9 @@
 /** # A campaign whose batches are run by workers on other machines */
 
-import { formatCommand } from '../../impl/commandLine/shellQuote.ts';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import type { CampaignResult } from '../search/campaign/campaign.ts';
-import type { BatchRunner, BatchStopSignals } from '../search/campaign/threads/batchRunner.ts';
+import { formatCommand } from '../../impl/support/shellQuote.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { CampaignResult } from '../campaign/campaign.ts';
+import type { BatchRunner, BatchStopSignals } from '../campaign/threads/batchRunner.ts';
 import { BatchQueue } from './batchQueue.ts';
 import { RedisLink } from './redisLink.ts';
 import { subjectOf } from './subject.ts';

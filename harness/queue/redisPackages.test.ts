@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { testFolder } from '../testing/testFolder.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import { testFolder } from '../dev/testing/testFolder.ts';
 import { loadRedisPackages } from './redisPackages.ts';
 
 const folder = testFolder();

@@ -5,7 +5,7 @@
  * peer is out of range, so package.json allows every version. The versions are checked here, when they are loaded.
  */
 import { createRequire } from 'node:module';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 
 export interface RedisPackages {
   readonly bull: typeof import('bullmq');

@@ -6,15 +6,12 @@
  *     const record = await firstViolation('harness/examples/paxos.ts', { wrong: 'lowest-vote' });
  */
 
-import type { BehaviourRecord } from '../evidence/record/record.ts';
-import type { CampaignSettings } from '../search/campaign/generation/settings.ts';
-import { settingsBySize } from '../search/explorer/exploration.ts';
-import {
-  type ExploreInstanceOptions,
-  exploreInstance,
-} from '../search/explorer/exploreInstance.ts';
-import { exploreUntilViolation } from '../search/explorer/exploreUntilViolation.ts';
-import { counterexampleRecord, findingsOf } from '../search/explorer/results/findings.ts';
+import type { CampaignSettings } from '../campaign/generation/settings.ts';
+import { settingsBySize } from '../explorer/exploration.ts';
+import { type ExploreInstanceOptions, exploreInstance } from '../explorer/exploreInstance.ts';
+import { exploreUntilViolation } from '../explorer/exploreUntilViolation.ts';
+import { counterexampleRecord, findingsOf } from '../explorer/results/findings.ts';
+import type { BehaviourRecord } from '../record/record.ts';
 import { loadExploration } from './load.ts';
 
 /**

@@ -1,14 +1,11 @@
 /** # A thread that explores instances */
 import { threadId } from 'node:worker_threads';
-import type { CampaignSettings } from '../search/campaign/generation/settings.ts';
-import { LiveCounts } from '../search/campaign/threads/liveCounts.ts';
-import { StopFlag } from '../search/campaign/threads/stopFlag.ts';
-import { wrapTask } from '../search/campaign/threads/threadResult.ts';
-import {
-  type ExploreInstanceOptions,
-  exploreInstance,
-} from '../search/explorer/exploreInstance.ts';
-import { findingsOf, type InstanceFindings } from '../search/explorer/results/findings.ts';
+import type { CampaignSettings } from '../campaign/generation/settings.ts';
+import { LiveCounts } from '../campaign/threads/liveCounts.ts';
+import { StopFlag } from '../campaign/threads/stopFlag.ts';
+import { wrapTask } from '../campaign/threads/threadResult.ts';
+import { type ExploreInstanceOptions, exploreInstance } from '../explorer/exploreInstance.ts';
+import { findingsOf, type InstanceFindings } from '../explorer/results/findings.ts';
 import { loadExploration } from './load.ts';
 
 export interface InstanceJob {

@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ROOT } from '../testing/pages.ts';
-import { CLI } from '../testing/serverProcess.ts';
-import { testFolder } from '../testing/testFolder.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { CLI } from '../dev/testing/serverProcess.ts';
+import { testFolder } from '../dev/testing/testFolder.ts';
 import { loadSystem } from './load.ts';
 
 const folder = testFolder();

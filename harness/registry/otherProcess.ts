@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { deserialize, serialize } from 'node:v8';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
 import { removeTree } from '../../impl/storage/removePath.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
 import { otherTimeZone } from '../services/apps/userClass/environment.ts';
 import type { Sequence, Transcript } from '../services/apps/userClass/transcript.ts';
 

@@ -13,8 +13,8 @@ import {
   setEnvironmentData,
   type Worker,
 } from 'node:worker_threads';
-import { UsageError } from '../../impl/commandLine/usageError.ts';
-import { isAnotherThreadRunnable, processMs } from '../simulation/supervision/processorTime.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import { isAnotherThreadRunnable, processMs } from '../simulator/supervision/processorTime.ts';
 
 /**
  * The processor time that loading may use. It normally needs one or two seconds, which can take much longer in real

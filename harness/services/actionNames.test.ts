@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { storedActionNames } from '../../impl/trace/storedActionNames.ts';
 import { counter } from '../../spec/apps/counter.ts';
+import { runBatch } from '../campaign/batch.ts';
+import { report, reportJson } from '../campaign/report.ts';
+import { campaignAt } from '../models/system.ts';
 import { loadSystem } from '../registry/load.ts';
-import { runBatch } from '../search/campaign/batch.ts';
-import { report, reportJson } from '../search/campaign/report.ts';
-import { campaignAt } from '../system/system.ts';
-import { toItf } from '../views/export/itf.ts';
+import { toItf } from '../reports/export/itf.ts';
 
 const protocolCampaign = async (name) => campaignAt(await loadSystem(name), 'protocol');
 

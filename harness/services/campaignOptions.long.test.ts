@@ -1,13 +1,13 @@
 // @module-tag deep
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { runBatch } from '../campaign/batch.ts';
+import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
+import { vacuityOf } from '../campaign/coverage/coverage.ts';
+import { HOST_FAULTS } from '../campaign/generation/faultSetting.ts';
+import { campaignAt } from '../models/system.ts';
 import { loadSystem } from '../registry/load.ts';
-import { runBatch } from '../search/campaign/batch.ts';
-import { explainFailure } from '../search/campaign/counterexamples/explainFailure.ts';
-import { vacuityOf } from '../search/campaign/coverage/coverage.ts';
-import { HOST_FAULTS } from '../search/campaign/generation/faultSetting.ts';
-import { HELD_PACKET_FAULT, RATES } from '../simulation/faults/faults.ts';
-import { campaignAt } from '../system/system.ts';
+import { HELD_PACKET_FAULT, RATES } from '../simulator/faults/faults.ts';
 
 const campaignOf = async (name, level) => campaignAt(await loadSystem(name), level);
 

@@ -1,5 +1,5 @@
 /**
- * Every coverage goal of the built-in systems is classified in `testing/goalClasses.json`:
+ * Every coverage goal of the built-in systems is classified in `dev/testing/goalClasses.json`:
  *
  * - `injected`: it is about a fault, which `--faults none` rules out.
  * - `scripted`: it is about a fault that `--faults` does not restrict, because a client, a stranger's script, the
@@ -8,15 +8,15 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { search } from '../campaign/search.ts';
+import { byTier } from '../dev/testing/tiers.ts';
+import { campaignAt } from '../models/system.ts';
 import { loadSystem } from '../registry/load.ts';
 import { NAMED_SYSTEMS } from '../registry/registry.ts';
-import { search } from '../search/campaign/search.ts';
-import { HELD_PACKET_FAULT } from '../simulation/faults/faults.ts';
-import { campaignAt } from '../system/system.ts';
-import { byTier } from '../testing/tiers.ts';
+import { HELD_PACKET_FAULT } from '../simulator/faults/faults.ts';
 
 const CLASSES: Readonly<Record<'injected' | 'scripted' | 'faultless', readonly string[]>> =
-  JSON.parse(readFileSync(new URL('../testing/goalClasses.json', import.meta.url), 'utf8'));
+  JSON.parse(readFileSync(new URL('../dev/testing/goalClasses.json', import.meta.url), 'utf8'));
 const CLASSIFIED = Object.values(CLASSES).flat();
 
 /** The goals of an application without hosts, and those that are derived from the names of actions. */

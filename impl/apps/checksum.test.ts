@@ -2,10 +2,10 @@ import { crc32 } from 'node:zlib';
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
+import { StoreService } from '../store/machine/store.ts';
+import { encodeRequest } from '../store/machine/storeMessages.ts';
 import { chunksChecksum, extendChecksum, replyChecksum, stateChecksum } from './checksum.ts';
 import { runToCompletion } from './snapshots.ts';
-import { StoreService } from './store.ts';
-import { encodeRequest } from './storeMessages.ts';
 
 const checksumOf = (app) => runToCompletion(stateChecksum(app));
 

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { keyValue } from '../../spec/apps/keyValue.ts';
+import { StoreService } from '../store/machine/store.ts';
+import { encodeRequest } from '../store/machine/storeMessages.ts';
 import { CounterService } from './counter.ts';
 import { KeyValueService } from './keyValue.ts';
 import type { ServiceClass } from './service.ts';
 import { StateTooLargeError } from './snapshots.ts';
-import { StoreService } from './store.ts';
-import { encodeRequest } from './storeMessages.ts';
 
 const bytes = (hex: string): Uint8Array =>
   new Uint8Array(Buffer.from(hex.replaceAll(' ', ''), 'hex'));

@@ -1,8 +1,9 @@
 /** # Options and argument checks shared by all clients */
-import { UsageError } from '../commandLine/usageError.ts';
+
 import type { Timers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { RequestError } from './errors.ts';
 
 export interface ClientOptions {

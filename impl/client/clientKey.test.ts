@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import { proofSigner, verifyProof } from '../identity/proof.ts';
 import { NO_PROOF } from '../network/gate.ts';
 import { proofFor } from './clientKey.ts';

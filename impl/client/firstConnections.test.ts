@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { memoryServers, SERVICE } from '../../harness/testing/servers/memoryServers.ts';
+import { memoryServers, SERVICE } from '../../harness/dev/testing/servers/memoryServers.ts';
 import { RslAdministrator } from '../rsl/client/administrator.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import { ShtClient } from '../sht/client/client.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { memoryServers, SERVICE } from '../../harness/testing/servers/memoryServers.ts';
+import { memoryServers, SERVICE } from '../../harness/dev/testing/servers/memoryServers.ts';
 import { HealthWatch } from './health.ts';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
+import { VirtualTimers } from '../../harness/simulator/clients/virtualTimers.ts';
 import { Alarm, Backoff, inTransitUntil } from './retry.ts';
 
 test.each([

@@ -4,12 +4,13 @@
  * Sends one request at a time, and retries the servers in turn until one replies. Works for any system whose replies a
  * predicate can recognise. RSL and SHT have dedicated clients.
  */
-import { UsageError } from '../commandLine/usageError.ts';
+
 import { systemTimers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { TableLayout } from '../network/messageLayout.ts';
+import { UsageError } from '../support/usageError.ts';
 import { AbortListeners } from './abortListeners.ts';
 import type { ConnectionOptions, SubmitOptions } from './caller.ts';
 import { proofFor } from './clientKey.ts';

@@ -15,7 +15,6 @@
  */
 
 import type { Socket } from 'node:net';
-import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { BACKLOGS, Limit, Probe, Tap } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
@@ -38,6 +37,7 @@ import type {
 import { encodeSignal, isSignal } from '../network/signals.ts';
 import { SocketWriter, type TransferProgress } from '../network/socketWriter.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import type { RateLimitedLog } from '../support/rateLimitedLog.ts';
 import type { NetworkListener } from './network.ts';
 import { SignalExchange } from './signalExchange.ts';
 

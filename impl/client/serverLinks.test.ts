@@ -4,7 +4,7 @@ import {
   fileWithMembers,
   memoryServers,
   SERVICE,
-} from '../../harness/testing/servers/memoryServers.ts';
+} from '../../harness/dev/testing/servers/memoryServers.ts';
 import { systemTimers } from '../framework/timers.ts';
 import { ServerLink } from './serverLink.ts';
 import { ServerLinks } from './serverLinks.ts';

@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { ComposeProject } from '../../harness/testing/containers/compose.ts';
-import { buildImage } from '../../harness/testing/containers/image.ts';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { CLI, ironfleet } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { ComposeProject } from '../../harness/dev/testing/containers/compose.ts';
+import { buildImage } from '../../harness/dev/testing/containers/image.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
+import { CLI, ironfleet } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const COMPOSE_FILE = readFileSync(new URL('compose.yaml', import.meta.url), 'utf8');
 const SERVERS = ['kv1', 'kv2', 'kv3'];

@@ -11,11 +11,11 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { PAGES, ROOT } from '../../harness/dev/testing/pages.ts';
+import { CLI, freePorts } from '../../harness/dev/testing/serverProcess.ts';
+import { startDaemon } from '../../harness/dev/testing/servers/daemon.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { isOnPath } from '../../harness/programs/databases/preparation/installation.ts';
-import { PAGES, ROOT } from '../../harness/testing/pages.ts';
-import { CLI, freePorts } from '../../harness/testing/serverProcess.ts';
-import { startDaemon } from '../../harness/testing/servers/daemon.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
 
 const folder = testFolder();
 

@@ -3,12 +3,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { WRITTEN_PAGES } from '../../harness/dev/testing/pages.ts';
+import { freePorts } from '../../harness/dev/testing/serverProcess.ts';
+import { startDaemon } from '../../harness/dev/testing/servers/daemon.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { isOnPath } from '../../harness/programs/databases/preparation/installation.ts';
-import { WRITTEN_PAGES } from '../../harness/testing/pages.ts';
-import { freePorts } from '../../harness/testing/serverProcess.ts';
-import { startDaemon } from '../../harness/testing/servers/daemon.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 

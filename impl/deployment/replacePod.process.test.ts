@@ -2,9 +2,9 @@
 import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { CLI, freePorts, ServerProcess } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { CLI, freePorts, ServerProcess } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 
 const directory = perTestFolder();

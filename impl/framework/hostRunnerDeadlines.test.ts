@@ -4,7 +4,7 @@ import {
   type FakeNetwork,
   HostLoopFixture,
   type ScriptedHost,
-} from '../../harness/testing/hosts/scriptedHosts.ts';
+} from '../../harness/dev/testing/hosts/scriptedHosts.ts';
 
 let stage: HostLoopFixture;
 let host: ScriptedHost;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
 import type { Storage } from './durable.ts';
 import type { Io, WakeReason } from './io.ts';
 import { HostAdapter, type HostProgram, type RunningHost, type World } from './runningHost.ts';

@@ -6,7 +6,7 @@
  * such records.
  */
 import { tooDeepError } from '../../spec/framework/kind.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import {
   applyDelta,
   type Comparison,

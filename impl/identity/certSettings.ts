@@ -6,15 +6,9 @@
  * same address.
  */
 
-import {
-  flag,
-  parseKeyValues,
-  port,
-  type ValueKind,
-  wholeNumber,
-} from '../commandLine/keyValue.ts';
-import { typedPath } from '../commandLine/typedPath.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+import { flag, parseKeyValues, port, type ValueKind, wholeNumber } from '../support/keyValue.ts';
+import { typedPath } from '../support/typedPath.ts';
+import { UsageError } from '../support/usageError.ts';
 import { hostAddress } from './hostAddress.ts';
 import { KEY_KINDS, type KeyKind } from './keyKinds.ts';
 import { isLocalhost, isLoopback } from './networks.ts';

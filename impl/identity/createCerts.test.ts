@@ -11,9 +11,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
 import { NodeDisk } from '../storage/nodeDisk.ts';
+import { UsageError } from '../support/usageError.ts';
 import { parseCertSettings } from './certSettings.ts';
 import { createCerts } from './createCerts.ts';
 import {

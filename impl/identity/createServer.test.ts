@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
 import { createCerts } from './createCerts.ts';
 import { createServer, type NewServer, replaceServiceFile } from './createServer.ts';
 import {

@@ -4,7 +4,7 @@
  * Validates and normalises addresses typed by users. A socket accepts only a bare host name or IP address.
  */
 import { isIP } from 'node:net';
-import type { ValueKind } from '../commandLine/keyValue.ts';
+import type { ValueKind } from '../support/keyValue.ts';
 
 export const hostAddress: ValueKind<string> = {
   mustBe:

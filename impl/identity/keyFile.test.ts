@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { UsageError } from '../commandLine/usageError.ts';
 import { NodeDisk } from '../storage/nodeDisk.ts';
+import { UsageError } from '../support/usageError.ts';
 import { deleteKeyFile } from './keyFile.ts';
 
 let directory: string;

@@ -6,9 +6,9 @@
  */
 import { unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { retryWhileHeld } from '../commandLine/heldFile.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import { flushDirectory } from '../storage/nodeDisk.ts';
+import { retryWhileHeld } from '../support/heldFile.ts';
+import { UsageError } from '../support/usageError.ts';
 
 /**
  * Deletes a private key file that has been read. Throws a {@link UsageError} on failure, or if the file is already

@@ -5,7 +5,7 @@
  * one.
  */
 import { BlockList, isIP } from 'node:net';
-import type { ValueKind } from '../commandLine/keyValue.ts';
+import type { ValueKind } from '../support/keyValue.ts';
 import { withoutBrackets } from './hostAddress.ts';
 
 export interface Networks {

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { KIND_PAIRS, testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { KIND_PAIRS, testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import type { Credentials } from './certificate.ts';
 import { fingerprint, type ServerIdentity, type ServiceIdentity } from './identity.ts';
 import { serviceFileText } from './identityText.ts';

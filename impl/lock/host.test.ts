@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
 import type { Io } from '../framework/io.ts';
 import { DEFAULT_OPTIONS, LockHost } from './host.ts';
 import { marshal } from './messages.ts';

@@ -6,7 +6,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 
 let fixture: TransportFixture;
 afterEach(() => fixture.close());

@@ -7,7 +7,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 
 let bench: TransportFixture;

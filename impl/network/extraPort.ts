@@ -5,9 +5,9 @@
  * enables it.
  */
 import type { Server } from 'node:net';
-import { port, type ValueKind } from '../commandLine/keyValue.ts';
-import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { hostAddress, hostAndPort } from '../identity/hostAddress.ts';
+import { port, type ValueKind } from '../support/keyValue.ts';
+import { TransientUsageError, UsageError } from '../support/usageError.ts';
 import { bindHost, isTransientListenError } from './listenAddresses.ts';
 
 export interface PortAddress {

@@ -1,6 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { KIND_PAIRS } from '../../harness/testing/servers/testKeys.ts';
+import { KIND_PAIRS } from '../../harness/dev/testing/servers/testKeys.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -9,9 +9,9 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
+import { UsageError } from '../support/usageError.ts';
 import { encodeFrame } from './frame.ts';
 import { createHandshake } from './handshake.ts';
 import { HandshakeQueue } from './handshakeQueue.ts';

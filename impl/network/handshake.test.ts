@@ -1,6 +1,6 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { KIND_PAIRS } from '../../harness/testing/servers/testKeys.ts';
+import { KIND_PAIRS } from '../../harness/dev/testing/servers/testKeys.ts';
 import { selfSign } from '../identity/certificate.ts';
 import { endPointOf, type ServerIdentity } from '../identity/identity.ts';
 import { encodePublicKey } from '../identity/keyKinds.ts';

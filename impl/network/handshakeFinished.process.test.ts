@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext, TLSSocket } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { makeIdentities, until } from '../../harness/testing/servers/transports.ts';
+import { makeIdentities, until } from '../../harness/dev/testing/servers/transports.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
 import { systemTimers } from '../framework/timers.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { RELEASE } from '../commandLine/version.ts';
 import { marshal } from '../lock/messages.ts';
+import { RELEASE } from '../support/version.ts';
 import {
   encodeHello,
   type Hello,

@@ -1,6 +1,5 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
-import { onFrames } from '../../harness/testing/original/originalSockets.ts';
+import { onFrames } from '../../harness/dev/testing/original/originalSockets.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -9,7 +8,8 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { PeerStores } from '../storage/peerStores.ts';
 import { encodeFrame } from './frame.ts';

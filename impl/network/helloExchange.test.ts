@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { createServerCredentials } from '../identity/certificate.ts';
 import { changedService } from '../identity/createServer.ts';
 import { type ServerIdentity, type ServiceIdentity, serversByIndex } from '../identity/identity.ts';

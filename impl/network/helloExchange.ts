@@ -8,7 +8,6 @@
  * ones is rejected. A server that sends no hello, like the original's, is accepted. Both cases are logged.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import type { HostStatus } from '../framework/io.ts';
 import { nonce } from '../framework/nonce.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
@@ -20,6 +19,7 @@ import {
   type StartHistory,
 } from '../storage/peerStarts.ts';
 import type { PeerStores, StoreIds } from '../storage/peerStores.ts';
+import { RateLimitedLog } from '../support/rateLimitedLog.ts';
 import {
   encodeHello,
   type Hello,

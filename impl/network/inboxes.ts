@@ -76,7 +76,7 @@ const THROTTLED = new Probe('replicaServer', 'a client with much data waits for 
 
 const RATIONED = new Probe('overload', 'a client waits because the leader has enough work');
 
-/** Delays the messages of some clients; see `impl/server/failurePacer.ts`. */
+/** Delays the messages of some clients; see `impl/main/rsl/failurePacer.ts`. */
 export interface ClientTurns {
   mustWait(packet: ReceivedPacket): boolean;
   enqueue(release: () => void): void;

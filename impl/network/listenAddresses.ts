@@ -8,8 +8,8 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { TransientUsageError } from '../commandLine/usageError.ts';
 import { isLocalhost, isLoopback } from '../identity/networks.ts';
+import { TransientUsageError } from '../support/usageError.ts';
 import { resolveName } from './sharedLookups.ts';
 
 export interface ListenAddresses {

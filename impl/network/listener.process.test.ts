@@ -9,9 +9,9 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
+import { UsageError } from '../support/usageError.ts';
 import { encodeFrame } from './frame.ts';
 import type { Routes } from './listenAddresses.ts';
 import { type ListenOptions, TcpListener } from './listener.ts';

@@ -7,9 +7,9 @@
  */
 import { once } from 'node:events';
 import { createServer, isIP, type Server, type Socket } from 'node:net';
-import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
 import { GAUGES } from '../framework/probes.ts';
 import { hostAndPort } from '../identity/hostAddress.ts';
+import { TransientUsageError, UsageError } from '../support/usageError.ts';
 import type { Access } from './gate.ts';
 import {
   bindHost,

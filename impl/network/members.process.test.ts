@@ -15,7 +15,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { encodeFrame } from './frame.ts';

@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto';
 import { equal } from '../../spec/framework/equal.ts';
 import { fieldKind, type NamedField, namedFields } from '../../spec/framework/support/fieldKind.ts';
 import type { Field, Messages } from '../../spec/framework/support/messages.ts';
-import { oneLine } from '../commandLine/rateLimitedLog.ts';
+import { oneLine } from '../support/rateLimitedLog.ts';
 
 /** Releases compare these with each other, so their text must never change. */
 interface MessageLayout {

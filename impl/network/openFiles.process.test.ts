@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import { killServers } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { until } from '../../harness/testing/servers/transports.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { killServers } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { until } from '../../harness/dev/testing/servers/transports.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const directory = testFolder();
 let service: TestService;

@@ -12,12 +12,12 @@
  */
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { RateLimitedLog } from '../commandLine/rateLimitedLog.ts';
 import { ChunkReceiver } from '../framework/chunkedTransfer.ts';
 import type { Host } from '../framework/io.ts';
 import { BACKLOGS, GAUGES, type Gauges } from '../framework/probes.ts';
 import { describeEndPoint, type ServerIdentity } from '../identity/identity.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
+import type { RateLimitedLog } from '../support/rateLimitedLog.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
 import { type Access, type Gate, KEY_REQUIRED, NOT_ALLOWED } from './gate.ts';
 import type { Handshake, HandshakeRejection } from './handshake.ts';

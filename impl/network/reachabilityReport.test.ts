@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
+import { VirtualTimers } from '../../harness/simulator/clients/virtualTimers.ts';
 import type { HostStatus } from '../framework/io.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
 import { type Reachability, ReachabilityReport } from './reachabilityReport.ts';

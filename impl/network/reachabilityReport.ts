@@ -5,10 +5,10 @@
  * to, at startup and on each change. It also logs membership changes.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { plural } from '../commandLine/counts.ts';
 import type { Host } from '../framework/io.ts';
 import { systemTimers, type Timers } from '../framework/timers.ts';
 import { type ServiceIdentity, serversByIndex } from '../identity/identity.ts';
+import { plural } from '../support/counts.ts';
 
 /** How long to wait for further changes before a line is printed, in milliseconds. */
 const DEBOUNCE_MS = 500;

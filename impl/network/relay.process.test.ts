@@ -7,7 +7,7 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { ReceivedPacket } from '../framework/io.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';

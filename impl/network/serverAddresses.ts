@@ -9,8 +9,8 @@
  * a copy does. A server remembers that across restarts, for as long as neither file's addresses change.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import type { ServerIdentity, ServiceIdentity } from '../identity/identity.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { SocketAddress } from './listenAddresses.ts';
 
 /** Stands for an address that is not known. Names with this ending never resolve. */

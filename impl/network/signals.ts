@@ -13,7 +13,7 @@
  * | `part` | a server | the payload continues a message whose length is the value |
  * | `busy` | a server | the client's requests wait for data in transit, so resending them would not help |
  * | `abandon` | a client | it no longer waits for requests whose sequence numbers are below the value |
- * | `compare` | a replica | the payload is a message of `impl/server/comparison.ts` |
+ * | `compare` | a replica | the payload is a message of `impl/main/rsl/comparison.ts` |
  * | `challenge` | a server | requests a `response` with the same value; see `serverProcesses.ts` |
  * | `response` | a server | the process was running after that challenge was sent |
  *

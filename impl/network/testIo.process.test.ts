@@ -8,10 +8,10 @@ import {
   makeIdentities,
   TransportFixture,
   until,
-} from '../../harness/testing/servers/transports.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { PrivateIdentity } from '../identity/identity.ts';
 import { privateFileText, serviceFileText } from '../identity/identityText.ts';
+import { UsageError } from '../support/usageError.ts';
 import { testIo } from './testIo.ts';
 
 let identities: PrivateIdentity[];

@@ -7,8 +7,8 @@
  * Follows TestIoFramework/Program.cs of IronFleet; departs from it in that it can be stopped.
  */
 import { randomInt } from 'node:crypto';
-import { terminalLine } from '../commandLine/terminalText.ts';
 import { describe, describeEndPoint, ownServer } from '../identity/identity.ts';
+import { terminalLine } from '../support/terminalText.ts';
 import { type ServerTransportOptions, Transport } from './transport.ts';
 
 export interface TestIoOptions extends Omit<ServerTransportOptions, 'acceptClients'> {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -8,7 +8,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { encodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame, FrameReader } from './frame.ts';

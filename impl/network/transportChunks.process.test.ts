@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import { FaultyProxy } from '../../harness/testing/servers/faultyProxy.ts';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { FaultyProxy } from '../../harness/dev/testing/servers/faultyProxy.ts';
+import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -8,7 +8,7 @@ import {
   TransportFixture,
   textOf,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { allocateAround, keepOnly } from '../framework/allocate.ts';
 import { joinChunks } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage } from '../framework/io.ts';

@@ -6,7 +6,7 @@ import {
   TransportFixture,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import type { Transport } from './transport.ts';
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { FaultyProxy } from '../../harness/testing/servers/faultyProxy.ts';
-import { testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { FaultyProxy } from '../../harness/dev/testing/servers/faultyProxy.ts';
+import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import {
   makeIdentities,
   nextPacket,
@@ -10,7 +10,7 @@ import {
   textOf,
   until,
   untilClosed,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
 import { encodeFrame } from './frame.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { memoryRedisPort } from '../../harness/testing/servers/memoryRedisPort.ts';
-import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { memoryRedisPort } from '../../harness/dev/testing/servers/memoryRedisPort.ts';
+import { selfSignedFile } from '../../harness/dev/testing/servers/selfSigned.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { networks } from '../identity/networks.ts';
 import { RespAccess } from './access.ts';
 

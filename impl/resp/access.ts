@@ -4,8 +4,9 @@
  * Other machines need a login over TLS, or an address in the networks of `allow=`. There a user's login is optional, but
  * `resppassword=` is not. No password is accepted in clear from another machine.
  */
-import { UsageError } from '../commandLine/usageError.ts';
+
 import { isLoopback } from '../identity/networks.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { RespSettings } from './options.ts';
 
 const GIVE_TLS = 'give respcert= and respkey=';

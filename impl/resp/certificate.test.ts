@@ -2,9 +2,9 @@ import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:cry
 import { appendFileSync, copyFileSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { selfSignedFile } from '../../harness/testing/servers/selfSigned.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
-import { TransientUsageError } from '../commandLine/usageError.ts';
+import { selfSignedFile } from '../../harness/dev/testing/servers/selfSigned.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
+import { TransientUsageError } from '../support/usageError.ts';
 import { readCertificate, watchCertificate } from './certificate.ts';
 
 const folder = testFolder();

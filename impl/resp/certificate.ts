@@ -7,8 +7,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
-import { readTextFile } from '../commandLine/userFile.ts';
+import { TransientUsageError, UsageError } from '../support/usageError.ts';
+import { readTextFile } from '../support/userFile.ts';
 
 /** The paths of the certificate and its private key, in PEM. They may be the same file. */
 export interface CertificateFiles {

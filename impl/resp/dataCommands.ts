@@ -4,7 +4,7 @@
  * Each command is translated into one atomic request to the service. Only `KEYS` and one script need several.
  */
 import { ENTRY_BYTES } from '../apps/entryMap.ts';
-import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
+import type { Condition, StoreOperation } from '../store/machine/storeMessages.ts';
 import {
   EXPIRY_SYNTAX,
   expire,

@@ -5,7 +5,7 @@
  * command is executed.
  */
 import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
-import type { Condition, StoreOperation } from '../apps/storeMessages.ts';
+import type { Condition, StoreOperation } from '../store/machine/storeMessages.ts';
 import { ErrorReply, MAX_ECHOED_BYTES, NOT_AN_INTEGER } from './replies.ts';
 import { expectNumber, planOne, planTransaction, type RequestPlan } from './requestPlan.ts';
 import { type CommandWords, parseInteger, toToken } from './words.ts';

@@ -4,8 +4,8 @@
  * This service has UTF-8 keys and values, and no transactions. Its messages are a subset of the ordered store's.
  */
 import { isUtf8 } from 'node:buffer';
-import type { StoreReply, StoreRequest } from '../apps/storeMessages.ts';
 import { LIMITS_TEXT } from '../rsl/client/keyValueMessages.ts';
+import type { StoreReply, StoreRequest } from '../store/machine/storeMessages.ts';
 import { type Keyspace, rejectUnsupported } from './keyspace.ts';
 import { ErrorReply } from './replies.ts';
 import { StoreKeyspace } from './storeKeyspace.ts';

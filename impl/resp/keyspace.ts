@@ -4,14 +4,15 @@
  * Each command becomes one atomic request of the replicated store. Other services support a subset of these requests
  * and reject the rest.
  */
+
+import { ClientClosedError, formatStoreLimit } from '../client/errors.ts';
 import {
   FAILURES,
   isFailure,
   LIMITS_TEXT,
   type StoreReply,
   type StoreRequest,
-} from '../apps/storeMessages.ts';
-import { ClientClosedError, formatStoreLimit } from '../client/errors.ts';
+} from '../store/machine/storeMessages.ts';
 import { ErrorReply, type RespReply } from './replies.ts';
 
 /** One connection's view of a service. Requests for the same key take effect in the order of submission. */

@@ -2,12 +2,12 @@
  * # Options for Redis clients
  */
 
-import { type OptionValues, text } from '../commandLine/keyValue.ts';
-import { option } from '../commandLine/optionHelp.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import type { Networks } from '../identity/networks.ts';
 import { type PortAddress, portAddress } from '../network/extraPort.ts';
 import type { UnreadReplies } from '../network/unreadReplies.ts';
+import { type OptionValues, text } from '../support/keyValue.ts';
+import { option } from '../support/optionHelp.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { CertificateFiles } from './certificate.ts';
 
 export const RESP_OPTIONS = {

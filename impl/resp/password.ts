@@ -2,7 +2,7 @@
  * # The password of Redis clients
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { stripBomAndNewline } from '../commandLine/typedPassword.ts';
+import { stripBomAndNewline } from '../support/typedPassword.ts';
 
 export class Password {
   /** A password read from a file is accepted both with and without its byte-order mark and line ending. */

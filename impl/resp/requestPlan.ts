@@ -5,14 +5,14 @@
  * client.
  */
 
+import { UnexpectedReplyError } from '../client/errors.ts';
 import type {
   OperationReply,
   StoreOperation,
   StoreReply,
   StoreRequest,
   Transaction,
-} from '../apps/storeMessages.ts';
-import { UnexpectedReplyError } from '../client/errors.ts';
+} from '../store/machine/storeMessages.ts';
 import { errorFromException, errorFromReply } from './keyspace.ts';
 import { ErrorReply, type RespReply } from './replies.ts';
 import type { ScanCursors } from './scanCursors.ts';

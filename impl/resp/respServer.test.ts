@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { memoryRedisPort } from '../../harness/testing/servers/memoryRedisPort.ts';
-import { FAILURES } from '../apps/storeMessages.ts';
+import { memoryRedisPort } from '../../harness/dev/testing/servers/memoryRedisPort.ts';
 import { ClientClosedError, RequestAbortedError } from '../client/errors.ts';
+import { FAILURES } from '../store/machine/storeMessages.ts';
 import { errorFromException } from './keyspace.ts';
 import { respSettings } from './options.ts';
 import { WORD_COST } from './requestReader.ts';

@@ -7,13 +7,13 @@
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
-import { UsageError } from '../commandLine/usageError.ts';
-import { VERSION } from '../commandLine/version.ts';
 import { GAUGES, Limit } from '../framework/probes.ts';
 import { listenAt } from '../network/extraPort.ts';
 import { queueHandshake } from '../network/handshakeQueue.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { UsageError } from '../support/usageError.ts';
+import { VERSION } from '../support/version.ts';
 import { RespAccess } from './access.ts';
 import { RespAdmission } from './admission.ts';
 import {

@@ -1,17 +1,17 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { withoutNetwork } from '../../harness/testing/servers/memoryRedisPort.ts';
+import { withoutNetwork } from '../../harness/dev/testing/servers/memoryRedisPort.ts';
 import {
   ADMINISTRATOR,
   fileWithMembers,
   memoryServers,
   SERVERS,
   SERVICE,
-} from '../../harness/testing/servers/memoryServers.ts';
+} from '../../harness/dev/testing/servers/memoryServers.ts';
 import { LIMITS } from '../../spec/apps/store.ts';
 import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
-import { storeServiceWithLimits } from '../apps/store.ts';
 import { marshal, parse } from '../rsl/messages.ts';
 import { pollFrame, readPoll } from '../rsl/pollFrames.ts';
+import { storeServiceWithLimits } from '../store/machine/store.ts';
 import { serveRedisClients } from './serveRedisClients.ts';
 
 beforeEach(() => void vi.useFakeTimers());

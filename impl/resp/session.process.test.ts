@@ -1,9 +1,9 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { LocalStore } from '../../harness/testing/servers/localStore.ts';
-import { flatten, readTranscript } from '../../harness/testing/servers/memoryRedisPort.ts';
-import { RedisServer } from '../../harness/testing/servers/redisServer.ts';
+import { LocalStore } from '../../harness/dev/testing/servers/localStore.ts';
+import { flatten, readTranscript } from '../../harness/dev/testing/servers/memoryRedisPort.ts';
+import { RedisServer } from '../../harness/dev/testing/servers/redisServer.ts';
 
 const redis = await RedisServer.start();
 const store = await LocalStore.serve();

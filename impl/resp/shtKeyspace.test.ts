@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
-import { HOST_NAMES, RunningShtHosts } from '../../harness/testing/sht/runningShtHosts.ts';
+import { HOST_NAMES, RunningShtHosts } from '../../harness/dev/testing/sht/runningShtHosts.ts';
+import { VirtualTimers } from '../../harness/simulator/clients/virtualTimers.ts';
 import { ShtClient } from '../sht/client/client.ts';
 import { ShtKeyspace } from './shtKeyspace.ts';
 

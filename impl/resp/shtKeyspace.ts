@@ -5,9 +5,9 @@
  * it as a different key.
  */
 import type { Text } from '../apps/messages.ts';
-import type { StoreRequest } from '../apps/storeMessages.ts';
 import type { ShtClient } from '../sht/client/client.ts';
 import { getRequest, setRequest } from '../sht/client/messages.ts';
+import type { StoreRequest } from '../store/machine/storeMessages.ts';
 import {
   errorFromException,
   type Keyspace,

@@ -1,6 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { LocalStore } from '../../harness/testing/servers/localStore.ts';
-import { memoryRedisPort, readTranscript } from '../../harness/testing/servers/memoryRedisPort.ts';
+import { LocalStore } from '../../harness/dev/testing/servers/localStore.ts';
+import {
+  memoryRedisPort,
+  readTranscript,
+} from '../../harness/dev/testing/servers/memoryRedisPort.ts';
 import { LATEST_VERSION, MAX_TTL } from '../../spec/apps/storeMessages.ts';
 import { ENTRY_BYTES } from '../apps/entryMap.ts';
 import { WORD_COST } from './requestReader.ts';

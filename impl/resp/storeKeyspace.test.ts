@@ -1,17 +1,17 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../harness/simulation/clients/virtualTimers.ts';
-import { FakeReplicas } from '../../harness/testing/rsl/fakeReplicas.ts';
+import { FakeReplicas } from '../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../harness/simulator/clients/virtualTimers.ts';
 import { store } from '../../spec/apps/store.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
+import { RslClient } from '../rsl/client/client.ts';
 import {
   decodeReply,
   encodeRequest,
   type StoreReply,
   type StoreRequest,
-} from '../apps/storeMessages.ts';
-import { RslClient } from '../rsl/client/client.ts';
+} from '../store/machine/storeMessages.ts';
 import type { Keyspace } from './keyspace.ts';
 import { KeyValueKeyspace } from './keyValueKeyspace.ts';
 import type { ErrorReply } from './replies.ts';

@@ -7,6 +7,12 @@
  *
  * A connection's commands take effect in order, because it changes its client only while it has none in flight.
  */
+
+import { GAUGES } from '../framework/probes.ts';
+import type { Merger } from '../rsl/client/callMerging.ts';
+import type { RslClient } from '../rsl/client/client.ts';
+import { STORE_MERGER } from '../store/client/mergedRequests.ts';
+import { outdatedErrorOf } from '../store/client/storeRequests.ts';
 import {
   decodeReply,
   encodeRequest,
@@ -14,12 +20,7 @@ import {
   type StoreReply,
   type StoreRequest,
   type UserRequest,
-} from '../apps/storeMessages.ts';
-import { GAUGES } from '../framework/probes.ts';
-import type { Merger } from '../rsl/client/callMerging.ts';
-import type { RslClient } from '../rsl/client/client.ts';
-import { STORE_MERGER } from '../store/client/mergedRequests.ts';
-import { outdatedErrorOf } from '../store/client/storeRequests.ts';
+} from '../store/machine/storeMessages.ts';
 import {
   errorFromException,
   type Keyspace,

@@ -22,7 +22,7 @@ import {
   sizeOfReply,
   type Transaction,
   type UserRequest,
-} from '../apps/storeMessages.ts';
+} from '../store/machine/storeMessages.ts';
 import { type RequestPlan, toRedisReply, unexpectedReply } from './requestPlan.ts';
 
 export interface WatchedTimer {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 
 /** The third replica is cut off, and has three requests of one client. */
 function cutOff() {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { freePorts, ironfleet, killServers } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { wire } from '../../harness/testing/servers/wiredService.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { freePorts, ironfleet, killServers } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { wire } from '../../harness/dev/testing/servers/wiredService.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 
 const PATIENT = { timeout: 60_000, interval: 100 };

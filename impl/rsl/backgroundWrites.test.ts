@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { batchOf } from './batch.ts';
 import { encodeLocalRecord } from './journal.ts';

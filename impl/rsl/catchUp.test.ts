@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
 import { isSupply } from './stateTransfer.ts';
 

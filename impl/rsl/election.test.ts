@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { batchOf } from './batch.ts';

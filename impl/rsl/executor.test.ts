@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { Service } from '../apps/service.ts';
 import type { Message, ReplyOrLength } from './messages.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { PartitionedReplicas } from '../../harness/testing/rsl/partitionedReplicas.ts';
+import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { staleSuspector } from './failover.ts';
 import { parse } from './messages.ts';

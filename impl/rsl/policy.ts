@@ -9,14 +9,14 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Batch } from './batch.ts';
 
 export interface ReplicaPolicy {
-  /** False while other code may have answered the next operation; see `impl/server/codeChange.ts`. */
+  /** False while other code may have answered the next operation; see `impl/main/rsl/codeChange.ts`. */
   mayExecute?(): boolean;
   /** Called with the checksum of an operation's replies, before they are sent. Throws if they must not be. */
   beforeReplies?(operation: number, checksum: number): void;
-  /** Called before and after a batch is executed; see `impl/server/workload.ts`. */
+  /** Called before and after a batch is executed; see `impl/main/rsl/workload.ts`. */
   beforeExecution?(): void;
   afterExecution?(batch: Batch): void;
-  /** Called after the service has handled a request; see `impl/server/failurePacer.ts`. */
+  /** Called after the service has handled a request; see `impl/main/rsl/failurePacer.ts`. */
   afterRequest?(client: EndPoint): void;
   /** True if the batch takes much longer to execute than to send. */
   isSlow?(batch: Batch): boolean;
@@ -30,8 +30,8 @@ export interface ReplicaPolicy {
   notSavedReason?(): string | undefined;
   /** The `requestsVersion` of a replica's class. */
   versionOf?(replica: EndPoint): number;
-  /** True if a majority has other results than that replica; see `impl/server/divergence.ts`. */
+  /** True if a majority has other results than that replica; see `impl/main/rsl/divergence.ts`. */
   isOutvoted?(replica: EndPoint): boolean;
-  /** True while a replica, possibly this one, pauses to compare its state; see `impl/server/comparison.ts`. */
+  /** True while a replica, possibly this one, pauses to compare its state; see `impl/main/rsl/comparison.ts`. */
   isPaused?(replica: EndPoint): boolean;
 }

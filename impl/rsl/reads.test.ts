@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
-import { StoreService } from '../apps/store.ts';
-import { encodeRequest } from '../apps/storeMessages.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
+import { StoreService } from '../store/machine/store.ts';
+import { encodeRequest } from '../store/machine/storeMessages.ts';
 import type { Request } from './batch.ts';
 import { DEFAULT } from './parameters.ts';
 import { BackPressure, MAX_CLIENT_REQUESTS } from './pendingRequests.ts';

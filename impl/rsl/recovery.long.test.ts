@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { FIRST_VIEW } from './ballot.ts';
 import { encodeCommand } from './configuration.ts';

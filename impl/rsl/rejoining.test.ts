@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { EMPTY_BATCH } from './batch.ts';

@@ -1,9 +1,9 @@
 import { fail } from 'node:assert';
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { type BankCode, bankService } from '../../harness/testing/rsl/bank.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { type BankCode, bankService } from '../../harness/dev/testing/rsl/bank.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { DEFAULT } from './parameters.ts';
 
 const PARAMETERS = { ...DEFAULT, maxLogLength: 8, maxCatchUpBytes: 0 };

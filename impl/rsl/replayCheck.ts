@@ -13,15 +13,15 @@
  * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
  * lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=`.
  *
- * `impl/server/codeChange.ts` covers the operations after the last checkpoint, and changed code whose replies are the same.
+ * `impl/main/rsl/codeChange.ts` covers the operations after the last checkpoint, and changed code whose replies are the same.
  */
 import { chunksChecksum, extendChecksum, stateChecksum } from '../apps/checksum.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
-import { oneLine } from '../commandLine/rateLimitedLog.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import type { SnapshotChunk } from '../framework/durable.ts';
 import { DamagedStore } from '../storage/manifest.ts';
+import { oneLine } from '../support/rateLimitedLog.ts';
+import { UsageError } from '../support/usageError.ts';
 import { messageOf } from '../trace/traceFile.ts';
 import type { Batch } from './batch.ts';
 import { replayBatch } from './executor.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { encodeManagement, encodeRequest } from '../../spec/apps/storeMessages.ts';
 import { FIRST_TRACKED_SEQNO } from '../../spec/replication/seqnos.ts';
 import { CounterService } from '../apps/counter.ts';
-import { StoreService } from '../apps/store.ts';
+import { StoreService } from '../store/machine/store.ts';
 import { DEFAULT } from './parameters.ts';
 import { cacheReply, EncodedReply, ReplyCache } from './replyCache.ts';
 

@@ -5,7 +5,7 @@
  * the budget, the oldest replies are reduced to their lengths.
  *
  * Of the evicted clients, only the highest tracked sequence number is kept. Requests of unknown clients up to that
- * number may be old copies, and are never executed. `impl/server/seqnoTracking.ts` keeps clients above it.
+ * number may be old copies, and are never executed. `impl/main/rsl/seqnoTracking.ts` keeps clients above it.
  *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { CounterService } from '../apps/counter.ts';
 import { type Batch, batchOf, type Request } from './batch.ts';

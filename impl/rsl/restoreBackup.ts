@@ -6,9 +6,9 @@
  */
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, StateTooLargeError } from '../apps/snapshots.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import { Backup } from '../storage/backup.ts';
 import { manifestIn } from '../storage/dataFolder.ts';
+import { UsageError } from '../support/usageError.ts';
 
 export interface RestoreOptions {
   /** Path of the backup. It is read at every start until the data folder has a snapshot. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { bankService } from '../../harness/testing/rsl/bank.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import { bankService } from '../../harness/dev/testing/rsl/bank.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { FAILURE_REPLY_BYTES } from '../../spec/apps/application.ts';
 import { DEFAULT } from './parameters.ts';
 import { locationOf } from './serviceFailure.ts';

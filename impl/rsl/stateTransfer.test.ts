@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { InFlightPacket } from '../../harness/testing/hosts/hostsInMemory.ts';
-import { RunningReplicas } from '../../harness/testing/rsl/runningReplicas.ts';
+import type { InFlightPacket } from '../../harness/dev/testing/hosts/hostsInMemory.ts';
+import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
 import { joinChunks } from '../framework/chunkedTransfer.ts';

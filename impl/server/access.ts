@@ -8,9 +8,10 @@
  * Without TLS nothing proves a key, so the address decides for servers, too. The Redis port has its own logins; see
  * `impl/resp/access.ts`.
  */
-import { UsageError } from '../commandLine/usageError.ts';
+
 import { isLoopback } from '../identity/networks.ts';
 import type { Access } from '../network/gate.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { ServerSettings } from './serverSettings.ts';
 
 /** Throws a {@link UsageError} if the service has client keys that cannot be checked. */

@@ -5,10 +5,10 @@
  * ../storage/peerStores.ts.
  */
 
-import { UsageError } from '../commandLine/usageError.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { LOST_DATA_ADVICE } from '../storage/dataMarker.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
+import { UsageError } from '../support/usageError.ts';
 
 export interface AdmissionContext {
   readonly stores: PeerStores;

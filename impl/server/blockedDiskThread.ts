@@ -6,7 +6,7 @@
  */
 import { writeSync } from 'node:fs';
 import { workerData } from 'node:worker_threads';
-import { formatLogLine } from '../commandLine/logLine.ts';
+import { formatLogLine } from '../support/logLine.ts';
 import type { BlockedDiskSettings } from './blockedDiskWatch.ts';
 
 const STDERR = 2;

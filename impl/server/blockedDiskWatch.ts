@@ -7,8 +7,8 @@
  */
 import type { Writable } from 'node:stream';
 import { Worker } from 'node:worker_threads';
-import type { LogStyle } from '../commandLine/logLine.ts';
 import { CURRENT_CALL } from '../storage/blockingCalls.ts';
+import type { LogStyle } from '../support/logLine.ts';
 import { STALL_SECONDS, TICK_MS } from './diskWatch.ts';
 
 export interface BlockedDiskSettings {

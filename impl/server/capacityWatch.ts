@@ -4,8 +4,9 @@
  * A store's budget, the disk and the number of clients are all limited. The server warns when one of them is nearly
  * exhausted, and when it has rejected something as a result. Each warning is repeated only after usage has dropped.
  */
-import { showBytes } from '../commandLine/counts.ts';
+
 import { type ClientLimit, DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { showBytes } from '../support/counts.ts';
 import type { Health } from './health.ts';
 
 const MEBIBYTE = 2 ** 20;

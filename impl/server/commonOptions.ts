@@ -3,13 +3,14 @@
  *
  * This module has few imports, so that help is printed quickly.
  */
-import { flag, type OptionValues, port, text, wholeNumber } from '../commandLine/keyValue.ts';
-import { logStyle } from '../commandLine/logLine.ts';
-import { option } from '../commandLine/optionHelp.ts';
-import { milliseconds } from '../commandLine/quantity.ts';
+
 import { hostAddress } from '../identity/hostAddress.ts';
 import { networks } from '../identity/networks.ts';
 import { portAddress } from '../network/extraPort.ts';
+import { flag, type OptionValues, port, text, wholeNumber } from '../support/keyValue.ts';
+import { logStyle } from '../support/logLine.ts';
+import { option } from '../support/optionHelp.ts';
+import { milliseconds } from '../support/quantity.ts';
 
 const IN_KEY_FILE = 'from the private key file';
 

@@ -15,7 +15,7 @@ export const COMPARISON_MESSAGE = taggedUnion({
   requestStates: {},
   /** A majority has disagreed with this server before this operation. Repeated for those that have restarted. */
   outvoted: { server: endPoint, operation: u64 },
-  /** See `codeChange.ts`. */
+  /** See `impl/main/rsl/codeChange.ts`. */
   codeReport: {
     status: u64,
     isCandidate: u64,

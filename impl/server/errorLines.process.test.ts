@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { CLI, type ProcessResult, ServerProcess } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { CLI, type ProcessResult, ServerProcess } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const directory = testFolder();
 let service: TestService;

@@ -6,9 +6,9 @@
  * here.
  */
 
-import { findLogStyle, formatLogLine, type LogStyle } from '../commandLine/logLine.ts';
-import { terminalLine, terminalText } from '../commandLine/terminalText.ts';
 import { ProcessLocal } from '../framework/probes.ts';
+import { findLogStyle, formatLogLine, type LogStyle } from '../support/logLine.ts';
+import { terminalLine, terminalText } from '../support/terminalText.ts';
 import { externalLogStyle } from './optionSources.ts';
 
 /** Returns the log style from the arguments, the environment or the configuration file. */

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../harness/testing/serverProcess.ts';
-import { type ServiceType, TestService } from '../../harness/testing/servers/testService.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { freePorts } from '../../harness/dev/testing/serverProcess.ts';
+import { type ServiceType, TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { IDLE } from '../../protocol/framework/action.ts';
 import { lock } from '../../protocol/lock/host.ts';
 import { DEFAULT as RSL_DEFAULT } from '../../protocol/rsl/configuration.ts';

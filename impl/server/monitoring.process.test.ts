@@ -1,8 +1,8 @@
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { freePorts } from '../../harness/testing/serverProcess.ts';
-import { until } from '../../harness/testing/servers/transports.ts';
+import { freePorts } from '../../harness/dev/testing/serverProcess.ts';
+import { until } from '../../harness/dev/testing/servers/transports.ts';
 import { portAddress } from '../network/extraPort.ts';
 import { type MonitoringSource, openMonitoring } from './serverMonitor.ts';
 

@@ -4,8 +4,8 @@
  * Values in files and in the environment may include comments, quotes and line endings. These are stripped, unless the
  * literal value may be the intended one: an existing path, or a password.
  */
-import { passwordWarning, stripBomAndNewline } from '../commandLine/typedPassword.ts';
-import { expandPath, printWarning, type Warn } from '../commandLine/typedPath.ts';
+import { passwordWarning, stripBomAndNewline } from '../support/typedPassword.ts';
+import { expandPath, printWarning, type Warn } from '../support/typedPath.ts';
 
 const PATH_OPTIONS = [
   ...['service', 'private', 'config'],

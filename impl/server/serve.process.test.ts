@@ -4,12 +4,12 @@ import {
   makeIdentities,
   TransportFixture,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import type { Host, Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
+import { UsageError } from '../support/usageError.ts';
 import { serve } from './serve.ts';
 import type { ServerSettings } from './serverSettings.ts';
 import { asOptions } from './sharedOptions.ts';

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { HOME_VARIABLE, LACKS } from '../../harness/testing/platform.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { HOME_VARIABLE, LACKS } from '../../harness/dev/testing/platform.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { serverHelp } from '../main/rsl/serverHelp.ts';
 import { SERVER_KEYS } from '../main/rsl/serverOptions.ts';
 import { Password } from '../resp/password.ts';

@@ -1,5 +1,5 @@
-import { positionalsFirst } from '../commandLine/keyValue.ts';
-import { printWarning, type Warn } from '../commandLine/typedPath.ts';
+import { positionalsFirst } from '../support/keyValue.ts';
+import { printWarning, type Warn } from '../support/typedPath.ts';
 import { serverLogStyle } from './errorLines.ts';
 import { readExternalOptions } from './optionSources.ts';
 import { type RawOptionValue, resolveOptionValue } from './optionValues.ts';

@@ -15,7 +15,6 @@
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { RELEASE, VERSION } from '../commandLine/version.ts';
 import type { Host } from '../framework/io.ts';
 import { listenAt, type PortAddress } from '../network/extraPort.ts';
 import {
@@ -24,6 +23,7 @@ import {
   unreachableServers,
 } from '../network/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
+import { RELEASE, VERSION } from '../support/version.ts';
 import { type DiskWatch, describeStall } from './diskWatch.ts';
 import { type Health, healthOf } from './health.ts';
 import type { Metrics } from './metrics.ts';

@@ -6,10 +6,10 @@
  */
 
 import { execFile } from 'node:child_process';
-import { formatLogLine } from '../commandLine/logLine.ts';
-import { bufferFileOutput, bufferTerminalOutput } from '../commandLine/processOutput.ts';
 import { watchOpenFiles } from '../network/openFiles.ts';
 import { LOOKUPS } from '../network/sharedLookups.ts';
+import { formatLogLine } from '../support/logLine.ts';
+import { bufferFileOutput, bufferTerminalOutput } from '../support/processOutput.ts';
 import { logErrorsOfProcess, serverLogStyle } from './errorLines.ts';
 import type { Surroundings } from './serve.ts';
 import { stopSignal } from './stopSignals.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NO_LIMIT, type ParameterTable } from '../../spec/framework/parameter.ts';
-import { parseKeyValues } from '../commandLine/keyValue.ts';
-import { optionHelp } from '../commandLine/optionHelp.ts';
+import { parseKeyValues } from '../support/keyValue.ts';
+import { optionHelp } from '../support/optionHelp.ts';
 import { asOptions, requireOriginal, sharedOptions, withOptions } from './sharedOptions.ts';
 
 const TABLE = {

@@ -10,17 +10,17 @@ import {
   type Parameter,
   type ParameterTable,
 } from '../../spec/framework/parameter.ts';
-import { flag, wholeNumber } from '../commandLine/keyValue.ts';
+import type { NamedParameters } from '../network/hello.ts';
+import { flag, wholeNumber } from '../support/keyValue.ts';
 import {
   type Layout,
   option,
   optionHelp,
   type ServerOption,
   type ServerOptionTable,
-} from '../commandLine/optionHelp.ts';
-import { byteCount, milliseconds } from '../commandLine/quantity.ts';
-import { UsageError } from '../commandLine/usageError.ts';
-import type { NamedParameters } from '../network/hello.ts';
+} from '../support/optionHelp.ts';
+import { byteCount, milliseconds } from '../support/quantity.ts';
+import { UsageError } from '../support/usageError.ts';
 
 const KINDS = {
   count: (min: number, max = NO_LIMIT) => wholeNumber(min, max),

@@ -1,9 +1,9 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePorts, ironfleet } from '../../harness/testing/serverProcess.ts';
-import { type ServiceType, TestService } from '../../harness/testing/servers/testService.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { freePorts, ironfleet } from '../../harness/dev/testing/serverProcess.ts';
+import { type ServiceType, TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError, UsageError } from '../support/usageError.ts';
 import { retryUntilAvailable, startTimeout } from './startWait.ts';
 
 beforeEach(() => {

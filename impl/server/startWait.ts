@@ -6,7 +6,7 @@
  * before, or is given a folder, logs what is missing and waits. Any other was probably started by hand with a typo, so
  * it exits immediately, unless `startwait=` is set.
  */
-import { TransientUsageError } from '../commandLine/usageError.ts';
+import { TransientUsageError } from '../support/usageError.ts';
 
 /** The minimum and maximum delay between attempts. */
 const BACKOFF_MS = [250, 2000] as const;

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from 'node:v8';
 import { describe, expect, test, vi } from 'vitest';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import {
   checkStateBytes,
   defaultStateBytes,

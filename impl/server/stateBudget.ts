@@ -13,9 +13,9 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { DEFAULT_STATE_BYTES } from '../apps/service.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import { storedParameters } from '../storage/manifest.ts';
 import { NodeDisk } from '../storage/nodeDisk.ts';
+import { UsageError } from '../support/usageError.ts';
 
 const MEBIBYTE = 2 ** 20;
 

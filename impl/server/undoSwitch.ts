@@ -1,7 +1,7 @@
 /**
  * # Switching the undo of failed calls on
  *
- * A server of 0.7.0 must not execute the switch of `undoingService.ts`. So servers send it once `seqnoTracking.ts`
+ * A server of 0.7.0 must not execute the switch of `undoingService.ts`. So servers send it once `impl/main/rsl/seqnoTracking.ts`
  * has shut those out. Clients wait for the switch, unless the server may still run beside one of 0.7.0.
  */
 import type { Transport } from '../network/transport.ts';

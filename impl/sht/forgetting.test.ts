@@ -1,7 +1,7 @@
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import { CLIENT_COST } from '../../spec/sht/parameters.ts';
 
 const VALUE = 'abc';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import { KEY_INF, KEY_ZERO } from './messages.ts';
 
 test('summarises a host in a few JSON-safe numbers', () => {

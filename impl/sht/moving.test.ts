@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import { type Content, KEY_INF, KEY_ZERO, type KeyRange, marshal } from './messages.ts';
 
 const ALL: KeyRange = { low: KEY_ZERO, high: KEY_INF };

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { HostsInMemory } from '../../harness/testing/hosts/hostsInMemory.ts';
+import { HostsInMemory } from '../../harness/dev/testing/hosts/hostsInMemory.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
 import { LONG_ANSWER_BYTES } from './host.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import { type Content, KEY_INF, KEY_ZERO, MAX_STATUS_RANGES } from './messages.ts';
 
 const get = (key: bigint): Content => ({ type: 'get', key });

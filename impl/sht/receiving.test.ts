@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import type { Message } from './messages.ts';
 
 const get = (seqno: number, key = 5n): Message => ({

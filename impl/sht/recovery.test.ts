@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { MemoryStorage } from '../../harness/testing/hosts/memoryStorage.ts';
-import { SteppedShtHost } from '../../harness/testing/sht/steppedShtHost.ts';
+import { MemoryStorage } from '../../harness/dev/testing/hosts/memoryStorage.ts';
+import { SteppedShtHost } from '../../harness/dev/testing/sht/steppedShtHost.ts';
 import type { HostLinks, ShtHost } from './host.ts';
 import { recordOfDelegation } from './journal.ts';
 import { type Content, KEY_INF, KEY_ZERO, marshal, type Request } from './messages.ts';

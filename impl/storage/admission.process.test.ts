@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Ledger } from '../../harness/testing/hosts/ledger.ts';
+import { Ledger } from '../../harness/dev/testing/hosts/ledger.ts';
 import {
   makeIdentities,
   TransportFixture,
   until,
-} from '../../harness/testing/servers/transports.ts';
+} from '../../harness/dev/testing/servers/transports.ts';
 import type { PrivateIdentity, ServerIdentity } from '../identity/identity.ts';
 import { serve } from '../server/serve.ts';
 

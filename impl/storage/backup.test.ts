@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import { Backup, type BackupHeader, encodeBackup, verifyBackupStream } from './backup.ts';
 
 const HEADER: BackupHeader = {

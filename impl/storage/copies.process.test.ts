@@ -1,10 +1,10 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { freePorts, killServers, ServerProcess } from '../../harness/testing/serverProcess.ts';
-import { ironfleet } from '../../harness/testing/servers/commandLine.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { freePorts, killServers, ServerProcess } from '../../harness/dev/testing/serverProcess.ts';
+import { ironfleet } from '../../harness/dev/testing/servers/commandLine.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const directory = testFolder();
 

@@ -11,8 +11,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { retryWhileHeld } from '../commandLine/heldFile.ts';
-import { TransientUsageError, UsageError } from '../commandLine/usageError.ts';
+import { retryWhileHeld } from '../support/heldFile.ts';
+import { TransientUsageError, UsageError } from '../support/usageError.ts';
 import { replaceFile, runStepsSync } from './disk.ts';
 import type { DurableStore } from './durableStore.ts';
 import { REPLACEMENT_ADVICE } from './manifest.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
-import { Ledger } from '../../harness/testing/hosts/ledger.ts';
-import { FakeNetwork } from '../../harness/testing/hosts/scriptedHosts.ts';
+import { Ledger } from '../../harness/dev/testing/hosts/ledger.ts';
+import { FakeNetwork } from '../../harness/dev/testing/hosts/scriptedHosts.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { DurableNetwork } from './durableNetwork.ts';
 import { DurableStore } from './durableStore.ts';
 

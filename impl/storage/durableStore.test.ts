@@ -2,17 +2,17 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
-import { runOnDelayedFlushDisks } from '../../harness/testing/hosts/delayedFlushDisk.ts';
-import { Ledger } from '../../harness/testing/hosts/ledger.ts';
+import { runOnDelayedFlushDisks } from '../../harness/dev/testing/hosts/delayedFlushDisk.ts';
+import { Ledger } from '../../harness/dev/testing/hosts/ledger.ts';
 import {
   DAMAGE_NAMES,
   damaged,
   IDENTITY,
   StoreRun,
-} from '../../harness/testing/hosts/storeRuns.ts';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+} from '../../harness/dev/testing/hosts/storeRuns.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
+import { UsageError } from '../support/usageError.ts';
 import { type Disk, runStepsSync } from './disk.ts';
 import { DurableStore } from './durableStore.ts';
 import { type Manifest, readManifest, writeManifest } from './manifest.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { ExecutionRecord, UNBOUNDED } from './executionRecord.ts';
 
 function execute(operations: number, boot?: string) {

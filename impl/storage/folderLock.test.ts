@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { removeFolder } from '../../harness/testing/platform.ts';
+import { removeFolder } from '../../harness/dev/testing/platform.ts';
 import { FolderLock, type FolderLockOptions } from './folderLock.ts';
 import { readLease, removeLease } from './lease.ts';
 import { DiskError } from './nodeDisk.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { FolderPipes } from './folderPipes.ts';
 
 const folder = testFolder();

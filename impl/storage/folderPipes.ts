@@ -14,7 +14,7 @@ import { closeSync, constants, openSync, readFileSync, statSync, writeFileSync }
 import { connect, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { retryWhileHeld } from '../commandLine/heldFile.ts';
+import { retryWhileHeld } from '../support/heldFile.ts';
 import { LocalSockets, listenAt, type SocketProbeResult } from './folderSockets.ts';
 import { unlinkIfExists } from './removePath.ts';
 

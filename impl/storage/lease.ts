@@ -14,7 +14,7 @@ import { accessSync, closeSync, openSync, readFileSync, renameSync, writeFileSyn
 import { access, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { retryWhileHeld } from '../commandLine/heldFile.ts';
+import { retryWhileHeld } from '../support/heldFile.ts';
 import { DiskError, modeOfFilesIn, withDiskError } from './nodeDisk.ts';
 import { unlinkIfExists } from './removePath.ts';
 

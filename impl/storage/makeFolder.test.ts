@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
 import { makeFolder } from './makeFolder.ts';
 import { NodeDisk } from './nodeDisk.ts';
 

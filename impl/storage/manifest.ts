@@ -5,7 +5,7 @@
  * it lists are on disk. So a missing file is detected, and unlisted files are leftovers from a crash.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
 import type { Disk, DiskSteps } from './disk.ts';
 
@@ -50,7 +50,7 @@ export interface Manifest extends StoreIdentity {
 
 /**
  * The latest format of files and records. A release that adds one still opens all before; the data of each
- * is kept in harness/testing/stored. An earlier release would lose records that it does not know:
+ * is kept in harness/dev/stored. An earlier release would lose records that it does not know:
  *
  * - 2: changes of members;
  * - 3: several requests in one message, and proposals that announce what is chosen;
@@ -64,7 +64,7 @@ export const LATEST_FORMAT = 7;
 /** The first format that has several requests in one message. Every replica needs it. */
 export const BATCHED_FORMAT = 3;
 
-/** A replica has this format once it requires tracked sequence numbers; see `impl/server/seqnoTracking.ts`. */
+/** A replica has this format once it requires tracked sequence numbers; see `impl/main/rsl/seqnoTracking.ts`. */
 export const TRACKING_FORMAT = 7;
 
 /** The first format that has {@link Manifest.requestsVersion}. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { testFolder } from '../../harness/testing/testFolder.ts';
+import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { NodeDisk } from './nodeDisk.ts';
 
 const folder = testFolder();

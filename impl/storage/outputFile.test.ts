@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import { prepareFile } from './outputFile.ts';
 
 let folder = '';

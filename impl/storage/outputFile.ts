@@ -1,7 +1,7 @@
 /** # Checking output files in advance */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { UsageError } from '../commandLine/usageError.ts';
+import { UsageError } from '../support/usageError.ts';
 import { makeFolder } from './makeFolder.ts';
 
 const { W_OK, X_OK } = constants;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { MAX_STARTS } from './manifest.ts';
 import { compareHistories, PeerStarts, type StartHistory } from './peerStarts.ts';
 

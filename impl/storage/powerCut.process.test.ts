@@ -7,10 +7,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { ServerProcess } from '../../harness/testing/serverProcess.ts';
-import { TestService } from '../../harness/testing/servers/testService.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
+import { ServerProcess } from '../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../harness/dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 
 const directory = perTestFolder();

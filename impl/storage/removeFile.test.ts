@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { removeFile } from './removeFile.ts';
 
 const MEBIBYTE = 2 ** 20;

@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { perTestFolder } from '../../harness/testing/testFolder.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
+import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { removeTree, unlinkIfExists } from './removePath.ts';
 
 const folder = perTestFolder();

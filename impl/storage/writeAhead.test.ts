@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { SimulatedDisk } from '../../harness/simulation/hosts/simulatedDisk.ts';
-import { Ledger } from '../../harness/testing/hosts/ledger.ts';
+import { Ledger } from '../../harness/dev/testing/hosts/ledger.ts';
+import { SimulatedDisk } from '../../harness/simulator/hosts/simulatedDisk.ts';
 import { DurableStore } from './durableStore.ts';
 import { WriteAheadQueue } from './writeAhead.ts';
 

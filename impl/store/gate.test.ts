@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { decodeRequest, encodeRequest } from '../apps/storeMessages.ts';
 import { createClientCredentials } from '../identity/certificate.ts';
 import { KEY_KINDS } from '../identity/keyKinds.ts';
 import { createProof } from '../identity/proof.ts';
 import { HEADER_BYTES, requestMessage } from '../rsl/client/messages.ts';
 import { StoreGate } from './gate.ts';
+import { decodeRequest, encodeRequest } from './machine/storeMessages.ts';
 
 test.for(KEY_KINDS)(
   'a client of a new server gets its role when a lagging server learns of that member (%s)',

@@ -12,13 +12,13 @@ import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { readInt32 } from '../apps/fields.ts';
-import type { StoreStateMachine } from '../apps/store.ts';
-import { decodeRequest, encodeRequest, TAG_BYTES } from '../apps/storeMessages.ts';
 import { KeyGate, type KeyRole } from '../network/keyGate.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
 import { readPoll } from '../rsl/pollFrames.ts';
+import type { StoreStateMachine } from './machine/store.ts';
+import { decodeRequest, encodeRequest, TAG_BYTES } from './machine/storeMessages.ts';
 import type { Watchers } from './watchers.ts';
 
 /** A client without a key is `anonymous`, as is every client of a service without users. */

@@ -1,14 +1,14 @@
 import { describe, expect, test, vi } from 'vitest';
-import { KIND_PAIRS, testCredentials } from '../../harness/testing/servers/testKeys.ts';
+import { KIND_PAIRS, testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
-import { StoreService } from '../apps/store.ts';
-import { decodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { createProof } from '../identity/proof.ts';
 import { HEADER_BYTES, requestMessage, toReadMessage } from '../rsl/client/messages.ts';
 import { pollFrame } from '../rsl/pollFrames.ts';
 import { StoreGate } from './gate.ts';
 import { NO_OP } from './localRequests.ts';
+import { StoreService } from './machine/store.ts';
+import { decodeReply, encodeRequest } from './machine/storeMessages.ts';
 
 describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherKind) => {
   const keys = {};

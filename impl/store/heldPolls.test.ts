@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { LIMITS } from '../../spec/apps/store.ts';
 import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
-import { storeServiceWithLimits } from '../apps/store.ts';
-import { decodeReply, encodeRequest, keyPoll } from '../apps/storeMessages.ts';
 import { POLL_MS, readPoll } from '../rsl/pollFrames.ts';
+import { storeServiceWithLimits } from './machine/store.ts';
+import { decodeReply, encodeRequest, keyPoll } from './machine/storeMessages.ts';
 import { Watchers } from './watchers.ts';
 
 beforeEach(() => void vi.useFakeTimers());

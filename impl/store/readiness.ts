@@ -9,11 +9,11 @@
  * quorum and has caught up with it. Otherwise the store decides when it executes the request.
  */
 import { REQUESTS } from '../../spec/apps/storeMessages.ts';
-import type { StoreStateMachine } from '../apps/store.ts';
 import { monotonicClock } from '../framework/hostRunner.ts';
 import type { Transport } from '../network/transport.ts';
 import type { Replica } from '../rsl/replica.ts';
 import { type LocalRequests, NO_OP } from './localRequests.ts';
+import type { StoreStateMachine } from './machine/store.ts';
 import type { StoreSetup } from './setup.ts';
 
 /** How long a follower that has caught up waits for the leader's setup, in milliseconds. */

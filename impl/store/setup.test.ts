@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeManagement } from '../../spec/apps/storeMessages.ts';
-import { StoreService } from '../apps/store.ts';
+import { StoreService } from './machine/store.ts';
 import { bumpedRevision, StoreSetup } from './setup.ts';
 
 const NOW = Date.UTC(2030, 0);

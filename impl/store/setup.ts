@@ -9,8 +9,8 @@
  * revision stays behind that clock. These numbers are safe integers until the year 2255.
  */
 import type { ManagementRequest } from '../../spec/apps/storeMessages.ts';
-import type { StoreStateMachine } from '../apps/store.ts';
 import { fingerprint, type ServiceIdentity, userNameOf } from '../identity/identity.ts';
+import type { StoreStateMachine } from './machine/store.ts';
 
 /**
  * The suffix of `restored=` in a service that bumps its revision. Servers compare that value and store it with their

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { StoreTime } from '../apps/storeTime.ts';
 import { systemTimers } from '../framework/timers.ts';
+import { StoreTime } from './machine/storeTime.ts';
 import { Timekeeper } from './timekeeper.ts';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -8,11 +8,11 @@
  * Replicas replace a leader only while a request is pending. So a follower submits a no-op if ticks stop.
  */
 
-import type { StoreStateMachine } from '../apps/store.ts';
 import { Alarm } from '../client/retry.ts';
 import { Tap } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { type LocalRequests, NO_OP } from './localRequests.ts';
+import type { StoreStateMachine } from './machine/store.ts';
 
 const MIN_TICK_INTERVAL_MS = 20;
 const MAX_TICK_INTERVAL_MS = 1_000;

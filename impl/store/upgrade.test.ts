@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { readReleases } from '../../harness/testing/releases.ts';
+import { readReleases } from '../../harness/dev/testing/releases.ts';
 import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
 import { MIN_VERSION, Upgrade } from './upgrade.ts';
 

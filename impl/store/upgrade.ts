@@ -9,12 +9,12 @@
  * waiting for the other servers. It then sends the requests of the {@link StoreSetup}.
  */
 import { LATEST_VERSION, REQUESTS } from '../../spec/apps/storeMessages.ts';
-import type { StoreStateMachine } from '../apps/store.ts';
-import { UsageError } from '../commandLine/usageError.ts';
 import type { Transport } from '../network/transport.ts';
 import { VersionAgreement } from '../network/versionAgreement.ts';
 import type { DurableStore as Data } from '../storage/durableStore.ts';
+import { UsageError } from '../support/usageError.ts';
 import type { LocalRequests } from './localRequests.ts';
+import type { StoreStateMachine } from './machine/store.ts';
 import type { StoreSetup } from './setup.ts';
 
 /** How often a server checks the other servers' hellos, until the upgrade is done. */

@@ -1,7 +1,7 @@
 import { scryptSync } from 'node:crypto';
 import { expect, test, vi } from 'vitest';
 import { LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
-import { StoreService } from '../apps/store.ts';
+import { StoreService } from './machine/store.ts';
 import { StoreUsers } from './users.ts';
 
 async function withUser() {

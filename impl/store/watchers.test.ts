@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { encodeManagement, LATEST_VERSION } from '../../spec/apps/storeMessages.ts';
-import { StoreService } from '../apps/store.ts';
-import { decodeReply, encodeRequest } from '../apps/storeMessages.ts';
 import { systemTimers } from '../framework/timers.ts';
 import { Polls } from '../rsl/client/polls.ts';
 import { POLL_MS, readPoll, STREAM_LENGTH } from '../rsl/pollFrames.ts';
+import { StoreService } from './machine/store.ts';
+import { decodeReply, encodeRequest } from './machine/storeMessages.ts';
 import { Watchers } from './watchers.ts';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -17,7 +17,11 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ByteString } from '../apps/fields.ts';
-import type { StoreStateMachine } from '../apps/store.ts';
+import { Fifo } from '../framework/fifo.ts';
+import { GAUGES, type Gauges, Limit } from '../framework/probes.ts';
+import type { Transport } from '../network/transport.ts';
+import { POLL_MS, pollFrame, STREAM_LENGTH } from '../rsl/pollFrames.ts';
+import type { StoreStateMachine } from './machine/store.ts';
 import {
   decodeReply,
   decodeRequest,
@@ -25,11 +29,7 @@ import {
   encodeRequest,
   keyPoll,
   type UserRequest,
-} from '../apps/storeMessages.ts';
-import { Fifo } from '../framework/fifo.ts';
-import { GAUGES, type Gauges, Limit } from '../framework/probes.ts';
-import type { Transport } from '../network/transport.ts';
-import { POLL_MS, pollFrame, STREAM_LENGTH } from '../rsl/pollFrames.ts';
+} from './machine/storeMessages.ts';
 
 /** Maximum number of held polls. */
 const MAX_POLLS = new Limit(100_000, {

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { withDirectory } from '../../harness/testing/hosts/traces.ts';
-import { LACKS } from '../../harness/testing/platform.ts';
-import { UsageError } from '../commandLine/usageError.ts';
+import { withDirectory } from '../../harness/dev/testing/hosts/traces.ts';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
 import type { Io } from '../framework/io.ts';
 import type { DurableStore } from '../storage/durableStore.ts';
+import { UsageError } from '../support/usageError.ts';
 import { TraceWriter, tracedStorage } from './traceWriter.ts';
 
 const HEADER = {

@@ -4,7 +4,7 @@ import {
   type PingHost,
   receivePing,
   sendPing,
-} from '../../harness/testing/checkers/pingProtocol.ts';
+} from '../../harness/dev/testing/checkers/pingProtocol.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import type { LocalAction } from './action.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import {
   accept,

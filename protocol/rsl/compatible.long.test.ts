@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
+import {
+  ORIGINAL_ACTIONS,
+  originalReceive,
+} from '../../harness/dev/testing/original/originalRsl.ts';
+import { serviceOf } from '../../harness/dev/testing/rsl/services.ts';
+import { type ReplicaSituation, situations } from '../../harness/dev/testing/rsl/situations.ts';
 import type { RslConfig } from '../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
-import { serviceOf } from '../../harness/services/rsl/testing/services.ts';
-import {
-  type ReplicaSituation,
-  situations,
-} from '../../harness/services/rsl/testing/situations.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
-import { ORIGINAL_ACTIONS, originalReceive } from '../../harness/testing/original/originalRsl.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { Step } from '../framework/action.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { REPLICAS } from '../../harness/testing/rsl/rslReplicas.ts';
+import { REPLICAS } from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { PARAMETERS } from '../../spec/rsl/parameters.ts';

@@ -4,7 +4,7 @@ import {
   packetGuard,
   receive,
   take,
-} from '../../harness/testing/checkers/singleSteps.ts';
+} from '../../harness/dev/testing/checkers/singleSteps.ts';
 import {
   ballot,
   COMPATIBLE,
@@ -13,7 +13,7 @@ import {
   replica,
   request,
   votesOf,
-} from '../../harness/testing/rsl/rslReplicas.ts';
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import { vote } from './acceptor.ts';

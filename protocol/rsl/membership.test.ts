@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { localGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
+import { localGuard, take } from '../../harness/dev/testing/checkers/singleSteps.ts';
 import {
   ballot,
   configuration,
@@ -10,7 +10,7 @@ import {
   REPLICAS,
   type ReplicaOverrides,
   withPart,
-} from '../../harness/testing/rsl/rslReplicas.ts';
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { u64 } from '../../spec/framework/bytes.ts';
 import { truncateLog } from './acceptor.ts';
 import { configurationErrors } from './configuration.ts';

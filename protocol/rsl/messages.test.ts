@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ballot, promise1b, request, votesOf } from '../../harness/testing/rsl/rslReplicas.ts';
+import { ballot, promise1b, request, votesOf } from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { describe as inWords, type Message } from './messages.ts';
 
 const BATCH = [request('x', 1), request('y', 7)];

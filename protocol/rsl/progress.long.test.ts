@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { FairService } from '../../harness/services/rsl/testing/fairService.ts';
+import { FairService } from '../../harness/dev/testing/rsl/fairService.ts';
 import { votesGoToAll, votesGoToLeader } from '../../harness/services/rsl/voteRouting.ts';
 import { showBallot } from './ballot.ts';
 import { DEFAULT, type Parameters } from './configuration.ts';

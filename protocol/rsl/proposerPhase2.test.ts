@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { clausesIn, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
-import { localGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
+import { clausesIn, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
+import { localGuard, take } from '../../harness/dev/testing/checkers/singleSteps.ts';
 import {
   ballot,
   COMPATIBLE,
@@ -15,7 +15,7 @@ import {
   toAll,
   votesOf,
   withPart,
-} from '../../harness/testing/rsl/rslReplicas.ts';
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import type { Ballot } from './ballot.ts';
 import type { Parameters } from './configuration.ts';
 import type { Request, Votes } from './messages.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
-import { localGuard, packetGuard, take } from '../../harness/testing/checkers/singleSteps.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
+import { localGuard, packetGuard, take } from '../../harness/dev/testing/checkers/singleSteps.ts';
 import {
   ballot,
   promise1b,
@@ -9,7 +9,7 @@ import {
   replica,
   request,
   votesOf,
-} from '../../harness/testing/rsl/rslReplicas.ts';
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import type { Application } from '../../spec/apps/application.ts';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FairService } from '../../harness/services/rsl/testing/fairService.ts';
+import { FairService } from '../../harness/dev/testing/rsl/fairService.ts';
 import { votesGoToAll } from '../../harness/services/rsl/voteRouting.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { showBallot } from './ballot.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { COMPATIBLE, PARAMETERS, request } from '../../harness/testing/rsl/rslReplicas.ts';
+import { COMPATIBLE, PARAMETERS, request } from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { MAX_REPLY_BYTES } from '../../spec/apps/application.ts';
 import type { CachedReply } from './messages.ts';
 import { cacheReply, cacheSizeAfter, evictionChoices, replyOrLength } from './replyCache.ts';

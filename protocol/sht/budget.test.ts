@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { COMPATIBLE, host, PARAMETERS } from '../../harness/testing/sht/shtHosts.ts';
+import { COMPATIBLE, host, PARAMETERS } from '../../harness/dev/testing/sht/shtHosts.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 import {
   ENTRY_BYTES,

@@ -4,7 +4,7 @@ import {
   packetGuard,
   receive,
   take,
-} from '../../harness/testing/checkers/singleSteps.ts';
+} from '../../harness/dev/testing/checkers/singleSteps.ts';
 import {
   COMPATIBLE,
   host,
@@ -13,7 +13,7 @@ import {
   single,
   table,
   waiting,
-} from '../../harness/testing/sht/shtHosts.ts';
+} from '../../harness/dev/testing/sht/shtHosts.ts';
 import { serve } from './batchedRequests.ts';
 import { evictClientsIfFull, SEQNO_GAP } from './forgetting.ts';
 import { mayDelegate, peerAt } from './host.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { single, table } from '../../harness/testing/sht/shtHosts.ts';
+import { single, table } from '../../harness/dev/testing/sht/shtHosts.ts';
 import { ALL_KEYS } from './keys.ts';
 import { bytesOf, type Content, describe as inWords, type Message, showRange } from './messages.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { catchViolation } from '../../harness/dev/testing/checkers/catchViolation.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import {
   clock,
   locked,
@@ -9,7 +9,7 @@ import {
   sent,
   TIMEOUT,
   transfer,
-} from '../../harness/testing/hosts/observedLock.ts';
+} from '../../harness/dev/testing/hosts/observedLock.ts';
 import type { LockState } from '../../impl/lock/host.ts';
 import type { Host } from '../../protocol/lock/host.ts';
 import { lockRefinement } from '../lock/service.ts';

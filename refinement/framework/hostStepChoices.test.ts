@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
-import { PING_PROTOCOL, type PingHost } from '../../harness/testing/checkers/pingProtocol.ts';
+import { catchViolation } from '../../harness/dev/testing/checkers/catchViolation.ts';
+import { PING_PROTOCOL, type PingHost } from '../../harness/dev/testing/checkers/pingProtocol.ts';
 import type { LocalAction } from '../../protocol/framework/action.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 import { type HostRefinement, HostStepChecker, type ObservedIo } from './hostStep.ts';

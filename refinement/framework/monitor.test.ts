@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { catchViolation } from '../../harness/dev/testing/checkers/catchViolation.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import {
   bytesOf,
   clock,
@@ -8,7 +8,7 @@ import {
   received,
   sent,
   transfer,
-} from '../../harness/testing/hosts/observedLock.ts';
+} from '../../harness/dev/testing/hosts/observedLock.ts';
 import type { LockState } from '../../impl/lock/host.ts';
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import { clause } from '../../spec/framework/verdict.ts';

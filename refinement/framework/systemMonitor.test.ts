@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { catchViolation } from '../../harness/dev/testing/checkers/catchViolation.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import {
   initialHost,
   PING_PROTOCOL,
@@ -10,7 +10,7 @@ import {
   type PingRefinement,
   pingMonitor,
   pingPacket,
-} from '../../harness/testing/checkers/pingProtocol.ts';
+} from '../../harness/dev/testing/checkers/pingProtocol.ts';
 import { clause, mismatch } from '../../spec/framework/verdict.ts';
 
 const PING = pingPacket('a', 'b', 1);

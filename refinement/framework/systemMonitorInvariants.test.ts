@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { catchViolation } from '../../harness/testing/checkers/catchViolation.ts';
+import { catchViolation } from '../../harness/dev/testing/checkers/catchViolation.ts';
 import {
   initialHost,
   type PingRefinement,
   pingMonitor,
   pingPacket,
-} from '../../harness/testing/checkers/pingProtocol.ts';
+} from '../../harness/dev/testing/checkers/pingProtocol.ts';
 import { clause } from '../../spec/framework/verdict.ts';
 
 const PING = pingPacket('a', 'b', 1);

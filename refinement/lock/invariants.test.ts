@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { locked, transfer } from '../../harness/testing/hosts/observedLock.ts';
+import { locked, transfer } from '../../harness/dev/testing/hosts/observedLock.ts';
 import type { Message } from '../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import { Log } from '../../spec/framework/log.ts';

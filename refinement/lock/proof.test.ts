@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Random } from '../../harness/simulation/random.ts';
+import { Random } from '../../harness/simulator/random.ts';
 import { stepsOf } from '../../protocol/framework/steps.ts';
 import type { Host, Message } from '../../protocol/lock/host.ts';
 import type { Packet } from '../../spec/framework/environment.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
 import { lockProtocol } from '../../harness/services/lock/hosts.ts';
 import { SAFE_VARIANTS } from '../../harness/services/lock/mistakes.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
 
 const CONFIG = { hosts: 3, maxEpoch: 9, retryPeriod: 100, compatible: false, hold: 20 };
 

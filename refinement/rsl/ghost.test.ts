@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { ballot, COMPATIBLE, PARAMETERS, request } from '../../harness/testing/rsl/rslReplicas.ts';
-import { CHOSEN, SETTING, X, Y } from '../../harness/testing/rsl/rslScenes.ts';
+import {
+  ballot,
+  COMPATIBLE,
+  PARAMETERS,
+  request,
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
+import { CHOSEN, SETTING, X, Y } from '../../harness/dev/testing/rsl/rslScenes.ts';
 import type { Message, Request } from '../../protocol/rsl/messages.ts';
 import { counter } from '../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PARAMETERS, replica } from '../../harness/testing/rsl/rslReplicas.ts';
+import { PARAMETERS, replica } from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { execute } from '../../protocol/rsl/executor.ts';
 import { counter, INCREMENT } from '../../spec/apps/counter.ts';
 import { executeBatch, initialState } from './history.ts';

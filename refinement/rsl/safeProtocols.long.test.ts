@@ -1,9 +1,9 @@
 // @module-tag deep
 import { expect, test } from 'vitest';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
+import { SERVICES } from '../../harness/dev/testing/rsl/services.ts';
 import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import { SAFE_VARIANTS } from '../../harness/services/rsl/mistakes.ts';
-import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
 
 test.each(SAFE_VARIANTS)('the monitor allows a protocol that %s', (_, change) => {
   for (const config of SERVICES) {

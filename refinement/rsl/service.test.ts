@@ -1,9 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { replicasOf } from '../../harness/services/rsl/configuration.ts';
-import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
-import { SERVICES } from '../../harness/services/rsl/testing/services.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
-import { ballot, COMPATIBLE, PARAMETERS } from '../../harness/testing/rsl/rslReplicas.ts';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
+import { ballot, COMPATIBLE, PARAMETERS } from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import {
   CHOSEN,
   requestPacket,
@@ -11,7 +8,10 @@ import {
   withReplica,
   X,
   Y,
-} from '../../harness/testing/rsl/rslScenes.ts';
+} from '../../harness/dev/testing/rsl/rslScenes.ts';
+import { SERVICES } from '../../harness/dev/testing/rsl/services.ts';
+import { replicasOf } from '../../harness/services/rsl/configuration.ts';
+import { rslProtocol } from '../../harness/services/rsl/hosts.ts';
 import type { Message, ReplyOrLength, Request } from '../../protocol/rsl/messages.ts';
 import type { Replica } from '../../protocol/rsl/replica.ts';
 import { counter } from '../../spec/apps/counter.ts';

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { ballot, COMPATIBLE, PARAMETERS, REPLICAS } from '../../harness/testing/rsl/rslReplicas.ts';
+import {
+  ballot,
+  COMPATIBLE,
+  PARAMETERS,
+  REPLICAS,
+} from '../../harness/dev/testing/rsl/rslReplicas.ts';
 import { stepsOf } from '../../protocol/framework/steps.ts';
 import type { MembershipOptions, Parameters } from '../../protocol/rsl/configuration.ts';
 import { encodeCommand } from '../../protocol/rsl/membership.ts';

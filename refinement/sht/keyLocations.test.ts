@@ -5,7 +5,7 @@ import {
   delegation,
   IN_FLIGHT_DELEGATION,
   MOVING,
-} from '../../harness/testing/sht/shtScenes.ts';
+} from '../../harness/dev/testing/sht/shtScenes.ts';
 import {
   assign,
   type DelegationMap,

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
+import { receive } from '../../harness/dev/testing/checkers/singleSteps.ts';
+import { SERVICES } from '../../harness/dev/testing/sht/services.ts';
+import { HOSTS, host, PARAMETERS } from '../../harness/dev/testing/sht/shtHosts.ts';
+import { MOVING, peerWith, singlePacket } from '../../harness/dev/testing/sht/shtScenes.ts';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
-import { SERVICES } from '../../harness/services/sht/testing/services.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
-import { receive } from '../../harness/testing/checkers/singleSteps.ts';
-import { HOSTS, host, PARAMETERS } from '../../harness/testing/sht/shtHosts.ts';
-import { MOVING, peerWith, singlePacket } from '../../harness/testing/sht/shtScenes.ts';
 import type { Step } from '../../protocol/framework/action.ts';
 import { serve } from '../../protocol/sht/batchedRequests.ts';
 import { clearPending, type Host, sendTo } from '../../protocol/sht/host.ts';

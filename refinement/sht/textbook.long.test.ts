@@ -1,12 +1,12 @@
 // @module-tag deep
 import { expect, test } from 'vitest';
+import { simulate } from '../../harness/dev/testing/checkers/simulate.ts';
+import { SERVICES } from '../../harness/dev/testing/sht/services.ts';
+import { violationsIn } from '../../harness/dev/testing/sht/shtScenes.ts';
 import type { ShtConfig } from '../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../harness/services/sht/hosts.ts';
 import { MUTATIONS, SAFE_VARIANTS } from '../../harness/services/sht/mistakes.ts';
-import { SERVICES } from '../../harness/services/sht/testing/services.ts';
-import type { ProtocolChange } from '../../harness/simulation/mutation/protocolChanges.ts';
-import { simulate } from '../../harness/testing/checkers/simulate.ts';
-import { violationsIn } from '../../harness/testing/sht/shtScenes.ts';
+import type { ProtocolChange } from '../../harness/simulator/mutation/protocolChanges.ts';
 import type { Host } from '../../protocol/sht/host.ts';
 import type { Message } from '../../protocol/sht/messages.ts';
 import { difference } from '../../spec/framework/difference.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
 import { correspondence, init, type Locked, next, type State } from './service.ts';

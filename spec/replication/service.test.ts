@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import { execute } from '../../refinement/replication/execute.ts';
 import { MAX_REQUEST_BYTES } from '../apps/application.ts';
 import { counter, INCREMENT } from '../apps/counter.ts';

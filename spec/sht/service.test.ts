@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../harness/testing/checkers/clauses.ts';
+import { clausesOf, untestedClauses } from '../../harness/dev/testing/checkers/clauses.ts';
 import type { EndPoint, Packet } from '../framework/environment.ts';
 import { Log } from '../framework/log.ts';
 import { OrderedMap } from '../framework/orderedMap.ts';

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { backendWith, verdictIn } from '../../testing/backends.ts';
-import { projectWith } from '../../testing/programs.ts';
+import { backendWith, verdictIn } from '../../dev/testing/backends.ts';
+import { projectWith } from '../../dev/testing/programs.ts';
 import { runBlocking } from '../worldThread.ts';
 import { prepareDatabase } from './prepare.ts';
 

@@ -1,5 +1,5 @@
 /** # Rejects settings that would let a database server escape the simulation */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import { DATABASES, type DatabaseKind } from './definitions.ts';
 
 const REASONS = {

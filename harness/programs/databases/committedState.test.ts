@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { addExercised, gapsIn, notesIn } from '../../search/campaign/coverage/gaps.ts';
+import { addExercised, gapsIn, notesIn } from '../../campaign/coverage/gaps.ts';
 import { Deployment } from '../deployment.ts';
 import { exercisedBy } from '../exercised.ts';
 import { mariadb, postgres, redis } from './definitions.ts';

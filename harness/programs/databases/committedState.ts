@@ -5,10 +5,10 @@
  * counts the queries that could not be evaluated.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { type AddCount, errorKey } from '../../search/campaign/coverage/gaps.ts';
+import { type AddCount, errorKey } from '../../campaign/coverage/gaps.ts';
 import { formatQuery, type Queries, type ServerQuery } from './queries.ts';
 import {
   columnsOf,

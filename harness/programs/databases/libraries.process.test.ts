@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { ROOT } from '../../testing/pages.ts';
-import { testFolder } from '../../testing/testFolder.ts';
+import { ROOT } from '../../dev/testing/pages.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
 import { FLAGS, LIBRARIES } from './preparation/compile.ts';
 import { isOnPath } from './preparation/installation.ts';
 

@@ -1,6 +1,6 @@
 /** # The systems on which real database servers can be simulated */
 import { readFileSync } from 'node:fs';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 
 const ARCHITECTURES = ['x64', 'arm64'];
 

@@ -8,11 +8,11 @@ import { Redis } from 'ioredis';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Stopped } from '../../simulation/supervision/stepTimeout.ts';
-import { ROOT } from '../../testing/pages.ts';
-import { projectWith } from '../../testing/programs.ts';
-import { plainServer } from '../../testing/servers/databases.ts';
-import { testFolder } from '../../testing/testFolder.ts';
+import { ROOT } from '../../dev/testing/pages.ts';
+import { projectWith } from '../../dev/testing/programs.ts';
+import { plainServer } from '../../dev/testing/servers/databases.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
+import { Stopped } from '../../simulator/supervision/stepTimeout.ts';
 import { type CancelSignal, runAsync } from '../worldThread.ts';
 import type { Database } from './definitions.ts';
 import { prepareDatabase } from './prepare.ts';
@@ -292,7 +292,7 @@ describe('no process or file is left behind', () => {
         \\o
         \\! echo $PPID >> next; mv next pids
         do $$ begin loop end loop; end $$;`,
-      'main.js': `import { plainServer } from '${ROOT}/dist/harness/testing/servers/databases.js';
+      'main.js': `import { plainServer } from '${ROOT}/dist/harness/dev/testing/servers/databases.js';
         await plainServer({ kind: 'postgres', prepare: { command: 'setsid --wait psql -X -f busy.sql' } });`,
     });
     const TMPDIR = join(temporary, 'tmp');

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { withSlashes } from '../../../impl/commandLine/slashes.ts';
-import { projectWith } from '../../testing/programs.ts';
+import { withSlashes } from '../../../impl/support/slashes.ts';
+import { projectWith } from '../../dev/testing/programs.ts';
 import type { Database } from './definitions.ts';
 import { checkPlatform } from './platform.ts';
 import { migrationsIn, upSection } from './preparation/migrationFiles.ts';

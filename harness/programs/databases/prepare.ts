@@ -9,9 +9,9 @@ import { existsSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node
 import { join, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import { getEnvironmentData } from 'node:worker_threads';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { shareWithThreads } from '../../search/campaign/threads/sharedData.ts';
-import { Stopped } from '../../simulation/supervision/stepTimeout.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { shareWithThreads } from '../../campaign/threads/sharedData.ts';
+import { Stopped } from '../../simulator/supervision/stepTimeout.ts';
 import { entryUrlOf } from '../hosting/entry.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { checkSetting } from './checkSetting.ts';
@@ -76,7 +76,7 @@ function* runJob(job: PreparationJob, signal: CancelSignal): Coroutine<PreparedD
   writeFileSync(join(workFolder, FILES.job), JSON.stringify({ job, env: process.env }), {
     mode: 0o600,
   });
-  const entry = entryUrlOf('../databases/preparation/main.js').href;
+  const entry = entryUrlOf('./preparation/main.js').href;
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
   // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../../testing/programs.ts';
+import { projectWith, simulate } from '../../dev/testing/programs.ts';
 import { mariadb, postgres, redis } from './definitions.ts';
 
 const IDLE = 'setInterval(() => {}, 1000);';

@@ -1,5 +1,5 @@
 /** # States that the queries of a description cannot see */
-import type { AddCount } from '../../search/campaign/coverage/gaps.ts';
+import type { AddCount } from '../../campaign/coverage/gaps.ts';
 import { isSetup } from '../statementSummary.ts';
 import { type TrafficStatement, trafficOf } from '../statements.ts';
 import type { DatabaseConfig, MachineConfig, ProgramStep } from '../worldMessages.ts';

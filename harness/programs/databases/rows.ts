@@ -1,5 +1,5 @@
 /** # Normalises the row order of query results, and formats them for counterexamples */
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../impl/support/counts.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import type { Query } from './wire/wire.ts';
 

@@ -5,7 +5,7 @@ import { chmodSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 
 /**
  * Removes the folder once standard input closes. Retries, because a server that is being killed may still write a file.

@@ -1,7 +1,7 @@
 import { createConnection } from 'mysql2/promise';
 import { expect, onTestFinished, test } from 'vitest';
-import { projectWith, simulate } from '../../testing/programs.ts';
-import { plainServer } from '../../testing/servers/databases.ts';
+import { projectWith, simulate } from '../../dev/testing/programs.ts';
+import { plainServer } from '../../dev/testing/servers/databases.ts';
 import { runAsync } from '../worldThread.ts';
 import { mariadb } from './definitions.ts';
 import { prepareDatabase } from './prepare.ts';

@@ -1,8 +1,8 @@
 /** # Starts the world's thread, and reports when it exits or hangs */
 import { type MessagePort, Worker } from 'node:worker_threads';
-import { isAnotherThreadRunnable } from '../../simulation/supervision/processorTime.ts';
-import { Watchdog } from '../../simulation/supervision/watchdog.ts';
-import { evaluateInThread } from '../../system/hangDetector.ts';
+import { evaluateInThread } from '../../models/hangDetector.ts';
+import { isAnotherThreadRunnable } from '../../simulator/supervision/processorTime.ts';
+import { Watchdog } from '../../simulator/supervision/watchdog.ts';
 import { EVENT_COUNT, FRAMES, REPLY_COUNT, THREAD } from '../worldMessages.ts';
 import { entryUrlOf, THREAD_OPTIONS } from './entry.ts';
 import { watchHeap } from './heapWatch.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import { aimCountsOf, pinned, randomAimedFault, steered } from '../aimedFaults.ts';
 import { Aims } from './aims.ts';
 

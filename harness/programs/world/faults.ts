@@ -6,7 +6,7 @@
  * `before…` and `after…` methods. All lead to `#inject`, which records the fault as a step and calls `#apply`.
  */
 
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import type { FailingCall, Fault, FaultKind } from '../scenario.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 import { Aims } from './aims.ts';

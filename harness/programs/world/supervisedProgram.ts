@@ -1,6 +1,6 @@
 /** # One run of a program, and what its supervisor does when it exits */
 
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import { FILE_CALLS } from '../scenario.ts';
 import {
   type Exit,

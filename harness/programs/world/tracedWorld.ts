@@ -7,7 +7,7 @@
  */
 
 import { relative } from 'node:path';
-import { withSlashes } from '../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../impl/support/slashes.ts';
 import type { ProgramStep, TraceConfig, WorldConfig } from '../worldMessages.ts';
 import { asSimulator } from './core/caller.ts';
 import { originalPositionOf } from './loading/sourceMaps.ts';

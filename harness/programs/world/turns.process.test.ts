@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Random } from '../../simulation/random.ts';
-import { backendWith, deploymentIn, serverWith } from '../../testing/backends.ts';
-import { byTier } from '../../testing/tiers.ts';
+import { backendWith, deploymentIn, serverWith } from '../../dev/testing/backends.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
+import { Random } from '../../simulator/random.ts';
 import { runIsolated } from '../behaviour.ts';
-import { scenarioOf } from '../serial/requestPlan.ts';
+import { scenarioOf } from '../races/requestPlan.ts';
 import { runBlocking } from '../worldThread.ts';
 
 const POLLERS = [

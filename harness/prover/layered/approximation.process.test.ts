@@ -1,8 +1,12 @@
 import { afterAll, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
+import { CONTROL, compareRandomProgram } from '../../dev/testing/prover/layered/comparePrograms.ts';
+import {
+  CORNERS,
+  type CornerName,
+  compareCorner,
+} from '../../dev/testing/prover/layered/cornerPrograms.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
 import { openSolver } from '../smt/solver.ts';
-import { CONTROL, compareRandomProgram } from './testing/comparePrograms.ts';
-import { CORNERS, type CornerName, compareCorner } from './testing/cornerPrograms.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -1,16 +1,16 @@
 // @module-tag scaled
 import { afterAll, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
-import { openSolver } from '../smt/solver.ts';
-import { clearHeap } from '../symbolic/heap.ts';
 import {
   BUILDERS,
   combinationsOf,
   compareExactly,
   compareRandomCombination,
   namesOf,
-} from './testing/collectionPrograms.ts';
-import { CONTROL } from './testing/comparePrograms.ts';
+} from '../../dev/testing/prover/layered/collectionPrograms.ts';
+import { CONTROL } from '../../dev/testing/prover/layered/comparePrograms.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
+import { openSolver } from '../smt/solver.ts';
+import { clearHeap } from '../symbolic/heap.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

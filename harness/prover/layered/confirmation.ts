@@ -15,7 +15,7 @@ import { kindOf } from '../../../spec/framework/kind.ts';
 import {
   RERUN_STEP_TIMEOUT_MS,
   withinProcessorTime,
-} from '../../simulation/supervision/stepTimeout.ts';
+} from '../../simulator/supervision/stepTimeout.ts';
 import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
 import type { StepCounterexample } from './outcome.ts';
 import { DECLARES_PERSISTS, declaresPersists } from './persistence.ts';

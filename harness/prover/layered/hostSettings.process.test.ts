@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from 'vitest';
+import { proveToy, summaryOf } from '../../dev/testing/prover/layered/flawedToys.ts';
+import { summarize, type ToyChanges, toySubject } from '../../dev/testing/prover/layered/toy.ts';
 import { openSolver } from '../smt/solver.ts';
 import type { HostSettings } from './hostSettings.ts';
 import { BOOLEAN, NATURAL, record } from './shorthands.ts';
-import { proveToy, summaryOf } from './testing/flawedToys.ts';
-import { summarize, type ToyChanges, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -3,15 +3,20 @@
 import { afterAll, expect, test } from 'vitest';
 import { added, has, identical, withFacts } from '../../../refinement/framework/proof/facts.ts';
 import { Log } from '../../../spec/framework/log.ts';
+import { summaryOf } from '../../dev/testing/prover/layered/flawedToys.ts';
+import {
+  type Attempt,
+  GHOST,
+  LIMIT,
+  statedToy,
+} from '../../dev/testing/prover/layered/statedToys.ts';
+import { PROOF, toySubject } from '../../dev/testing/prover/layered/toy.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
 import { LOG } from './modelled.ts';
 import { requirePlainTables } from './plainTables.ts';
 import { INTEGER } from './shorthands.ts';
 import type { LayeredSubject } from './subject.ts';
-import { summaryOf } from './testing/flawedToys.ts';
-import { type Attempt, GHOST, LIMIT, statedToy } from './testing/statedToys.ts';
-import { PROOF, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -1,10 +1,15 @@
 // @module-tag deep
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
+import { FLAWS, proveToy, summaryOf } from '../../dev/testing/prover/layered/flawedToys.ts';
+import {
+  type Host,
+  type Message,
+  receive,
+  toySubject,
+} from '../../dev/testing/prover/layered/toy.ts';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
 import type { LayeredUndecided, StepCounterexample } from './outcome.ts';
-import { FLAWS, proveToy, summaryOf } from './testing/flawedToys.ts';
-import { type Host, type Message, receive, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -1,13 +1,18 @@
 import { afterAll, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
+import { compareSteps } from '../../dev/testing/prover/layered/compareSteps.ts';
+import { sampleSteps, type Workload } from '../../dev/testing/prover/layered/realSteps.ts';
+import {
+  lockWorkload,
+  MEMBERS_WORKLOAD,
+  RSL_WORKLOAD,
+  SHT_WORKLOAD,
+} from '../../dev/testing/prover/layered/workloads.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
 import { lockSubjects } from '../services/lock.ts';
 import { rslSubjects } from '../services/rsl.ts';
 import { shtSubjects } from '../services/sht.ts';
 import { openSolver } from '../smt/solver.ts';
 import type { LayeredSubject } from './subject.ts';
-import { compareSteps } from './testing/compareSteps.ts';
-import { sampleSteps, type Workload } from './testing/realSteps.ts';
-import { lockWorkload, MEMBERS_WORKLOAD, RSL_WORKLOAD, SHT_WORKLOAD } from './testing/workloads.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

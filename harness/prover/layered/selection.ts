@@ -1,5 +1,5 @@
 /** # The parts of a proof that `--only` selects */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import type { Part } from './checks.ts';
 import type { LayeredOutcome } from './outcome.ts';
 

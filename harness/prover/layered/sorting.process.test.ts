@@ -3,23 +3,23 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { type Acceptor, quorumCheckpoint } from '../../../protocol/rsl/acceptor.ts';
 import { quorumOf } from '../../../protocol/rsl/configuration.ts';
-import { Random } from '../../simulation/random.ts';
-import { patch } from '../../testing/mutants/mutant.ts';
-import { PatchedBuild } from '../../testing/mutants/patchedBuild.ts';
-import { byTier } from '../../testing/tiers.ts';
+import { patch } from '../../dev/mutants/mutant.ts';
+import { PatchedBuild } from '../../dev/mutants/patchedBuild.ts';
+import {
+  compareSorting,
+  majorityReaches,
+  type SortingComparison,
+  withAnyNumbers,
+} from '../../dev/testing/prover/layered/compareSorting.ts';
+import { isRefuted } from '../../dev/testing/prover/layered/pinning.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
+import { Random } from '../../simulator/random.ts';
 import { openSolver } from '../smt/solver.ts';
 import { and, eq, lt, not } from '../smt/terms.ts';
 import { execute } from '../symbolic/context.ts';
 import { lengthOf } from '../symbolic/items.ts';
 import { fresh } from '../symbolic/unknowns.ts';
 import { asGoal, isTrue } from './checks.ts';
-import {
-  compareSorting,
-  majorityReaches,
-  type SortingComparison,
-  withAnyNumbers,
-} from './testing/compareSorting.ts';
-import { isRefuted } from './testing/pinning.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());
@@ -57,7 +57,7 @@ test.each([
 });
 
 describe('a mistake in an axiom contradicts Node', { tags: 'deep' }, () => {
-  const build = new PatchedBuild('harness/prover/layered/testing/compareSorting.js');
+  const build = new PatchedBuild('harness/dev/testing/prover/layered/compareSorting.js');
   const inputs = [
     [1, 2],
     [2, 3, 1],

@@ -1,9 +1,9 @@
 // @module-tag deep
 import { afterAll, expect, test } from 'vitest';
+import { summaryOf } from '../../dev/testing/prover/layered/flawedToys.ts';
+import { EVASIONS, statedToy } from '../../dev/testing/prover/layered/statedToys.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
-import { summaryOf } from './testing/flawedToys.ts';
-import { EVASIONS, statedToy } from './testing/statedToys.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -2,9 +2,15 @@
 // The code of a proof is not trusted. If it does not return, that must not make an obligation vacuous.
 import { afterAll, describe, expect, test } from 'vitest';
 import { foldPrefix } from '../../../refinement/framework/proof/facts.ts';
+import { proveToy, summaryOf } from '../../dev/testing/prover/layered/flawedToys.ts';
+import {
+  type Host,
+  PROOF,
+  summarize,
+  type ToyChanges,
+  toySubject,
+} from '../../dev/testing/prover/layered/toy.ts';
 import { openSolver } from '../smt/solver.ts';
-import { proveToy, summaryOf } from './testing/flawedToys.ts';
-import { type Host, PROOF, summarize, type ToyChanges, toySubject } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

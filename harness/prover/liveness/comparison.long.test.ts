@@ -1,16 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Random } from '../../simulation/random.ts';
-import { byTier } from '../../testing/tiers.ts';
+import { caseOf, casesOf, compareLines } from '../../dev/testing/prover/liveness/comparison.ts';
+import { Evaluation } from '../../dev/testing/prover/liveness/evaluation.ts';
+import { findCounterexample } from '../../dev/testing/prover/liveness/fairCycle.ts';
+import { Generator } from '../../dev/testing/prover/liveness/generator.ts';
+import { INVALID_PROOFS } from '../../dev/testing/prover/liveness/invalidProofs.ts';
+import {
+  LOCK_VARIANTS,
+  LOCK_WORLD,
+  lockWith,
+  statesOfLock,
+} from '../../dev/testing/prover/liveness/lockVariants.ts';
+import { derivationOf } from '../../dev/testing/prover/liveness/solve.ts';
+import { rangesOf } from '../../dev/testing/prover/liveness/stateGraph.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
+import { Random } from '../../simulator/random.ts';
 import type { SubjectLiveness } from '../layered/subject.ts';
-import { caseOf, casesOf, compareLines } from './testing/comparison.ts';
-import { Evaluation } from './testing/evaluation.ts';
-import { findCounterexample } from './testing/fairCycle.ts';
-import { Generator } from './testing/generator.ts';
-import { INVALID_PROOFS } from './testing/invalidProofs.ts';
-import { LOCK_VARIANTS, LOCK_WORLD, lockWith, statesOfLock } from './testing/lockVariants.ts';
-import { derivationOf } from './testing/solve.ts';
-import { rangesOf } from './testing/stateGraph.ts';
 
 /** Few seeds may miss a kind of line, so only the large sample varies. */
 const first = byTier({ gate: 0, deep: fc.readConfigureGlobal().seed ?? 0 });

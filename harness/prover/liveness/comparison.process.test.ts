@@ -1,14 +1,14 @@
 // @module-tag deep
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { BOTH_LIVE, type Case, casesOf } from '../../dev/testing/prover/liveness/comparison.ts';
+import { Evaluation } from '../../dev/testing/prover/liveness/evaluation.ts';
+import { LOCK_VARIANTS, lockWith } from '../../dev/testing/prover/liveness/lockVariants.ts';
+import { derivationOf, withSession } from '../../dev/testing/prover/liveness/solve.ts';
+import { livenessOf, subjectOf } from '../../dev/testing/prover/liveness/toy.ts';
 import type { SubjectLiveness } from '../layered/subject.ts';
 import { openSolver } from '../smt/solver.ts';
 import { MalformedProof } from './scope.ts';
-import { BOTH_LIVE, type Case, casesOf } from './testing/comparison.ts';
-import { Evaluation } from './testing/evaluation.ts';
-import { LOCK_VARIANTS, lockWith } from './testing/lockVariants.ts';
-import { derivationOf, withSession } from './testing/solve.ts';
-import { livenessOf, subjectOf } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

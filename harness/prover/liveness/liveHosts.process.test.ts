@@ -1,11 +1,11 @@
 import { afterAll, expect, test } from 'vitest';
 import type { World } from '../../../refinement/framework/liveness/theorem.ts';
 import { isMajority } from '../../../refinement/framework/proof/facts.ts';
-import { Random } from '../../simulation/random.ts';
-import { byTier } from '../../testing/tiers.ts';
+import { withAnyNumbers } from '../../dev/testing/prover/layered/compareSorting.ts';
+import { denotes, isRefuted } from '../../dev/testing/prover/layered/pinning.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
+import { Random } from '../../simulator/random.ts';
 import { liveMajorityAxiom } from '../layered/majorities.ts';
-import { withAnyNumbers } from '../layered/testing/compareSorting.ts';
-import { denotes, isRefuted } from '../layered/testing/pinning.ts';
 import { openSolver } from '../smt/solver.ts';
 import { and, eq } from '../smt/terms.ts';
 import { execute } from '../symbolic/context.ts';

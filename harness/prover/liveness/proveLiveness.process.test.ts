@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Host, Message } from '../../../protocol/lock/host.ts';
-import { system } from '../../services/lock/system.ts';
-import { disables, editsGuard, editsRestart } from '../../simulation/mutation/protocolChanges.ts';
-import { changedSubject } from '../../testing/mutants/changedSubject.ts';
+import { changedSubject } from '../../dev/mutants/changedSubject.ts';
+import { system } from '../../servers/lock.ts';
+import { disables, editsGuard, editsRestart } from '../../simulator/mutation/protocolChanges.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { prove } from '../prove.ts';
 import { proveLayered } from '../proveLayered.ts';

@@ -1,11 +1,17 @@
 // @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
+import { EVASIONS } from '../../dev/testing/prover/liveness/evasions.ts';
+import {
+  absurdBy,
+  INVALID_PROOFS,
+  isHigh,
+  isLow,
+  rise,
+} from '../../dev/testing/prover/liveness/invalidProofs.ts';
+import { rejectionsOf } from '../../dev/testing/prover/liveness/solve.ts';
+import { subjectOf, type ToyClaim } from '../../dev/testing/prover/liveness/toy.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { openSolver } from '../smt/solver.ts';
-import { EVASIONS } from './testing/evasions.ts';
-import { absurdBy, INVALID_PROOFS, isHigh, isLow, rise } from './testing/invalidProofs.ts';
-import { rejectionsOf } from './testing/solve.ts';
-import { subjectOf, type ToyClaim } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

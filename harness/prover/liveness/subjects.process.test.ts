@@ -1,6 +1,13 @@
 // @module-tag deep
 import { afterAll, describe, expect, test } from 'vitest';
-import { byTier } from '../../testing/tiers.ts';
+import { absurdBy, isHigh, rise } from '../../dev/testing/prover/liveness/invalidProofs.ts';
+import {
+  derivationOf,
+  type Session,
+  withSession,
+} from '../../dev/testing/prover/liveness/solve.ts';
+import { subjectOf } from '../../dev/testing/prover/liveness/toy.ts';
+import { byTier } from '../../dev/testing/tiers.ts';
 import type { LayeredSubject, SubjectLiveness } from '../layered/subject.ts';
 import { lockSubjects } from '../services/lock.ts';
 import { rslSubjects } from '../services/rsl.ts';
@@ -8,9 +15,6 @@ import { shtSubjects } from '../services/sht.ts';
 import { openSolver } from '../smt/solver.ts';
 import type { Obligation } from './obligation.ts';
 import { MalformedProof } from './scope.ts';
-import { absurdBy, isHigh, rise } from './testing/invalidProofs.ts';
-import { derivationOf, type Session, withSession } from './testing/solve.ts';
-import { subjectOf } from './testing/toy.ts';
 
 const solver = await openSolver();
 afterAll(() => solver.close());

@@ -7,12 +7,12 @@ import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { GENERAL_INVARIANTS } from '../../../refinement/framework/viewRefinement.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { Verdict, Violation } from '../../../spec/framework/verdict.ts';
-import { newPackets } from '../../search/induction/systemState.ts';
+import { newPackets } from '../../induction/systemState.ts';
 import {
   NonTerminationError,
   STEP_TIMEOUT_MS,
   withinProcessorTime,
-} from '../../simulation/supervision/stepTimeout.ts';
+} from '../../simulator/supervision/stepTimeout.ts';
 import {
   type AnyPacket,
   CORRESPONDS,

@@ -8,8 +8,8 @@ import {
   proveDescription,
   type State,
   ZERO,
-} from '../../testing/prover/counter.ts';
-import { PAIRS } from '../../testing/prover/pairs.ts';
+} from '../../dev/testing/prover/counter.ts';
+import { PAIRS } from '../../dev/testing/prover/pairs.ts';
 import { openSolver, type Solver, SolverError } from '../smt/solver.ts';
 import { NO_EXCEPTION, REFINES } from '../systems/subject.ts';
 

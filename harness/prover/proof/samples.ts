@@ -1,8 +1,8 @@
 /** # Random behaviours, and the types that their states and packets have */
 
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import { Random } from '../../simulation/random.ts';
-import { forgedMessage } from '../../system/forgedMessage.ts';
+import { forgedMessage } from '../../models/forgedMessage.ts';
+import { Random } from '../../simulator/random.ts';
 import { FOREIGN_STRING } from '../smt/script.ts';
 import { and, type Bool } from '../smt/terms.ts';
 import { usesJson } from '../symbolic/captures.ts';

@@ -1,6 +1,6 @@
 /** # Random situations for validation: reachable ones, and disturbed ones that have the same types */
-import { ValueMutator } from '../../simulation/mutation/valueMutator.ts';
-import { Random } from '../../simulation/random.ts';
+import { ValueMutator } from '../../simulator/mutation/valueMutator.ts';
+import { Random } from '../../simulator/random.ts';
 import { Model } from '../smt/model.ts';
 import { FOREIGN_STRING } from '../smt/script.ts';
 import { cached, subterms } from '../smt/terms.ts';

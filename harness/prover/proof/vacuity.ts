@@ -1,5 +1,5 @@
 /** # Proofs that succeed because they say nothing */
-import { closest } from '../../../impl/commandLine/spelling.ts';
+import { closest } from '../../../impl/support/spelling.ts';
 import { and, type Bool, implies, not } from '../smt/terms.ts';
 import { expectsAbsence, type FieldRead, isWrittenIn, keySetOf } from '../symbolic/fieldReads.ts';
 import { type Hypothesis, type Obligation, sufficient } from './obligations.ts';

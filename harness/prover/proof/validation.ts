@@ -7,7 +7,7 @@
  */
 
 import { equal } from '../../../spec/framework/equal.ts';
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import type { Model } from '../smt/model.ts';
 import { and, cached, eq, subterms } from '../smt/terms.ts';
 import { mayCount } from '../symbolic/captures.ts';

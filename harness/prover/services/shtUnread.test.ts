@@ -6,7 +6,7 @@ import { KEY_INF } from '../../../protocol/sht/keys.ts';
 import { sendStatus } from '../../../protocol/sht/status.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
-import { host, waiting } from '../../testing/sht/shtHosts.ts';
+import { host, waiting } from '../../dev/testing/sht/shtHosts.ts';
 import { shtSubjects } from './sht.ts';
 import { shtUnread } from './shtUnread.ts';
 

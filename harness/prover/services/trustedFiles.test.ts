@@ -55,7 +55,7 @@ test('the manual says how many lines the proofs trust, to within 5 %', () => {
   const filesIn = (folder: string) =>
     readdirSync(new URL(`../../../${folder}`, import.meta.url), { recursive: true })
       .map((name) => folder + String(name).replaceAll('\\', '/'))
-      .filter((path) => path.endsWith('.ts') && !/\.test\.ts$|\/testing\//.test(path));
+      .filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'));
   const paths = new Set(LISTS.flatMap(([, trusted]) => trusted));
   const files = [...paths].flatMap((path) => (isFolder(path) ? filesIn(path) : path));
   const lines = files.map(read).join('').split('\n').length;

@@ -2,7 +2,7 @@
 /** Random formulas are built twice: as terms, and as JavaScript functions that compute their meaning naively. */
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import { Model } from './model.ts';
 import {
   approximations,

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { fakeZ3 } from '../../testing/fakeZ3.ts';
-import { testFolder } from '../../testing/testFolder.ts';
+import { fakeZ3 } from '../../dev/testing/fakeZ3.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
 import { findZ3 } from './findZ3.ts';
 import { openSolver, type Query, SolverError, type SolverOptions } from './solver.ts';
 

@@ -1,5 +1,5 @@
 /** # What `--suggest` adds to a verdict. The verdict and the exit code remain those of the unchanged description. */
-import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
+import { endOutsideCalls } from '../../simulator/supervision/outsideCalls.ts';
 import { formatSearchError } from '../proof/searchError.ts';
 import type { Claim } from '../verdict/claim.ts';
 import { openProofSolver } from '../verdict/proofSolver.ts';

@@ -6,13 +6,13 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
-import { keyOfState, newPackets } from '../../search/induction/systemState.ts';
-import { Random } from '../../simulation/random.ts';
-import type { AnyDescription } from '../../system/description.ts';
-import { configurationOf, sizesOf } from '../../system/roles.ts';
-import { validateDescription } from '../../system/validateDescription.ts';
+import { keyOfState, newPackets } from '../../induction/systemState.ts';
+import type { AnyDescription } from '../../models/description.ts';
+import { configurationOf, sizesOf } from '../../models/roles.ts';
+import { validateDescription } from '../../models/validateDescription.ts';
+import { Random } from '../../simulator/random.ts';
 import { establishTypes, proveSubject, withTerms } from '../proof/induction.ts';
 import type { Undecided } from '../proof/outcome.ts';
 import { Queries } from '../proof/queries.ts';

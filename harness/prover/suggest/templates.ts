@@ -1,8 +1,8 @@
 /** # Templates: what an invariant may be about, such as any two hosts, or a packet with its sender and receiver */
 
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
-import type { AnyDescription } from '../../system/description.ts';
-import type { AnyConfiguration } from '../../system/roles.ts';
+import type { AnyDescription } from '../../models/description.ts';
+import type { AnyConfiguration } from '../../models/roles.ts';
 import type { SystemTypes } from '../proof/samples.ts';
 import { constant, type Type } from '../symbolic/types.ts';
 import {

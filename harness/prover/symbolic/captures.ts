@@ -1,7 +1,7 @@
 /** # Finds the functions of a user's system, and rejects duplicate keys and changes of the data that they capture */
 
 import type { AnyNode, ObjectExpression, Property } from 'acorn';
-import { contentsOf } from '../../simulation/mutation/contents.ts';
+import { contentsOf } from '../../simulator/mutation/contents.ts';
 import { context, execute, type Locate, reject, scan, Unsupported } from './context.ts';
 import { isModule, lift, reflect, variableIn, wasRead } from './heap.ts';
 import { MODELS } from './library.ts';

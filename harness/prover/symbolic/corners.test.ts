@@ -2,12 +2,12 @@ import { runInThisContext } from 'node:vm';
 import { afterAll, expect, test } from 'vitest';
 import { Log } from '../../../spec/framework/log.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
-import { Random } from '../../simulation/random.ts';
+import { compare, range, sample } from '../../dev/testing/prover/symbolic/comparison.ts';
+import { INPUT } from '../../dev/testing/prover/symbolic/programs.ts';
+import { Random } from '../../simulator/random.ts';
 import { execute, Unsupported } from './context.ts';
 import { clearHeap, interpret } from './heap.ts';
 import { arbitrary } from './inputs.ts';
-import { compare, range, sample } from './testing/comparison.ts';
-import { INPUT } from './testing/programs.ts';
 
 afterAll(clearHeap);
 

@@ -2,7 +2,10 @@
 import { type AnyNode, parse } from 'acorn';
 import fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { Random } from '../../simulation/random.ts';
+import { range } from '../../dev/testing/prover/symbolic/comparison.ts';
+import { randomProgram } from '../../dev/testing/prover/symbolic/programs.ts';
+import { runTrial } from '../../dev/testing/prover/symbolic/trial.ts';
+import { Random } from '../../simulator/random.ts';
 import { EXPRESSIONS, UNARY } from './expressions.ts';
 import { clearHeap } from './heap.ts';
 import { MODELS } from './library.ts';
@@ -10,9 +13,6 @@ import { METHODS } from './members.ts';
 import { BINARY } from './operators.ts';
 import { STATEMENTS } from './statements.ts';
 import { childrenOf } from './syntax.ts';
-import { range } from './testing/comparison.ts';
-import { randomProgram } from './testing/programs.ts';
-import { runTrial } from './testing/trial.ts';
 
 afterAll(clearHeap);
 

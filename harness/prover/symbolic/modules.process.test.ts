@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { testFolder } from '../../testing/testFolder.ts';
+import { interpretAll } from '../../dev/testing/prover/symbolic/interpretAll.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
 import { clearHeap } from './heap.ts';
-import { interpretAll } from './testing/interpretAll.ts';
 
 afterAll(clearHeap);
 
@@ -52,7 +52,7 @@ function write(name: string, extension: string, compile = (text: string) => text
 
 function interpretInNode(main: string, ...flags: string[]): unknown {
   const helper = new URL(
-    '../../../dist/harness/prover/symbolic/testing/interpretAll.js',
+    '../../../dist/harness/dev/testing/prover/symbolic/interpretAll.js',
     import.meta.url,
   );
   const code = `import { interpretAll } from '${helper}';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { identical } from '../../../refinement/framework/proof/facts.ts';
 import { equal } from '../../../spec/framework/equal.ts';
+import { toySubject } from '../../dev/testing/prover/layered/toy.ts';
 import { Annotations } from '../layered/annotations.ts';
 import { withHooks } from '../layered/session.ts';
-import { toySubject } from '../layered/testing/toy.ts';
 import { isTerm } from '../smt/terms.ts';
 import { attempt, execute, Unsupported } from './context.ts';
 import { havoc } from './encoding.ts';

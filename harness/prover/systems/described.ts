@@ -19,16 +19,16 @@ import {
 } from '../../../refinement/framework/viewRefinement.ts';
 import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { channelsIn } from '../../system/describedProtocol.ts';
-import type { AnyDescription, AnyHostProgram } from '../../system/description.ts';
-import { type InitialState, InitialStates } from '../../system/initialStates.ts';
+import { channelsIn } from '../../models/describedProtocol.ts';
+import type { AnyDescription, AnyHostProgram } from '../../models/description.ts';
+import { type InitialState, InitialStates } from '../../models/initialStates.ts';
 import {
   type AnyConfiguration,
   configurationOf,
   hostNames,
   programOf,
-} from '../../system/roles.ts';
-import { validateDescription } from '../../system/validateDescription.ts';
+} from '../../models/roles.ts';
+import { validateDescription } from '../../models/validateDescription.ts';
 import { reject } from '../symbolic/context.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { NON_INTEGER } from '../symbolic/values.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { counter, ZERO } from '../../testing/prover/counter.ts';
+import { counter, ZERO } from '../../dev/testing/prover/counter.ts';
 import { realSteps } from '../proof/concrete.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import { describedSubject } from './described.ts';

@@ -14,8 +14,8 @@ import { durableFields } from '../../../protocol/framework/described/handlers.ts
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
-import type { AnyDescription } from '../../system/description.ts';
-import { type AnyConfiguration, programOf } from '../../system/roles.ts';
+import type { AnyDescription } from '../../models/description.ts';
+import { type AnyConfiguration, programOf } from '../../models/roles.ts';
 import { and, type Bool, not } from '../smt/terms.ts';
 import { context, execute, recovering, reject } from '../symbolic/context.ts';
 import { branch, split, stored, throws } from '../symbolic/control.ts';

@@ -1,7 +1,7 @@
 /** # The `spec` of a description on symbolic states: its view, and a condition for each clause of its relations */
 import type { AnyNode } from 'acorn';
-import type { AnyDescription } from '../../system/description.ts';
-import type { AnyConfiguration } from '../../system/roles.ts';
+import type { AnyDescription } from '../../models/description.ts';
+import type { AnyConfiguration } from '../../models/roles.ts';
 import { type Bool, not, or } from '../smt/terms.ts';
 import { context, type Execution, execute } from '../symbolic/context.ts';
 import { asBool, stored, under } from '../symbolic/control.ts';

@@ -1,16 +1,16 @@
 /** # The claim to prove: a described system in each of its configurations */
 
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { plural, showCount } from '../../../impl/support/counts.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
 import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
-import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
-import { combinations, countCombinations, nameWith } from '../../search/explorer/combinations.ts';
-import { defineSystem, resolveSettings, variedSettings } from '../../system/defineSystem.ts';
-import { type AnyDescription, settingValuesOf } from '../../system/description.ts';
-import { sizesOf } from '../../system/roles.ts';
-import { campaignAt, type System } from '../../system/system.ts';
-import { checkNumbers, validateDescription } from '../../system/validateDescription.ts';
+import type { CampaignOptions } from '../../campaign/generation/settings.ts';
+import { combinations, countCombinations, nameWith } from '../../explorer/combinations.ts';
+import { defineSystem, resolveSettings, variedSettings } from '../../models/defineSystem.ts';
+import { type AnyDescription, settingValuesOf } from '../../models/description.ts';
+import { sizesOf } from '../../models/roles.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+import { checkNumbers, validateDescription } from '../../models/validateDescription.ts';
 import { describedSubject } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
 

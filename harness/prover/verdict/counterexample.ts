@@ -1,23 +1,23 @@
 /** # A counterexample of the prover, as text and as a record for the other views */
-import { plural, showCount } from '../../../impl/commandLine/counts.ts';
+import { plural, showCount } from '../../../impl/support/counts.ts';
 import { describe } from '../../../protocol/framework/described/handlerProtocol.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
-import { truncatedChanges } from '../../evidence/record/describedStates.ts';
-import { displayNames, withDisplayNames } from '../../evidence/record/displayNames.ts';
-import type { BehaviourRecord, RecordedStep } from '../../evidence/record/record.ts';
-import { transcriptOf } from '../../evidence/record/transcript.ts';
-import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
-import { explainFailure } from '../../search/campaign/counterexamples/explainFailure.ts';
+import type { CampaignFailure } from '../../campaign/behaviour/failure.ts';
+import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts';
 import {
   findAction,
   findClause,
   formatLocation,
   loadedSources,
-} from '../../search/campaign/counterexamples/sourceLocation.ts';
-import { formatStepTable } from '../../search/campaign/report.ts';
-import { campaignAt, type System } from '../../system/system.ts';
+} from '../../campaign/counterexamples/sourceLocation.ts';
+import { formatStepTable } from '../../campaign/report.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+import { truncatedChanges } from '../../record/describedStates.ts';
+import { displayNames, withDisplayNames } from '../../record/displayNames.ts';
+import type { BehaviourRecord, RecordedStep } from '../../record/record.ts';
+import { transcriptOf } from '../../record/transcript.ts';
 import type { Counterexample } from '../proof/outcome.ts';
 import { type ConcreteState, type ConcreteStep, FORGE } from '../systems/subject.ts';
 import type { Claim, Configuration } from './claim.ts';

@@ -1,5 +1,5 @@
 /** # The theorems of liveness of a service, as sentences for its verdict and for the manual */
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import type { LayeredSubject } from '../layered/subject.ts';
 import { derive } from '../liveness/rules.ts';
 import { proofOf } from '../liveness/theorems.ts';

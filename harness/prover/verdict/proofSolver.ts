@@ -1,5 +1,5 @@
 /** # The solver that the options of a proof select */
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import { openSolver, type Solver } from '../smt/solver.ts';
 
 /** Selects the solver and its limits. */

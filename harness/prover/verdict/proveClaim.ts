@@ -1,6 +1,6 @@
 /** # Proves the configurations of a claim */
 
-import { validateDescription } from '../../system/validateDescription.ts';
+import { validateDescription } from '../../models/validateDescription.ts';
 import { proveSubject, withTerms } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
 import { CapturedData } from '../symbolic/captures.ts';

@@ -1,5 +1,5 @@
 /** # The driver of all proofs: runs their tasks in turn with one solver, until one fails */
-import { endOutsideCalls } from '../../simulation/supervision/outsideCalls.ts';
+import { endOutsideCalls } from '../../simulator/supervision/outsideCalls.ts';
 import type { Solver } from '../smt/solver.ts';
 import { openProofSolver, type ProofSolverOptions } from './proofSolver.ts';
 import { prepareSmtFolder, withSmtFiles } from './smtFiles.ts';

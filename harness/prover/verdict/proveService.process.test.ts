@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { PacketInput } from '../../../protocol/framework/action.ts';
 import { accept, type Host, type Message } from '../../../protocol/lock/host.ts';
-import { system } from '../../services/lock/system.ts';
+import { system } from '../../servers/lock.ts';
 import { proveLayered } from '../proveLayered.ts';
 import { exampleOf, requireUnderstood } from '../services/lock.ts';
 import { openSolver } from '../smt/solver.ts';

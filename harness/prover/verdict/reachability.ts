@@ -6,14 +6,14 @@
  * machine, unless the description is so slow that a time limit ends the search.
  */
 
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
-import { runBatch } from '../../search/campaign/batch.ts';
-import type { CampaignFailure } from '../../search/campaign/behaviour/failure.ts';
-import { timeLimit } from '../../search/campaign/counterexamples/shrink.ts';
-import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
-import { type FirstStatesResult, firstStates } from '../../search/explorer/firstStates.ts';
-import { STEP_TIMEOUT_MS } from '../../simulation/supervision/stepTimeout.ts';
-import { campaignAt, type System } from '../../system/system.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { runBatch } from '../../campaign/batch.ts';
+import type { CampaignFailure } from '../../campaign/behaviour/failure.ts';
+import { timeLimit } from '../../campaign/counterexamples/shrink.ts';
+import type { CampaignOptions } from '../../campaign/generation/settings.ts';
+import { type FirstStatesResult, firstStates } from '../../explorer/firstStates.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+import { STEP_TIMEOUT_MS } from '../../simulator/supervision/stepTimeout.ts';
 import { unlessHanging } from '../proof/concrete.ts';
 import type { Undecided } from '../proof/outcome.ts';
 import { formatIncompleteSearch, formatSearchError } from '../proof/searchError.ts';

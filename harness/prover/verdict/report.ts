@@ -1,8 +1,8 @@
 /** # The verdict of a proof: its exact claim, its assumptions, and what it leaves out */
 
 import { relative } from 'node:path';
-import { plural } from '../../../impl/commandLine/counts.ts';
-import { firstItems } from '../../search/campaign/firstItems.ts';
+import { plural } from '../../../impl/support/counts.ts';
+import { firstItems } from '../../campaign/firstItems.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
 import { counterexampleJson } from './counterexample.ts';

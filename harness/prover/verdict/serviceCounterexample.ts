@@ -1,15 +1,15 @@
 /** # A failed proof of a built-in service, as text and as a record for the other views */
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { displayNames } from '../../evidence/record/displayNames.ts';
-import type { BehaviourRecord } from '../../evidence/record/record.ts';
 import {
   findAction,
   formatLocation,
   loadedSources,
-} from '../../search/campaign/counterexamples/sourceLocation.ts';
+} from '../../campaign/counterexamples/sourceLocation.ts';
+import { displayNames } from '../../record/displayNames.ts';
+import type { BehaviourRecord } from '../../record/record.ts';
 import type {
   CallCounterexample,
   FailedObligation,

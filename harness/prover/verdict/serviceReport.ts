@@ -1,7 +1,7 @@
 /** # The verdict on a built-in service: what is proved, what is assumed, and what is only tested */
 
 import { posix, relative } from 'node:path';
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { MODELLED } from '../layered/modelled.ts';
 import type { LayeredProved, LayeredUndecided } from '../layered/outcome.ts';

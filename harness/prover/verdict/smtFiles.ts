@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { UsageError } from '../../../impl/commandLine/usageError.ts';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { unlinkIfExists } from '../../../impl/storage/removePath.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
 import type { Solver } from '../smt/solver.ts';
 
 const OWN_FILE = /\.[0-9a-f]{12}\.(?:unsat|sat|unknown)\.smt2$/;

@@ -9,8 +9,8 @@ import type { Application } from '../../../spec/apps/application.ts';
 import type { StoreState } from '../../../spec/apps/store.ts';
 import * as tables from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
-import { distinctValue, sweeps } from '../../simulation/clients/sweeps.ts';
-import type { Random } from '../../simulation/random.ts';
+import { distinctValue, sweeps } from '../../simulator/clients/sweeps.ts';
+import type { Random } from '../../simulator/random.ts';
 import { RESTORE_METHODS, type ServiceEvent } from './guidedEvents.ts';
 import { storeRequests } from './storeRequests.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { StoreStateMachine } from '../../../impl/apps/store.ts';
-import { Random } from '../../simulation/random.ts';
-import { runWithLimits } from '../../simulation/smallLimits.ts';
+import { StoreStateMachine } from '../../../impl/store/machine/store.ts';
+import { Random } from '../../simulator/random.ts';
+import { runWithLimits } from '../../simulator/smallLimits.ts';
 import { checkApplication, checkFillAndDrain } from './guidedTrials.ts';
 
 const SEQUENCES = 40;

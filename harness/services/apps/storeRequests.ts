@@ -11,7 +11,7 @@ import * as tables from '../../../spec/apps/storeMessages.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { timeLeft } from '../../../spec/apps/storeTime.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 import { nearMiss } from './guidedEvents.ts';
 
 type Kind = keyof tables.FieldTypes;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { StoreService } from '../../../impl/apps/store.ts';
+import { StoreService } from '../../../impl/store/machine/store.ts';
 import { checkedService } from '../../../refinement/apps/checkedService.ts';
 import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import { store } from '../../../spec/apps/store.ts';
@@ -12,7 +12,7 @@ import {
   LATEST_VERSION,
   USER_LIMITS,
 } from '../../../spec/apps/storeMessages.ts';
-import { Random } from '../../simulation/random.ts';
+import { Random } from '../../simulator/random.ts';
 import { checkIsolation, userRequests } from './storeUsers.ts';
 
 const UPGRADE = { type: 'upgrade', version: LATEST_VERSION };

@@ -10,7 +10,7 @@ import {
   encodeRequest,
 } from '../../../spec/apps/storeMessages.ts';
 import { show } from '../../../spec/framework/difference.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 import type { HandledRequest } from './limits.ts';
 import { storeRequests, type Vocabulary } from './storeRequests.ts';
 

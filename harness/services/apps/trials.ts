@@ -7,15 +7,15 @@ import fc from 'fast-check';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
 import type { ServiceClass } from '../../../impl/apps/service.ts';
-import { StoreService, storeServiceWithLimits } from '../../../impl/apps/store.ts';
+import { StoreService, storeServiceWithLimits } from '../../../impl/store/machine/store.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { ENTRY_BYTES, keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';
 import { type StoreState, store, storeWithLimits } from '../../../spec/apps/store.ts';
 import { type Bytes, i32, u64 } from '../../../spec/framework/bytes.ts';
-import type { Arbitrary } from '../../search/campaign/generation/arbitrary.ts';
-import { Random } from '../../simulation/random.ts';
+import type { Arbitrary } from '../../campaign/generation/arbitrary.ts';
+import { Random } from '../../simulator/random.ts';
 import { storeRequests } from './storeRequests.ts';
 
 /** A service implementation, its specification, and a generator of valid requests. */

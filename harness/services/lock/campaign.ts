@@ -1,14 +1,10 @@
 /** # Campaigns on the lock: settings and generated configurations */
 import fc from 'fast-check';
 import { DEFAULT_OPTIONS } from '../../../impl/lock/host.ts';
-import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import {
-  DEFAULT_STEPS,
-  plans,
-  withFollowUpFaults,
-} from '../../search/campaign/generation/plans.ts';
-import type { SettingDefinitions, SettingsOf } from '../../search/campaign/generation/settings.ts';
-import type { CampaignService } from '../../search/campaign/services.ts';
+import { behavioursOf, protocolBehavioursOf } from '../../campaign/behaviour/behaviour.ts';
+import { DEFAULT_STEPS, plans, withFollowUpFaults } from '../../campaign/generation/plans.ts';
+import type { SettingDefinitions, SettingsOf } from '../../campaign/generation/settings.ts';
+import type { CampaignService } from '../../campaign/services.ts';
 import { type LockConfig, lockConfig, lockHosts, lockProtocol } from './hosts.ts';
 
 const LOCK_SETTINGS = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { behavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import { NO_FAULTS } from '../../simulation/faults/faults.ts';
-import { expectShrinks } from '../../testing/checkers/simulationSuite.ts';
+import { behavioursOf } from '../../campaign/behaviour/behaviour.ts';
+import { expectShrinks } from '../../dev/testing/checkers/simulationSuite.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { lockHosts } from './hosts.ts';
 
 const CONFIG = { hosts: 3, retryPeriod: 200, compatible: false, hold: 100, maxEpoch: 1_000 };

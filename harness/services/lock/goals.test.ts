@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { runBatch } from '../../search/campaign/batch.ts';
-import { HOST_FAULTS } from '../../search/campaign/generation/faultSetting.ts';
-import { NO_FAULTS } from '../../simulation/faults/faults.ts';
-import { serviceNamed } from '../../testing/builtIn.ts';
+import { runBatch } from '../../campaign/batch.ts';
+import { HOST_FAULTS } from '../../campaign/generation/faultSetting.ts';
+import { serviceNamed } from '../../dev/testing/builtIn.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { watchLockGoals } from './goals.ts';
 
 const MADE_GOOD = 'a lost transfer was made good';

@@ -1,7 +1,7 @@
 /** # Coverage goals of the lock */
 import type { Host, Message } from '../../../protocol/lock/host.ts';
-import { type GoalStep, type StepGoals, watchGoals } from '../../search/campaign/coverage/goals.ts';
-import type { GoalWatcher } from '../../simulation/service.ts';
+import { type GoalStep, type StepGoals, watchGoals } from '../../campaign/coverage/goals.ts';
+import type { GoalWatcher } from '../../simulator/service.ts';
 
 interface Ring {
   readonly hosts: number;

@@ -1,4 +1,4 @@
-/** # A campaign of one host of the lock that receives invented packets; see `harness/simulation/loneHost.ts` */
+/** # A campaign of one host of the lock that receives invented packets; see `harness/simulator/loneHost.ts` */
 import type { Storage } from '../../../impl/framework/durable.ts';
 import type { FlowControl } from '../../../impl/framework/io.ts';
 import { DEFAULT_OPTIONS, LockHost } from '../../../impl/lock/host.ts';
@@ -6,9 +6,9 @@ import { marshal } from '../../../impl/lock/messages.ts';
 import { type Host, type Message, successor } from '../../../protocol/lock/host.ts';
 import { lockRefinement } from '../../../refinement/lock/service.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { loneCampaign, loneConfig } from '../../search/campaign/loneHosts.ts';
-import { farNumber, type InventedPacket, nearNumber } from '../../simulation/loneHost.ts';
-import type { Random } from '../../simulation/random.ts';
+import { loneCampaign, loneConfig } from '../../campaign/loneHosts.ts';
+import { farNumber, type InventedPacket, nearNumber } from '../../simulator/loneHost.ts';
+import type { Random } from '../../simulator/random.ts';
 import { lockConfig } from './hosts.ts';
 
 const TYPES = ['transfer', 'transfer', 'transfer', 'locked', 'locked', 'invalid'] as const;

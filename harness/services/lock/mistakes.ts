@@ -6,7 +6,7 @@
 
 import { type Host, init, type Message, successor } from '../../../protocol/lock/host.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { Mutation } from '../../search/campaign/generation/mutation.ts';
+import type { Mutation } from '../../campaign/generation/mutation.ts';
 import {
   both,
   changes,
@@ -17,7 +17,7 @@ import {
   editsState,
   editsStep,
   type ProtocolChange,
-} from '../../simulation/mutation/protocolChanges.ts';
+} from '../../simulator/mutation/protocolChanges.ts';
 
 type LockChange = ProtocolChange<Host, Message>;
 type Received = Packet<Message> | undefined;

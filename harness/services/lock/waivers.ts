@@ -1,5 +1,5 @@
 /** # The checks that some behaviours of the lock skip */
-import type { Waiver } from '../../simulation/waivers.ts';
+import type { Waiver } from '../../simulator/waivers.ts';
 
 export const LOCK_WAIVERS = {
   lostTransfer: {

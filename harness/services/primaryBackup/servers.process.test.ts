@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test, vi } from 'vitest';
-import { freePorts, killServers, ServerProcess } from '../../testing/serverProcess.ts';
+import { freePorts, killServers, ServerProcess } from '../../dev/testing/serverProcess.ts';
 
 const CLI = fileURLToPath(new URL('../../../dist/harness/cli.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'ironfleet-'));

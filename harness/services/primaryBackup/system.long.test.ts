@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { runBatch } from '../../search/campaign/batch.ts';
-import { campaignAt } from '../../system/system.ts';
+import { runBatch } from '../../campaign/batch.ts';
+import { campaignAt } from '../../models/system.ts';
 import { system } from './system.ts';
 
 const run = (target, settings = {}, level = 'protocol') =>

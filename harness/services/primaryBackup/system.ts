@@ -7,8 +7,8 @@ import { PrimaryBackupHost, parse } from '../../../impl/primaryBackup/host.ts';
 import { APPLICATION, primaryBackup } from '../../../protocol/primaryBackup/host.ts';
 import { replicatedService } from '../../../refinement/primaryBackup/service.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
-import { defineSystem } from '../../system/defineSystem.ts';
-import type { System } from '../../system/system.ts';
+import { defineSystem } from '../../models/defineSystem.ts';
+import type { System } from '../../models/system.ts';
 
 const baseSystem = defineSystem({
   ...primaryBackup,
@@ -60,9 +60,8 @@ const baseSystem = defineSystem({
 export const system: System = {
   ...baseSystem,
   exploration: async () => {
-    const { withMutations } = await import('../../search/explorer/withMutations.ts');
+    const { withMutations } = await import('../../explorer/withMutations.ts');
     const { MUTATIONS } = await import('./mistakes.ts');
     return withMutations(await baseSystem.exploration(), MUTATIONS);
   },
-  mutants: () => import('./mutants/all.ts'),
 };

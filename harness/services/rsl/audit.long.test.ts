@@ -3,10 +3,10 @@ import { Journal } from '../../../impl/rsl/journal.ts';
 import { BackPressure } from '../../../impl/rsl/pendingRequests.ts';
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { DEFAULT } from '../../../protocol/rsl/configuration.ts';
-import { runBatch } from '../../search/campaign/batch.ts';
-import { anyService } from '../../search/campaign/services.ts';
-import { NO_FAULTS } from '../../simulation/faults/faults.ts';
-import { IDLE } from '../../simulation/idle.ts';
+import { runBatch } from '../../campaign/batch.ts';
+import { anyService } from '../../campaign/services.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
+import { IDLE } from '../../simulator/idle.ts';
 import { rslHostCampaign } from './campaign.ts';
 
 const CONFIG = {

@@ -12,24 +12,21 @@
  * Only a leader reads its own state. So in behaviours with *quiet phases*, in which the faults pause for an audit,
  * each replica gets to lead and is read from.
  */
-import { plural } from '../../../impl/commandLine/counts.ts';
+
 import { IDLE_HEARTBEAT_PERIODS } from '../../../impl/rsl/links.ts';
 import type { Replica as RunningReplica } from '../../../impl/rsl/replica.ts';
 import { isWaiting } from '../../../impl/rsl/retry.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
 import { type Ballot, isBelow, isSame } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { PersistentClient } from '../../simulation/clients/requestClient.ts';
-import { expectIdle } from '../../simulation/idle.ts';
-import type {
-  BoundedLiveness,
-  HealedConditions,
-  LivenessCheck,
-} from '../../simulation/liveness.ts';
-import { type CheckSequence, checksFrom, inSequence } from '../../simulation/livenessChain.ts';
+import { PersistentClient } from '../../simulator/clients/requestClient.ts';
+import { expectIdle } from '../../simulator/idle.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../../simulator/liveness.ts';
+import { type CheckSequence, checksFrom, inSequence } from '../../simulator/livenessChain.ts';
 import type { RslConfig } from './configuration.ts';
 import {
   catchUpBound,

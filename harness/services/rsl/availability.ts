@@ -18,7 +18,7 @@
  *
  * `protocol/rsl/failover.ts` explains why replicas achieve this. The check runs a sequence of random topologies, which
  * include the three scenarios of the Omni-Paxos paper, and times in which no replica reaches a majority. Bandwidth
- * is unlimited. `harness/services/availability/` checks whole servers and real clients under load, over thin links.
+ * is unlimited. `harness/servers/availability/` checks whole servers and real clients under load, over thin links.
  */
 import { isBelow, isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import { encodeCommand, type MembershipCommand } from '../../../protocol/rsl/membership.ts';
@@ -33,14 +33,10 @@ import { wireOf } from '../../../refinement/rsl/wire.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { SimulatedClient } from '../../simulation/clients/client.ts';
-import type {
-  BoundedLiveness,
-  HealedConditions,
-  LivenessCheck,
-} from '../../simulation/liveness.ts';
-import { checksFrom, inSequence, waivedIf } from '../../simulation/livenessChain.ts';
-import { Random } from '../../simulation/random.ts';
+import type { SimulatedClient } from '../../simulator/clients/client.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../../simulator/liveness.ts';
+import { checksFrom, inSequence, waivedIf } from '../../simulator/livenessChain.ts';
+import { Random } from '../../simulator/random.ts';
 import { FEW_BALLOTS, MAX_BALLOTS } from './changeBounds.ts';
 import { decidingConfigurations, formatReplicas } from './liveness.ts';
 import { randomChange } from './plannedChanges.ts';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseServerOptions } from '../../../impl/main/rsl/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
-import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
+import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 

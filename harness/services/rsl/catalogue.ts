@@ -1,5 +1,5 @@
 /** # The mutations that campaigns of RSL can use at each level */
-import { MutationCatalogue } from '../../search/campaign/generation/wrongSetting.ts';
+import { MutationCatalogue } from '../../campaign/generation/wrongSetting.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { MUTATIONS } from './mistakes.ts';
 

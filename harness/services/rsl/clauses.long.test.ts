@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT } from '../../../protocol/rsl/configuration.ts';
-import { disabledByClauseKey } from '../../simulation/hosts/actionScheduler.ts';
+import { disabledByClauseKey } from '../../simulator/hosts/actionScheduler.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { CLAUSES, clausesFor, EXEMPT } from './clauses.ts';
 import type { RslConfig } from './configuration.ts';

@@ -8,8 +8,8 @@ import {
   clausesOfGuards,
   type Exemption,
   falsifiableClauses,
-} from '../../simulation/goals/guardClauses.ts';
-import type { Clauses } from '../../simulation/service.ts';
+} from '../../simulator/goals/guardClauses.ts';
+import type { Clauses } from '../../simulator/service.ts';
 import type { RslConfig } from './configuration.ts';
 
 export const CLAUSES = clausesOfGuards(new URL('../../../protocol/rsl/', import.meta.url));

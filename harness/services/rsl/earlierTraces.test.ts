@@ -8,14 +8,14 @@ import { ignore } from '../../../protocol/rsl/rsl.ts';
 import { summaryRefinement } from '../../../refinement/rsl/summary.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { NOW, sentFrom } from '../../testing/checkers/singleSteps.ts';
+import { NOW, sentFrom } from '../../dev/testing/checkers/singleSteps.ts';
 import {
   configuration,
   member,
   REPLICAS,
   replica,
   request,
-} from '../../testing/rsl/rslReplicas.ts';
+} from '../../dev/testing/rsl/rslReplicas.ts';
 import { allowEarlierReleases } from './trace.ts';
 
 const replicated = { service: CounterService, application: counter };

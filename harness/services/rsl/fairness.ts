@@ -34,14 +34,14 @@ import {
   rslLiveness,
 } from '../../../refinement/rsl/liveness.ts';
 import type { Setting } from '../../../refinement/rsl/statement.ts';
-import { Duties, type DutyException } from '../../simulation/fairness/duties.ts';
-import { FairGroups } from '../../simulation/fairness/fairGroups.ts';
+import { Duties, type DutyException } from '../../simulator/fairness/duties.ts';
+import { FairGroups } from '../../simulator/fairness/fairGroups.ts';
 import {
   type HealedPhase,
   type PhaseObserver,
   worldOf,
-} from '../../simulation/fairness/healedPhase.ts';
-import type { HealedConditions } from '../../simulation/liveness.ts';
+} from '../../simulator/fairness/healedPhase.ts';
+import type { HealedConditions } from '../../simulator/liveness.ts';
 import { catchUpBound, IMPL_TIMING } from './liveness.ts';
 import { RSL_WAIVERS } from './waivers.ts';
 

@@ -5,11 +5,11 @@ import { createServer, connect as dial, type Server } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ServiceIdentity } from '../../../impl/identity/identity.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
-import { Flooder } from '../../testing/flooder.ts';
-import { OriginalClient } from '../../testing/original/originalClient.ts';
-import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+import { Flooder } from '../../dev/testing/flooder.ts';
+import { OriginalClient } from '../../dev/testing/original/originalClient.ts';
+import type { ServerProcess } from '../../dev/testing/serverProcess.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 let replicas: readonly ServerProcess[];

@@ -8,7 +8,7 @@ import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Batch, Message, Vote } from '../../../protocol/rsl/messages.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 
 /** The participants and the application that forged messages refer to. */
 export interface RslForgeryContext {

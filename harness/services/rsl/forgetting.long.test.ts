@@ -2,9 +2,9 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { SystemMonitor } from '../../../refinement/framework/systemMonitor.ts';
 import { RslGhost } from '../../../refinement/rsl/ghost.ts';
-import { runBatch } from '../../search/campaign/batch.ts';
-import { campaignAt } from '../../system/system.ts';
-import { withChange } from '../../testing/mutants/testDrivers.ts';
+import { runBatch } from '../../campaign/batch.ts';
+import { withChange } from '../../dev/mutants/testDrivers.ts';
+import { campaignAt } from '../../models/system.ts';
 import { MUTATIONS } from './mistakes.ts';
 import { system } from './system.ts';
 

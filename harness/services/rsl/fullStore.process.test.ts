@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { RequestRefusedError } from '../../../impl/client/errors.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
-import { CLI } from '../../testing/serverProcess.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+import { CLI } from '../../dev/testing/serverProcess.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 /** With this heap the store's budget is 16 MiB. Without a budget, the servers crash at 60 MB of data. */
 const SMALL_HEAP = '--max-old-space-size=64';

@@ -17,7 +17,7 @@ import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isSettled } from '../../../protocol/rsl/replyCache.ts';
 import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
 import { encodeReply } from '../../../spec/apps/keyValueMessages.ts';
-import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/coverage/goals.ts';
+import type { GoalPredicates, GoalStep, StepGoals } from '../../campaign/coverage/goals.ts';
 import { hasNoReads } from './clauses.ts';
 import type { RslConfig } from './configuration.ts';
 import { neverExceedsBatchBytes, oneRequestFillsBatch, WORKLOADS } from './requests.ts';

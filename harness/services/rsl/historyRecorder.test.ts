@@ -5,8 +5,8 @@ import { counter, INCREMENT } from '../../../spec/apps/counter.ts';
 import { keyValue } from '../../../spec/apps/keyValue.ts';
 import { encodeReply, encodeRequest } from '../../../spec/apps/keyValueMessages.ts';
 import { type Bytes, u64 } from '../../../spec/framework/bytes.ts';
-import { historyOf } from '../../evidence/record/recordHistory.ts';
-import { catchViolation } from '../../testing/checkers/catchViolation.ts';
+import { catchViolation } from '../../dev/testing/checkers/catchViolation.ts';
+import { historyOf } from '../../record/recordHistory.ts';
 import { RslHistoryRecorder } from './historyRecorder.ts';
 
 const wire = wireOf(counter, false);

@@ -22,8 +22,8 @@ import { StoreCalls } from '../../../refinement/rsl/histories/store.ts';
 import { type RslWireFormat, wireOf } from '../../../refinement/rsl/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { HistoryRecorder } from '../../simulation/clients/historyRecorder.ts';
-import type { ReportedCalls } from '../../simulation/clients/reportedCalls.ts';
+import { HistoryRecorder } from '../../simulator/clients/historyRecorder.ts';
+import type { ReportedCalls } from '../../simulator/clients/reportedCalls.ts';
 import type { ApplicationName } from './configuration.ts';
 import { WORKLOADS } from './requests.ts';
 

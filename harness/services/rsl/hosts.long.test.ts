@@ -3,19 +3,19 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import { behavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../../search/campaign/behaviour/behaviourRun.ts';
-import type { Schedule } from '../../search/campaign/behaviour/schedule.ts';
-import type { CampaignOptions } from '../../search/campaign/generation/settings.ts';
-import type { TestCase } from '../../search/campaign/services.ts';
-import { checkArbitraryStates } from '../../simulation/hosts/arbitraryStates.ts';
-import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulation/names.ts';
-import { Random } from '../../simulation/random.ts';
+import { behavioursOf } from '../../campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../../campaign/behaviour/behaviourRun.ts';
+import type { Schedule } from '../../campaign/behaviour/schedule.ts';
+import type { CampaignOptions } from '../../campaign/generation/settings.ts';
+import type { TestCase } from '../../campaign/services.ts';
 import {
   expectShrinks,
   firstCounterexample,
   testSimulation,
-} from '../../testing/checkers/simulationSuite.ts';
+} from '../../dev/testing/checkers/simulationSuite.ts';
+import { checkArbitraryStates } from '../../simulator/hosts/arbitraryStates.ts';
+import { HEX_STRANGERS, hexClientName, hexHostNames } from '../../simulator/names.ts';
+import { Random } from '../../simulator/random.ts';
 import { arbitraryReplicas } from './arbitraryReplicas.ts';
 import type { RslSettings } from './campaign.ts';
 import { rslHostCampaign } from './campaign.ts';

@@ -3,7 +3,7 @@ import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/rsl/conf
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { rsl } from '../../../protocol/rsl/rsl.ts';
 import { counter } from '../../../spec/apps/counter.ts';
-import type { HealedConditions } from '../../simulation/liveness.ts';
+import type { HealedConditions } from '../../simulator/liveness.ts';
 import { rslProtocolCampaign } from './campaign.ts';
 import { replicasOf } from './configuration.ts';
 import { expectReply, replyBound } from './liveness.ts';

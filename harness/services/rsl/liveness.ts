@@ -75,14 +75,10 @@ import type { MemberConfiguration, Message } from '../../../protocol/rsl/message
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { isMajorityOf } from '../../../refinement/rsl/members.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { PersistentClient } from '../../simulation/clients/requestClient.ts';
-import type {
-  BoundedLiveness,
-  HealedConditions,
-  LivenessCheck,
-} from '../../simulation/liveness.ts';
-import { waivedIf } from '../../simulation/livenessChain.ts';
-import { Random } from '../../simulation/random.ts';
+import { PersistentClient } from '../../simulator/clients/requestClient.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../../simulator/liveness.ts';
+import { waivedIf } from '../../simulator/livenessChain.ts';
+import { Random } from '../../simulator/random.ts';
 import type { ApplicationName } from './configuration.ts';
 import { clientProtocolFor, MAX_REQUEST_BYTES, WORKLOADS } from './requests.ts';
 import { RSL_WAIVERS } from './waivers.ts';

@@ -4,7 +4,7 @@
  * Each breaks one rule of the protocol. The invariants that they violate, in `refinement/rsl/invariants/`, explain why
  * the rules are needed.
  */
-import { disables } from '../../simulation/mutation/protocolChanges.ts';
+import { disables } from '../../simulator/mutation/protocolChanges.ts';
 import { acceptor, learner } from './mistakes/acceptor.ts';
 import type { RslChange, RslMutation } from './mistakes/builders.ts';
 import { chosen } from './mistakes/chosen.ts';

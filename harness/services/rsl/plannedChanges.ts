@@ -2,7 +2,7 @@
 import { quorumOf } from '../../../protocol/rsl/configuration.ts';
 import type { MembershipCommand } from '../../../protocol/rsl/membership.ts';
 import type { MemberConfiguration } from '../../../protocol/rsl/messages.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 import { liveVoters, type Replicas } from './topologies.ts';
 
 type Members = Pick<MemberConfiguration, 'voters' | 'learners'>;

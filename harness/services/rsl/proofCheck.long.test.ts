@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { simulate } from '../../testing/checkers/simulate.ts';
+import { simulate } from '../../dev/testing/checkers/simulate.ts';
+import { SERVICES, serviceOf } from '../../dev/testing/rsl/services.ts';
 import { rslHostCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';
 import type { RslConfig } from './configuration.ts';
 import { rslProtocol } from './hosts.ts';
-import { SERVICES, serviceOf } from './testing/services.ts';
 
 const STEPS = 600;
 const ALL_STEPS = { proofSteps: Number.MAX_SAFE_INTEGER };

@@ -11,13 +11,13 @@
  * | that `isHeld` is true | a batch that finds the lock's key unchanged since the token |
  */
 import type { Text } from '../../../impl/apps/messages.ts';
-import { encodeReply, encodeRequest } from '../../../impl/apps/storeMessages.ts';
 import type { RslClient } from '../../../impl/rsl/client/client.ts';
 import type { LockOptions, StoreLock } from '../../../impl/store/client/lock.ts';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import type { StoreChange, WatchOptions } from '../../../impl/store/client/storeWatch.ts';
+import { encodeReply, encodeRequest } from '../../../impl/store/machine/storeMessages.ts';
 import { LOCK_USER_PREFIX } from '../../../refinement/rsl/histories/storeLocks.ts';
-import type { HistoryWriter } from '../../evidence/history/writer.ts';
+import type { HistoryWriter } from '../../histories/writer.ts';
 
 type Submit = Parameters<HistoryWriter['record']>[2];
 

@@ -6,10 +6,10 @@
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { StoreService } from '../../../impl/apps/store.ts';
 import { runRslServer } from '../../../impl/main/rsl/server.ts';
 import { SERVER_KEYS } from '../../../impl/main/rsl/serverOptions.ts';
 import { serverArguments } from '../../../impl/server/serverArguments.ts';
+import { StoreService } from '../../../impl/store/machine/store.ts';
 
 const prefix = `${homedir()}/Redis.IronRSLStore`;
 

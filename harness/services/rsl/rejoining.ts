@@ -12,13 +12,9 @@ import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import { executed, lastConfiguration } from '../../../refinement/rsl/liveness.ts';
 import { isMajorityOf } from '../../../refinement/rsl/members.ts';
-import { PersistentClient } from '../../simulation/clients/requestClient.ts';
-import type {
-  BoundedLiveness,
-  HealedConditions,
-  LivenessCheck,
-} from '../../simulation/liveness.ts';
-import { checksFrom, inSequence, PASSED } from '../../simulation/livenessChain.ts';
+import { PersistentClient } from '../../simulator/clients/requestClient.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../../simulator/liveness.ts';
+import { checksFrom, inSequence, PASSED } from '../../simulator/livenessChain.ts';
 import type { ApplicationName, RslConfig } from './configuration.ts';
 import {
   CLIENT_PERIOD,

@@ -10,9 +10,9 @@ import * as storeMessages from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { FIRST_TRACKED_SEQNO } from '../../../spec/replication/seqnos.ts';
-import { RequestClient, type RequestFormat } from '../../simulation/clients/requestClient.ts';
-import { distinctValue, sweeps } from '../../simulation/clients/sweeps.ts';
-import type { Random } from '../../simulation/random.ts';
+import { RequestClient, type RequestFormat } from '../../simulator/clients/requestClient.ts';
+import { distinctValue, sweeps } from '../../simulator/clients/sweeps.ts';
+import type { Random } from '../../simulator/random.ts';
 import type { ApplicationName, RequestMix, RslConfig } from './configuration.ts';
 
 interface ApplicationWorkload {

@@ -1,6 +1,6 @@
-/** # A replica whose workload is simulated. A server measures it; see `impl/server/workload.ts`. */
+/** # A replica whose workload is simulated. A server measures it; see `impl/main/rsl/workload.ts`. */
 import { Replica } from '../../../impl/rsl/replica.ts';
-import { SimulatedFlow } from '../../simulation/hosts/simulatedFlow.ts';
+import { SimulatedFlow } from '../../simulator/hosts/simulatedFlow.ts';
 
 /** Its batches appear slow at times, so that a leader alternates between both kinds of proposal. */
 export function simulatedReplica(...args: ConstructorParameters<typeof Replica>): Replica {

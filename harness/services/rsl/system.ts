@@ -1,12 +1,12 @@
 /** # Registers the replicated service with the harness */
 
-import { withFaultSetting } from '../../search/campaign/generation/faultSetting.ts';
-import { withProofSetting } from '../../search/campaign/generation/proofSetting.ts';
-import { withWrongSetting } from '../../search/campaign/generation/wrongSetting.ts';
-import { withLoneHosts } from '../../search/campaign/loneHosts.ts';
-import { type AnyCampaignService, anyService } from '../../search/campaign/services.ts';
-import { withSmallLimits } from '../../search/campaign/smallLimits.ts';
-import type { System } from '../../system/system.ts';
+import { withFaultSetting } from '../../campaign/generation/faultSetting.ts';
+import { withProofSetting } from '../../campaign/generation/proofSetting.ts';
+import { withWrongSetting } from '../../campaign/generation/wrongSetting.ts';
+import { withLoneHosts } from '../../campaign/loneHosts.ts';
+import { type AnyCampaignService, anyService } from '../../campaign/services.ts';
+import { withSmallLimits } from '../../campaign/smallLimits.ts';
+import type { System } from '../../models/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';
 import { CALL_MODELS } from './historyRecorder.ts';
@@ -47,5 +47,4 @@ export const system: System = {
   traces: REPLICA_TRACES,
   histories: CALL_MODELS,
   stores: REPLICA_STORES,
-  mutants: () => import('./mutants/all.ts'),
 };

@@ -5,8 +5,8 @@
  */
 import { quorumOf } from '../../../protocol/rsl/configuration.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { LastingFaults } from '../../simulation/liveness.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { LastingFaults } from '../../simulator/liveness.ts';
+import type { Random } from '../../simulator/random.ts';
 
 export interface Replicas {
   /** The number of replicas, and those that have not stopped for ever. */

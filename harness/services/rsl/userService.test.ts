@@ -8,10 +8,10 @@ import { ofBytes, toBytes } from '../../../refinement/framework/byteStrings.ts';
 import { CallHistory } from '../../../refinement/framework/linearizability.ts';
 import { application } from '../../../spec/apps/application.ts';
 import { UNDO_SWITCH } from '../../../spec/apps/undoSwitch.ts';
-import { checkTracesOf } from '../../evidence/trace/checkTraces.ts';
-import { endPoint, RecordedReplicas } from '../../testing/hosts/recordedHosts.ts';
-import { withDirectory } from '../../testing/hosts/traces.ts';
-import { type JsonOptions, jsonService } from '../../testing/jsonService.ts';
+import { endPoint, RecordedReplicas } from '../../dev/testing/hosts/recordedHosts.ts';
+import { withDirectory } from '../../dev/testing/hosts/traces.ts';
+import { type JsonOptions, jsonService } from '../../dev/testing/jsonService.ts';
+import { checkTracesOf } from '../../traces/checkTraces.ts';
 import { RULES } from '../apps/userClass/rules.ts';
 import { userService } from './userService.ts';
 

@@ -6,14 +6,14 @@
  * their mix of requests. The plan's seed decides.
  */
 import { DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
-import { LIBRARY_EVERY } from '../../search/campaign/generation/clientLibrary.ts';
-import { calmFaults } from '../../search/campaign/generation/plans.ts';
-import { type CampaignOptions, fixesNothing } from '../../search/campaign/generation/settings.ts';
-import type { TestCase } from '../../search/campaign/services.ts';
-import { NO_FAULTS } from '../../simulation/faults/faults.ts';
-import type { Plan } from '../../simulation/faults/plan.ts';
-import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
-import { Random } from '../../simulation/random.ts';
+import { LIBRARY_EVERY } from '../../campaign/generation/clientLibrary.ts';
+import { calmFaults } from '../../campaign/generation/plans.ts';
+import { type CampaignOptions, fixesNothing } from '../../campaign/generation/settings.ts';
+import type { TestCase } from '../../campaign/services.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
+import type { Plan } from '../../simulator/faults/plan.ts';
+import { randomDiskSettings } from '../../simulator/hosts/diskSettings.ts';
+import { Random } from '../../simulator/random.ts';
 import type { RequestMix, RslConfig } from './configuration.ts';
 import { executesOnce } from './hosts.ts';
 

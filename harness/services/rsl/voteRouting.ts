@@ -3,7 +3,7 @@ import type { LocalAction } from '../../../protocol/framework/action.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { VoteRouting } from '../../../protocol/rsl/proposal.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
-import { both, disables } from '../../simulation/mutation/protocolChanges.ts';
+import { both, disables } from '../../simulator/mutation/protocolChanges.ts';
 import type { RslChange } from './mistakes/builders.ts';
 
 /** The actions that request votes. */

@@ -1,5 +1,5 @@
 /** # The checks that behaviours of the replicated service may skip */
-import type { Waiver } from '../../simulation/waivers.ts';
+import type { Waiver } from '../../simulator/waivers.ts';
 
 export const RSL_WAIVERS = {
   repeatedRequests: {

@@ -3,7 +3,7 @@ import { type Ballot, isBelow, NO_BALLOT } from '../../../protocol/rsl/ballot.ts
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
 import type { RslGhost } from '../../../refinement/rsl/ghost.ts';
-import type { WorkCounter } from '../../simulation/service.ts';
+import type { WorkCounter } from '../../simulator/service.ts';
 
 /**
  * A request counts once, when the specification executes it. The leader changes when another replica begins phase 2 in

@@ -11,22 +11,22 @@
  *
  * `callerAudit.ts` adds the checks of client libraries.
  */
-import { plural } from '../../../impl/commandLine/counts.ts';
+import { plural } from '../../../impl/support/counts.ts';
 import { isOverBudget } from '../../../protocol/sht/budget.ts';
 import { type Host, mayDelegate, maySendTo, ownsKey, peerAt } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Message, Request } from '../../../protocol/sht/messages.ts';
 import { canAdmit } from '../../../protocol/sht/senders.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { expectIdle } from '../../simulation/idle.ts';
-import type { BoundedLiveness, HealedConditions } from '../../simulation/liveness.ts';
+import { expectIdle } from '../../simulator/idle.ts';
+import type { BoundedLiveness, HealedConditions } from '../../simulator/liveness.ts';
 import {
   inStages,
   PASSED,
   type Stage,
   untilWaived,
   waivedIf,
-} from '../../simulation/livenessChain.ts';
+} from '../../simulator/livenessChain.ts';
 import { Auditor, batchSizeOf } from './auditor.ts';
 import {
   hasUnboundedCounters,

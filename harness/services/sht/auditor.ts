@@ -10,7 +10,7 @@ import { canAdmit } from '../../../protocol/sht/senders.ts';
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { singlesIn } from '../../../refinement/sht/definitions.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { SimulatedClient } from '../../simulation/clients/client.ts';
+import type { SimulatedClient } from '../../simulator/clients/client.ts';
 import { mayAnswer } from './client.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;

@@ -10,16 +10,16 @@ import { AnswerLostError } from '../../../impl/sht/client/errors.ts';
 import { getRequest } from '../../../impl/sht/client/messages.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { LibrarySettings } from '../../search/campaign/generation/clientLibrary.ts';
-import type { SimulatedCaller } from '../../simulation/clients/caller.ts';
+import type { LibrarySettings } from '../../campaign/generation/clientLibrary.ts';
+import type { SimulatedCaller } from '../../simulator/clients/caller.ts';
 import {
   type AuditRound,
   expectLibrariesIdle,
   expectServedAgain,
-} from '../../simulation/clients/callerAudit.ts';
-import { expectRequestsComplete } from '../../simulation/clients/callers.ts';
-import type { HealedConditions } from '../../simulation/liveness.ts';
-import { inStages, type Stage, untilWaived } from '../../simulation/livenessChain.ts';
+} from '../../simulator/clients/callerAudit.ts';
+import { expectRequestsComplete } from '../../simulator/clients/callers.ts';
+import type { HealedConditions } from '../../simulator/liveness.ts';
+import { inStages, type Stage, untilWaived } from '../../simulator/livenessChain.ts';
 import { acceptedValue, allAdmit, expectHostsIdle, ownedKeys, untilExhausted } from './audit.ts';
 import type { Availability } from './availability.ts';
 import { fitsAllPeers, forgetsClients, type ShtConfig, type ShtNames } from './configuration.ts';

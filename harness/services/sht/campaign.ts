@@ -15,8 +15,8 @@ import {
   type Parameters,
 } from '../../../protocol/sht/configuration.ts';
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
-import { behavioursOf, protocolBehavioursOf } from '../../search/campaign/behaviour/behaviour.ts';
-import { withClientLibrary } from '../../search/campaign/generation/clientLibrary.ts';
+import { behavioursOf, protocolBehavioursOf } from '../../campaign/behaviour/behaviour.ts';
+import { withClientLibrary } from '../../campaign/generation/clientLibrary.ts';
 import {
   arbitraryParameters,
   fixedParameters,
@@ -25,7 +25,7 @@ import {
   withExtremeParameters,
   withNewerParameters,
   withUnreleasedParameters,
-} from '../../search/campaign/generation/parameters.ts';
+} from '../../campaign/generation/parameters.ts';
 import {
   DEFAULT_STEPS,
   isLongLived,
@@ -33,17 +33,17 @@ import {
   longPlans,
   mayCutIdling,
   withFollowUpFaults,
-} from '../../search/campaign/generation/plans.ts';
+} from '../../campaign/generation/plans.ts';
 import {
   type CampaignOptions,
   fixesNothing,
   type SettingDefinitions,
   type SettingsOf,
   settingsFor,
-} from '../../search/campaign/generation/settings.ts';
-import { withSteadyDelays } from '../../search/campaign/generation/steadyDelays.ts';
-import type { CampaignService, TestCase } from '../../search/campaign/services.ts';
-import { Random } from '../../simulation/random.ts';
+} from '../../campaign/generation/settings.ts';
+import { withSteadyDelays } from '../../campaign/generation/steadyDelays.ts';
+import type { CampaignService, TestCase } from '../../campaign/services.ts';
+import { Random } from '../../simulator/random.ts';
 import {
   forgetsClients,
   MAX_CLIENTS,

@@ -8,8 +8,8 @@ import {
   clausesOfGuards,
   type Exemption,
   falsifiableClauses,
-} from '../../simulation/goals/guardClauses.ts';
-import type { Clauses } from '../../simulation/service.ts';
+} from '../../simulator/goals/guardClauses.ts';
+import type { Clauses } from '../../simulator/service.ts';
 import {
   forgetsClients,
   hasUnboundedCounters,

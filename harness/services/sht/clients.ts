@@ -13,7 +13,7 @@ import {
 import { KEY_INF, KEY_ZERO, type Key, type KeyRange } from '../../../protocol/sht/keys.ts';
 import { type Content, MAX_SAMPLES, type OwnedRange } from '../../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 import { type ClientProfile, type NextShtRequest, SimulatedShtClient } from './client.ts';
 import type { ShtConfig, ShtNames } from './configuration.ts';
 import { fillingProfiles } from './fillAndDrain.ts';

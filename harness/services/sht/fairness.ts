@@ -4,14 +4,14 @@ import type { Host } from '../../../protocol/sht/host.ts';
 import { mayDelegate } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import { type ShtLiveness, shtLiveness } from '../../../refinement/sht/liveness.ts';
-import { Duties } from '../../simulation/fairness/duties.ts';
-import { FairGroups } from '../../simulation/fairness/fairGroups.ts';
+import { Duties } from '../../simulator/fairness/duties.ts';
+import { FairGroups } from '../../simulator/fairness/fairGroups.ts';
 import {
   type HealedPhase,
   type PhaseObserver,
   worldOf,
-} from '../../simulation/fairness/healedPhase.ts';
-import { connectDelayMs } from '../../simulation/hosts/simulatedFlow.ts';
+} from '../../simulator/fairness/healedPhase.ts';
+import { connectDelayMs } from '../../simulator/hosts/simulatedFlow.ts';
 import { SHT_WAIVERS } from './waivers.ts';
 
 export function shtFairness(

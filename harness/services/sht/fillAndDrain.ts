@@ -6,8 +6,8 @@
  */
 import type { Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { distinctValue, shuffled, sweeps } from '../../simulation/clients/sweeps.ts';
-import type { Random } from '../../simulation/random.ts';
+import { distinctValue, shuffled, sweeps } from '../../simulator/clients/sweeps.ts';
+import type { Random } from '../../simulator/random.ts';
 import type { ClientProfile, NextShtRequest } from './client.ts';
 import { keysOf } from './keys.ts';
 

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { Flooder } from '../../testing/flooder.ts';
-import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { sumOfCounter } from '../../testing/serverProcess.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+import { Flooder } from '../../dev/testing/flooder.ts';
+import type { ServerProcess } from '../../dev/testing/serverProcess.ts';
+import { sumOfCounter } from '../../dev/testing/serverProcess.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 

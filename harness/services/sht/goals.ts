@@ -7,7 +7,7 @@ import type { Content, Message, RejectionReason } from '../../../protocol/sht/me
 import { lastSent } from '../../../protocol/sht/singleDelivery.ts';
 import { type Ghost, rowsOf, servedIn } from '../../../refinement/sht/ghost.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import type { GoalPredicates, GoalStep, StepGoals } from '../../search/campaign/coverage/goals.ts';
+import type { GoalPredicates, GoalStep, StepGoals } from '../../campaign/coverage/goals.ts';
 import {
   forgetsClients,
   hasUnboundedCounters,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Content, Message } from '../../../protocol/sht/messages.ts';
 import { writeMessage } from '../../../refinement/sht/wire.ts';
-import { catchViolation } from '../../testing/checkers/catchViolation.ts';
+import { catchViolation } from '../../dev/testing/checkers/catchViolation.ts';
 import { ShtHistoryRecorder } from './historyRecorder.ts';
 
 const single = (seqno: number, content: Content): Uint8Array =>

@@ -24,8 +24,8 @@ import { HashTableCalls } from '../../../refinement/sht/histories/hashTable.ts';
 import { readContent, readMessage, writeContent } from '../../../refinement/sht/wire.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
-import { HistoryRecorder } from '../../simulation/clients/historyRecorder.ts';
-import type { ReportedCalls } from '../../simulation/clients/reportedCalls.ts';
+import { HistoryRecorder } from '../../simulator/clients/historyRecorder.ts';
+import type { ReportedCalls } from '../../simulator/clients/reportedCalls.ts';
 import { mayAnswer } from './client.ts';
 import { SHT_WAIVERS } from './waivers.ts';
 

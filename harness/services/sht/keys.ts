@@ -12,7 +12,7 @@ import {
   type KeyRange,
   type Value,
 } from '../../../protocol/sht/keys.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 
 const MAX_KEY: Key = KEY_INF - 1n;
 

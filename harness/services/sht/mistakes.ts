@@ -6,8 +6,8 @@
 
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
-import type { Mutation } from '../../search/campaign/generation/mutation.ts';
-import { editsGuard, type ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
+import type { Mutation } from '../../campaign/generation/mutation.ts';
+import { editsGuard, type ProtocolChange } from '../../simulator/mutation/protocolChanges.ts';
 import { batchMutations } from './mistakes/batches.ts';
 import { delivery, liveness } from './mistakes/delivery.ts';
 import { moveMutations } from './mistakes/moving.ts';

@@ -5,12 +5,12 @@ import {
   OriginalShtClient,
   setBytes,
   shardBytes,
-} from '../../testing/original/originalShtClient.ts';
-import { framed, word } from '../../testing/original/originalSockets.ts';
-import { sumOfCounter } from '../../testing/serverProcess.ts';
-import { ironfleet } from '../../testing/servers/commandLine.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+} from '../../dev/testing/original/originalShtClient.ts';
+import { framed, word } from '../../dev/testing/original/originalSockets.ts';
+import { sumOfCounter } from '../../dev/testing/serverProcess.ts';
+import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 

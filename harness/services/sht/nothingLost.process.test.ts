@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { killServers } from '../../testing/serverProcess.ts';
-import { ironfleet } from '../../testing/servers/commandLine.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { testFolder } from '../../testing/testFolder.ts';
+import { killServers } from '../../dev/testing/serverProcess.ts';
+import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = testFolder();
 let service: TestService;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { ironfleet } from '../../testing/serverProcess.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+import { ironfleet } from '../../dev/testing/serverProcess.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 

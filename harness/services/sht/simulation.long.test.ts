@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
-import type { ProtocolChange } from '../../simulation/mutation/protocolChanges.ts';
 import {
   expectShrinks,
   firstCounterexample,
   testSimulation,
-} from '../../testing/checkers/simulationSuite.ts';
+} from '../../dev/testing/checkers/simulationSuite.ts';
+import type { ProtocolChange } from '../../simulator/mutation/protocolChanges.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import type { ShtConfig } from './configuration.ts';
 import { MUTATIONS } from './mistakes.ts';

@@ -6,21 +6,21 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { readCredentials } from '../../../impl/identity/identity.ts';
 import { ShtAdministrator } from '../../../impl/sht/client/administrator.ts';
 import { ShtClient } from '../../../impl/sht/client/client.ts';
-import { OriginalClient } from '../../testing/original/originalClient.ts';
+import { OriginalClient } from '../../dev/testing/original/originalClient.ts';
 import {
   ackBytes,
   getBytes,
   setBytes,
   shardBytes,
   singleBytes,
-} from '../../testing/original/originalShtClient.ts';
-import { framed, word } from '../../testing/original/originalSockets.ts';
-import type { ServerProcess } from '../../testing/serverProcess.ts';
-import { sumOfCounter } from '../../testing/serverProcess.ts';
-import { ironfleet } from '../../testing/servers/commandLine.ts';
-import { TestService } from '../../testing/servers/testService.ts';
-import { until } from '../../testing/servers/transports.ts';
-import { perTestFolder } from '../../testing/testFolder.ts';
+} from '../../dev/testing/original/originalShtClient.ts';
+import { framed, word } from '../../dev/testing/original/originalSockets.ts';
+import type { ServerProcess } from '../../dev/testing/serverProcess.ts';
+import { sumOfCounter } from '../../dev/testing/serverProcess.ts';
+import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
+import { TestService } from '../../dev/testing/servers/testService.ts';
+import { until } from '../../dev/testing/servers/transports.ts';
+import { perTestFolder } from '../../dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 let resources: { close(): unknown }[];

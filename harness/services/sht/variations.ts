@@ -5,11 +5,11 @@
  * behaviours have one tight limit, and defaults otherwise. The plan's seed decides, as it does for the workload.
  */
 import { DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
-import { calmFaults, DEFAULT_STEPS } from '../../search/campaign/generation/plans.ts';
-import { type CampaignOptions, fixesNothing } from '../../search/campaign/generation/settings.ts';
-import type { TestCase } from '../../search/campaign/services.ts';
-import { randomDiskSettings } from '../../simulation/hosts/diskSettings.ts';
-import { Random } from '../../simulation/random.ts';
+import { calmFaults, DEFAULT_STEPS } from '../../campaign/generation/plans.ts';
+import { type CampaignOptions, fixesNothing } from '../../campaign/generation/settings.ts';
+import type { TestCase } from '../../campaign/services.ts';
+import { randomDiskSettings } from '../../simulator/hosts/diskSettings.ts';
+import { Random } from '../../simulator/random.ts';
 import type { ShtConfig } from './configuration.ts';
 import { randomWorkload } from './workload.ts';
 

@@ -1,5 +1,5 @@
 /** # The checks that some behaviours of the hash table skip */
-import type { Waiver } from '../../simulation/waivers.ts';
+import type { Waiver } from '../../simulator/waivers.ts';
 
 export const SHT_WAIVERS = {
   exhausted: {

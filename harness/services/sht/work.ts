@@ -2,7 +2,7 @@
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Message } from '../../../protocol/sht/messages.ts';
 import type { Ghost } from '../../../refinement/sht/ghost.ts';
-import type { WorkCounter } from '../../simulation/service.ts';
+import type { WorkCounter } from '../../simulator/service.ts';
 
 /** A move is one delegation that its recipient adopts, so a range that moves in chunks counts several times. */
 export function countWork(): WorkCounter<Host, Message, Ghost> {

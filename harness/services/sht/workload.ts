@@ -8,7 +8,7 @@ import { getRequest, setRequest } from '../../../impl/sht/client/messages.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
 import type { Request } from '../../../protocol/sht/messages.ts';
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulator/random.ts';
 import type { ShtWorkload } from './configuration.ts';
 import { randomValue } from './keys.ts';
 

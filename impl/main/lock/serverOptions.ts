@@ -1,8 +1,9 @@
 /** # Options of the lock server */
-import { flag } from '../../commandLine/keyValue.ts';
-import { option } from '../../commandLine/optionHelp.ts';
-import { milliseconds } from '../../commandLine/quantity.ts';
+
 import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS } from '../../server/commonOptions.ts';
+import { flag } from '../../support/keyValue.ts';
+import { option } from '../../support/optionHelp.ts';
+import { milliseconds } from '../../support/quantity.ts';
 
 export const OWN = {
   ...ORIGINAL_OPTIONS,

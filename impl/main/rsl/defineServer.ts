@@ -5,13 +5,13 @@
  */
 import { basename } from 'node:path';
 import { COLLECTOR, type ServiceClass } from '../../apps/service.ts';
-import { environmentMessage } from '../../commandLine/environmentError.ts';
-import { forThisShell } from '../../commandLine/shellQuote.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { serverLogStyle, usageErrorText } from '../../server/errorLines.ts';
 import { isConfigured } from '../../server/optionSources.ts';
 import { type ServerArguments, serverArguments } from '../../server/serverArguments.ts';
 import { serveInProcess } from '../../server/serverProcess.ts';
+import { environmentMessage } from '../../support/environmentError.ts';
+import { forThisShell } from '../../support/shellQuote.ts';
+import { UsageError } from '../../support/usageError.ts';
 import { runRslServer, serviceTypeOf } from './server.ts';
 import { serverHelp } from './serverHelp.ts';
 import { SERVER_KEYS } from './serverOptions.ts';

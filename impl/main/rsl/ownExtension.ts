@@ -6,14 +6,10 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceClass } from '../../apps/service.ts';
-import { bootId } from '../../commandLine/bootId.ts';
 import { knownVersion } from '../../network/hello.ts';
 import type { Transport } from '../../network/transport.ts';
 import { VersionAgreement } from '../../network/versionAgreement.ts';
 import type { Replica } from '../../rsl/replica.ts';
-import { Absences } from '../../server/absences.ts';
-import { CodeChange } from '../../server/codeChange.ts';
-import { FailurePacer } from '../../server/failurePacer.ts';
 import type { ServerExtension, ServerSettings } from '../../server/serverSettings.ts';
 import { UndoSwitch } from '../../server/undoSwitch.ts';
 import { readCheckedFile, replaceCheckedFile } from '../../storage/checkedFile.ts';
@@ -22,6 +18,10 @@ import { type Disk, runStepsSync } from '../../storage/disk.ts';
 import type { DurableStore } from '../../storage/durableStore.ts';
 import { ExecutionRecord } from '../../storage/executionRecord.ts';
 import { NodeDisk } from '../../storage/nodeDisk.ts';
+import { bootId } from '../../support/bootId.ts';
+import { Absences } from './absences.ts';
+import { CodeChange } from './codeChange.ts';
+import { FailurePacer } from './failurePacer.ts';
 
 export interface OwnCode {
   readonly code: number;

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { removeFolder } from '../../../harness/testing/platform.ts';
-import { CLI, ironfleet, killServers } from '../../../harness/testing/serverProcess.ts';
-import { TestService } from '../../../harness/testing/servers/testService.ts';
+import { removeFolder } from '../../../harness/dev/testing/platform.ts';
+import { CLI, ironfleet, killServers } from '../../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../../harness/dev/testing/servers/testService.ts';
 import { RslClient } from '../../rsl/client/client.ts';
 import { Backup } from '../../storage/backup.ts';
 import { manifestIn } from '../../storage/dataFolder.ts';
@@ -23,7 +23,7 @@ async function deploy(count: number) {
   writeFileSync(
     program,
     `import { defineServer } from ${built('../impl/index.js')};
-     import { bankService } from ${built('testing/rsl/bank.js')};
+     import { bankService } from ${built('dev/testing/rsl/bank.js')};
      const reply = (balance) => (balance === -13 ? balance.unlucky() : String(balance + wait()));
      await defineServer(bankService({ reply, ...JSON.parse(process.env.BANK_CODE ?? '{}') }));
      function wait() {
@@ -192,7 +192,7 @@ test('a new version rolls out, and back until all servers have it', {
 test('the id of the code covers its modules, but not their location', () => {
   const files = { 'a.mjs': 'export default 1', 'b.cjs': 'exports.fee = 1', 'c.json': '1' };
   const main = `import './a.mjs'; import './b.cjs'; import './c.json' with { type: 'json' };
-    import { codeIdOf } from ${built('../impl/server/codeId.js')};
+    import { codeIdOf } from ${built('../impl/main/rsl/codeId.js')};
     console.log(codeIdOf(class {}));`;
   const idWith = (changed?: string) => {
     const folder = mkdtempSync(join(tmpdir(), 'code-id-'));

@@ -7,13 +7,13 @@
 import { CounterService } from '../../apps/counter.ts';
 import { KeyValueService } from '../../apps/keyValue.ts';
 import type { ServiceClass } from '../../apps/service.ts';
-import { StoreService } from '../../apps/store.ts';
-import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import type { Storage } from '../../framework/durable.ts';
 import type { ReplicaObserver, ReplicaOptions } from '../../rsl/replica.ts';
 import { locationOf } from '../../rsl/serviceFailure.ts';
 import { BATCHED_FORMAT, CHECKSUMS_FORMAT } from '../../storage/manifest.ts';
+import { StoreService } from '../../store/machine/store.ts';
+import { RateLimitedLog } from '../../support/rateLimitedLog.ts';
+import { UsageError } from '../../support/usageError.ts';
 
 /** A user's service may have the name of a built-in one. */
 export const isOwnService = ({ initialize }: ServiceClass): boolean =>

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
-import { TestService } from '../../../harness/testing/servers/testService.ts';
+import { TestService } from '../../../harness/dev/testing/servers/testService.ts';
 import { CounterService } from '../../apps/counter.ts';
 import { runRslServer } from './server.ts';
 

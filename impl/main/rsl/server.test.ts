@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { CounterService } from '../../apps/counter.ts';
 import { KeyValueService } from '../../apps/keyValue.ts';
 import type { ServiceClass } from '../../apps/service.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { marshal } from '../../rsl/messages.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET } from '../../rsl/parameters.ts';
+import { UsageError } from '../../support/usageError.ts';
 import { defineServer } from './defineServer.ts';
 import { longestMessageOf, membersOf, runRslServer } from './server.ts';
 

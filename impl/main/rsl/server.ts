@@ -15,8 +15,6 @@ import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 import { REPLY_CACHE } from '../../../spec/apps/store.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../../apps/service.ts';
-import { RateLimitedLog } from '../../commandLine/rateLimitedLog.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import {
   describeEndPoint,
   endPointsByIndex,
@@ -32,9 +30,6 @@ import {
   resolveInitialService,
   restoreWarnings,
 } from '../../rsl/restoreBackup.ts';
-import { codeIdOf } from '../../server/codeId.ts';
-import { ReplicaComparison } from '../../server/comparison.ts';
-import { withSeqnoTracking } from '../../server/seqnoTracking.ts';
 import { type Surroundings, serve } from '../../server/serve.ts';
 import type { ServerArguments } from '../../server/serverArguments.ts';
 import type { RequestObserver, ServerSettings } from '../../server/serverSettings.ts';
@@ -48,12 +43,17 @@ import {
 } from '../../server/stateBudget.ts';
 import { StateConfirmation } from '../../server/stateConfirmation.ts';
 import { withUndo } from '../../server/undoingService.ts';
-import { limitWorkload } from '../../server/workload.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
+import { RateLimitedLog } from '../../support/rateLimitedLog.ts';
+import { UsageError } from '../../support/usageError.ts';
+import { codeIdOf } from './codeId.ts';
+import { ReplicaComparison } from './comparison.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
+import { withSeqnoTracking } from './seqnoTracking.ts';
 import { parseServerOptions } from './serverOptions.ts';
 import { requireUsersKept, storeExtension } from './storeExtension.ts';
+import { limitWorkload } from './workload.ts';
 
 export type { ServerArguments as RslServerArguments } from '../../server/serverArguments.ts';
 

@@ -1,9 +1,9 @@
 /** # Help text of an RSL server */
 
-import { optionHelp } from '../../commandLine/optionHelp.ts';
-import { UNITS_HELP } from '../../commandLine/quantity.ts';
 import { PARAMETERS } from '../../rsl/parameters.ts';
 import { sharedOptionsHelp, tunableOptions } from '../../server/sharedOptions.ts';
+import { optionHelp } from '../../support/optionHelp.ts';
+import { UNITS_HELP } from '../../support/quantity.ts';
 import { ORIGINAL, OTHERS, SHARED } from './serverOptions.ts';
 
 const LAYOUT = { column: 20 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
 import { asOptions } from '../../server/sharedOptions.ts';
+import { UsageError } from '../../support/usageError.ts';
 import { optionsFor, parseServerOptions } from './serverOptions.ts';
 
 test('the default shared options equal those of release 0.2, which allows a rolling upgrade', () => {

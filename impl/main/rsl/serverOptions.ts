@@ -4,8 +4,6 @@
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
 import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
-import { flag, parseKeyValues, text, wholeNumber } from '../../commandLine/keyValue.ts';
-import { option } from '../../commandLine/optionHelp.ts';
 import type { NamedParameters } from '../../network/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
@@ -23,6 +21,8 @@ import {
   withOptions,
 } from '../../server/sharedOptions.ts';
 import { MIN_VERSION } from '../../store/upgrade.ts';
+import { flag, parseKeyValues, text, wholeNumber } from '../../support/keyValue.ts';
+import { option } from '../../support/optionHelp.ts';
 
 export const ORIGINAL = {
   ...ORIGINAL_OPTIONS,

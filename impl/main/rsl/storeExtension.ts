@@ -5,8 +5,6 @@
  * watchers and authenticates users. The replica is unaware of it: every state change arrives as an ordinary request.
  */
 import type { Service, ServiceClass } from '../../apps/service.ts';
-import { StoreService, type StoreStateMachine } from '../../apps/store.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { systemTimers } from '../../framework/timers.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import type { Transport } from '../../network/transport.ts';
@@ -15,11 +13,13 @@ import type { Replica } from '../../rsl/replica.ts';
 import type { ServerExtension } from '../../server/serverSettings.ts';
 import { StoreGate } from '../../store/gate.ts';
 import { LocalRequests } from '../../store/localRequests.ts';
+import { StoreService, type StoreStateMachine } from '../../store/machine/store.ts';
 import { Readiness } from '../../store/readiness.ts';
 import { StoreSetup } from '../../store/setup.ts';
 import { Timekeeper } from '../../store/timekeeper.ts';
 import { Upgrade } from '../../store/upgrade.ts';
 import { Watchers } from '../../store/watchers.ts';
+import { UsageError } from '../../support/usageError.ts';
 
 /**
  * Returns the extension's factory, or `undefined` for other services. Throws a {@link UsageError} if the service cannot

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { asOptions } from '../../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
+import { UsageError } from '../../support/usageError.ts';
 import { parseServerOptions } from './serverOptions.ts';
 
 test('the shared options match those of release 0.2, so that a rolling upgrade works', () => {

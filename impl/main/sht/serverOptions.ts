@@ -4,11 +4,12 @@
  * The original server's options, and those that this project adds. Options that set protocol parameters are defined in
  * `PARAMETERS`.
  */
-import { parseKeyValues } from '../../commandLine/keyValue.ts';
+
 import { RESP_OPTIONS } from '../../resp/options.ts';
 import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
 import { requireOriginal, sharedOptions, withOptions } from '../../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
+import { parseKeyValues } from '../../support/keyValue.ts';
 
 export const ORIGINAL = { ...ORIGINAL_OPTIONS, ...PROFILE };
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test, vi } from 'vitest';
-import { freePorts, type ServerProcess } from '../../../harness/testing/serverProcess.ts';
-import { TestService } from '../../../harness/testing/servers/testService.ts';
-import { testFolder } from '../../../harness/testing/testFolder.ts';
+import { freePorts, type ServerProcess } from '../../../harness/dev/testing/serverProcess.ts';
+import { TestService } from '../../../harness/dev/testing/servers/testService.ts';
+import { testFolder } from '../../../harness/dev/testing/testFolder.ts';
 import { systemTimers } from '../../framework/timers.ts';
 import { readCredentials } from '../../identity/identity.ts';
 import { KEY_KINDS, keyKindOf } from '../../identity/keyKinds.ts';

@@ -5,7 +5,7 @@ import {
   memoryServers,
   SERVERS,
   SERVICE,
-} from '../../../harness/testing/servers/memoryServers.ts';
+} from '../../../harness/dev/testing/servers/memoryServers.ts';
 import { marshal as encode, u64 } from '../../framework/marshal.ts';
 import { readSigned } from '../../identity/signedService.ts';
 import { COMMAND_RESULTS, decodeCommand } from '../configuration.ts';

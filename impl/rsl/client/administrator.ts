@@ -1,7 +1,6 @@
 /** # An administrator of a replicated service */
 import { type AdministratorOptions, requireAdministrator } from '../../client/caller.ts';
 import { StuckError } from '../../client/errors.ts';
-import { UsageError } from '../../commandLine/usageError.ts';
 import { parse, u64 } from '../../framework/marshal.ts';
 import { systemTimers } from '../../framework/timers.ts';
 import type { Credentials } from '../../identity/certificate.ts';
@@ -15,6 +14,7 @@ import {
 import { signService } from '../../identity/signService.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
 import { requireAddresses } from '../../network/serverAddresses.ts';
+import { UsageError } from '../../support/usageError.ts';
 import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';
 import { MemberLinks } from './memberLinks.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { FakeReplicas } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { FakeReplicas } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import type { Application } from '../../../spec/apps/application.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import { keyValue, keyValueWithLimits } from '../../../spec/apps/keyValue.ts';

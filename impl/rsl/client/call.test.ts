@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { FakeReplicas, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { FakeReplicas, replyTo } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { RequestAbortedError, type RequestError } from '../../client/errors.ts';
 import { RslClient } from './client.ts';
 

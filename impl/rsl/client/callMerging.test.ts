@@ -2,15 +2,20 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { FakeReplicas } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { FakeReplicas } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
 import { encodeManagement } from '../../../spec/apps/storeMessages.ts';
 import { u64 } from '../../../spec/framework/bytes.ts';
-import { storeServiceWithLimits } from '../../apps/store.ts';
-import { decodeReply, decodeRequest, encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
 import { STORE_MERGER } from '../../store/client/mergedRequests.ts';
 import { StoreClient } from '../../store/client/storeClient.ts';
+import { storeServiceWithLimits } from '../../store/machine/store.ts';
+import {
+  decodeReply,
+  decodeRequest,
+  encodeRequest,
+  isReadOnly,
+} from '../../store/machine/storeMessages.ts';
 import { StoreUsers } from '../../store/users.ts';
 import { marshal } from '../messages.ts';
 import { RslClient } from './client.ts';

@@ -1,12 +1,12 @@
 import { getEventListeners } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { replyMessage } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { replyMessage } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
 import {
   ADMINISTRATOR,
   fileWithMembers,
   memoryServers,
   SERVICE,
-} from '../../../harness/testing/servers/memoryServers.ts';
+} from '../../../harness/dev/testing/servers/memoryServers.ts';
 import { CASE_OFFSET, READ_CASE } from '../messages.ts';
 import { POLL_MS, pollFrame, readPoll, STREAM_LENGTH } from '../pollFrames.ts';
 import { RslClient } from './client.ts';

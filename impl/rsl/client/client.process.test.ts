@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { StubServers } from '../../../harness/testing/servers/stubServers.ts';
-import { makeIdentities, until } from '../../../harness/testing/servers/transports.ts';
+import { StubServers } from '../../../harness/dev/testing/servers/stubServers.ts';
+import { makeIdentities, until } from '../../../harness/dev/testing/servers/transports.ts';
 import { ServiceUnreachableError } from '../../client/errors.ts';
 import type { PrivateIdentity } from '../../identity/identity.ts';
 import { RslClient } from './client.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
-import { replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { clientFixture as scene } from '../../../harness/dev/testing/rsl/clientFixture.ts';
+import { replyMessage, replyTo } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
 import { FAILURE_REPLY_BYTES } from '../../../spec/apps/application.ts';
 import {
   ClientClosedError,

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import {
   FakeReplicas,
   replyMessage,
   replyTo,
   type SentRequest,
-} from '../../../harness/testing/rsl/fakeReplicas.ts';
+} from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { FateUnknownError, RequestError, RequestTimeoutError } from '../../client/errors.ts';
 import { RslClient } from './client.ts';
 

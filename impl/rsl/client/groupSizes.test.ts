@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { StoreService } from '../../apps/store.ts';
-import { encodeRequest, isReadOnly } from '../../apps/storeMessages.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { STORE_MERGER } from '../../store/client/mergedRequests.ts';
+import { StoreService } from '../../store/machine/store.ts';
+import { encodeRequest, isReadOnly } from '../../store/machine/storeMessages.ts';
 import { marshalReply, parse } from '../messages.ts';
 import { RslClient } from './client.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../../../harness/testing/testFolder.ts';
+import { testFolder } from '../../../harness/dev/testing/testFolder.ts';
 import { createCerts } from '../../identity/createCerts.ts';
 import { readCredentials, readServiceIdentity } from '../../identity/identity.ts';
 import { prepareJoiningServer, requireMembers } from './joiningServer.ts';

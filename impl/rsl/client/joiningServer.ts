@@ -5,11 +5,11 @@
  * therefore finds the server that is already joining there.
  */
 
-import { UsageError } from '../../commandLine/usageError.ts';
 import { createServer } from '../../identity/createServer.ts';
 import { hostAndPort } from '../../identity/hostAddress.ts';
 import { type ServerIdentity, serversByIndex } from '../../identity/identity.ts';
 import { requireAddresses } from '../../network/serverAddresses.ts';
+import { UsageError } from '../../support/usageError.ts';
 import type { RslAdministrator } from './administrator.ts';
 import type { MemberSurvey, ReportedConfiguration } from './memberStatus.ts';
 import { nameOf } from './memberSteps.ts';

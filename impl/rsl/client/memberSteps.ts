@@ -5,8 +5,9 @@
  * transition is one membership command. The next step depends only on the current and the desired members, so any
  * process can resume a change that another one started.
  */
-import { plural } from '../../commandLine/counts.ts';
+
 import { serverName } from '../../identity/certSettings.ts';
+import { plural } from '../../support/counts.ts';
 import { isMajority, isUpToDate, type MemberSurvey, maySwitchOff } from './memberStatus.ts';
 
 /** The indices of the server to add and of the server to remove. */

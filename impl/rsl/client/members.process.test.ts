@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import { StubServers } from '../../../harness/testing/servers/stubServers.ts';
-import { makeIdentities } from '../../../harness/testing/servers/transports.ts';
+import { StubServers } from '../../../harness/dev/testing/servers/stubServers.ts';
+import { makeIdentities } from '../../../harness/dev/testing/servers/transports.ts';
 import type { PrivateIdentity, ServiceIdentity } from '../../identity/identity.ts';
 import { RslClient } from './client.ts';
 

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { framed, onFrames } from '../../../harness/testing/original/originalSockets.ts';
-import { replyMessage } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { framed, onFrames } from '../../../harness/dev/testing/original/originalSockets.ts';
+import { replyMessage } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
 import { endPointOf } from '../../identity/identity.ts';
 import { isHello } from '../../network/hello.ts';
 import { RslClient } from './client.ts';

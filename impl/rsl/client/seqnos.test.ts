@@ -1,6 +1,6 @@
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { clientFixture, DELAY } from '../../../harness/testing/rsl/clientFixture.ts';
+import { clientFixture, DELAY } from '../../../harness/dev/testing/rsl/clientFixture.ts';
 import { marshal } from '../messages.ts';
 import { Seqnos } from './seqnos.ts';
 

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { DELAY, clientFixture as scene } from '../../../harness/testing/rsl/clientFixture.ts';
-import { FakeReplicas, replyMessage, replyTo } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { DELAY, clientFixture as scene } from '../../../harness/dev/testing/rsl/clientFixture.ts';
+import {
+  FakeReplicas,
+  replyMessage,
+  replyTo,
+} from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { RslClient } from './client.ts';
 
 describe('a session', () => {

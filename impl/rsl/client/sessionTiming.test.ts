@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { replyMessage } from '../../../harness/testing/rsl/fakeReplicas.ts';
+import { replyMessage } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { CASE_OFFSET, READ_CASE } from '../messages.ts';
 import { RslClient } from './client.ts';
 import { HEADER_BYTES } from './messages.ts';

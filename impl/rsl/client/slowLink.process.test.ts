@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { FaultyProxy } from '../../../harness/testing/servers/faultyProxy.ts';
-import { StubServers } from '../../../harness/testing/servers/stubServers.ts';
-import { makeIdentities } from '../../../harness/testing/servers/transports.ts';
+import { FaultyProxy } from '../../../harness/dev/testing/servers/faultyProxy.ts';
+import { StubServers } from '../../../harness/dev/testing/servers/stubServers.ts';
+import { makeIdentities } from '../../../harness/dev/testing/servers/transports.ts';
 import { RslClient } from './client.ts';
 
 const closers: (() => unknown)[] = [];

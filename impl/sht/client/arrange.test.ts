@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { KEY_INF, type KeyRange, type Reason } from '../messages.ts';
 import { arrange, type ShardAdmin } from './arrange.ts';
 import { type HostReport, type KeyLayout, mergeReports } from './keyLayout.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
 import {
   HOST_NAMES,
   RunningShtHosts,
   type RunningShtOptions,
-} from '../../../harness/testing/sht/runningShtHosts.ts';
-import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
+} from '../../../harness/dev/testing/sht/runningShtHosts.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/dev/testing/sht/shtClientFixture.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import type { RequestError } from '../../client/errors.ts';
 import { KEY_INF, KEY_ZERO, MAX_STATUS_RANGES } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/dev/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 
 describe('a client under load or faults', () => {

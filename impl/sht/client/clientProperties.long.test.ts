@@ -1,9 +1,9 @@
 // @module-tag scaled
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
-import { byTier } from '../../../harness/testing/tiers.ts';
+import { HOST_NAMES, RunningShtHosts } from '../../../harness/dev/testing/sht/runningShtHosts.ts';
+import { byTier } from '../../../harness/dev/testing/tiers.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { RequestError } from '../../client/errors.ts';
 import { type Bound, KEY_INF, KEY_ZERO } from '../messages.ts';
 import { COMPATIBLE, DEFAULT } from '../parameters.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
-import { HOST_NAMES, RunningShtHosts } from '../../../harness/testing/sht/runningShtHosts.ts';
+import { HOST_NAMES, RunningShtHosts } from '../../../harness/dev/testing/sht/runningShtHosts.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import type { Hello } from '../../network/hello.ts';
 import { type Content, KEY_INF, KEY_ZERO, type Message, marshal, parse } from '../messages.ts';
 import { HostSession } from './hostSession.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { VirtualTimers } from '../../../harness/simulation/clients/virtualTimers.ts';
+import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import { StuckError } from '../../client/errors.ts';
 import { KEY_INF } from '../messages.ts';
 import { OrderRefusedError } from './errors.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   CLIENT_ID,
   shtClientFixture as setUp,
-} from '../../../harness/testing/sht/shtClientFixture.ts';
+} from '../../../harness/dev/testing/sht/shtClientFixture.ts';
 import type { RequestError } from '../../client/errors.ts';
 
 const MIB = 1024 * 1024;

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import {
   HOST_NAMES,
   type RunningShtOptions,
-} from '../../../harness/testing/sht/runningShtHosts.ts';
-import { CLIENT_ID, shtClientFixture } from '../../../harness/testing/sht/shtClientFixture.ts';
+} from '../../../harness/dev/testing/sht/runningShtHosts.ts';
+import { CLIENT_ID, shtClientFixture } from '../../../harness/dev/testing/sht/shtClientFixture.ts';
 import type { Message } from '../messages.ts';
 import { COMPATIBLE } from '../parameters.ts';
 import { ShtClient, type ShtClientOptions } from './client.ts';

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { LIMITS } from '../../../spec/apps/store.ts';
 import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
-import { storeServiceWithLimits } from '../../apps/store.ts';
+import { storeServiceWithLimits } from '../machine/store.ts';
 import { StoreClient } from './storeClient.ts';
 
 /** A client of a state machine. Time stands still, and `answerPolls` answers the pending polls. */

@@ -15,10 +15,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Text } from '../../apps/messages.ts';
-import type { BatchedRequest, StoreOperation, Transaction } from '../../apps/storeMessages.ts';
 import { RequestTimeoutError } from '../../client/errors.ts';
 import { Probe } from '../../framework/probes.ts';
 import type { SubmitOptions } from '../../rsl/client/client.ts';
+import type { BatchedRequest, StoreOperation, Transaction } from '../machine/storeMessages.ts';
 import { LockTurn } from './lockTurn.ts';
 import {
   type CallOptions,

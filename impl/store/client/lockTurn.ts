@@ -5,8 +5,8 @@
  * the next holder. A poll stays pending while the waiter renews its time to live.
  */
 import type { Text } from '../../apps/messages.ts';
-import type { StoreReply } from '../../apps/storeMessages.ts';
 import { POLL_MS } from '../../rsl/pollFrames.ts';
+import type { StoreReply } from '../machine/storeMessages.ts';
 import { errorOf, isLostReply, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 
 /** The interval between ordinary reads while polls are rejected. */

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
+import { scriptedStore } from '../../../harness/dev/testing/servers/scriptedStore.ts';
 import { RequestTimeoutError } from '../../client/errors.ts';
 import { StoreClient } from './storeClient.ts';
 

@@ -6,15 +6,15 @@
  * Until a server has announced a version that has it, calls are sent singly.
  */
 import { MANAGEMENT } from '../../../spec/apps/storeMessages.ts';
+import { Limit } from '../../framework/probes.ts';
+import type { MergedRequest, Merger } from '../../rsl/client/callMerging.ts';
 import {
   decodeReply,
   encodeRequest,
   REQUESTS,
   tagOf,
   userHeaderBytesOf,
-} from '../../apps/storeMessages.ts';
-import { Limit } from '../../framework/probes.ts';
-import type { MergedRequest, Merger } from '../../rsl/client/callMerging.ts';
+} from '../machine/storeMessages.ts';
 
 /** The store bounds the work of a request itself. This only keeps the client from sending much more than that. */
 const MAX_PARTS = new Limit(2000, {

@@ -1,8 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { LIMITS } from '../../../spec/apps/store.ts';
 import { LATEST_VERSION, MAX_TTL } from '../../../spec/apps/storeMessages.ts';
-import { storeServiceWithLimits } from '../../apps/store.ts';
-import { encodeReply } from '../../apps/storeMessages.ts';
 import {
   FateUnknownError,
   ReplyUnavailableError,
@@ -10,6 +8,8 @@ import {
   UnexpectedReplyError,
 } from '../../client/errors.ts';
 import { systemTimers } from '../../framework/timers.ts';
+import { storeServiceWithLimits } from '../machine/store.ts';
+import { encodeReply } from '../machine/storeMessages.ts';
 import { StoreClient } from './storeClient.ts';
 
 beforeEach(() => void vi.useFakeTimers());

@@ -1,6 +1,9 @@
 /** # A client of a replicated store */
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import type { Text } from '../../apps/messages.ts';
+import { ServersOutdatedError } from '../../client/errors.ts';
+import { readServiceIdentity, requireServiceType } from '../../identity/identity.ts';
+import { type ConnectOptions, RslClient, type SubmitOptions } from '../../rsl/client/client.ts';
 import {
   type Condition,
   OPERATIONS,
@@ -10,10 +13,7 @@ import {
   type StoreOperation,
   type StoreReply,
   type Transaction,
-} from '../../apps/storeMessages.ts';
-import { ServersOutdatedError } from '../../client/errors.ts';
-import { readServiceIdentity, requireServiceType } from '../../identity/identity.ts';
-import { type ConnectOptions, RslClient, type SubmitOptions } from '../../rsl/client/client.ts';
+} from '../machine/storeMessages.ts';
 import { holderValue, type LockOptions, MIN_LOCK_TTL, StoreLock } from './lock.ts';
 import { errorOf, StoreRequests } from './storeRequests.ts';
 import { type StoreChange, Watches, type WatchOptions } from './storeWatch.ts';

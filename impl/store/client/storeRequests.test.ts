@@ -3,8 +3,8 @@ import {
   ADMINISTRATOR,
   memoryServers,
   SERVICE,
-} from '../../../harness/testing/servers/memoryServers.ts';
-import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
+} from '../../../harness/dev/testing/servers/memoryServers.ts';
+import { scriptedStore } from '../../../harness/dev/testing/servers/scriptedStore.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
 import { prefixEnd, StoreClient } from './storeClient.ts';
 import { OperationFailedError, StoreRequests } from './storeRequests.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { scriptedStore } from '../../../harness/testing/servers/scriptedStore.ts';
-import { encodeReply } from '../../apps/storeMessages.ts';
+import { scriptedStore } from '../../../harness/dev/testing/servers/scriptedStore.ts';
 import { ReplyUnavailableError } from '../../client/errors.ts';
+import { encodeReply } from '../machine/storeMessages.ts';
 import { StoreClient } from './storeClient.ts';
 import { StoreRequests } from './storeRequests.ts';
 import { Watches } from './storeWatch.ts';

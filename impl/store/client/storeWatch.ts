@@ -9,17 +9,17 @@
  * rollback count at which it was seen.
  */
 import type { Text } from '../../apps/messages.ts';
+import { Probe } from '../../framework/probes.ts';
+import type { SubmitOptions } from '../../rsl/client/client.ts';
+import type { PollStream } from '../../rsl/client/polls.ts';
+import { POLL_MS } from '../../rsl/pollFrames.ts';
 import {
   type ChangeMessage,
   decodeReply,
   keyPoll,
   type StoreReply,
   type UserRequest,
-} from '../../apps/storeMessages.ts';
-import { Probe } from '../../framework/probes.ts';
-import type { SubmitOptions } from '../../rsl/client/client.ts';
-import type { PollStream } from '../../rsl/client/polls.ts';
-import { POLL_MS } from '../../rsl/pollFrames.ts';
+} from '../machine/storeMessages.ts';
 import { errorOf, isLostReply, type StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 
 const POLL_FAILED = new Probe('storeServer', 'a watcher falls back to an ordinary read');

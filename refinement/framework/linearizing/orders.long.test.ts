@@ -10,14 +10,14 @@ import {
   observedHistory,
   possiblyWrongHistory,
   tableOf,
-} from '../../../harness/testing/checkers/histories.ts';
+} from '../../../harness/dev/testing/checkers/histories.ts';
 import {
   GROWING_LIST_WORKLOAD,
   LIST_WORKLOAD,
   QUEUE_WORKLOAD,
   REGISTER_WORKLOAD,
   SILENT_REGISTER_WORKLOAD,
-} from '../../../harness/testing/checkers/toyStateMachines.ts';
+} from '../../../harness/dev/testing/checkers/toyStateMachines.ts';
 import { type HistoryCall, ImpossibleReply } from '../linearizability.ts';
 import { findContradiction } from './contradiction.ts';
 import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';

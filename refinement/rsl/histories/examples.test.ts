@@ -3,7 +3,7 @@ import {
   check,
   type HistoryRow,
   violationMessage,
-} from '../../../harness/testing/checkers/knownHistories.ts';
+} from '../../../harness/dev/testing/checkers/knownHistories.ts';
 import { INCREMENT } from '../../../spec/apps/counter.ts';
 import {
   encodeReply,

@@ -12,7 +12,7 @@ import {
   possiblyWrongHistory,
   STORE_WORKLOAD,
   storeWithin,
-} from '../../../harness/testing/checkers/histories.ts';
+} from '../../../harness/dev/testing/checkers/histories.ts';
 import { type CallModel, checkHistory } from '../../framework/linearizability.ts';
 import { counterCalls } from './counter.ts';
 import { KeyValueCalls } from './keyValue.ts';

@@ -4,7 +4,7 @@ import {
   type HistoryRow,
   historyOf,
   violationMessage,
-} from '../../../harness/testing/checkers/knownHistories.ts';
+} from '../../../harness/dev/testing/checkers/knownHistories.ts';
 import * as store from '../../../spec/apps/storeMessages.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { CallHistory } from '../../framework/linearizability.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { check, violationMessage } from '../../../harness/testing/checkers/knownHistories.ts';
+import { check, violationMessage } from '../../../harness/dev/testing/checkers/knownHistories.ts';
 import { store } from '../../../spec/apps/store.ts';
 import { decodeReply, encodeReply, encodeRequest } from '../../../spec/apps/storeMessages.ts';
 import { StoreCalls } from './store.ts';

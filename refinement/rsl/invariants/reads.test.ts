@@ -4,8 +4,13 @@ import {
   expectViolated,
   violatedInvariants,
   violationsAfterSteps,
-} from '../../../harness/testing/checkers/violatedInvariants.ts';
-import { ballot, REPLICAS, replica, request } from '../../../harness/testing/rsl/rslReplicas.ts';
+} from '../../../harness/dev/testing/checkers/violatedInvariants.ts';
+import {
+  ballot,
+  REPLICAS,
+  replica,
+  request,
+} from '../../../harness/dev/testing/rsl/rslReplicas.ts';
 import {
   CHOSEN,
   FIRST_BALLOT,
@@ -14,7 +19,7 @@ import {
   violationsIn,
   withPackets,
   withReplica,
-} from '../../../harness/testing/rsl/rslScenes.ts';
+} from '../../../harness/dev/testing/rsl/rslScenes.ts';
 import type { Ballot } from '../../../protocol/rsl/ballot.ts';
 import type { Message } from '../../../protocol/rsl/messages.ts';
 import type { ReadRound } from '../../../protocol/rsl/reads.ts';

@@ -5,7 +5,7 @@ import {
   violationsIn,
   withPackets,
   withReplica,
-} from '../../../harness/testing/rsl/rslScenes.ts';
+} from '../../../harness/dev/testing/rsl/rslScenes.ts';
 import { MAX_REQUEST_BYTES } from '../../../spec/apps/application.ts';
 
 // Such requests are too long for campaigns.

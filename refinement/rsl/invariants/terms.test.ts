@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { simulate } from '../../../harness/dev/testing/checkers/simulate.ts';
+import { SERVICES } from '../../../harness/dev/testing/rsl/services.ts';
 import { replicasOf } from '../../../harness/services/rsl/configuration.ts';
 import { rslProtocol } from '../../../harness/services/rsl/hosts.ts';
-import { SERVICES } from '../../../harness/services/rsl/testing/services.ts';
-import { simulate } from '../../../harness/testing/checkers/simulate.ts';
 import type { CastVote, Message } from '../../../protocol/rsl/messages.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';

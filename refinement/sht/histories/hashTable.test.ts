@@ -6,7 +6,7 @@ import {
   hasLinearization,
   observedHistory,
   possiblyWrongHistory,
-} from '../../../harness/testing/checkers/histories.ts';
+} from '../../../harness/dev/testing/checkers/histories.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';
 import { application } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';

@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { clausesOf, untestedClauses } from '../../../harness/testing/checkers/clauses.ts';
+import { clausesOf, untestedClauses } from '../../../harness/dev/testing/checkers/clauses.ts';
 import {
   HOSTS,
   type HostOverrides,
   host,
   PARAMETERS,
   table,
-} from '../../../harness/testing/sht/shtHosts.ts';
+} from '../../../harness/dev/testing/sht/shtHosts.ts';
 import {
   peerWith,
   singlePacket,
   violationsOfStep,
-} from '../../../harness/testing/sht/shtScenes.ts';
+} from '../../../harness/dev/testing/sht/shtScenes.ts';
 import type { Host } from '../../../protocol/sht/host.ts';
 import { ALL_KEYS } from '../../../protocol/sht/keys.ts';
 import type { Content } from '../../../protocol/sht/messages.ts';

@@ -4,7 +4,7 @@ import {
   violationsIn,
   withDelegation,
   withHost,
-} from '../../../harness/testing/sht/shtScenes.ts';
+} from '../../../harness/dev/testing/sht/shtScenes.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 
 // Generated corruptions change values but never remove them, so these clauses need explicit cases.

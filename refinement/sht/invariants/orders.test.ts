@@ -5,7 +5,7 @@ import {
   host,
   PARAMETERS,
   table,
-} from '../../../harness/testing/sht/shtHosts.ts';
+} from '../../../harness/dev/testing/sht/shtHosts.ts';
 import {
   delegation,
   MOVING,
@@ -18,7 +18,7 @@ import {
   withHost,
   withPackets,
   withSent,
-} from '../../../harness/testing/sht/shtScenes.ts';
+} from '../../../harness/dev/testing/sht/shtScenes.ts';
 import { assign } from '../../../protocol/sht/delegationMap.ts';
 import { clearPending, type Host } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';

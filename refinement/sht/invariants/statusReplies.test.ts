@@ -4,7 +4,7 @@ import {
   host,
   PARAMETERS,
   table,
-} from '../../../harness/testing/sht/shtHosts.ts';
+} from '../../../harness/dev/testing/sht/shtHosts.ts';
 import {
   MOVING,
   peerWith,
@@ -13,7 +13,7 @@ import {
   violationsIn,
   violationsOfStep,
   withSent,
-} from '../../../harness/testing/sht/shtScenes.ts';
+} from '../../../harness/dev/testing/sht/shtScenes.ts';
 import { clearPending, type Host, sendTo } from '../../../protocol/sht/host.ts';
 import { KEY_INF, KEY_ZERO } from '../../../protocol/sht/keys.ts';
 import {

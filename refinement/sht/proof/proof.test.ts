@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { simulate } from '../../../harness/dev/testing/checkers/simulate.ts';
+import { SERVICES } from '../../../harness/dev/testing/sht/services.ts';
 import type { ShtConfig } from '../../../harness/services/sht/configuration.ts';
 import { shtProtocol } from '../../../harness/services/sht/hosts.ts';
-import { SERVICES } from '../../../harness/services/sht/testing/services.ts';
-import { simulate } from '../../../harness/testing/checkers/simulate.ts';
 import { DEFAULT } from '../../../protocol/sht/configuration.ts';
 import { sht } from '../../../protocol/sht/sht.ts';
 import { ProofMonitor } from '../../framework/proof/monitor.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { anyMessageOf, anyTable } from '../../../harness/testing/messageTables.ts';
+import { anyMessageOf, anyTable } from '../../../harness/dev/testing/messageTables.ts';
 import { messageCheck } from './messageCheck.ts';
 
 const check = messageCheck({

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 
 const MAX_LINES = 20;
 const MAX_LINE_LENGTH = 500;

@@ -4,7 +4,7 @@
  * It reads its job from its working folder, and writes the outcome there. Its process group is killed when it exits.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 import { FILES, type PreparationJob, type PreparationOutcome } from './job.ts';
 import { makeSnapshot } from './snapshot.ts';
 

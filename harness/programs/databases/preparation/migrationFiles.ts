@@ -1,7 +1,7 @@
 /** # Finds migration files in the layouts of common migration tools */
 import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 
 /** Numbers of this length are dates, with or without a time, and compare as text. */
 const DATE_DIGITS = 8;

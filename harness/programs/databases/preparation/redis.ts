@@ -1,6 +1,6 @@
 /** # Preparing Redis and Valkey */
 import { readFileSync } from 'node:fs';
-import { decodeUserText } from '../../../../impl/commandLine/userText.ts';
+import { decodeUserText } from '../../../../impl/support/userText.ts';
 import { prepareError } from './child.ts';
 import { type Engine, urlOf } from './engine.ts';
 import { findTool } from './installation.ts';

@@ -5,7 +5,7 @@ import {
   hex,
   server,
   withoutProtocol,
-} from '../../../testing/servers/wire.ts';
+} from '../../../dev/testing/servers/wire.ts';
 import { CAPABILITY, EXTENSION, packet } from './mariadbPackets.ts';
 
 const uint32 = (value: number) => Buffer.from(Uint32Array.of(value).buffer);

@@ -6,7 +6,7 @@ import {
   hex,
   server,
   withoutProtocol,
-} from '../../../testing/servers/wire.ts';
+} from '../../../dev/testing/servers/wire.ts';
 import { PostgresDecoder } from './postgresDecoder.ts';
 import { integer, message } from './postgresMessages.ts';
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { client, decodeChecked, feed, hex, server } from '../../../testing/servers/wire.ts';
+import { client, decodeChecked, feed, hex, server } from '../../../dev/testing/servers/wire.ts';
 import { RedisDecoder } from './redisDecoder.ts';
 import { encodedCommand as command } from './resp.ts';
 import { sha1 } from './sha1.ts';

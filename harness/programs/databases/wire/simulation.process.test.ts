@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { projectWith, simulate } from '../../../testing/programs.ts';
+import { projectWith, simulate } from '../../../dev/testing/programs.ts';
 import { mariadb, postgres } from '../definitions.ts';
 
 const CONNECT = {

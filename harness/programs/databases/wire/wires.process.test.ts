@@ -5,8 +5,8 @@ import { Redis } from 'ioredis';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { type PlainServer, plainServer } from '../../../testing/servers/databases.ts';
-import { openMonitor, recordingProxy } from '../../../testing/servers/wire.ts';
+import { type PlainServer, plainServer } from '../../../dev/testing/servers/databases.ts';
+import { openMonitor, recordingProxy } from '../../../dev/testing/servers/wire.ts';
 
 const EVENTUALLY = { timeout: 60_000, interval: 150 };
 const [WRITES, ERROR] = ['failure: writes', 'failure: error'];

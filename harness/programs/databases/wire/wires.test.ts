@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { client, feed, hex, server } from '../../../testing/servers/wire.ts';
+import { client, feed, hex, server } from '../../../dev/testing/servers/wire.ts';
 import { DATABASE_KINDS } from '../definitions.ts';
 import { exactNumber, isSqlQuery } from './monitor.ts';
 import { WIRES } from './wires.ts';

@@ -1,5 +1,5 @@
 /** # Tracks whether a program or the simulator itself is calling Node's APIs */
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulator/random.ts';
 import type { MachineConfig } from '../../worldMessages.ts';
 import { withOriginalFs } from './patches.ts';
 

@@ -8,7 +8,7 @@
 
 import { constants } from 'node:fs';
 import { basename, dirname, join, parse, sep } from 'node:path';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulator/random.ts';
 import { HOME, RECORDS, type SavedFile, type SavedFiles } from '../../worldMessages.ts';
 import { caller } from './caller.ts';
 import {

@@ -3,7 +3,7 @@
 import { writeSync } from 'node:fs';
 import { getHeapStatistics, serialize } from 'node:v8';
 import { workerData } from 'node:worker_threads';
-import { currentThread } from '../../../simulation/supervision/processorTime.ts';
+import { currentThread } from '../../../simulator/supervision/processorTime.ts';
 import {
   type CrashContext,
   HEADER_BYTES,

@@ -6,7 +6,7 @@
  */
 
 import type { ProbeListener } from '../../../../impl/framework/probes.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulator/random.ts';
 import type { DatabaseMonitor, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { AnyProgramsDescription } from '../../description.ts';
 import type { FailingCall, Fault, FaultKind } from '../../scenario.ts';

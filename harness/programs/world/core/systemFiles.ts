@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { dirname, parse, sep } from 'node:path';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 import { type Caller, computeOnce } from './caller.ts';
 
 /** On Windows, `node:path` gives programs drives and backslashes. A simulated machine has one disk, for all drives. */

@@ -7,7 +7,7 @@
  * entries are lost.
  */
 
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulator/random.ts';
 import type { Inode } from './inode.ts';
 
 const SECTOR_BYTES = 512;

@@ -4,7 +4,7 @@ import {
   type DurabilityOptions,
   deploymentOf,
   RELAXED,
-} from '../../../testing/durability/systems.ts';
+} from '../../../dev/testing/durability/systems.ts';
 import { run } from '../../behaviour.ts';
 import { DATABASE_KINDS, type DatabaseKind } from '../../databases/definitions.ts';
 import { formatStep } from '../../difference.ts';

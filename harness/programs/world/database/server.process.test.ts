@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Random } from '../../../simulation/random.ts';
-import { digestsOf } from '../../../testing/durability/digests.ts';
-import { ROOT } from '../../../testing/pages.ts';
-import { projectWith, simulate } from '../../../testing/programs.ts';
-import { CLI } from '../../../testing/serverProcess.ts';
-import { plainServer } from '../../../testing/servers/databases.ts';
+import { digestsOf } from '../../../dev/testing/durability/digests.ts';
+import { ROOT } from '../../../dev/testing/pages.ts';
+import { projectWith, simulate } from '../../../dev/testing/programs.ts';
+import { CLI } from '../../../dev/testing/serverProcess.ts';
+import { plainServer } from '../../../dev/testing/servers/databases.ts';
+import { Random } from '../../../simulator/random.ts';
 import { DATABASE_KINDS, type DatabaseKind, postgres } from '../../databases/definitions.ts';
 
 const WAIT = { timeout: 120_000, interval: 50 };
@@ -228,7 +228,7 @@ test('behaviours are identical in another process, even with address randomisati
 }, async () => {
   const folder = projectWith({
     'wrapper.c': KEEP_RANDOMISATION,
-    'main.js': `import { digestsOf } from '${ROOT}/dist/harness/testing/durability/digests.js';
+    'main.js': `import { digestsOf } from '${ROOT}/dist/harness/dev/testing/durability/digests.js';
       console.log(${JSON.stringify(DATABASE_KINDS)}.flatMap((kind) => digestsOf(kind, [1])).join());`,
   });
   execFileSync('cc', ['wrapper.c', '-o', 'wrapper'], { cwd: folder });

@@ -7,7 +7,7 @@
 
 import fs from 'node:fs';
 import { basename } from 'node:path';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulator/random.ts';
 import type { FaultKind } from '../../scenario.ts';
 import { asSimulator } from '../core/caller.ts';
 import type { ProgramWorld, SimProgram, WorldMachine } from '../core/simProgram.ts';

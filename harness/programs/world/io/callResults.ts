@@ -1,5 +1,5 @@
 /** # Chooses the calls that return a rare result or an error; see `harness/programs/rareResults.ts` */
-import { Random } from '../../../simulation/random.ts';
+import { Random } from '../../../simulator/random.ts';
 import { RARE_RESULTS, type RareResult } from '../../rareResults.ts';
 import type { FailingCall } from '../../scenario.ts';
 import { hashOf } from '../core/hash.ts';

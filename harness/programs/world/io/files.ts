@@ -9,7 +9,7 @@
 import { constants } from 'node:buffer';
 import fs from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { diskDelay } from '../../../simulation/faults/steadyDelays.ts';
+import { diskDelay } from '../../../simulator/faults/steadyDelays.ts';
 import type { RareResult } from '../../rareResults.ts';
 import { type FailingCall, HANGS } from '../../scenario.ts';
 import type { MemoryDisk } from '../core/disk.ts';

@@ -6,7 +6,7 @@
  */
 
 import { setImmediate } from 'node:timers';
-import { linkDelay } from '../../../simulation/faults/steadyDelays.ts';
+import { linkDelay } from '../../../simulator/faults/steadyDelays.ts';
 import type { Fault } from '../../scenario.ts';
 import { FIRST_RETRY_MS, MAX_RETRY_LAG_MS, type PacketSummary } from '../../worldMessages.ts';
 import { hashOf } from '../core/hash.ts';

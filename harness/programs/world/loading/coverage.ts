@@ -8,7 +8,7 @@ import type { Profiler, Session } from 'node:inspector';
 import { SourceMap } from 'node:module';
 import { join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 import { builtIn } from '../core/seams.ts';
 
 /** The root of this package, which includes the Redis stand-in. */

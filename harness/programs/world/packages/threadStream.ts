@@ -6,7 +6,7 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Writable } from 'node:stream';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 import { running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 

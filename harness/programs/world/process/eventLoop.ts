@@ -7,7 +7,7 @@
  */
 
 import timers from 'node:timers';
-import { Random } from '../../../simulation/random.ts';
+import { Random } from '../../../simulator/random.ts';
 import { builtIn, internalBinding } from '../core/seams.ts';
 import type { Phase, ProgramEvent, ProgramLoop, SimProgram } from '../core/simProgram.ts';
 

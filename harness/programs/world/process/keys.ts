@@ -7,7 +7,7 @@
  */
 
 import type { KeyObject, RSAKeyPairOptions } from 'node:crypto';
-import { rsaKey, toNumber } from '../../../simulation/rsaKey.ts';
+import { rsaKey, toNumber } from '../../../simulator/rsaKey.ts';
 import type { WorldConfig } from '../../worldMessages.ts';
 import { computeOnce } from '../core/caller.ts';
 import { builtIn, replace } from '../core/seams.ts';

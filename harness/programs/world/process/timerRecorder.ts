@@ -3,7 +3,7 @@
  *
  * A scheduled job has not done its work when the outcome is read. It may use `setInterval`, a loop that sleeps, or a
  * package. A loop cannot be seen before it repeats, so any timer counts as background work that was set outside of a
- * request. `../../serial/pendingTimers.ts` decides what follows.
+ * request. `../../races/pendingTimers.ts` decides what follows.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';

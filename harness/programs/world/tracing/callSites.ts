@@ -13,7 +13,7 @@ import { createHook, executionAsyncResource } from 'node:async_hooks';
 import { relative } from 'node:path';
 import { types } from 'node:util';
 import { promiseHooks } from 'node:v8';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 import type { MaybeSite, StepTrace } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
 import { running } from '../core/seams.ts';

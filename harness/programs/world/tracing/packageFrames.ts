@@ -1,5 +1,5 @@
 /** # Finds the packages that an unsupported call comes from */
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 
 /**
  * Captures the package name in a stack frame, including pnpm and Yarn layouts. Only the simulator's frames have URLs.

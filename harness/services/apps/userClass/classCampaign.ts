@@ -6,9 +6,9 @@
  * `process` with the other process, and those of `versionChecks.ts` with the previous version.
  */
 import { DEFAULT_STATE_BYTES } from '../../../../impl/apps/service.ts';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import { Random } from '../../../simulation/random.ts';
-import type { UserClass } from '../../../system/system.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
+import type { UserClass } from '../../../models/system.ts';
+import { Random } from '../../../simulator/random.ts';
 import { attempt, type Check, type Counterexample, shrunk } from './counterexample.ts';
 import type { Read } from './environment.ts';
 import { GuardedClass } from './guardedClass.ts';

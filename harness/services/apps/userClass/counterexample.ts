@@ -8,7 +8,7 @@ import {
   runWithTimeout,
   STEP_TIMEOUT_MS,
   TimedAttempts,
-} from '../../../simulation/supervision/stepTimeout.ts';
+} from '../../../simulator/supervision/stepTimeout.ts';
 import { INHERITED_NAMES } from './builtIns.ts';
 import type { GuardedClass } from './guardedClass.ts';
 import { RULES } from './rules.ts';

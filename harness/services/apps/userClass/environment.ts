@@ -4,8 +4,8 @@
  * A class may read them, as for a log line, if no reply or state depends on them. By default, runs use `BASELINE`, in which
  * every call reads the same values. `replicaChecks.ts` compares those with runs in each of the `VARIANTS`.
  */
-import { Random } from '../../../simulation/random.ts';
-import type { OutsideCall } from '../../../simulation/supervision/outsideCalls.ts';
+import { Random } from '../../../simulator/random.ts';
+import type { OutsideCall } from '../../../simulator/supervision/outsideCalls.ts';
 import { currentSource } from './source.ts';
 
 export interface Conditions {

@@ -1,9 +1,9 @@
 /** # The failure file of a service class */
 import { writeFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
-import { firstIssue } from '../../../../impl/commandLine/firstIssue.ts';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { firstIssue } from '../../../../impl/support/firstIssue.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 import { z } from '../../../../impl/zod.ts';
 import { ofBytes, toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import type { Sequence } from './transcript.ts';

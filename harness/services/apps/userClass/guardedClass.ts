@@ -21,7 +21,7 @@ import {
   OutsideCallError,
   outsideCalls,
   simulateOutsideCalls,
-} from '../../../simulation/supervision/outsideCalls.ts';
+} from '../../../simulator/supervision/outsideCalls.ts';
 import type { RESTORE_METHODS } from '../guidedEvents.ts';
 import { saveBuiltIns } from './builtIns.ts';
 import { Environment } from './environment.ts';

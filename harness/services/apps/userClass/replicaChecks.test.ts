@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
-import type { RequestGenerator } from '../../../system/system.ts';
-import { type JsonOptions, jsonService, toJson } from '../../../testing/jsonService.ts';
+import { type JsonOptions, jsonService, toJson } from '../../../dev/testing/jsonService.ts';
+import type { RequestGenerator } from '../../../models/system.ts';
 import { checkService } from '../checkService.ts';
 import { COUNTER, FULL_KEY_VALUE, KEY_VALUE, SMALL_STORE, STORE } from '../trials.ts';
 import { RULES } from './rules.ts';

@@ -1,8 +1,8 @@
 /** # The result of a campaign of a service class, as text */
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { plural, showCount } from '../../../../impl/commandLine/counts.ts';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { plural, showCount } from '../../../../impl/support/counts.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 import { asTextOrBytes } from '../../../../refinement/apps/decoded.ts';
 import { toBytes } from '../../../../refinement/framework/byteStrings.ts';
 import { show } from '../../../../spec/framework/difference.ts';

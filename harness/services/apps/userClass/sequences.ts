@@ -1,10 +1,10 @@
 /** # Random sequences of events for a service class */
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
-import type { Random } from '../../../simulation/random.ts';
-import { OutsideCallError } from '../../../simulation/supervision/outsideCalls.ts';
-import type { RequestGenerator } from '../../../system/system.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
+import type { RequestGenerator } from '../../../models/system.ts';
+import type { Random } from '../../../simulator/random.ts';
+import { OutsideCallError } from '../../../simulator/supervision/outsideCalls.ts';
 import { INHERITED_NAMES } from './builtIns.ts';
 import { withoutOutsideInput } from './guardedClass.ts';
 import { sourceOf } from './source.ts';

@@ -1,7 +1,7 @@
 /** # Locating a user's code in a stack trace */
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { withSlashes } from '../../../../impl/commandLine/slashes.ts';
+import { withSlashes } from '../../../../impl/support/slashes.ts';
 
 const FRAME = /^\s+at (?:[^(]* \()?((?:file:|\/|\w:\\).*):(\d+):\d+\)?$/gm;
 const NOT_USER_CODE =

@@ -5,9 +5,9 @@
  * GREEN, until the user accepts it by name in `ignore`.
  */
 import { win32 } from 'node:path';
-import type { CoverageGap } from '../../../search/campaign/coverage/gaps.ts';
-import { STRICT_OFF } from '../../../search/campaign/report.ts';
-import { type CampaignVerdict, decideVerdict } from '../../../search/campaign/verdict.ts';
+import type { CoverageGap } from '../../../campaign/coverage/gaps.ts';
+import { STRICT_OFF } from '../../../campaign/report.ts';
+import { type CampaignVerdict, decideVerdict } from '../../../campaign/verdict.ts';
 import type { ClassCampaign } from './classCampaign.ts';
 import { formatRead, type Read } from './environment.ts';
 import { formatRefusal, showRequest } from './report.ts';

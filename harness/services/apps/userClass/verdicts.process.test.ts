@@ -4,8 +4,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { CORRECT, moduleOf, type ShopVariation, WRONG } from '../../../testing/serviceClasses.ts';
-import { testFolder } from '../../../testing/testFolder.ts';
+import {
+  CORRECT,
+  moduleOf,
+  type ShopVariation,
+  WRONG,
+} from '../../../dev/testing/serviceClasses.ts';
+import { testFolder } from '../../../dev/testing/testFolder.ts';
 import { checkService } from '../checkService.ts';
 import { RULES } from './rules.ts';
 

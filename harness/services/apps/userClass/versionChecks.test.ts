@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { count, type JsonOptions, jsonService, toJson } from '../../../testing/jsonService.ts';
+import { count, type JsonOptions, jsonService, toJson } from '../../../dev/testing/jsonService.ts';
 import { ClassCampaign, type Version } from './classCampaign.ts';
 
 interface Release extends JsonOptions {

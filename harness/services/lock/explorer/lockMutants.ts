@@ -5,7 +5,7 @@
  * They show that the explorer finds bugs, and that its optimised model finds the same ones as the textbook model.
  */
 import { type Host, type Message, restart } from '../../../../protocol/lock/host.ts';
-import { editsState, type ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import { editsState, type ProtocolChange } from '../../../simulator/mutation/protocolChanges.ts';
 import { MUTATIONS, RESTART_MUTATIONS } from '../mistakes.ts';
 import type { LockInstanceRefinement } from './model.ts';
 

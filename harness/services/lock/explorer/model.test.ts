@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
-import { checkLiveness } from '../../../search/explorer/liveness/liveness.ts';
+import { explore } from '../../../explorer/engine/breadthFirst.ts';
+import { checkLiveness } from '../../../explorer/liveness/liveness.ts';
 import {
   instanceRefinement,
   type LockInstance,

@@ -4,25 +4,22 @@
  * An instance has a fixed number of hosts and a last epoch, so it can be explored exhaustively. The retry period is
  * zero, so no action waits for the clock, and the model is finite without further bounds.
  */
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 import { accept, type Host, type Message } from '../../../../protocol/lock/host.ts';
 import type { SystemRefinement } from '../../../../refinement/framework/systemRefinement.ts';
 import { lockSystem } from '../../../../refinement/lock/service.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/lock/service.ts';
-import type {
-  SettingDefinitions,
-  SettingsOf,
-} from '../../../search/campaign/generation/settings.ts';
-import { requireRanges, type SystemExploration } from '../../../search/explorer/exploration.ts';
-import { SystemModel, type SystemOptions } from '../../../search/explorer/hosts/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
-import type { Transition } from '../../../search/explorer/hosts/transition.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
-import { fullInstance } from '../../../search/explorer/smallSystem.ts';
-import { type Variant, variantOf } from '../../../search/explorer/variant.ts';
-import { withMutations } from '../../../search/explorer/withMutations.ts';
-import { namesOf } from '../../../simulation/names.ts';
+import type { SettingDefinitions, SettingsOf } from '../../../campaign/generation/settings.ts';
+import { requireRanges, type SystemExploration } from '../../../explorer/exploration.ts';
+import { SystemModel, type SystemOptions } from '../../../explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../explorer/hosts/systemState.ts';
+import type { Transition } from '../../../explorer/hosts/transition.ts';
+import type { LivenessProperty } from '../../../explorer/liveness/liveness.ts';
+import { fullInstance } from '../../../explorer/smallSystem.ts';
+import { type Variant, variantOf } from '../../../explorer/variant.ts';
+import { withMutations } from '../../../explorer/withMutations.ts';
+import { namesOf } from '../../../simulator/names.ts';
 import { COMPATIBLE_NOT_DURABLE } from '../campaign.ts';
 import { MAX_HOSTS } from '../hosts.ts';
 import { MUTATIONS } from '../mistakes.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { clause } from '../../../../spec/framework/verdict.ts';
-import { fullClaim } from '../../../search/induction/induction.ts';
-import { search } from '../../../search/induction/search.ts';
+import { fullClaim } from '../../../induction/induction.ts';
+import { search } from '../../../induction/search.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { lockModel } from './model.ts';
 

@@ -9,11 +9,7 @@ import { lockSystem } from '../../../../refinement/lock/service.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { Log } from '../../../../spec/framework/log.ts';
 import type { State } from '../../../../spec/lock/service.ts';
-import {
-  type AnyInduction,
-  anyInduction,
-  type InductionModel,
-} from '../../../search/induction/model.ts';
+import { type AnyInduction, anyInduction, type InductionModel } from '../../../induction/model.ts';
 
 /** Time zero, and a time at which every retry period has passed. */
 const TIMES = [0, 1_000];

@@ -4,8 +4,8 @@ import {
   clauseDeletions,
   expectedWithoutClause,
   type Mutation,
-} from '../../../search/campaign/generation/mutation.ts';
-import { clausesOfGuards } from '../../../simulation/goals/guardClauses.ts';
+} from '../../../campaign/generation/mutation.ts';
+import { clausesOfGuards } from '../../../simulator/goals/guardClauses.ts';
 
 const STUCK = {
   refusedBy: 'liveness',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { CampaignSettings } from '../../../search/campaign/generation/settings.ts';
-import { exploreInstance } from '../../../search/explorer/exploreInstance.ts';
-import { instanceReport } from '../../../search/explorer/results/systemReport.ts';
+import type { CampaignSettings } from '../../../campaign/generation/settings.ts';
+import { exploreInstance } from '../../../explorer/exploreInstance.ts';
+import { instanceReport } from '../../../explorer/results/systemReport.ts';
 import { system } from '../system.ts';
 
 async function exploreWith(settings: CampaignSettings) {

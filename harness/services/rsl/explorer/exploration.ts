@@ -4,21 +4,21 @@
  * Each part has one or more instances. If a part specifies its network, liveness is checked too, without symmetry
  * reduction: requests must eventually be executed.
  */
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 import {
   type CampaignSettings,
   flagOf,
   type SettingDefinitions,
   type SettingsOf,
-} from '../../../search/campaign/generation/settings.ts';
+} from '../../../campaign/generation/settings.ts';
 import {
   type ExploredInstance,
   requireRanges,
   type SystemExploration,
-} from '../../../search/explorer/exploration.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
-import { variantOf } from '../../../search/explorer/variant.ts';
-import { withMutations } from '../../../search/explorer/withMutations.ts';
+} from '../../../explorer/exploration.ts';
+import type { LivenessProperty } from '../../../explorer/liveness/liveness.ts';
+import { variantOf } from '../../../explorer/variant.ts';
+import { withMutations } from '../../../explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { type InstanceSize, replicasOf, showSize, sizeOf, validateSize } from './instance.ts';
 import {

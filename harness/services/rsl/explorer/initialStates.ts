@@ -12,8 +12,8 @@ import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
-import type { InitialSystemState } from '../../../search/explorer/hosts/systemModel.ts';
-import { namesOf } from '../../../simulation/names.ts';
+import type { InitialSystemState } from '../../../explorer/hosts/systemModel.ts';
+import { namesOf } from '../../../simulator/names.ts';
 import { ballotsOf, type InstanceSize, replicasOf } from './instance.ts';
 import type { SetupRun } from './setupRun.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type Action, unchanged } from '../../../../protocol/framework/action.ts';
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { checkLiveness } from '../../../search/explorer/liveness/liveness.ts';
+import { checkLiveness } from '../../../explorer/liveness/liveness.ts';
 import { requestsAreExecuted } from './exploration.ts';
 import { type InstanceSize, sizeOf } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';

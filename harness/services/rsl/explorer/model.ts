@@ -16,11 +16,11 @@ import { rslRefinement } from '../../../../refinement/rsl/service.ts';
 import { type Application, application } from '../../../../spec/apps/application.ts';
 import type { Bytes } from '../../../../spec/framework/bytes.ts';
 import type { State as Service } from '../../../../spec/replication/service.ts';
-import { withoutActions } from '../../../search/explorer/exploration.ts';
-import type { PossibleStep } from '../../../search/explorer/hosts/hostSteps.ts';
-import { SystemModel } from '../../../search/explorer/hosts/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
-import type { Transition } from '../../../search/explorer/hosts/transition.ts';
+import { withoutActions } from '../../../explorer/exploration.ts';
+import type { PossibleStep } from '../../../explorer/hosts/hostSteps.ts';
+import { SystemModel } from '../../../explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../explorer/hosts/systemState.ts';
+import type { Transition } from '../../../explorer/hosts/transition.ts';
 import { votesGoToAll, votesGoToLeader } from '../voteRouting.ts';
 import {
   type InstanceSize,

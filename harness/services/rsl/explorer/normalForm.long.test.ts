@@ -5,7 +5,7 @@ import { choicesOf, guardOf, stepOf } from '../../../../protocol/framework/steps
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
-import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
+import { explore } from '../../../explorer/engine/breadthFirst.ts';
 import { type InstanceSize, NOW } from './instance.ts';
 import { normalForm, type RslState, refinementOf, rslModel, stepFilter } from './model.ts';
 import { PARTS, partOf, type RslPart } from './parts.ts';

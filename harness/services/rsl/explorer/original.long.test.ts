@@ -1,7 +1,7 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
+import { explore } from '../../../explorer/engine/breadthFirst.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';
 

@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { rsl } from '../../../../protocol/rsl/rsl.ts';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { counter } from '../../../../spec/apps/counter.ts';
-import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
-import { CLIENT_SENDS } from '../../../search/explorer/hosts/hostSteps.ts';
+import { PARAMETERS } from '../../../dev/testing/rsl/rslReplicas.ts';
+import { exploreInstance, hasCounterexample } from '../../../explorer/exploreInstance.ts';
+import { CLIENT_SENDS } from '../../../explorer/hosts/hostSteps.ts';
 import {
   combinedJson,
   instanceJson,
   instanceReport,
   summary,
-} from '../../../search/explorer/results/systemReport.ts';
-import { PARAMETERS } from '../../../testing/rsl/rslReplicas.ts';
+} from '../../../explorer/results/systemReport.ts';
 import { INSTANCES, rslInstance, sizeProblem } from './exploration.ts';
 import { type InstanceSize, sizeOf, validateSize } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';

@@ -10,13 +10,9 @@ import type {
   SystemStep,
 } from '../../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../../spec/framework/environment.ts';
-import type { InitialSystemState } from '../../../search/explorer/hosts/systemModel.ts';
-import { restart, stateAfter, tryAction } from '../../../search/induction/event.ts';
-import {
-  type InductionState,
-  initialState,
-  withPackets,
-} from '../../../search/induction/systemState.ts';
+import type { InitialSystemState } from '../../../explorer/hosts/systemModel.ts';
+import { restart, stateAfter, tryAction } from '../../../induction/event.ts';
+import { type InductionState, initialState, withPackets } from '../../../induction/systemState.ts';
 
 export class SetupRun<State, Message extends object, Ghost, Spec> {
   readonly #refinement: SystemRefinement<State, Message, Ghost, Spec>;

@@ -28,7 +28,7 @@ import {
   permutations,
   type RenamedField,
   type Symmetry,
-} from '../../../search/explorer/hosts/symmetry.ts';
+} from '../../../explorer/hosts/symmetry.ts';
 
 /** Maps each replica index to its new index. */
 export type Renaming = readonly number[];

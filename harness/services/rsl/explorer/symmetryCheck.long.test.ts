@@ -1,8 +1,8 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
-import { NO_SYMMETRY } from '../../../search/explorer/hosts/symmetry.ts';
+import { explore } from '../../../explorer/engine/breadthFirst.ts';
+import { NO_SYMMETRY } from '../../../explorer/hosts/symmetry.ts';
 import { NOW, sizeOf } from './instance.ts';
 import { refinementOf, rslModel } from './model.ts';
 import { type OmittedActions, PARTS, partOf, type RslPart } from './parts.ts';

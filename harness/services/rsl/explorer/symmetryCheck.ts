@@ -15,7 +15,7 @@ import {
   requestSnapshot,
   requestVotes,
 } from '../../../../protocol/rsl/retry.ts';
-import { NO_SYMMETRY, type Symmetry } from '../../../search/explorer/hosts/symmetry.ts';
+import { NO_SYMMETRY, type Symmetry } from '../../../explorer/hosts/symmetry.ts';
 import type { RslInitialState } from './initialStates.ts';
 import { type InstanceSize, parametersOf, replicasOf } from './instance.ts';
 import type { RslPart } from './parts.ts';

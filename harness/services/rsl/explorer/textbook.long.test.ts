@@ -1,7 +1,7 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
-import { type Exploration, explore } from '../../../search/explorer/engine/breadthFirst.ts';
-import { textbookModel } from '../../../search/explorer/hosts/textbookModel.ts';
+import { textbookModel } from '../../../dev/testing/models/textbookModel.ts';
+import { type Exploration, explore } from '../../../explorer/engine/breadthFirst.ts';
 import { type InstanceSize, NOW, sizeOf } from './instance.ts';
 import { type RslModelOptions, refinementOf, rslModel, stepFilter } from './model.ts';
 import { partOf, type RslPart } from './parts.ts';

@@ -6,12 +6,12 @@ import { findViolation, invariantCheck } from '../../../../refinement/framework/
 import { RESTART, type SystemStep } from '../../../../refinement/framework/systemRefinement.ts';
 import type { RslGhost } from '../../../../refinement/rsl/ghost.ts';
 import type { Verdict } from '../../../../spec/framework/verdict.ts';
-import { enabledSteps, stateAfter } from '../../../search/induction/event.ts';
-import { Induction } from '../../../search/induction/induction.ts';
-import type { StateWithGhost } from '../../../search/induction/invariantTable.ts';
-import { newPackets } from '../../../search/induction/systemState.ts';
-import { walk } from '../../../search/induction/walk.ts';
-import { Random } from '../../../simulation/random.ts';
+import { enabledSteps, stateAfter } from '../../../induction/event.ts';
+import { Induction } from '../../../induction/induction.ts';
+import type { StateWithGhost } from '../../../induction/invariantTable.ts';
+import { newPackets } from '../../../induction/systemState.ts';
+import { walk } from '../../../induction/walk.ts';
+import { Random } from '../../../simulator/random.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import type { RslRefinement } from './model.ts';
 import { rslModel, SMALL_CONFIGS, type SmallConfig } from './model.ts';

@@ -1,17 +1,12 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
-import { mutationsNamed } from '../../../search/campaign/generation/mutation.ts';
-import {
-  type Claim,
-  fullClaim,
-  Induction,
-  relativeClaim,
-} from '../../../search/induction/induction.ts';
-import { formatCounterexample } from '../../../search/induction/report.ts';
-import { search } from '../../../search/induction/search.ts';
-import { shrink } from '../../../search/induction/shrink.ts';
-import { supportingInvariants } from '../../../search/induction/supportingInvariants.ts';
-import { breaksInvariant } from '../../../testing/checkers/breaksInvariant.ts';
+import { mutationsNamed } from '../../../campaign/generation/mutation.ts';
+import { breaksInvariant } from '../../../dev/testing/checkers/breaksInvariant.ts';
+import { type Claim, fullClaim, Induction, relativeClaim } from '../../../induction/induction.ts';
+import { formatCounterexample } from '../../../induction/report.ts';
+import { search } from '../../../induction/search.ts';
+import { shrink } from '../../../induction/shrink.ts';
+import { supportingInvariants } from '../../../induction/supportingInvariants.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { MEMBERSHIP_CONFIG, type RslInductionModel, rslModel, SMALL_CONFIGS } from './model.ts';
 

@@ -19,19 +19,15 @@ import { counter, INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
 import type { State } from '../../../../spec/replication/service.ts';
-import { randomStep, stateAfter } from '../../../search/induction/event.ts';
-import {
-  type AnyInduction,
-  anyInduction,
-  type InductionModel,
-} from '../../../search/induction/model.ts';
+import { randomStep, stateAfter } from '../../../induction/event.ts';
+import { type AnyInduction, anyInduction, type InductionModel } from '../../../induction/model.ts';
 import {
   type InductionState,
   initialState,
   withHost,
   withPackets,
-} from '../../../search/induction/systemState.ts';
-import type { Random } from '../../../simulation/random.ts';
+} from '../../../induction/systemState.ts';
+import type { Random } from '../../../simulator/random.ts';
 
 // The instances are so small that random values often fit together: two or three replicas, a window of two operations,
 // and a few ballots, clients and requests.

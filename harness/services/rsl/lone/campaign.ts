@@ -1,4 +1,4 @@
-/** # A campaign of one replica that receives invented packets; see `harness/simulation/loneHost.ts` */
+/** # A campaign of one replica that receives invented packets; see `harness/simulator/loneHost.ts` */
 
 import { CounterService } from '../../../../impl/apps/counter.ts';
 import type { Storage } from '../../../../impl/framework/durable.ts';
@@ -12,9 +12,9 @@ import { type ReplicatedApplication, replicaRefinement } from '../../../../refin
 import { wireOf } from '../../../../refinement/rsl/wire.ts';
 import { counter } from '../../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
-import { loneCampaign, loneConfig } from '../../../search/campaign/loneHosts.ts';
-import { farNumber } from '../../../simulation/loneHost.ts';
-import type { Random } from '../../../simulation/random.ts';
+import { loneCampaign, loneConfig } from '../../../campaign/loneHosts.ts';
+import { farNumber } from '../../../simulator/loneHost.ts';
+import type { Random } from '../../../simulator/random.ts';
 import { rslConfig } from '../configuration.ts';
 import { hasPendingRequest } from '../hosts.ts';
 import { simulatedReplica } from '../simulatedReplica.ts';

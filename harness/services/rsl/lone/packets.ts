@@ -17,9 +17,9 @@ import type {
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
 import { INCREMENT } from '../../../../spec/apps/counter.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
-import { type InventedPacket, listOf, nearNumber } from '../../../simulation/loneHost.ts';
-import { hexClientName } from '../../../simulation/names.ts';
-import type { Random } from '../../../simulation/random.ts';
+import { type InventedPacket, listOf, nearNumber } from '../../../simulator/loneHost.ts';
+import { hexClientName } from '../../../simulator/names.ts';
+import type { Random } from '../../../simulator/random.ts';
 
 type Packets = readonly InventedPacket<Message>[];
 

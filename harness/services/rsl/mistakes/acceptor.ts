@@ -12,7 +12,7 @@ import {
   misreads,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   killedBy,
   LEADER_CHANGES,

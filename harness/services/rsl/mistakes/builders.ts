@@ -1,9 +1,9 @@
 /** # Builders, expected violations and campaign options shared by the RSL mutations */
 import type { Message } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import { type Mutation, mutations } from '../../../search/campaign/generation/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import { type Mutation, mutations } from '../../../campaign/generation/mutation.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
+import type { ProtocolChange } from '../../../simulator/mutation/protocolChanges.ts';
 import { AVAILABLE } from '../availability.ts';
 import { JOINS, REJOINS } from '../rejoining.ts';
 

@@ -2,13 +2,13 @@
 import { NO_BALLOT } from '../../../../protocol/rsl/ballot.ts';
 import type { Operation } from '../../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../../protocol/rsl/replica.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
 import {
   disables,
   editsSent,
   misreads,
   misreadsState,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import { PROPOSE, votesAlwaysGoToLeader } from '../voteRouting.ts';
 import {
   DECLARED,

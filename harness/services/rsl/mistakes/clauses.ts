@@ -1,7 +1,7 @@
 /** # Mutations that delete one clause of a guard */
-import { clauseDeletions } from '../../../search/campaign/generation/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import { type Exemption, falsifiableClauses } from '../../../simulation/goals/guardClauses.ts';
+import { clauseDeletions } from '../../../campaign/generation/mutation.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
+import { type Exemption, falsifiableClauses } from '../../../simulator/goals/guardClauses.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import type { RslConfig } from '../configuration.ts';
 import {

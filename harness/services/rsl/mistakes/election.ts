@@ -15,7 +15,7 @@ import {
   misreads,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import { ELECTS } from '../audit.ts';
 import type { RslSettings } from '../campaign.ts';
 import {

@@ -9,7 +9,7 @@ import {
   editsStep,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   CAUGHT_UP,
   killedBy,

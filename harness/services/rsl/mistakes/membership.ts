@@ -1,7 +1,7 @@
 /**
  * # Mutations of membership changes
  *
- * Includes the rules that `harness/search/explorer/models/membership.ts` shows to be unsafe, where they apply to this
+ * Includes the rules that `harness/explorer/models/membership.ts` shows to be unsafe, where they apply to this
  * protocol.
  */
 import { acceptsFrom } from '../../../../protocol/rsl/membership.ts';
@@ -16,7 +16,7 @@ import {
   editsState,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import { REJOINS } from '../rejoining.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import { killedBy, mutationGroup, type RslChange } from './builders.ts';

@@ -15,7 +15,7 @@ import {
   misreadsState,
   skipsUpdate,
   stepMisreadsState,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import { hasLaterVote } from '../goals.ts';
 import { PROPOSE } from '../voteRouting.ts';
 import {

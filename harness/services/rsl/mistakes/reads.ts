@@ -1,7 +1,7 @@
 /** # Mutations that cause stale reads */
 import type { ReadRound, Reads } from '../../../../protocol/rsl/reads.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import { editsState, misreadsState } from '../../../simulation/mutation/protocolChanges.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
+import { editsState, misreadsState } from '../../../simulator/mutation/protocolChanges.ts';
 import { mutationGroup, type RslChange, STALE_READ, withQuorum } from './builders.ts';
 import { countsAnyReplica } from './membership.ts';
 

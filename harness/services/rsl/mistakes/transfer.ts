@@ -8,7 +8,7 @@ import {
   editsSent,
   editsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   DECLARED,
   killedBy,

@@ -3,17 +3,14 @@
  *
  * Each instance covers one aspect. Those marked `live` also check that delegated keys arrive.
  */
-import { UsageError } from '../../../../impl/commandLine/usageError.ts';
+import { UsageError } from '../../../../impl/support/usageError.ts';
 import { type Host, peerAt } from '../../../../protocol/sht/host.ts';
 import { describe } from '../../../../protocol/sht/messages.ts';
-import type {
-  SettingDefinitions,
-  SettingsOf,
-} from '../../../search/campaign/generation/settings.ts';
-import type { ExploredInstance, SystemExploration } from '../../../search/explorer/exploration.ts';
-import type { LivenessProperty } from '../../../search/explorer/liveness/liveness.ts';
-import { variantOf } from '../../../search/explorer/variant.ts';
-import { withMutations } from '../../../search/explorer/withMutations.ts';
+import type { SettingDefinitions, SettingsOf } from '../../../campaign/generation/settings.ts';
+import type { ExploredInstance, SystemExploration } from '../../../explorer/exploration.ts';
+import type { LivenessProperty } from '../../../explorer/liveness/liveness.ts';
+import { variantOf } from '../../../explorer/variant.ts';
+import { withMutations } from '../../../explorer/withMutations.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import type { ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';

@@ -11,8 +11,8 @@ import {
 } from '../../../../protocol/sht/configuration.ts';
 import type { Content, Message, Request } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
-import type { ActionOmission } from '../../../search/explorer/exploration.ts';
-import { namesOf } from '../../../simulation/names.ts';
+import type { ActionOmission } from '../../../explorer/exploration.ts';
+import { namesOf } from '../../../simulator/names.ts';
 
 export interface ShtInstance {
   readonly name: string;

@@ -1,14 +1,14 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { exploreInstance, hasCounterexample } from '../../../search/explorer/exploreInstance.ts';
+import { exploreInstance, hasCounterexample } from '../../../explorer/exploreInstance.ts';
 import {
   combinedJson,
   instanceJson,
   instanceReport,
   summary,
-} from '../../../search/explorer/results/systemReport.ts';
-import { editsGuard, editsRestart } from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../explorer/results/systemReport.ts';
+import { editsGuard, editsRestart } from '../../../simulator/mutation/protocolChanges.ts';
 import { shtInstance } from './exploration.ts';
 import { parametersOf, type ShtInstance } from './instance.ts';
 import { INSTANCES } from './instances.ts';

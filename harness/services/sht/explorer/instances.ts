@@ -12,7 +12,7 @@ import { ALL_KEYS, KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { Content, Message } from '../../../../protocol/sht/messages.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../../spec/framework/orderedMap.ts';
-import type { ActionOmission } from '../../../search/explorer/exploration.ts';
+import type { ActionOmission } from '../../../explorer/exploration.ts';
 import { batch, get, type ShtInstance, session, set, shard } from './instance.ts';
 
 const NO_RESEND: ActionOmission = {

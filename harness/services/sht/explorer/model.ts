@@ -14,10 +14,10 @@ import type { Ghost } from '../../../../refinement/sht/ghost.ts';
 import { inFlight, rangesOf, waitingAt } from '../../../../refinement/sht/keyLocations.ts';
 import { shtSystem } from '../../../../refinement/sht/service.ts';
 import type { State as Service } from '../../../../spec/sht/service.ts';
-import { withoutActions } from '../../../search/explorer/exploration.ts';
-import { SystemModel } from '../../../search/explorer/hosts/systemModel.ts';
-import type { SystemState } from '../../../search/explorer/hosts/systemState.ts';
-import type { Transition } from '../../../search/explorer/hosts/transition.ts';
+import { withoutActions } from '../../../explorer/exploration.ts';
+import { SystemModel } from '../../../explorer/hosts/systemModel.ts';
+import type { SystemState } from '../../../explorer/hosts/systemState.ts';
+import type { Transition } from '../../../explorer/hosts/transition.ts';
 import { CLOCK_READINGS, configurationOf, parametersOf, type ShtInstance } from './instance.ts';
 
 export type ShtRefinement = SystemRefinement<Host, Message, Ghost, Service>;

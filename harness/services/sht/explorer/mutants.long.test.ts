@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Violation } from '../../../../spec/framework/verdict.ts';
-import { explore } from '../../../search/explorer/engine/breadthFirst.ts';
-import { withoutInvariants } from '../../../search/explorer/variant.ts';
+import { explore } from '../../../explorer/engine/breadthFirst.ts';
+import { withoutInvariants } from '../../../explorer/variant.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { instanceFor } from './exploration.ts';
 import type { ShtInstance } from './instance.ts';

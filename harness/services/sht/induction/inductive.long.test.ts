@@ -1,9 +1,9 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
-import { mutationsNamed } from '../../../search/campaign/generation/mutation.ts';
-import { type Claim, fullClaim, Induction } from '../../../search/induction/induction.ts';
-import { search } from '../../../search/induction/search.ts';
-import { breaksInvariant } from '../../../testing/checkers/breaksInvariant.ts';
+import { mutationsNamed } from '../../../campaign/generation/mutation.ts';
+import { breaksInvariant } from '../../../dev/testing/checkers/breaksInvariant.ts';
+import { type Claim, fullClaim, Induction } from '../../../induction/induction.ts';
+import { search } from '../../../induction/search.ts';
 import { MUTATIONS } from '../mistakes.ts';
 import { type ShtInductionModel, SMALL_CONFIGS, shtModel } from './model.ts';
 

@@ -1,4 +1,4 @@
-/** # A campaign of one host of the hash table that receives invented packets; see `harness/simulation/loneHost.ts` */
+/** # A campaign of one host of the hash table that receives invented packets; see `harness/simulator/loneHost.ts` */
 import type { Storage } from '../../../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { PacedHost } from '../../../../impl/sht/pacedHost.ts';
@@ -11,9 +11,9 @@ import type { Message } from '../../../../protocol/sht/messages.ts';
 import { shtRefinement } from '../../../../refinement/sht/service.ts';
 import { writeMessage } from '../../../../refinement/sht/wire.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
-import { loneCampaign, loneConfig } from '../../../search/campaign/loneHosts.ts';
-import { farNumber } from '../../../simulation/loneHost.ts';
-import type { Random } from '../../../simulation/random.ts';
+import { loneCampaign, loneConfig } from '../../../campaign/loneHosts.ts';
+import { farNumber } from '../../../simulator/loneHost.ts';
+import type { Random } from '../../../simulator/random.ts';
 import { shtConfig } from '../configuration.ts';
 import { SHORT_VALUE_BYTES, TablePackets } from './packets.ts';
 

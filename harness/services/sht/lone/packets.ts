@@ -15,9 +15,9 @@ import {
 import { lastSent } from '../../../../protocol/sht/singleDelivery.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import { OrderedMap } from '../../../../spec/framework/orderedMap.ts';
-import { type InventedPacket, listOf, nearNumber } from '../../../simulation/loneHost.ts';
-import { hexClientName } from '../../../simulation/names.ts';
-import type { Random } from '../../../simulation/random.ts';
+import { type InventedPacket, listOf, nearNumber } from '../../../simulator/loneHost.ts';
+import { hexClientName } from '../../../simulator/names.ts';
+import type { Random } from '../../../simulator/random.ts';
 
 type Packets = readonly InventedPacket<Message>[];
 

@@ -8,7 +8,7 @@ import {
   misreads,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   EXECUTED,
   FEW_PEERS,

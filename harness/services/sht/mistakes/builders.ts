@@ -2,9 +2,9 @@
 
 import type { Host } from '../../../../protocol/sht/host.ts';
 import type { Message } from '../../../../protocol/sht/messages.ts';
-import { type Mutation, mutations } from '../../../search/campaign/generation/mutation.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
-import type { ProtocolChange } from '../../../simulation/mutation/protocolChanges.ts';
+import { type Mutation, mutations } from '../../../campaign/generation/mutation.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
+import type { ProtocolChange } from '../../../simulator/mutation/protocolChanges.ts';
 import { CLIENTS_SERVED } from '../audit.ts';
 
 export type ShtMutation = Mutation<Host, Message>;

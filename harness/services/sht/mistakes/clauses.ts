@@ -3,12 +3,9 @@
  *
  * Lists the invariants that depend on each clause, and the clauses that can safely be removed.
  */
-import {
-  clauseDeletions,
-  expectedWithoutClause,
-} from '../../../search/campaign/generation/mutation.ts';
-import { falsifiableClauses } from '../../../simulation/goals/guardClauses.ts';
-import { IDLE } from '../../../simulation/idle.ts';
+import { clauseDeletions, expectedWithoutClause } from '../../../campaign/generation/mutation.ts';
+import { falsifiableClauses } from '../../../simulator/goals/guardClauses.ts';
+import { IDLE } from '../../../simulator/idle.ts';
 import { CLAUSES, EXEMPT } from '../clauses.ts';
 import {
   EXECUTED,

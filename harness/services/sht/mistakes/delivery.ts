@@ -11,7 +11,7 @@ import {
   editsStep,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   DURABLE,
   FEW_PEERS,

@@ -9,7 +9,7 @@ import { assign, singleOwnerMap } from '../../../../protocol/sht/delegationMap.t
 import { clearPending, ownsKey } from '../../../../protocol/sht/host.ts';
 import { KEY_INF } from '../../../../protocol/sht/keys.ts';
 import type { RejectionReason, ShardCommand } from '../../../../protocol/sht/messages.ts';
-import type { CampaignOptions } from '../../../search/campaign/generation/settings.ts';
+import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
 import {
   both,
   dropsClause,
@@ -17,7 +17,7 @@ import {
   editsState,
   editsStep,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   FREQUENT_MOVES,
   killedBy,

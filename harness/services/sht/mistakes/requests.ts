@@ -7,7 +7,7 @@ import {
   editsStep,
   misreadsState,
   skipsUpdate,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import {
   EXECUTED,
   killedBy,

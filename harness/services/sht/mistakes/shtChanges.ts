@@ -22,7 +22,7 @@ import {
   editsState,
   editsStep,
   misreadsState,
-} from '../../../simulation/mutation/protocolChanges.ts';
+} from '../../../simulator/mutation/protocolChanges.ts';
 import type { ShtChange } from './builders.ts';
 
 type ContentOf<Type extends Content['type']> = Extract<Content, { readonly type: Type }>;

@@ -1,0 +1,329 @@
+/**
+ * # A batch of behaviours
+ *
+ * A campaign's unit of work: a number of behaviours generated from one seed and run sequentially on one core.
+ * fast-check generates the test case of each behaviour. A failing behaviour is recorded as a schedule and shrunk to the
+ * relevant events, in the simplest configuration.
+ */
+
+import { RESTART } from '../../refinement/framework/systemRefinement.ts';
+import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
+import {
+  isTerminationClause,
+  RERUN_STEP_TIMEOUT_MS,
+} from '../simulator/supervision/stepTimeout.ts';
+import { formatWaiver } from '../simulator/waivers.ts';
+import type { Behaviours } from './behaviour/behaviour.ts';
+import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
+import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
+import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
+import type { NewCoverage } from './corpusGuide.ts';
+import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
+import { addAimCounts } from './coverage/aims.ts';
+import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
+import { addExercised } from './coverage/gaps.ts';
+import { addWaivable, waivableOf } from './coverage/waivableChecks.ts';
+import { type SearchRequest, search, unlessStopped } from './search.ts';
+import { type AnyCampaignService, defaultConfigFor, type TestCase } from './services.ts';
+
+type StopSignal = Pick<AbortSignal, 'aborted'>;
+
+export interface BatchRequest extends SearchRequest {
+  /**
+   * Violations found earlier, by {@link violationKey}. If set, the batch continues after a violation and records one
+   * counterexample for each new one.
+   */
+  readonly known?: readonly string[] | undefined;
+  /**
+   * Stops the batch immediately. The results so far are returned, without the unfinished behaviour. Also stops
+   * shrinking, unless `shrinkSignal` is set to control that separately.
+   */
+  readonly signal?: StopSignal;
+  readonly shrinkSignal?: StopSignal;
+  /** Called after each behaviour with the totals so far. */
+  readonly onBehaviour?: (tally: CampaignTally) => void;
+  /**
+   * Called with the number of events in a counterexample when it is found and as it shrinks, and with 0 when shrinking
+   * is done.
+   */
+  readonly onShrink?: (events: number) => void;
+  /** Called before and after a counterexample is shrunk, with the result to use if the batch is killed. */
+  readonly onInterim?: (result: BatchResult) => void;
+}
+
+export interface BatchResult {
+  readonly tally: CampaignTally;
+  readonly failure: CampaignFailure | undefined;
+  /** Counterexamples for other violations, if the batch continued after the first. */
+  readonly others?: readonly CampaignFailure[] | undefined;
+  readonly reached?: readonly NewCoverage[] | undefined;
+  /** For each planned test case that was run. */
+  readonly feedback?: readonly unknown[] | undefined;
+}
+
+/** Time limit for shrinking a counterexample. It is reached only on a very busy machine. */
+const MAX_SHRINK_SECONDS = 300;
+
+/** The numeric fields of a tally. */
+const ZERO_COUNTS = {
+  behaviours: 0,
+  steps: 0,
+  anyStateSteps: 0,
+  loneHosts: 0,
+  loneSteps: 0,
+  loneRestarts: 0,
+  specSteps: 0,
+  proofSteps: 0,
+  trialRecoveries: 0,
+  messages: 0,
+  packets: 0,
+  repeated: 0,
+  requests: 0,
+  calls: 0,
+  histories: 0,
+  unclear: 0,
+  kept: 0,
+  undecided: 0,
+};
+
+export const emptyTally = (): CampaignTally => ({
+  ...ZERO_COUNTS,
+  checked: {},
+  ...emptyCoverage(),
+});
+
+export function runBatch(service: AnyCampaignService, request: BatchRequest): BatchResult {
+  const { onShrink } = request;
+  const tally = emptyTally();
+  const isGuided = request.again !== undefined;
+  const known = request.known && new Set(request.known);
+  const failures: CampaignFailure[] = [];
+  const reached: NewCoverage[] = [];
+  const feedback: unknown[] = [];
+  const resultWith = ([failure, ...others]: readonly CampaignFailure[]): BatchResult => ({
+    tally,
+    failure,
+    others,
+    ...(isGuided && { reached }),
+    ...(feedback.length > 0 && { feedback }),
+  });
+  for (const result of search(service, request)) {
+    const { repeated, never, reached: cells, lone } = result;
+    // A behaviour may be followed by the run of a lone host on invented packets. Either of them may fail.
+    const { shape: testCase, outcome, failed } = lone?.failed ? lone : result;
+    tally.behaviours++;
+    if (repeated) tally.repeated++;
+    addOutcome(tally, result.outcome, never);
+    addWaivable(tally, waivableOf(result.outcome.occasions, request.options));
+    if (lone !== undefined) addLoneHost(tally, lone.outcome);
+    request.onBehaviour?.(tally);
+    if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
+    if (!failed) {
+      if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
+      continue;
+    }
+    const key = violationKey(outcome.refusal);
+    if (known?.has(key)) continue;
+    request.onInterim?.(
+      resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
+    );
+    onShrink?.(outcome.seen.steps);
+    const failure = shrinkFailure(service, testCase, request, outcome.refusal);
+    onShrink?.(0);
+    if (failure !== undefined) failures.push(failure);
+    request.onInterim?.(resultWith(failures));
+    if (failure === undefined) continue;
+    if (known === undefined) break;
+    known.add(key);
+  }
+  return resultWith(failures);
+}
+
+/** Builds a failure without a schedule; its plan reproduces it. */
+const unshrunkFailure = (
+  { name, level, programs }: AnyCampaignService,
+  { config, plan }: TestCase<unknown>,
+  { refusal, seen }: BehaviourOutcome,
+  endedEarly: boolean,
+): CampaignFailure => ({
+  version: 1,
+  service: name,
+  level,
+  config,
+  plan,
+  ...(programs && { world: programs.world }),
+  refusal: refusal
+    ? serialiseViolation(refusal)
+    : determinismViolation('two runs were not the same'),
+  length: seen.steps,
+  ...(endedEarly && { endedEarly }),
+});
+
+/**
+ * Shrinks a failing test case to a minimal failure. Returns `undefined` if a step had timed out only because the
+ * machine was busy.
+ */
+function shrinkFailure(
+  service: AnyCampaignService,
+  testCase: TestCase<unknown>,
+  { onShrink, patience: searchTimeoutMs, ...request }: BatchRequest,
+  violation: BoundaryViolation | undefined,
+): CampaignFailure | undefined {
+  const { config, plan } = testCase;
+  const behaviours = service.behaviours(config);
+  const signal = request.shrinkSignal ?? request.signal;
+  const stepTimeoutMs = searchTimeoutMs && Math.min(searchTimeoutMs, RERUN_STEP_TIMEOUT_MS);
+  const wasEndless = isTerminationClause(violation?.clause);
+  const heartbeat = heartbeatOf(signal);
+  const { name, level, programs } = service;
+  const common = { version: 1, service: name, level, config, plan } as const;
+  if (programs !== undefined) {
+    const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
+    const shrunk = programs.shrink(testCase, { signal: limit, lasting: heartbeat, onShrink });
+    return { ...common, world: programs.world, ...shrunk };
+  }
+  // The search records no schedule, so the behaviour is run again. Only a deterministic violation can be shrunk.
+  const outcome = behaviours.run(plan, {
+    schedule: true,
+    signal: heartbeat,
+    patience: stepTimeoutMs,
+  });
+  const { refusal, schedule, seen, anyState } = outcome;
+  if (wasEndless && refusal === undefined) return undefined;
+  const difference = wasEndless ? undefined : findNondeterminism(behaviours, plan, heartbeat);
+  if (difference !== undefined || refusal === undefined || schedule === undefined) {
+    const nondeterminism =
+      difference ?? determinismViolation('two runs were not the same, but more runs were');
+    return { ...common, refusal: nondeterminism, length: seen.steps };
+  }
+  // The violation is a single step from an arbitrary state, so only the configuration can be simplified.
+  if (anyState) {
+    return { ...common, foundIn: config, ...simplestStep(service, testCase, refusal), length: 1 };
+  }
+  // The shrinker's runs get the signal and the step timeout. An aborted run counts as having no violation.
+  const stopped = { ...outcome, refusal: undefined };
+  const stoppable = {
+    usual: defaultConfigFor(service, config),
+    behaviours: (simpler: unknown): Behaviours => {
+      const inner = service.behaviours(simpler);
+      return {
+        ...inner,
+        run: (plan, options) =>
+          unlessStopped(() => inner.run(plan, { ...options, signal, patience: stepTimeoutMs }))
+          ?? stopped,
+        replay: (shorter, options) =>
+          unlessStopped(() =>
+            inner.replay(shorter, { ...options, signal, patience: stepTimeoutMs }),
+          ) ?? stopped,
+      };
+    },
+  };
+  const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
+  const shrunk = shrinkAll(stoppable, testCase, schedule, refusal, limit, onShrink);
+  const final = shrunk.outcome.refusal;
+  // A schedule cannot always reproduce the violation that the plan led to. Fall back to the plan alone.
+  if (final === undefined) {
+    return unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
+  }
+  return {
+    ...common,
+    config: shrunk.config,
+    foundIn: config,
+    schedule: shrunk.schedule,
+    refusal: serialiseViolation(final),
+    length: shrunk.schedule.events.length,
+    ...(shrunk.endedEarly && { endedEarly: true }),
+  };
+}
+
+/**
+ * Returns a signal that never aborts, for work that must finish. It still polls `signal`, which is the batch's
+ * heartbeat.
+ */
+const heartbeatOf = (signal: StopSignal | undefined): StopSignal => ({
+  get aborted() {
+    signal?.aborted;
+    return false;
+  },
+});
+
+/** Finds the simplest configuration in which a single step from an arbitrary state violates the same clause. */
+function simplestStep(
+  service: AnyCampaignService,
+  { config, plan }: TestCase<unknown>,
+  target: BoundaryViolation,
+): Pick<CampaignFailure, 'config' | 'plan' | 'refusal'> {
+  // The behaviour after that step is irrelevant.
+  const onlyStep = { ...plan, steps: 0 };
+  let refusal = target;
+  const simple = simplify(config, service.usual ?? config, (simpler) => {
+    const outcome = behavioursIfValid(service, simpler)?.run(onlyStep);
+    if (!outcome?.anyState || outcome.refusal?.clause !== target.clause) return false;
+    refusal = outcome.refusal;
+    return true;
+  });
+  return { config: simple, plan: onlyStep, refusal: serialiseViolation(refusal) };
+}
+
+/**
+ * Adds one behaviour to the tally. `never` lists items that are impossible in its configuration and so are not reported
+ * as missed.
+ */
+function addOutcome(
+  tally: CampaignTally,
+  outcome: BehaviourOutcome,
+  never: readonly string[],
+): void {
+  const { seen, promise, testimony } = outcome;
+  addCounts(tally.checked, outcome.checked ?? {});
+  addOptional(tally, 'work', outcome.work);
+  for (const waiver of new Set(outcome.waived?.map(formatWaiver)))
+    addOptional(tally, 'waived', { [waiver]: 1 });
+  if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
+  if (outcome.aimed) tally.aimed = addAimCounts(tally.aimed ?? {}, outcome.aimed);
+  tally.anyStateSteps += outcome.anyStateSteps;
+  tally.proofSteps += seen.proofSteps ?? 0;
+  tally.trialRecoveries += seen.trialRecoveries ?? 0;
+  tally.requests += outcome.requests;
+  for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
+  if (promise !== undefined) tally[promise]++;
+  if (testimony !== undefined) {
+    tally.histories++;
+    tally.calls += testimony.calls;
+    if (testimony.undecided > 0) tally.unclear++;
+  }
+  const { faults, refused, clauses } = outcome;
+  const sometimes = Object.fromEntries(
+    Object.entries(outcome.sometimes).map(([name, happened]) => [name, happened ? 1 : 0]),
+  );
+  addCoverage(tally, { actions: seen.actions, refused, clauses, faults, sometimes }, never);
+}
+
+function addOptional(
+  tally: CampaignTally,
+  table: 'work' | 'waived',
+  counts: Readonly<Record<string, number>> | undefined,
+): void {
+  if (counts === undefined) return;
+  tally[table] ??= {};
+  addCounts(tally[table], counts);
+}
+
+/** Lone hosts count towards no coverage goal, so that they cannot hide a gap in the behaviours of clusters. */
+function addLoneHost(tally: CampaignTally, { seen }: BehaviourOutcome): void {
+  tally.loneHosts++;
+  tally.loneSteps += seen.steps;
+  tally.loneRestarts += seen.actions[RESTART] ?? 0;
+}
+
+export function addTally(into: CampaignTally, from: CampaignTally): void {
+  for (const key of Object.keys(ZERO_COUNTS) as (keyof typeof ZERO_COUNTS)[])
+    into[key] += from[key];
+  addCounts(into.checked, from.checked);
+  addOptional(into, 'work', from.work);
+  addOptional(into, 'waived', from.waived);
+  addWaivable(into, from.waivable);
+  if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
+  if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
+  addCoverage(into, from);
+}

@@ -1,0 +1,236 @@
+/**
+ * # Running one behaviour
+ *
+ * Runs one behaviour of a service, either simulated from a plan or replayed from a schedule, and returns its outcome. A
+ * violation is an ordinary outcome; an exception from here is a bug in the harness.
+ */
+import type { Host } from '../../../impl/framework/io.ts';
+import type { Protocol } from '../../../protocol/framework/action.ts';
+import type { ChannelGuarantees } from '../../../protocol/framework/described/network.ts';
+import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
+import { recordInitialViolation } from '../../record/behaviourRecorder.ts';
+import type { AnyRefinement } from '../../record/causes.ts';
+import type { BehaviourRecord } from '../../record/record.ts';
+import { transcriptOf } from '../../record/transcript.ts';
+import { CallerWorld } from '../../simulator/callerWorld.ts';
+import { Cluster } from '../../simulator/cluster.ts';
+import {
+  emptyFaultCounts,
+  HELD_PACKET_FAULT,
+  RESTART_FAULTS,
+} from '../../simulator/faults/faults.ts';
+import type { Plan } from '../../simulator/faults/plan.ts';
+import type {
+  AnyProtocol,
+  AnyProtocolChange,
+  ProtocolChange,
+} from '../../simulator/mutation/protocolChanges.ts';
+import type { WrongSteps } from '../../simulator/mutation/wrongSteps.ts';
+import { ProtocolWorld } from '../../simulator/protocolWorld.ts';
+import type { SimulatedProtocol, SimulatedService } from '../../simulator/service.ts';
+import type { Level } from '../../simulator/simulatedLevel.ts';
+import { AttemptTimeoutError, TimedAttempts } from '../../simulator/supervision/stepTimeout.ts';
+import type { SimWorld } from '../../simulator/world.ts';
+import type { SimPacket } from '../../simulator/worldEvent.ts';
+import {
+  type BehaviourOutcome,
+  BehaviourRun,
+  type BehaviourRunOptions,
+  type Driver,
+  resultOrViolation,
+} from './behaviourRun.ts';
+import type { CampaignFailure } from './failure.ts';
+import type { Schedule } from './schedule.ts';
+
+/** Runs behaviours of one configuration of a service. The service's types are erased. */
+export interface Behaviours {
+  /** The names of the hosts. */
+  readonly hosts?: readonly string[];
+  readonly protocol?: AnyProtocol;
+  /** The network's delivery guarantees, if any. */
+  readonly channels?: ChannelGuarantees | undefined;
+  /** How the protocol refines the specification. */
+  readonly refinement?: AnyRefinement;
+  /**
+   * Returns a copy with a changed protocol. Implementation hosts are unchanged, but are checked against the new
+   * protocol.
+   */
+  changed?(change: AnyProtocolChange): Behaviours;
+  /** Returns a copy that also checks altered versions of its steps, to see which invariants detect them. */
+  beside?(alteredSteps: WrongSteps): Behaviours;
+  /** Coverage items (actions, faults, disabled actions) that are impossible in this configuration. */
+  readonly never: readonly string[];
+  run(plan: Plan, options?: BehaviourRunOptions): BehaviourOutcome;
+  replay(schedule: Schedule, options?: BehaviourRunOptions): BehaviourOutcome;
+  /** Reports where two runs of a plan diverge. Overrides the default, which compares their formatted steps. */
+  difference?(
+    plan: Plan,
+    signal: BehaviourRunOptions['signal'],
+  ): CampaignFailure['refusal'] | undefined;
+  /** Runs events that the caller chooses. */
+  drive?(driver: Driver, options?: BehaviourRunOptions): BehaviourOutcome;
+}
+
+interface HasProtocol<State, Message> {
+  readonly refinement: { readonly protocol: Protocol<State, Message> };
+}
+
+/** Returns a copy of the service with a changed protocol. */
+const withProtocol = <State, Message, Service extends HasProtocol<State, Message>>(
+  service: Service,
+  change: ProtocolChange<State, Message>,
+): Service => ({
+  ...service,
+  refinement: { ...service.refinement, protocol: change(service.refinement.protocol) },
+});
+
+/** Behaviours at the implementation level. */
+export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
+  service: SimulatedService<Impl, State, Message, Ghost, Spec>,
+): Behaviours => ({
+  ...createBehaviours(
+    service,
+    'impl',
+    [
+      ...(service.createDurable ? [] : RESTART_FAULTS),
+      ...(service.lie === undefined ? ['a stranger lied'] : []),
+      ...(service.holds ? [] : [HELD_PACKET_FAULT]),
+    ],
+    (isObserved) => {
+      const callers = service.callers?.();
+      const world = callers ? new CallerWorld(service, callers) : new Cluster(service);
+      world.monitor.comparesOnlyChanges = !isObserved;
+      return world;
+    },
+  ),
+  beside: (alteredSteps) => {
+    const { refinement } = service;
+    return behavioursOf({
+      ...service,
+      refinement: { ...refinement, ...alteredSteps.beside(refinement) },
+    });
+  },
+  changed: (untypedChange) => {
+    const change = untypedChange as ProtocolChange<State, Message>;
+    return behavioursOf({
+      ...withProtocol(service, change),
+      arbitraryStates: (random) => {
+        const states = service.arbitraryStates?.(random);
+        return states && withProtocol(states, change);
+      },
+    });
+  },
+});
+
+/** Behaviours at the protocol level. */
+export const protocolBehavioursOf = <State, Message, Ghost, Spec>(
+  service: SimulatedProtocol<State, Message, Ghost, Spec>,
+): Behaviours => ({
+  ...createBehaviours(
+    service,
+    'protocol',
+    [
+      ...(service.refinement.protocol.restart ? [] : RESTART_FAULTS),
+      'a stranger sent malformed bytes',
+      'a stranger sent something huge',
+      HELD_PACKET_FAULT,
+    ],
+    () => new ProtocolWorld(service),
+  ),
+  beside: (alteredSteps) =>
+    protocolBehavioursOf({ ...service, refinement: alteredSteps.beside(service.refinement) }),
+  changed: (change) =>
+    protocolBehavioursOf(withProtocol(service, change as ProtocolChange<State, Message>)),
+});
+
+type SimulatedSystem<State, Message, Ghost, Spec> = Pick<
+  SimulatedProtocol<State, Message, Ghost, Spec>,
+  'name' | 'refinement' | 'never' | 'showSpec' | 'channels'
+>;
+
+/**
+ * Runs each behaviour in a new world, unless its initial state is already a violation. `isObserved` is true if the
+ * steps will be read, and false if only a verdict is needed.
+ */
+function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPacket<Payload>>(
+  system: SimulatedSystem<State, Message, Ghost, Spec>,
+  level: Level,
+  never: readonly string[],
+  createWorld: (isObserved: boolean) => SimWorld<Payload, P>,
+): Behaviours {
+  const { refinement } = system;
+  const { protocol } = refinement;
+  const perform = (
+    options: BehaviourRunOptions,
+    execute: (run: BehaviourRun<Payload, P>) => BehaviourOutcome,
+    isObserved = true,
+  ): BehaviourOutcome => {
+    const attempts =
+      options.patience === undefined ? undefined : new TimedAttempts(options.patience);
+    for (;;) {
+      const world = resultOrViolation(() => createWorld(isObserved));
+      if (world instanceof BoundaryViolation) {
+        return initialViolationOutcome(world, options, () =>
+          recordInitialViolation(system, level, world),
+        );
+      }
+      try {
+        return execute(new BehaviourRun(world, options, attempts));
+      } catch (error) {
+        if (!(error instanceof AttemptTimeoutError)) throw error;
+      }
+    }
+  };
+  return {
+    hosts: protocol.hosts,
+    channels: system.channels,
+    protocol,
+    // The type parameters matter only inside the refinement.
+    refinement: refinement as unknown as AnyRefinement,
+    never: [...system.never, ...never],
+    run: (plan, options = {}) => {
+      const simulate = (run: BehaviourRun<Payload, P>): BehaviourOutcome => run.simulate(plan);
+      const isObserved = Boolean(
+        level === 'protocol' || options.schedule || options.record || options.story,
+      );
+      const outcome = perform(options, simulate, isObserved);
+      if (isObserved || outcome.refusal === undefined) return outcome;
+      // That run skipped some comparisons, so the first wrong step may be an earlier one.
+      const exactOutcome = perform({ ...options, coverage: undefined }, simulate);
+      return exactOutcome.refusal === undefined ? outcome : exactOutcome;
+    },
+    replay: (schedule, options = {}) => perform(options, (run) => run.replay(schedule)),
+    drive: (driver, options = {}) => perform(options, (run) => run.drive(driver)),
+  };
+}
+
+/** The outcome of a behaviour without steps. */
+export const emptyOutcome = (): BehaviourOutcome => ({
+  seen: { steps: 0, specSteps: 0, messages: 0, packets: 0, actions: {} },
+  anyStateSteps: 0,
+  faults: emptyFaultCounts(),
+  sometimes: {},
+  requests: 0,
+  testimony: undefined,
+  refused: {},
+  clauses: {},
+  promise: undefined,
+  refusal: undefined,
+  anyState: false,
+  digest: '',
+  schedule: undefined,
+  story: [],
+});
+
+/** The outcome of a violation in the initial state. */
+const initialViolationOutcome = (
+  refusal: BoundaryViolation,
+  options: BehaviourRunOptions,
+  record: () => BehaviourRecord,
+): BehaviourOutcome => ({
+  ...emptyOutcome(),
+  refusal,
+  schedule: options.schedule ? { events: [] } : undefined,
+  story: options.story ? transcriptOf(record()) : [],
+  ...(options.record && { record: record() }),
+});

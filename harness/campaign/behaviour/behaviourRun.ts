@@ -1,0 +1,379 @@
+/**
+ * # One run of a behaviour: its schedule, its digest, its record and its outcome
+ *
+ * The events come from a random plan (`simulate`), a recorded schedule (`replay`) or a callback (`drive`). Each of
+ * these methods returns a violation as the outcome's `refusal`, instead of throwing it.
+ */
+
+import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
+import type { MonitorStats } from '../../../refinement/framework/monitor.ts';
+import {
+  type Boundary,
+  BoundaryViolation,
+  type StepLocation,
+} from '../../../refinement/framework/violation.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import { Hasher } from '../../../spec/framework/support/fingerprint.ts';
+import { BehaviourRecorder } from '../../record/behaviourRecorder.ts';
+import type { BehaviourRecord } from '../../record/record.ts';
+import { type TranscriptStep, transcriptOf } from '../../record/transcript.ts';
+import type { HistoryCheckStats } from '../../simulator/clients/historyRecorder.ts';
+import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
+import type { HealPlan, Plan } from '../../simulator/faults/plan.ts';
+import type { StateCoverage } from '../../simulator/goals/stateCoverage.ts';
+import { Random } from '../../simulator/random.ts';
+import { Simulation } from '../../simulator/simulation.ts';
+import {
+  NonTerminationError,
+  nonTerminationViolation,
+  TimedAttempts,
+} from '../../simulator/supervision/stepTimeout.ts';
+import type { Occasions, Waiver } from '../../simulator/waivers.ts';
+import type { SimWorld, StepReport } from '../../simulator/world.ts';
+import type { SimPacket, WorldEvent } from '../../simulator/worldEvent.ts';
+import type { AimCounts } from '../coverage/coverage.ts';
+import type { ExerciseCounts } from '../coverage/gaps.ts';
+import type { CampaignOptions } from '../generation/settings.ts';
+import {
+  replaySchedule,
+  type Schedule,
+  type ScheduledEvent,
+  toScheduledEvent,
+} from './schedule.ts';
+import { linkOf, type SentLinks } from './shrinkEvents.ts';
+
+export interface BehaviourOutcome {
+  readonly seen: MonitorStats;
+  /** Single steps from arbitrary states that were checked as well. */
+  readonly anyStateSteps: number;
+  readonly faults: FaultCounts;
+  /** Faults that could not occur, because they need packets that were never sent. */
+  readonly ruledOut?: readonly string[];
+  /** Whether each coverage goal was met. */
+  readonly sometimes: Readonly<Record<string, boolean>>;
+  /** The checks that were skipped. */
+  readonly waived?: readonly Waiver[] | undefined;
+  /** How often the checks that have waivers were applied and waived. */
+  readonly occasions?: readonly Occasions[] | undefined;
+  /** The useful work that was done, if the system counts it. */
+  readonly work?: Readonly<Record<string, number>> | undefined;
+  /** The number of checks at each required boundary, or NaN if it has no checker. Absent if unknown. */
+  readonly checked?: Readonly<Partial<Record<Boundary, number>>>;
+  /** Coverage counts of described programs, if the behaviour is part of a campaign. */
+  readonly exercised?: ExerciseCounts | undefined;
+  readonly aimed?: AimCounts | undefined;
+  /** Plain data for the systematic search that planned the behaviour. */
+  readonly feedback?: unknown;
+  /** The number of requests checked against the application that the hosts run (B6). */
+  readonly requests: number;
+  /** The result of checking the client history, or `undefined` if there were no clients. */
+  readonly testimony: HistoryCheckStats | undefined;
+  /** How often each action was tried and found disabled. */
+  readonly refused: Readonly<Record<string, number>>;
+  /** How often each guard clause disabled its action. */
+  readonly clauses: Readonly<Record<string, number>>;
+  /** The result of the liveness check, if there was one. `kept` means that it passed. */
+  readonly promise: 'kept' | 'undecided' | undefined;
+  readonly refusal: BoundaryViolation | undefined;
+  /**
+   * The step count at which the behaviour was cut short for reaching no more rare states; see
+   * {@link BehaviourRunOptions}.
+   */
+  readonly endedAfter?: number | undefined;
+  /** True if the violation was in a single step from an arbitrary state, before the behaviour began. */
+  readonly anyState: boolean;
+  /** Equal for equal behaviours; empty unless requested. */
+  readonly digest: string;
+  /** The events that actually occurred; only if requested. */
+  readonly schedule: Schedule | undefined;
+  /** For each event of a replayed schedule, the links on which it sent packets. */
+  readonly sent?: readonly SentLinks[];
+  /** For each event of the schedule, the number of recorded steps before it; only if both were requested. */
+  readonly stepsBefore?: readonly number[];
+  /** The complete behaviour; only if requested. */
+  readonly record?: BehaviourRecord;
+  /** The steps in human-readable form, one per line; empty unless requested. */
+  readonly story: readonly TranscriptStep[];
+  /** The role of each participant of the record, by name. */
+  readonly roles?: ReadonlyMap<string, string>;
+}
+
+/** Options for one run, including which outputs to produce besides the verdict. */
+export interface BehaviourRunOptions {
+  /** The options of the campaign that the behaviour is part of. */
+  readonly campaign?: CampaignOptions;
+  readonly digest?: boolean;
+  readonly schedule?: boolean;
+  readonly record?: boolean;
+  readonly story?: boolean;
+  /**
+   * Replays a schedule literally, even if it is not a possible behaviour. In failure files of earlier releases, clocks
+   * can go backwards without a restart.
+   */
+  readonly asWritten?: boolean;
+  /** Records which states are reached, and may cut the behaviour short. */
+  readonly coverage?: StateCoverage | undefined;
+  /** Aborts the run, which then throws `Stopped` instead of returning an outcome. */
+  readonly signal?: Pick<AbortSignal, 'aborted'> | undefined;
+  /**
+   * The step timeout in milliseconds. A step that exceeds it is reported as non-terminating; without a timeout it
+   * hangs. A behaviour that is merely long, or runs on a busy machine, is retried with more time.
+   */
+  readonly patience?: number | undefined;
+}
+
+/** Drives a world event by event. */
+export type Driver = <Payload, P extends SimPacket<Payload>>(world: SimWorld<Payload, P>) => void;
+
+export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
+  readonly #options: BehaviourRunOptions;
+  readonly #digest: Digest | undefined;
+  readonly #events: ScheduledEvent[] | undefined;
+  /** For each event of a replayed schedule, the links on which it sent packets. */
+  #sent: string[][] | undefined;
+  readonly #recorder: BehaviourRecorder<Payload, P> | undefined;
+  readonly #stepsBefore: number[] = [];
+  #anyStateSteps = 0;
+  #hasStarted = false;
+  /** The events until the network healed, and the parameters that determine the rest. */
+  #scheduleAtHeal: Schedule | undefined;
+  /** The latest event and its wall-clock time. */
+  #latestEvent: WorldEvent<P> | undefined;
+  #latestEventAt = 0;
+  #eventCount = 0;
+  readonly #attempts: TimedAttempts | undefined;
+
+  constructor(world: SimWorld<Payload, P>, options: BehaviourRunOptions, attempts?: TimedAttempts) {
+    this.#attempts = attempts;
+    this.#world = world;
+    this.#options = options;
+    this.#digest = options.digest ? new Digest() : undefined;
+    this.#events = options.schedule ? [] : undefined;
+    this.#recorder = options.record || options.story ? new BehaviourRecorder(world) : undefined;
+    this.#listen(options);
+  }
+
+  simulate(plan: Plan): BehaviourOutcome {
+    const { signal, coverage } = this.#options;
+    this.#world.coverage = coverage;
+    const hasStalled = coverage && ((steps: number) => coverage.hasStalled(steps));
+    const simulation = new Simulation(this.#world, plan, signal, hasStalled);
+    simulation.onHeal = (fairness) => this.#recordHeal(fairness);
+    simulation.onResume = (now) => this.#recorder?.onFaultsResumed(now);
+    const refusal = this.#catchViolation(() => {
+      this.#checkArbitraryStates(plan);
+      this.#hasStarted = true;
+      simulation.run();
+    });
+    const { faults, promise, endedAfter } = simulation;
+    const ruledOut = simulation.traffic.ruledOut().filter((fault) => faults[fault] === 0);
+    return { ...this.#outcome(refusal, faults, promise, endedAfter), ruledOut };
+  }
+
+  replay(schedule: Schedule): BehaviourOutcome {
+    this.#hasStarted = true;
+    this.#sent = this.#events && [];
+    let promise: BehaviourOutcome['promise'];
+    const refusal = this.#catchViolation(() => {
+      const onHeal = (fairness: HealPlan) => this.#recordHeal(fairness);
+      const onSent = ({ src, dst }: P) => this.#sent?.at(-1)?.push(linkOf(src, dst));
+      const { signal, asWritten } = this.#options;
+      promise = replaySchedule(this.#world, schedule, { onHeal, onSent, signal, asWritten });
+    });
+    return this.#outcome(refusal, emptyFaultCounts(), promise);
+  }
+
+  drive(driver: Driver): BehaviourOutcome {
+    this.#hasStarted = true;
+    const refusal = this.#catchViolation(() => driver(this.#world));
+    return this.#outcome(refusal, emptyFaultCounts(), undefined);
+  }
+
+  /** Returns the violation that `run` throws, if any. Throws `AttemptTimeoutError` if the run needs more time. */
+  #catchViolation(run: () => void): BoundaryViolation | undefined {
+    const { patience: stepTimeoutMs } = this.#options;
+    if (stepTimeoutMs === undefined) return catchViolation(run);
+    const attempts = this.#attempts ?? new TimedAttempts(stepTimeoutMs);
+    const progress = () => ({ steps: this.#eventCount, at: this.#latestEventAt });
+    try {
+      return catchViolation(() => attempts.run(run, progress));
+    } catch (error) {
+      if (!(error instanceof NonTerminationError)) throw error;
+    }
+    const world = this.#world;
+    return nonTerminationViolation(world.level, world.stuck?.() ?? this.#latestLocation());
+  }
+
+  #latestLocation(): StepLocation {
+    const { names, seen } = this.#world;
+    const event = this.#latestEvent;
+    const host = event && 'host' in event ? (names[event.host] ?? '') : '';
+    return { host, step: seen.steps, action: 'does not return' };
+  }
+
+  #recordHeal(fairness: HealPlan): void {
+    this.#recorder?.onNetworkHealed(fairness);
+    const { clocks, time } = this.#world;
+    this.#scheduleAtHeal = this.#events && {
+      events: [...this.#events],
+      thenFair: fairness,
+      ...(clocks && { healsAt: time }),
+    };
+  }
+
+  /** Checks single steps from arbitrary states before the behaviour starts. They do not count as its steps. */
+  #checkArbitraryStates({ seed }: Plan): void {
+    const recorder = this.#recorder;
+    // The record keeps only the latest of these steps, and none if they all pass.
+    const recordStep = (step: StepReport<Payload>): void => {
+      recorder?.clear();
+      recorder?.told(step);
+    };
+    this.#anyStateSteps = this.#world.warmUp(new Random(seed), recorder && recordStep);
+    recorder?.clear();
+  }
+
+  #outcome(
+    refusal: BoundaryViolation | undefined,
+    faults: FaultCounts,
+    promise: BehaviourOutcome['promise'],
+    endedAfter?: number,
+  ): BehaviourOutcome {
+    const world = this.#world;
+    const requests = world.requests();
+    const { premises } = world;
+    // A run that failed or was cut short may lack a liveness check. In any other, that means a missing checker (NaN).
+    const isLivenessAccountedFor =
+      promise !== undefined || refusal !== undefined || endedAfter !== undefined;
+    const checked = {
+      ...world.monitor.checked,
+      B6: requests,
+      B7: world.testimony?.calls,
+      liveness: isLivenessAccountedFor ? Number(promise === 'kept') : undefined,
+    };
+    // The history checker does not know the hosts' step count.
+    if (refusal instanceof HistoryViolation) {
+      refusal.place = { ...refusal.place, step: world.seen.steps };
+    }
+    const record = this.#recorder?.finish(refusal);
+    return {
+      seen: world.seen,
+      anyStateSteps: this.#anyStateSteps,
+      faults,
+      sometimes: world.sometimes(),
+      ...(premises && { exercised: { expected: premises } }),
+      ...world.waived.summary(),
+      work: world.usefulWork,
+      checked: Object.fromEntries(
+        world.boundaries.map((each) => [each, checked[each] ?? Number.NaN]),
+      ),
+      requests: requests || 0,
+      testimony: world.testimony,
+      refused: world.refused(),
+      clauses: world.clauses(),
+      promise,
+      refusal,
+      endedAfter,
+      anyState: !this.#hasStarted,
+      digest: this.#digest?.value ?? '',
+      // Events after healing are determined by those before, so they are omitted.
+      schedule:
+        refusal?.boundary === 'liveness'
+          ? this.#scheduleAtHeal
+          : this.#events && { events: this.#events },
+      ...(this.#sent && { sent: this.#sent }),
+      ...(this.#events && record && { stepsBefore: this.#stepsBefore }),
+      story: this.#options.story && record ? transcriptOf(record) : [],
+      ...(record && { record, roles: this.#roles(record) }),
+    };
+  }
+
+  /** The role of each participant, by name. */
+  #roles({ participants }: BehaviourRecord): ReadonlyMap<string, string> {
+    const { roles, names, strangers } = this.#world;
+    const known = new Map([
+      ...names.map((name) => [name, 'server'] as const),
+      ...strangers.map((name) => [name, 'stranger that forges messages'] as const),
+      ...roles,
+    ]);
+    const others = participants.filter(({ name }) => !known.has(name));
+    return new Map([...known, ...others.map(({ name }) => [name, 'client'] as const)]);
+  }
+
+  /** Installs a listener only if an option needs it, because listening slows the run. */
+  #listen(options: BehaviourRunOptions): void {
+    const digest = this.#digest;
+    const recorder = this.#recorder;
+    const isTimed = options.patience !== undefined;
+    if (!options.schedule && recorder === undefined && digest === undefined && !isTimed) return;
+    const world = this.#world;
+    world.listener = {
+      event: (event) => {
+        if (isTimed) {
+          this.#latestEvent = event;
+          this.#eventCount++;
+          this.#latestEventAt = performance.now();
+        }
+        this.#events?.push(toScheduledEvent(event, world));
+        if (recorder !== undefined) this.#stepsBefore.push(recorder.count);
+        this.#sent?.push([]);
+        if (event.type === 'send') digest?.packet(event.parcel);
+        recorder?.event(event);
+      },
+      // `told` precedes the check of a step, and `passed` follows its success. `passes` advances virtual time.
+      told: (step) => {
+        digest?.step(step);
+        recorder?.told(step);
+      },
+      passed: (choices) => recorder?.passed(choices),
+      sent: (packets) => recorder?.sent(packets),
+      trouble: (fault) => recorder?.trouble(fault),
+      passes: (time) => recorder?.passes(time),
+    };
+  }
+}
+
+/**
+ * A hash of a behaviour. Barring collisions, two behaviours have the same digest only if their steps and packets are
+ * identical and in the same order. Used to check that a seed always produces the same behaviour.
+ */
+export class Digest {
+  readonly #hasher = new Hasher();
+
+  get value(): string {
+    const toHex = (word: number): string => word.toString(16).padStart(8, '0');
+    const { hi, lo } = this.#hasher.digest();
+    return toHex(hi) + toHex(lo);
+  }
+
+  step({ host, action, packet, now, choice, step: { sends } }: StepReport<unknown>): void {
+    this.#hasher.word(host).add(action).add(now).add(choice);
+    if (packet !== undefined) this.packet(packet);
+    this.#hasher.word(sends.length);
+    for (const sent of sends) this.packet(sent);
+  }
+
+  packet({ src, dst, msg }: Packet<unknown>): void {
+    this.#hasher.add(src).add(dst).add(msg);
+  }
+}
+
+// Helpers that turn a thrown violation into a return value.
+
+/** Returns the violation that `run` throws, if any. Rethrows other errors. */
+export const catchViolation = (run: () => void): BoundaryViolation | undefined =>
+  resultOrViolation(() => {
+    run();
+    return undefined;
+  });
+
+/** Returns the result of `run`, or the violation that it throws. Rethrows other errors. */
+export function resultOrViolation<Result>(run: () => Result): Result | BoundaryViolation {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof BoundaryViolation) return error;
+    throw error;
+  }
+}

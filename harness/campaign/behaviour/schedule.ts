@@ -1,0 +1,250 @@
+/**
+ * # Schedules
+ *
+ * A schedule records a behaviour as the choices that produced it: which host stepped when, what it received, what its
+ * clock read and, if the host does not choose for itself, which action it took. Everything else is deterministic.
+ * Unlike a seed, a schedule can be shrunk: replay skips an event that has become impossible, because its packet was
+ * never sent or its action is disabled.
+ *
+ * The fields of an event determine its kind:
+ *
+ *     step, …             a host takes a step
+ *     restart, fault      a host crashes and restarts, perhaps with a fault of its machine
+ *     disk                a host's disk completes its next operation
+ *     heal                the faults of machines and connections end
+ *     from, to, says      a client or stranger sends a message
+ *     from, to, repeats   a stranger replays a packet
+ */
+
+import { fromJson, toJson } from '../../../impl/framework/json.ts';
+import { storedActionNames } from '../../../impl/trace/storedActionNames.ts';
+import { z } from '../../../impl/zod.ts';
+import { equal } from '../../../spec/framework/equal.ts';
+import { ClockConstraints } from '../../simulator/faults/clocks.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
+import { type HealPlan, healPlan } from '../../simulator/faults/plan.ts';
+import { type MachineFault, machineFault, PLAIN_FAULT } from '../../simulator/hosts/machine.ts';
+import { Simulation } from '../../simulator/simulation.ts';
+import type { SimWorld } from '../../simulator/world.ts';
+import type { SimPacket, WorldEvent } from '../../simulator/worldEvent.ts';
+
+const back = z.int().min(0);
+
+const step = z.strictObject({
+  /** The host that steps. */
+  step: z.string(),
+  /** The action, unless the host selects it itself. */
+  action: z.string().optional(),
+  /** The action's nondeterministic choice, if it has one. */
+  choice: z.unknown().optional(),
+  /** What the host's clock reads. */
+  clock: z.number(),
+  /** The global time, if the specification refers to time. */
+  time: z.number().optional(),
+  /**
+   * The packet received, if any. `back` counts back from the latest packet from `src`, which is 0, so it identifies the
+   * same packet when earlier events are removed.
+   */
+  receives: z.strictObject({ src: z.string(), back }).optional(),
+});
+
+export const scheduledEvent = z.union([
+  step,
+  z.strictObject({
+    restart: z.string(),
+    /** The machine fault. Absent if the host is simply killed, or has no machine. */
+    fault: machineFault.optional(),
+  }),
+  /** The host's disk completes its next pending operation. */
+  z.strictObject({ disk: z.string() }),
+  /** Ends the machine and connection faults of implementation hosts. */
+  z.strictObject({ heal: z.literal('machines') }),
+  /** A client or stranger sends a message, as a record or as bytes in hexadecimal. */
+  z.strictObject({ from: z.string(), to: z.string(), says: z.unknown() }),
+  /** A stranger replays a packet that `src` has sent to `dst`. */
+  z.strictObject({
+    from: z.string(),
+    to: z.string(),
+    repeats: z.strictObject({ src: z.string(), dst: z.string(), back }),
+  }),
+]);
+
+export const schedule = z.strictObject({
+  /** The events, in order. */
+  events: z.array(scheduledEvent).max(10_000_000),
+  /** If set, the network is reliable after the events, and liveness is checked. */
+  thenFair: healPlan.optional(),
+  /** The global time at which the network heals, if the specification refers to time. */
+  healsAt: z.number().optional(),
+});
+
+export type ScheduledEvent = z.infer<typeof scheduledEvent>;
+export type Schedule = z.infer<typeof schedule>;
+
+/** Serialises an event. Must be called before the event is applied to the world. */
+export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
+  event: WorldEvent<P>,
+  world: Pick<SimWorld<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'> &
+    Partial<Pick<SimWorld<Payload, P>, 'protocol'>>,
+): ScheduledEvent {
+  const backOf = ({ src, dst, index }: P): number => world.sentSoFar(src, dst) - 1 - index;
+  switch (event.type) {
+    case 'send': {
+      const { src: from, dst: to, msg } = event.parcel;
+      if (event.repeats === undefined) return { from, to, says: world.write(msg) };
+      const { src, dst } = event.repeats;
+      return { from, to, repeats: { src, dst, back: backOf(event.repeats) } };
+    }
+    case 'restart': {
+      const { host, fault } = event;
+      const isPlain = fault === undefined || equal(fault, PLAIN_FAULT);
+      return { restart: world.names[host] as string, ...(!isPlain && { fault }) };
+    }
+    case 'disk':
+      return { disk: world.names[event.host] as string };
+    case 'heal':
+      return { heal: 'machines' };
+    case 'step': {
+      const { clock, move, parcel: packet } = event;
+      return {
+        step: world.names[event.host] as string,
+        ...(move && { action: storedActionNames(world.protocol?.name).encode(move.action) }),
+        ...(move && 'choice' in move && { choice: toJson(move.choice) }),
+        clock,
+        ...(world.clocks && { time: world.time }),
+        ...(packet && { receives: { src: packet.src, back: backOf(packet) } }),
+      };
+    }
+  }
+}
+
+interface ReplayOptions<P> {
+  /** Called when the network heals, after the last event. */
+  readonly onHeal: (fairness: HealPlan) => void;
+  /** Called with every packet sent before healing. */
+  readonly onSent: (packet: P) => void;
+  readonly signal: Pick<AbortSignal, 'aborted'> | undefined;
+  readonly asWritten: boolean | undefined;
+}
+
+/**
+ * Replays a schedule in a world, and throws the first violation. Returns the result of the liveness check, if the
+ * schedule has one.
+ */
+export function replaySchedule<Payload, P extends SimPacket<Payload>>(
+  world: SimWorld<Payload, P>,
+  { events, thenFair, healsAt }: Schedule,
+  { onHeal, onSent, signal, asWritten = false }: ReplayOptions<P>,
+): Simulation<Payload, P>['promise'] {
+  const replayer = new Replayer(world, onSent, asWritten);
+  for (const event of events) replayer.apply(event);
+  world.checkAll();
+  if (thenFair === undefined) return undefined;
+  const fairness = healsAt === undefined ? thenFair : replayer.advanceTo(healsAt, thenFair);
+  onHeal(fairness);
+  const simulation = new Simulation(world, { seed: 0, steps: 0, faults: NO_FAULTS }, signal);
+  simulation.heal(fairness);
+  return simulation.promise;
+}
+
+class Replayer<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
+  /** The packets sent on each link, oldest first. */
+  readonly #channels = new Map<string, P[]>();
+
+  /** The hosts' clocks, if the specification refers to time. */
+  readonly #clocks: readonly ClockConstraints[];
+  readonly #onSent: (packet: P) => void;
+  readonly #asWritten: boolean;
+
+  constructor(world: SimWorld<Payload, P>, onSent: (packet: P) => void, asWritten: boolean) {
+    this.#world = world;
+    this.#onSent = onSent;
+    this.#asWritten = asWritten;
+    const { names, clocks, machines } = world;
+    this.#clocks =
+      clocks === undefined || asWritten ? [] : names.map(() => new ClockConstraints(clocks));
+    if (machines !== undefined) machines.losable = world.expect()?.silent ?? 0;
+  }
+
+  apply(event: ScheduledEvent): void {
+    const world = this.#world;
+    if ('restart' in event) {
+      this.#restart(world.names.indexOf(event.restart), event.fault);
+    } else if ('heal' in event) {
+      world.heal();
+    } else if ('disk' in event) {
+      const host = world.names.indexOf(event.disk);
+      world.machines?.work(host);
+      this.#resetClockIfRestarted(host);
+    } else if ('says' in event) {
+      const payload = world.read(event.says);
+      if (this.#asWritten || world.maySend(event.from, payload))
+        this.#post(world.send(event.from, event.to, payload));
+    } else if ('repeats' in event) {
+      const { src, dst, back } = event.repeats;
+      const original = this.#channel(src, dst).at(-1 - back);
+      if (original !== undefined) this.#post(world.repeat(event.from, event.to, original));
+    } else {
+      this.#step(event);
+    }
+  }
+
+  #step(event: z.infer<typeof step>): void {
+    const { step: name, action, clock, time, receives } = event;
+    const host = this.#world.names.indexOf(name);
+    const packet = receives && this.#channel(receives.src, name).at(-1 - receives.back);
+    if (host < 0 || (receives !== undefined && packet === undefined)) return;
+    if (time !== undefined) this.#world.time = time;
+    const reading = time === undefined ? clock : this.#clockReading(host, clock);
+    const choice = 'choice' in event ? { choice: fromJson(event.choice) } : {};
+    const names = storedActionNames(this.#world.protocol.name);
+    const move = action === undefined ? undefined : { action: names.decode(action), ...choice };
+    const sent = this.#world.again(host, packet, reading, move);
+    if (sent !== undefined && time !== undefined) this.#clocks[host]?.read(reading, time);
+    for (const each of sent ?? []) this.#post(each);
+    this.#resetClockIfRestarted(host);
+  }
+
+  #restart(host: number, fault: MachineFault | undefined): void {
+    const { machines, restart } = this.#world;
+    if (host < 0 || !this.#world.mayRestart(host)) return;
+    // A simplified configuration may tolerate fewer lost disks.
+    if (!this.#asWritten && fault?.kind === 'lost' && machines && machines.losable <= 0) return;
+    restart?.(host, fault);
+    if (machines === undefined) this.#clocks[host]?.restart(this.#world.time);
+    else this.#resetClockIfRestarted(host);
+  }
+
+  /** A host on a simulated machine may crash some time after its fault is injected. */
+  #resetClockIfRestarted(host: number): void {
+    const { machines, time } = this.#world;
+    if (machines?.hasRestarted(host)) this.#clocks[host]?.restart(time);
+  }
+
+  /** Returns the possible reading of the host's clock that is closest to `wanted`. */
+  #clockReading(host: number, wanted: number): number {
+    return this.#clocks[host]?.nearestReading(wanted, this.#world.time) ?? wanted;
+  }
+
+  /** Advances to the time at which the network heals. Returns `fairness` with the clock readings at that time. */
+  advanceTo(time: number, fairness: HealPlan): HealPlan {
+    this.#world.time = time;
+    return {
+      ...fairness,
+      clocks: fairness.clocks.map((clock, host) => this.#clockReading(host, clock)),
+    };
+  }
+
+  #channel(src: string, dst: string): P[] {
+    const key = `${src}>${dst}`;
+    const channel = this.#channels.get(key) ?? [];
+    this.#channels.set(key, channel);
+    return channel;
+  }
+
+  #post(packet: P): void {
+    this.#onSent(packet);
+    this.#channel(packet.src, packet.dst).push(packet);
+  }
+}

@@ -1,0 +1,515 @@
+/**
+ * # Shrinking
+ *
+ * Reduces a failing schedule to events that are all needed, by removing ever smaller parts and keeping each result that
+ * still fails for the same reason. This is delta debugging (Zeller and Hildebrandt, 2002), without its search through
+ * subsets alone, which never helps here. Before that, entire groups of events are removed: all events of one host,
+ * action or sender. Clocks are frozen where possible, so that no host acts on a timeout.
+ *
+ * The configuration is moved as close to the default as possible, with the fewest hosts and clients. `shrinkAll`
+ * alternates between that (`simplerConfig`) and the removal of events (`Shrinker.cut`), until no event is removed.
+ */
+import { hash } from 'node:crypto';
+import { z } from '../../../impl/zod.ts';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
+import { equal } from '../../../spec/framework/equal.ts';
+import { neededSteps } from '../../record/dependencies.ts';
+import type { Plan } from '../../simulator/faults/plan.ts';
+import type { Behaviours } from '../behaviour/behaviour.ts';
+import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
+import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
+import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrinkEvents.ts';
+import type { AnyCampaignService, TestCase } from '../services.ts';
+
+/**
+ * The maximum number of events and steps replayed while shrinking: about a minute's work. It is not a time limit,
+ * so that the result does not depend on the machine's load.
+ */
+const EVENT_BUDGET = 1_000_000;
+/**
+ * The fine pass stops once it has made this many attempts and replayed this many events and steps, and removed nothing.
+ * Its cost is cubic in the number of events.
+ */
+const STALL = { attempts: 100, events: 25_000 };
+/** A protocol round takes several steps, so windows of up to this many events are removed at every offset. */
+const MAX_WINDOW = 24;
+
+/** Above this number of events, it pays to compute which ones the violation depends on. */
+const DEPENDENCY_THRESHOLD = 30;
+
+/** How many behaviours are tried in a simpler configuration, and how many steps each may have. */
+const SEARCHES = 4;
+const MAX_STEPS = 300;
+
+/** The violation that a shrunk schedule must still produce. */
+export type ShrinkTarget = Pick<BoundaryViolation, 'boundary' | 'clause'> &
+  Partial<Pick<BoundaryViolation, 'place'>>;
+
+export interface ShrinkResult {
+  readonly schedule: Schedule;
+  readonly outcome: BehaviourOutcome;
+  /** True if shrinking stopped early, so that a shorter schedule may exist. */
+  readonly endedEarly?: boolean;
+}
+
+type Signal = Pick<AbortSignal, 'aborted'>;
+
+/** Returns a signal that aborts after `seconds`, or when `signal` does. */
+export function timeLimit(seconds: number, signal?: Signal): Signal {
+  const deadline = performance.now() + seconds * 1_000;
+  return {
+    get aborted() {
+      return signal?.aborted === true || performance.now() >= deadline;
+    },
+  };
+}
+
+/**
+ * Returns the smallest schedule found that still produces the target violation. It first requires the same clause, and
+ * then only the same invariant (by its number). If the input produces a different violation, that becomes the target;
+ * if it produces none, it is returned unchanged.
+ *
+ * `signal` stops the search with the best result so far. `onProgress` is called with the number of events at the start
+ * and whenever it falls.
+ */
+export const shrink = (
+  behaviours: Behaviours,
+  schedule: Schedule,
+  target: ShrinkTarget,
+  signal?: Signal,
+  onProgress?: (events: number) => void,
+): ShrinkResult =>
+  shrinkAll({ behaviours: () => behaviours }, {}, schedule, target, signal, onProgress);
+
+/** Like {@link shrink}, but also simplifies the configuration. */
+export function shrinkAll(
+  service: Pick<AnyCampaignService, 'behaviours' | 'usual'>,
+  { config, plan }: Partial<TestCase<unknown>>,
+  schedule: Schedule,
+  target: ShrinkTarget,
+  signal?: Signal,
+  onProgress?: (events: number) => void,
+): ShrinkResult & { readonly config: unknown } {
+  onProgress?.(schedule.events.length);
+  const shrinker = new Shrinker(service.behaviours(config), schedule, signal, onProgress);
+  const { refusal } = shrinker.best.outcome;
+  if (refusal === undefined) return { ...shrinker.best, config };
+  const wanted = refusal.clause === target.clause ? target : refusal;
+  const isLiveness = wanted.boundary === 'liveness';
+  let simple = config;
+  let round = 0;
+  for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
+    shrinker.accepts = (found) => matches(found, wanted);
+    // Round 0 may simplify the configuration only coarsely, so a second round always follows.
+    for (let before = Number.POSITIVE_INFINITY; shrinker.size < before || round < 2; round++) {
+      before = shrinker.size;
+      simple = simplerConfig(service, simple, shrinker, round === 0 ? plan : undefined);
+      shrinker.cut();
+    }
+  }
+  return {
+    ...shrinker.best,
+    endedEarly: shrinker.isExhausted || shrinker.hasSkippedAttempts,
+    config: simple,
+  };
+}
+
+/**
+ * Returns the simplest configuration that produces the same violation. `plan` is given only in the first round, when
+ * the schedule is still long. That round tries few configurations, but also generates new behaviours from the plan,
+ * because fewer hosts may need different events. Later rounds replay the schedule, and simplify field by field.
+ */
+function simplerConfig(
+  service: Pick<AnyCampaignService, 'behaviours' | 'usual'>,
+  config: unknown,
+  shrinker: Shrinker,
+  plan: Plan | undefined,
+): unknown {
+  const { usual: defaults } = service;
+  if (defaults === undefined) return config;
+  const accepts = (simpler: unknown): boolean => {
+    const behaviours = behavioursIfValid(service, simpler);
+    return behaviours !== undefined && shrinker.tryConfiguration(behaviours, plan);
+  };
+  if (plan === undefined) {
+    shrinker.preferFirstHosts();
+    return simplify(config, defaults, accepts);
+  }
+  // First reduces only the counts, and then tries the defaults for all other fields at once.
+  const fewer = simplify(config, withCountsOf(defaults, config), accepts);
+  const simpler = withCountsOf(fewer, defaults);
+  const behaviours = behavioursIfValid(service, simpler);
+  return behaviours !== undefined && shrinker.tryConfiguration(behaviours) ? simpler : fewer;
+}
+
+/** Returns `config` with the numeric fields of `counts`, such as the numbers of hosts and clients. */
+const withCountsOf = (counts: unknown, config: unknown): unknown => ({
+  ...Object(config),
+  ...Object.fromEntries(
+    Object.entries(Object(counts)).filter(([, count]) => Number.isFinite(count)),
+  ),
+});
+
+/** Returns `undefined` if the configuration is invalid. */
+export function behavioursIfValid(
+  service: Pick<AnyCampaignService, 'behaviours'>,
+  config: unknown,
+): Behaviours | undefined {
+  try {
+    return service.behaviours(config);
+  } catch (error) {
+    if (error instanceof z.ZodError || error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+const hasSameClause = (found: ShrinkTarget, wanted: ShrinkTarget): boolean =>
+  found.clause === wanted.clause && hasSameInvariant(found, wanted);
+
+/** At B1, where all actions share their clauses, the action must match too, if `wanted` names one. */
+const hasSameInvariant = (found: ShrinkTarget, wanted: ShrinkTarget): boolean =>
+  found.boundary === wanted.boundary
+  && invariantOf(found.clause) === invariantOf(wanted.clause)
+  && (found.boundary !== 'B1' || found.place?.action === (wanted.place ?? found.place)?.action);
+
+/** The outermost clause, which for an invariant is its number. */
+const invariantOf = (clause: string): string => clause.split(': ', 1)[0] ?? clause;
+
+class Shrinker {
+  best: ShrinkResult;
+  accepts: (found: ShrinkTarget) => boolean = () => true;
+  /** True if the latest fine pass stalled. */
+  hasSkippedAttempts = false;
+  #behaviours: Behaviours;
+  #events: EventList;
+  readonly #signal: Signal | undefined;
+  readonly #onProgress: ((events: number) => void) | undefined;
+  #budget = EVENT_BUDGET;
+  #sinceRemoval = { attempts: 0, events: 0 };
+  #isFinePass = false;
+  /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
+  #rejected = new Map<string, ShrinkTarget | undefined>();
+
+  constructor(
+    behaviours: Behaviours,
+    schedule: Schedule,
+    signal: Signal | undefined,
+    onProgress: ((events: number) => void) | undefined,
+  ) {
+    this.#behaviours = behaviours;
+    this.#signal = signal;
+    this.#onProgress = onProgress;
+    const outcome = behaviours.replay(schedule, { schedule: true });
+    this.best = { schedule, outcome };
+    this.#events = eventsOf(schedule, outcome);
+  }
+
+  /** True if no attempt may be made. A stall ends only the fine pass; the budget and the signal end all shrinking. */
+  get isExhausted(): boolean {
+    const { attempts, events } = this.#sinceRemoval;
+    const hasStalled = this.#isFinePass && attempts >= STALL.attempts && events >= STALL.events;
+    return hasStalled || this.#budget <= 0 || this.#signal?.aborted === true;
+  }
+
+  get size(): number {
+    return this.#events.all.length;
+  }
+
+  /** Removes as many events as possible while `accepts` holds for the violation. */
+  cut(): void {
+    this.#try([]);
+    this.#healImmediately();
+    this.#cutUnrelated();
+    this.#tryIf(withZeroClocks(this.#events.all));
+    this.#simplifyFaults();
+    for (const kind of KINDS) this.#cutKinds(kind);
+    // Coarse pass: remove halves, quarters and so on, until nothing changes. Start at the end, because later events
+    // depend on earlier ones.
+    for (let before = -1; before !== this.size; ) {
+      before = this.size;
+      for (let size = Math.ceil(before / 2); size >= 1; size = size > 1 ? Math.ceil(size / 2) : 0) {
+        this.#cutWindows(size, Math.ceil(size / 2));
+      }
+      for (let index = 0; index < this.size; index++) {
+        this.#tryIf(withoutWait(this.#events.all, index));
+      }
+    }
+    this.#cutFinely();
+    for (let index = 0; index < this.size; index++) {
+      this.#tryIf(withPreviousClock(this.#events.all, index));
+    }
+  }
+
+  /** Removes every small window and every pair, until nothing changes. */
+  #cutFinely(): void {
+    this.#isFinePass = true;
+    for (let before = -1; before !== this.size; ) {
+      before = this.size;
+      for (let size = Math.min(MAX_WINDOW, before); size >= 1; size--) this.#cutWindows(size, 1);
+      if (this.size === before) this.#simplifyFaults();
+      if (this.size === before) this.#cutNumbered();
+      if (this.size === before) this.#cutPairs();
+    }
+    this.hasSkippedAttempts = this.isExhausted;
+    this.#isFinePass = false;
+  }
+
+  /** Removes, in one attempt, all steps that the violation does not depend on. */
+  #cutUnrelated(): void {
+    const { protocol, refinement } = this.#behaviours;
+    let before = Number.POSITIVE_INFINITY;
+    while (DEPENDENCY_THRESHOLD < this.size && this.size < before) {
+      if (protocol === undefined || this.isExhausted) return;
+      before = this.size;
+      const { record, stepsBefore = [] } = this.#replay(this.#scheduleOf(this.#events.all), true);
+      if (record === undefined || record.omitted > 0) return;
+      const needed = neededSteps(record, protocol, refinement);
+      this.#keep((_, event) => {
+        const [first = 0, next = record.steps.length] = stepsBefore.slice(event, event + 2);
+        // Some events have no steps, such as those of a disk.
+        if (first === next) return true;
+        for (let step = first; step < next; step++) if (needed.has(step)) return true;
+        return false;
+      });
+    }
+  }
+
+  /**
+   * Switches to another configuration if it produces the same violation, either with the current events or in a
+   * behaviour generated from `plan`.
+   */
+  tryConfiguration(behaviours: Behaviours, plan?: Plan): boolean {
+    const before = this.#behaviours;
+    const rejected = this.#rejected;
+    // With other network guarantees, it would not be a behaviour of the system under test.
+    if (!equal(behaviours.channels, before.channels)) return false;
+    this.#behaviours = behaviours;
+    this.#rejected = new Map();
+    if (this.#try(this.#events.all) || (plan !== undefined && this.#search(plan))) return true;
+    this.#behaviours = before;
+    this.#rejected = rejected;
+    return false;
+  }
+
+  #search(plan: Plan): boolean {
+    const steps = Math.min(plan.steps, this.size);
+    // Running long behaviours costs more time than it saves.
+    if (steps > MAX_STEPS) return false;
+    for (let seed = plan.seed; seed < plan.seed + SEARCHES && !this.isExhausted; seed++) {
+      const { seen, schedule } = this.#behaviours.run({ ...plan, seed, steps }, { schedule: true });
+      this.#budget -= seen.steps;
+      if (schedule !== undefined && this.#try(schedule.events)) return true;
+    }
+    return false;
+  }
+
+  /** Moves the events of later hosts to unused earlier ones, so that the later hosts can be dropped. */
+  preferFirstHosts(): void {
+    const { hosts = [] } = this.#behaviours;
+    // The events mention a host if renaming it changes them.
+    const isUsed = (host: string): boolean =>
+      !equal(withNamesSwapped(this.#events.all, [host, '']), this.#events.all);
+    for (const host of hosts) {
+      const later = hosts.slice(hosts.indexOf(host) + 1).findLast(isUsed);
+      if (later === undefined) return;
+      if (!isUsed(host)) this.#try(withNamesSwapped(this.#events.all, [host, later]));
+    }
+  }
+
+  /** Tries to remove windows of `size` events, starting every `stride` events. */
+  #cutWindows(size: number, stride: number): void {
+    for (let from = this.size - size; from > -stride; from -= stride) {
+      this.#keep((_, index) => index < from || index >= from + size);
+    }
+  }
+
+  /** Tries to remove each message that has a sequence number, renumbering the later ones. */
+  #cutNumbered(): void {
+    for (let index = this.size - 1; index >= 0; index--) {
+      this.#tryIf(withoutNumbered(this.#events, index));
+    }
+  }
+
+  /** Tries to remove each pair of events, with everything that depends on their packets. */
+  #cutPairs(): void {
+    for (let last = this.size - 1; last > 0; last--) {
+      for (let first = Math.min(last, this.size) - 1; first >= 0; first--) {
+        this.#keep((_, index) => index !== first && index !== last);
+      }
+    }
+  }
+
+  /** Tries to heal the network at the time of the last event. */
+  #healImmediately(): void {
+    const { healsAt = 0 } = this.best.schedule;
+    const last = this.#events.all.findLast((event) => 'step' in event);
+    const time = last !== undefined && 'step' in last ? (last.time ?? 0) : 0;
+    if (time < healsAt) this.#try(this.#events.all, { healsAt: time });
+  }
+
+  /** Tries to replace machine faults with plain process kills. */
+  #simplifyFaults(): void {
+    const events = this.#events.all;
+    const faults = events.flatMap((event, index) => ('fault' in event ? [index] : []));
+    const plain = (event: ScheduledEvent): ScheduledEvent =>
+      'fault' in event ? { restart: event.restart } : event;
+    if (faults.length === 0 || this.#try(events.map(plain))) return;
+    for (const fault of faults) {
+      this.#try(this.#events.all.map((event, index) => (index === fault ? plain(event) : event)));
+    }
+  }
+
+  /** Tries to remove all events of one kind, for each kind in turn. */
+  #cutKinds(kindOf: (event: ScheduledEvent) => string | undefined): void {
+    for (const kind of new Set(this.#events.all.map(kindOf))) {
+      if (kind !== undefined) this.#keep((event) => kindOf(event) !== kind);
+    }
+  }
+
+  #keep(predicate: (event: ScheduledEvent, index: number) => boolean): void {
+    if (this.isExhausted) return;
+    const events = this.#events.filter(predicate);
+    if (events.length < this.size) this.#try(events);
+  }
+
+  #scheduleOf(events: readonly ScheduledEvent[]): Schedule {
+    return { ...this.best.schedule, events: [...events] };
+  }
+
+  #replay(schedule: Schedule, record = false): BehaviourOutcome {
+    const outcome = this.#behaviours.replay(schedule, { schedule: true, record });
+    const events = schedule.events.length + outcome.seen.steps;
+    this.#budget -= events;
+    this.#sinceRemoval.attempts++;
+    this.#sinceRemoval.events += events;
+    return outcome;
+  }
+
+  #tryIf(events: readonly ScheduledEvent[] | undefined): void {
+    if (events !== undefined) this.#try(events);
+  }
+
+  /** Adopts these events if their violation is accepted and the schedule does not grow. */
+  #try(events: readonly ScheduledEvent[], changes: Partial<Schedule> = {}): boolean {
+    if (this.isExhausted) return false;
+    const schedule = { ...this.#scheduleOf(events), ...changes };
+    const key = hash('sha1', JSON.stringify(schedule), 'base64');
+    const isAccepted = (found?: ShrinkTarget): boolean =>
+      found !== undefined && this.accepts(found);
+    // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
+    if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
+    const outcome = this.#replay(schedule);
+    const { refusal: found } = outcome;
+    if (!isAccepted(found)) {
+      this.#rejected.set(
+        key,
+        found && { boundary: found.boundary, clause: found.clause, place: found.place },
+      );
+      return false;
+    }
+    // Keep only the events that occurred; the replay skipped the others as impossible.
+    const remaining = eventsOf(schedule, outcome);
+    if (remaining.all.length > this.size) return false;
+    if (remaining.all.length < this.size) {
+      this.#sinceRemoval = { attempts: 0, events: 0 };
+      this.#onProgress?.(remaining.all.length);
+    }
+    this.#events = remaining;
+    this.best = { schedule: { ...schedule, ...outcome.schedule }, outcome };
+    return true;
+  }
+}
+
+const eventsOf = (
+  schedule: Schedule,
+  { schedule: remaining = schedule, sent = [] }: BehaviourOutcome,
+): EventList => new EventList(remaining.events, sent);
+
+const KINDS: readonly ((event: ScheduledEvent) => string | undefined)[] = [
+  (event) => ('step' in event ? event.step : undefined),
+  (event) => ('from' in event ? event.from : undefined),
+  (event) => ('restart' in event ? event.restart : undefined),
+  (event) => ('disk' in event ? event.disk : undefined),
+  (event) => ('step' in event ? event.action : undefined),
+];
+
+// Simplifying clock readings, so that irrelevant times do not distract the reader. If the specification refers to time,
+// the readings must not change.
+
+const hasTime = (events: readonly ScheduledEvent[]): boolean =>
+  events.some((event) => 'time' in event);
+
+/** Sets all clocks to 0. Returns `undefined` if the readings must not change. */
+export const withZeroClocks = (events: readonly ScheduledEvent[]): ScheduledEvent[] | undefined =>
+  hasTime(events)
+    ? undefined
+    : events.map((event) => ('step' in event ? { ...event, clock: 0 } : event));
+
+/** Removes the delay between an event and its host's next one, and shifts the host's later readings to match. */
+export function withoutWait(
+  events: readonly ScheduledEvent[],
+  index: number,
+): ScheduledEvent[] | undefined {
+  const event = events[index];
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const { step, clock } = event;
+  const next = events.findIndex((each, i) => i > index && 'step' in each && each.step === step);
+  const after = events[next];
+  if (after === undefined || !('step' in after) || after.clock === clock) return undefined;
+  const gap = after.clock - clock;
+  return events.map((each, i) =>
+    i >= next && 'step' in each && each.step === step ? { ...each, clock: each.clock - gap } : each,
+  );
+}
+
+/** Sets an event's clock reading to that of the previous event. */
+export function withPreviousClock(
+  events: readonly ScheduledEvent[],
+  index: number,
+): ScheduledEvent[] | undefined {
+  const before = events[index - 1];
+  const event = events[index];
+  if (event === undefined || !('step' in event) || hasTime(events)) return undefined;
+  const clock = before !== undefined && 'step' in before ? before.clock : 0;
+  return clock === event.clock ? undefined : events.with(index, { ...event, clock });
+}
+
+// Simplifying configurations.
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const isRecord = (value: unknown): value is Fields =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/**
+ * Resets as much of a configuration to the defaults as `accepts` allows: first all of it, then field by field. A number
+ * that must exceed its default is minimised by binary search.
+ */
+export function simplify(
+  value: unknown,
+  defaults: unknown,
+  accepts: (value: unknown) => boolean,
+): unknown {
+  if (equal(value, defaults)) return value;
+  if (accepts(defaults)) return defaults;
+  // An optional record may be needed only in part.
+  if (isRecord(value) && defaults === undefined) return simplify(value, {}, accepts);
+  if (isRecord(value) && isRecord(defaults)) {
+    let simple = value;
+    for (const name of new Set([...Object.keys(defaults), ...Object.keys(value)])) {
+      const withField = (content: unknown): Fields => ({ ...simple, [name]: content });
+      const content = simplify(simple[name], defaults[name], (other) => accepts(withField(other)));
+      simple = withField(content);
+    }
+    return simple;
+  }
+  if (typeof value !== 'number' || typeof defaults !== 'number') return value;
+  let rejected = defaults;
+  let accepted = value;
+  while (accepted - rejected > 1) {
+    const middle = rejected + Math.floor((accepted - rejected) / 2);
+    if (accepts(middle)) accepted = middle;
+    else rejected = middle;
+  }
+  return accepted;
+}

@@ -1,0 +1,236 @@
+/**
+ * # Source locations of actions and clauses
+ *
+ * Searches the modules that this process has loaded for their names. This needs no index, and finds a user's system
+ * wherever it is.
+ */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { Session } from 'node:inspector';
+import { dirname, join, relative, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { withSlashes } from '../../../impl/support/slashes.ts';
+import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
+import {
+  type BoundaryViolation,
+  RecoveryViolation,
+} from '../../../refinement/framework/violation.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
+import { isOfClass } from '../../simulator/isOfClass.ts';
+import { isTerminationClause } from '../../simulator/supervision/stepTimeout.ts';
+
+/** A module's source. */
+export interface Source {
+  /** Its path in the project that it belongs to. */
+  readonly path: string;
+  /** True if it belongs to this package rather than to a user's project. */
+  readonly isBuiltIn: boolean;
+  /** True if it is specific to the service being checked. */
+  readonly isOwn: boolean;
+  readonly lines: readonly string[];
+}
+
+/** A line of a source, counted from 0. */
+export interface SourceLine {
+  readonly source: Source;
+  readonly line: number;
+}
+
+/** Returns one line for each source location found for a violation's action and clause. */
+export function formatSourceLocations(
+  violation: BoundaryViolation,
+  service: string,
+  sources = loadedSources(service),
+): readonly string[] {
+  const { boundary, place: step, refusal } = violation;
+  const forgotten = isOfClass(violation, RecoveryViolation) ? violation.forgotten : undefined;
+  const action = forgotten ?? step.action;
+  const isHostViolation = boundary === 'B1' || forgotten !== undefined;
+  const locations = [
+    [`${action} in the protocol`, findAction(sources, action)],
+    [`${action} in the host`, isHostViolation ? findHostAction(sources, action) : undefined],
+    ['clause', findClause(sources, refusal, boundary === 'liveness' ? step.host : undefined)],
+  ] as const;
+  return locations.flatMap(([label, found]) =>
+    found === undefined ? [] : [`${label}: ${formatLocation(found)}`],
+  );
+}
+
+export const formatLocation = ({ source, line }: SourceLine): string =>
+  `${source.path}:${line + 1}`;
+
+const quoted = (text: string): string => `(['"\`])${escaped(text)}\\1`;
+
+/** Finds the definition of an action in the protocol. */
+export const findAction = (sources: readonly Source[], action: string): SourceLine | undefined =>
+  find(sources, new RegExp(`\\bname: ${quoted(action)}`), /^protocol/)
+  ?? findHandler(handlerOfAction(action), sources);
+
+/** Finds the line where the implementation returns the action's name, and not a message of that type. */
+export const findHostAction = (
+  sources: readonly Source[],
+  action: string,
+): SourceLine | undefined =>
+  find(
+    sources.filter(({ isOwn }) => isOwn),
+    // The name follows `return`, or a `?` or `:` that starts the line, but not `type:`, `type ===` or `type !==`.
+    new RegExp(`(?:\\breturn|^\\s+[?:]) .*(?<!type: |type [=!]== )${quoted(action)}`),
+    /^impl/,
+  );
+
+/** Matches the text in quotes, or as a key: `text(`, `text: (`, `text: async (` or `text: helper(`. */
+const keyOrString = (text: string): RegExp =>
+  new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`);
+
+/** Finds a string literal, such as the name of a clause. In a user's code, the key of a function comes first. */
+function findText(sources: readonly Source[], text: string): SourceLine | undefined {
+  const userSources = sources.filter(({ isBuiltIn }) => !isBuiltIn);
+  const key = `(?:^|[{,])\\s*(?:${quoted(text)}|${escaped(text)})`;
+  // Matches `key(`, `key: (`, `key: x =>`, or `key:` at the end of a line. The key may be quoted.
+  const keyOfFunction = new RegExp(`${key}(?:\\(|:\\s*(?:$|\\(|\\w+ =>))`);
+  return (
+    find(userSources, keyOfFunction, EXAMPLES)
+    ?? find(userSources, keyOrString(text), EXAMPLES)
+    ?? find(sources, new RegExp(quoted(text)), /^(?!impl)/)
+  );
+}
+
+/**
+ * Finds the innermost clause of a violation that appears in the sources. For a liveness violation, `awaited` names the
+ * unmet properties, which a description lists under `eventually`.
+ */
+export const findClause = (
+  sources: readonly Source[],
+  refusal: Violation,
+  awaited?: string,
+): SourceLine | undefined =>
+  (awaited === undefined ? undefined : findLivenessProperty(sources, awaited))
+  ?? clausesOf(refusal)
+    // The termination clause has no source; only the step's location is useful.
+    .map((clause) => (isTerminationClause(clause) ? undefined : findClauseText(sources, clause)))
+    .find((found) => found !== undefined);
+
+/** The clause that allows an observation of programs. A description defines it under the observation's name. */
+export const observationClause = (observed: string): string =>
+  `the specification allows \`${observed}\``;
+const OBSERVATION_CLAUSE = /^the specification allows `(.*)`$/;
+
+function findClauseText(sources: readonly Source[], clause: string): SourceLine | undefined {
+  const observed = OBSERVATION_CLAUSE.exec(clause)?.[1];
+  return observed === undefined
+    ? findText(sources, clause)
+    : find(sources, keyOrString(observed), EXAMPLES);
+}
+
+/** Finds the first property in a comma-separated list of names, which may themselves contain commas. */
+function findLivenessProperty(sources: readonly Source[], awaited: string): SourceLine | undefined {
+  const parts = awaited.split(', ');
+  return parts
+    .map((_, index) => parts.slice(0, parts.length - index).join(', '))
+    .map((name) =>
+      find(sources, new RegExp(`(?:${quoted(name)}|^\\s*${escaped(name)})\\s*[:(]`), EXAMPLES),
+    )
+    .find((found) => found !== undefined);
+}
+
+/** Restricts `find` to described systems: a user's files, which it always searches, and the built-in examples. */
+const EXAMPLES = /^harness.examples/;
+
+/** Returns the location of a string literal as `file:line`, if found. */
+export function locateText(text: string, service: string): string | undefined {
+  const found = findText(loadedSources(service), text);
+  return found && formatLocation(found);
+}
+
+/** Finds an action of a described system: a method, or an object if the action waits. */
+function findHandler(action: string, sources: readonly Source[]): SourceLine | undefined {
+  const line = (before: string, after: string) =>
+    new RegExp(`${before}\\s*${escaped(action)}${after}`);
+  // The forms, in order: `name(`, `name: {` or `name: ({` starting a line; `actions: { name` or `on: { name`.
+  const folders = /^protocol.(?!framework)|^harness.examples/;
+  return (
+    // A line that ends a statement calls a function of the same name, such as `update`.
+    find(sources, line('^', '\\((?!.*;$)'), folders)
+    ?? find(sources, line('^', ': \\{'), folders)
+    ?? find(sources, line('^', ': \\(\\{'), EXAMPLES)
+    ?? find(sources, line('(?:actions|on): \\{', '(?:\\(|: )'), EXAMPLES)
+  );
+}
+
+const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+
+/** The names of the clauses that failed, the innermost first. */
+export const clausesOf = ({ failed, because }: Violation): readonly string[] => [
+  ...(because?.[0] === undefined ? [] : clausesOf(because[0])),
+  failed,
+];
+
+/** Returns the first matching line. Within this package, only paths that match `folders` are searched. */
+function find(sources: readonly Source[], text: RegExp, folders: RegExp): SourceLine | undefined {
+  for (const source of sources) {
+    if (source.isBuiltIn && !folders.test(source.path)) continue;
+    const line = source.lines.findIndex((each) => text.test(each));
+    if (line >= 0) return { source, line };
+  }
+  return undefined;
+}
+
+/** The search order. The harness is last, because its lists repeat names defined elsewhere. */
+const LEVELS = ['refinement', 'protocol', 'spec', 'impl', 'harness'];
+
+/** The folder of one service's campaigns. All services share `servers`. */
+const SERVICE_FOLDER = /^harness.services.(?!servers\b)/;
+
+/** Returns the sources in search order: the user's, then this package's for the service, then shared ones. */
+export function loadedSources(service: string): readonly Source[] {
+  const thisPackage = projectOf(fileURLToPath(import.meta.url));
+  const folder = service.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  const sources = loadedFiles().flatMap((file): readonly Source[] => {
+    const project = projectOf(file) ?? dirname(file);
+    const isBuiltIn = project === thisPackage;
+    if (!isBuiltIn && file.includes(`${sep}node_modules${sep}`)) return [];
+    const source = sourceFile(project, file);
+    const lines = readFileSync(source, 'utf8').split('\n');
+    const path = withSlashes(relative(project, source));
+    return [{ path, isBuiltIn, isOwn: !isBuiltIn || path.split('/').includes(folder), lines }];
+  });
+  const rank = ({ path, isBuiltIn, isOwn }: Source): number => {
+    const [level = ''] = path.split('/');
+    if (!isBuiltIn) return -1;
+    // Tests and the campaigns of other services repeat names, too.
+    if (path.endsWith('.test.ts')) return 2 * LEVELS.length + 1;
+    if (!isOwn && SERVICE_FOLDER.test(path)) return 2 * LEVELS.length;
+    return LEVELS.indexOf(level) + (isOwn ? 0 : LEVELS.length);
+  };
+  return sources.sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
+}
+
+/** Lists the loaded modules, using the inspector. */
+function loadedFiles(): readonly string[] {
+  const files = new Set<string>();
+  const session = new Session();
+  session.connect();
+  session.on('Debugger.scriptParsed', ({ params: { url } }) => {
+    const file = url.startsWith('file:') ? fileURLToPath(url) : url;
+    if (existsSync(file)) files.add(file);
+  });
+  session.post('Debugger.enable');
+  session.disconnect();
+  return [...files];
+}
+
+/** The nearest folder with a package.json. */
+function projectOf(file: string): string | undefined {
+  const folder = dirname(file);
+  if (folder === file) return undefined;
+  return existsSync(join(folder, 'package.json')) ? folder : projectOf(folder);
+}
+
+/** Returns the TypeScript source of a compiled file if it is in a conventional location, otherwise the file itself. */
+function sourceFile(project: string, file: string): string {
+  const [folder, ...rest] = relative(project, file).split(sep);
+  if (folder !== 'dist') return file;
+  const typescript = rest.join(sep).replace(/\.js$/, '.ts');
+  const candidates = [join(project, typescript), join(project, 'src', typescript)];
+  return candidates.find(existsSync) ?? file;
+}

@@ -1,0 +1,126 @@
+/**
+ * # The phases of a campaign
+ *
+ * A campaign replays the failures in its corpus, explores the shortest behaviours, runs random ones, and confirms the
+ * failures that it has found. The command and the checks in tests share these steps, and differ only in their runner.
+ */
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { emptyTally } from '../batch.ts';
+import { type CampaignFailure, violationKey } from '../behaviour/failure.ts';
+import type { CampaignRequest, CampaignResult } from '../campaign.ts';
+import type { Corpus } from '../corpus.ts';
+import { failuresIn } from '../counterexamples/violationSet.ts';
+import type { AnyCampaignService } from '../services.ts';
+import { confirmFailures } from './confirmation.ts';
+import type { ExplorationResult } from './exploration.ts';
+import { replayFailures } from './savedFailures.ts';
+import { awaited, type MaybePromise, type Task } from './task.ts';
+import { type CombinedResult, decisivePart } from './turns.ts';
+
+export interface CampaignSubject {
+  readonly service: AnyCampaignService;
+  readonly request: CampaignRequest;
+  readonly corpus?: Corpus | undefined;
+  /** The campaign that replays a failure. The explorer's failures are at the protocol level. */
+  serviceOf(failure: CampaignFailure): AnyCampaignService;
+}
+
+export interface PhaseRunner {
+  explore(request: CampaignRequest): MaybePromise<ExplorationResult>;
+  /** Runs the random behaviours. */
+  run(request: CampaignRequest): MaybePromise<CombinedResult>;
+  /** Receives a sentence about a limit of the tool. */
+  note(text: string): void;
+  /** Called at once with a failure that the explorer has found. */
+  onFailure?(failure: CampaignFailure): void;
+  /** Interrupts the campaign. A synchronous runner has none. */
+  readonly signal?: AbortSignal;
+}
+
+/** The result of a campaign that ran no behaviours, for example because a saved failure still fails. */
+const EMPTY_RESULT: CampaignResult = {
+  tally: emptyTally(),
+  failure: undefined,
+  never: [],
+  seconds: 0,
+  jobs: 0,
+};
+
+/** Random behaviours keep the rest of the time limit, however long the exploration took. */
+const EXPLORE_TIME_SHARE = 0.25;
+
+/** If the explorer's finding cannot be replayed, this many random behaviours look for one that can. */
+const RUNS_AFTER_FINDING = 100;
+
+/** Returns the request and the result that decide the verdict. The request is a companion's if that has failed. */
+export function* conductCampaign(
+  subject: CampaignSubject,
+  runner: PhaseRunner,
+): Task<{ readonly request: CampaignRequest; readonly result: CampaignResult }> {
+  const { service, corpus, serviceOf } = subject;
+  for (const remark of service.remarks(subject.request.options)) runner.note(remark);
+  const savedFailures = corpus ? replayFailures(corpus, service) : [];
+  const known = savedFailures.map(({ refusal }) => violationKey(refusal));
+  const results =
+    savedFailures.length > 0 && !subject.request.keepGoing
+      ? EMPTY_RESULT
+      : yield* exploreAndRun(service, { ...subject.request, known }, runner);
+  const { request, result, notes } = decisivePart(subject.request, results);
+  for (const note of notes) runner.note(note);
+  const newFailures = yield* confirmFailures(failuresIn(result), serviceOf, runner.signal);
+  const [failure, ...others] = [...newFailures, ...savedFailures];
+  return { request, result: { ...result, failure, others } };
+}
+
+/** A failure that the explorer finds ends the campaign, unless `keepGoing` is set. */
+function* exploreAndRun(
+  service: AnyCampaignService,
+  request: CampaignRequest,
+  runner: PhaseRunner,
+): Task<CombinedResult> {
+  const startedAt = performance.now();
+  const exploration = yield* awaited(runner.explore(request));
+  const { explored, failure, exploredViolation, impurity, error } = exploration;
+  const elapsed = (performance.now() - startedAt) / 1_000;
+  const { known = [], seconds: limit, keepGoing } = request;
+  const fewRuns = Math.min(request.runs ?? RUNS_AFTER_FINDING, RUNS_AFTER_FINDING);
+  if (impurity !== undefined) {
+    const result = yield* awaited(runner.run({ ...request, runs: fewRuns, keepGoing: false }));
+    if (result.failure === undefined) throw new UsageError(impurity);
+    return result;
+  }
+  const explorationGap = gapOf(exploration, service.explorerChecks?.(request.options) ?? []);
+  if (error !== undefined && explorationGap === undefined)
+    runner.note(`The shortest behaviours were not explored first: ${error}`);
+  const remaining = {
+    ...request,
+    ...(exploredViolation && !keepGoing && { runs: fewRuns }),
+    known: failure ? [...known, violationKey(failure.refusal)] : known,
+    seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
+  };
+  if (failure === undefined || known.includes(violationKey(failure.refusal))) {
+    const result = yield* awaited(runner.run(remaining));
+    return { ...result, explored, exploredViolation, explorationGap };
+  }
+  runner.onFailure?.(failure);
+  const result = keepGoing
+    ? yield* awaited(runner.run(remaining))
+    : { ...EMPTY_RESULT, seconds: elapsed };
+  return { ...result, explored, failure, others: failuresIn(result) };
+}
+
+const ABORTED = {
+  hang: 'the first exploration hung, because a function of the description does not return in some state',
+  time: 'the first exploration did not finish within --time',
+};
+
+/** `checks` are the parts of the description that only the explorer checks in every state. */
+function gapOf(
+  { abortedBy, error }: ExplorationResult,
+  checks: readonly string[],
+): string | undefined {
+  if (abortedBy !== undefined) return ABORTED[abortedBy];
+  if (error === undefined || checks.length === 0) return undefined;
+  const names = checks.map((name) => `\`${name}\``).join(' and ');
+  return `${names} need the first exploration, which failed (${error})`;
+}

@@ -1,0 +1,60 @@
+/** # Turns a user's choices into the request for a campaign */
+import { randomInt } from 'node:crypto';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import type { CampaignRequest } from '../campaign.ts';
+import type { CampaignOptions } from '../generation/settings.ts';
+import type { AnyCampaignService } from '../services.ts';
+
+/** The choices that do not affect which configurations are generated. */
+export interface RunChoices {
+  readonly module?: string | undefined;
+  readonly seed?: number | undefined;
+  readonly runs?: number | undefined;
+  readonly time?: number | undefined;
+  readonly jobs?: number | undefined;
+  readonly requireCoverage?: boolean | undefined;
+  readonly strict?: boolean | undefined;
+  readonly keepGoing?: boolean | undefined;
+  readonly guided?: boolean | undefined;
+  /** The folder of the corpus. */
+  readonly corpus?: string | undefined;
+}
+
+/** Throws a UsageError if the options are invalid or contradict each other. */
+export function requestFor(
+  service: AnyCampaignService,
+  options: CampaignOptions,
+  choices: RunChoices,
+): CampaignRequest {
+  const { module, runs, time, jobs, requireCoverage } = choices;
+  const hasCorpus = choices.corpus !== undefined;
+  const errors = service.objections(options);
+  if (errors.length > 0) throw new UsageError(errors.join('; '));
+  // The bug that `--wrong` plants, if any.
+  const mistake = service.mistakeIn?.(options);
+  if (mistake !== undefined && hasCorpus)
+    throw new UsageError(
+      '--wrong would leave its failure in the corpus for all later campaigns; omit --corpus',
+    );
+  return {
+    service: service.name,
+    module,
+    level: service.level,
+    options,
+    mistake,
+    seed: choices.seed ?? randomInt(2 ** 31),
+    runs: runs ?? (time === undefined ? service.runs : undefined),
+    seconds: time,
+    jobs,
+    requireCoverage: requireCoverage ?? false,
+    strict: choices.strict ?? requireCoverage ?? service.strict ?? true,
+    namedGoals: service.namedGoals?.(options),
+    usualRuns: service.runs,
+    specifiesOnlyPackets: service.specifiesOnlyPackets || undefined,
+    batch: service.programs?.batch,
+    // Only programs with probes, which mark rare states in their code, have the method `steer`.
+    hasProbes: service.programs?.steer && true,
+    keepGoing: choices.keepGoing ?? hasCorpus,
+    guided: choices.guided || hasCorpus,
+  };
+}

@@ -1,0 +1,89 @@
+/**
+ * # Saving and printing the failures of a campaign
+ *
+ * A signal may end a campaign at any time. So a failure is saved before it is shrunk, and it is run again to show its
+ * steps only if that does not delay the end.
+ */
+
+import { statSync } from 'node:fs';
+import { join, parse } from 'node:path';
+import { stopSignal } from '../../../impl/server/stopSignals.ts';
+import { formatCommand } from '../../../impl/support/shellQuote.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { type CampaignFailure, writeFailureFile } from '../../campaign/behaviour/failure.ts';
+import type { Corpus } from '../../campaign/corpus.ts';
+import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts';
+import { unlessInterrupted } from '../../campaign/phases/confirmation.ts';
+import { runAsync } from '../../campaign/phases/task.ts';
+import { headline } from '../../campaign/report.ts';
+import { type AnyCampaignService, defaultConfigFor } from '../../campaign/services.ts';
+
+/** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
+function saveEarly(path: string, failure: CampaignFailure, module: string | undefined): void {
+  try {
+    if (statSync(path, { throwIfNoEntry: false })?.isFile() !== false)
+      writeFailureFile(path, failure, module);
+  } catch (error) {
+    if (!(error instanceof UsageError) && Object(error).syscall === undefined) throw error;
+  }
+}
+
+/** The callbacks that save failures while a campaign runs. */
+export function earlySaveCallbacks(
+  path: string,
+  module: string | undefined,
+  corpus: Corpus | undefined,
+) {
+  let hasFailure = false;
+  const onInterim = (failure: CampaignFailure): void => {
+    if (!hasFailure) saveEarly(path, failure, module);
+  };
+  const onFailure = (failure: CampaignFailure): void => {
+    onInterim(failure);
+    hasFailure = true;
+    corpus?.saveFailure(failure, module);
+  };
+  return { onInterim, onFailure };
+}
+
+/** Saves the campaign's failure number `index`. Returns a message with its path. */
+export function saveFailure(
+  firstPath: string,
+  module: string | undefined,
+  failure: CampaignFailure,
+  index: number,
+): string {
+  const { dir, name, ext } = parse(firstPath);
+  const path = index === 0 ? firstPath : join(dir, `${name}-${index + 1}${ext}`);
+  writeFailureFile(path, failure, module);
+  const prefix = index === 0 ? 'Written' : `${failure.refusal.clause}: written`;
+  const replayHint =
+    failure.repeats === false ? '' : `; see it again with: ${formatCommand('replay', path)}`;
+  return `${prefix} to ${path}${replayHint}`;
+}
+
+type ReplayedFailure = ReturnType<typeof explainFailure>;
+export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
+  Partial<ReplayedFailure>;
+
+/** Formats a failure with its steps or, after a signal, with only the message of its violation. */
+export async function showFailure(
+  service: AnyCampaignService,
+  failure: CampaignFailure,
+  explain: boolean,
+): Promise<FormattedFailure> {
+  const withSteps = await runAsync(
+    unlessInterrupted(service, failure, stopSignal(), () =>
+      explainFailure(service, failure, false, explain),
+    ),
+  );
+  if (withSteps !== undefined) return withSteps;
+  const text = [
+    headline(failure, defaultConfigFor(service, failure.config), service.programs),
+    '',
+    failure.refusal.message,
+    '',
+    'Its steps are not shown, because the campaign was interrupted.',
+  ].join('\n');
+  return { text, refusal: failure.refusal, place: undefined };
+}

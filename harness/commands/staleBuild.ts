@@ -1,0 +1,57 @@
+/**
+ * # Detecting a build that is out of date
+ *
+ * Commands run the code in `dist`. In a clone, a verdict on that code would be mistaken for one on the edited sources.
+ * So the build records a checksum of each source. The package omits that file, and compares nothing.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { crc32 } from 'node:zlib';
+import { UsageError } from '../../impl/support/usageError.ts';
+
+/** Maps paths to checksums. All paths are relative to the project's root. */
+export const SOURCES_FILE = 'dist/sources.json';
+
+/** The compiler creates this file. Like the other, it is not in the package. */
+const BUILD_INFO = 'dist/harness.tsbuildinfo';
+
+/** Returns `undefined` if the file cannot be read. */
+export function checksumOf(path: string): number | undefined {
+  try {
+    return crc32(readFileSync(path));
+  } catch {
+    return undefined;
+  }
+}
+
+const UNFINISHED = 'the last build did not finish';
+
+function findChange(root: string): string | undefined {
+  if (!existsSync(join(root, BUILD_INFO))) return undefined;
+  let recorded: Readonly<Record<string, number>>;
+  try {
+    recorded = JSON.parse(readFileSync(join(root, SOURCES_FILE), 'utf8'));
+  } catch {
+    return UNFINISHED;
+  }
+  const changed = Object.keys(recorded)
+    .filter((path) => checksumOf(join(root, path)) !== recorded[path])
+    // `dist` may have been copied without its sources.
+    .filter((path) => existsSync(join(root, path.replace(/[\\/].*/, ''))));
+  if (changed.length === 0) return undefined;
+  const [first, ...others] = changed.filter((path) => path.endsWith('.ts'));
+  if (first === undefined) return UNFINISHED;
+  return others.length === 0
+    ? `${first} has changed`
+    : `${first} and ${others.length} more have changed`;
+}
+
+/** Throws a UsageError if `dist` was not built from the sources beside it. */
+export function requireCurrentBuild(
+  root = fileURLToPath(new URL('../../..', import.meta.url)),
+): void {
+  const change = findChange(root);
+  if (change !== undefined)
+    throw new UsageError(`The build is out of date: ${change}. Run \`npm run build\` in ${root}`);
+}

@@ -1,0 +1,418 @@
+/**
+ * # Random descriptions
+ *
+ * Generates small systems that combine the features of the description language. The output is source text, so a
+ * description on which checkers disagree can be saved and run like any other. Values have tiny domains, to keep state
+ * spaces small.
+ */
+import { Random } from '../../simulator/random.ts';
+
+/** The probability that a description uses each feature. */
+const FEATURES = {
+  timers: 0.55,
+  after: 0.4,
+  /** Only a timeout reaches the goal of `eventually`, and other steps may restart it. */
+  watchdog: 0.3,
+  clocks: 0.2,
+  wallClock: 0.3,
+  roles: 0.25,
+  quorum: 0.2,
+  defer: 0.25,
+  choose: 0.4,
+  initialChoice: 0.25,
+  restarts: 0.25,
+  strangers: 0.08,
+  clients: 0.08,
+  set: 0.3,
+  map: 0.15,
+  record: 0.1,
+  readsOrder: 0.5,
+  constraint: 0.2,
+  eventually: 0.6,
+  spec: 0.25,
+  packetInvariant: 0.12,
+  silent: 0.08,
+  throws: 0.02,
+  sortsHosts: 0.03,
+  moduleState: 0.02,
+  /** Only the delivery of a request reaches the goal of `eventually`, and its handler may defer it. */
+  request: 0.05,
+};
+
+export type Feature = keyof typeof FEATURES;
+
+export interface GeneratedDescription {
+  /** The body of a function that gets `observe`, an invariant that is always true, and returns the description. */
+  readonly source: string;
+  readonly features: ReadonlySet<Feature>;
+}
+
+export function generate(
+  seed: number,
+  without: readonly Feature[] = [],
+  needed: readonly Feature[] = [],
+): GeneratedDescription {
+  const random = new Random(seed);
+  const names = Object.keys(FEATURES) as Feature[];
+  const features = new Set(names.filter((name) => random.happens(FEATURES[name])));
+  for (const name of without) features.delete(name);
+  for (const name of needed) features.add(name);
+  if (features.has('watchdog')) features.add('timers').add('eventually');
+  if (!features.has('clocks')) features.delete('wallClock');
+  if (features.has('request')) {
+    features.add('eventually').delete('silent');
+    features.delete('watchdog');
+  }
+  if (features.has('silent')) {
+    for (const name of ['quorum', 'defer', 'clients', 'strangers'] as const) features.delete(name);
+  }
+  return { source: new DescriptionWriter(random, features).description(), features };
+}
+
+const NETWORKS = ["'lossy'", "'lossy'", "'reliable'", "'in order'", "['reliable', 'in order']"];
+const DELAYS = [30, 50, 100, 150, 400];
+const TIMERS = ['t', 'u'];
+const SUBMIT =
+  "(h) => { if (h.state.left < 0) return; h.update({ left: -1 }); h.send(h.hosts.at(-1), { type: 'p', v: 1 }); }";
+const EXPIRE = '(h) => { h.update({ f: true }); }';
+
+/** The type of the message that a handler receives; the empty string for actions and timers. */
+type Trigger = '' | 'p' | 'q';
+
+class DescriptionWriter {
+  readonly #random: Random;
+  readonly #features: ReadonlySet<Feature>;
+  readonly #network: string;
+  readonly #hosts: number;
+  /** The delays of the actions with `after`; roles must agree on them. */
+  readonly #delays: readonly number[];
+
+  constructor(random: Random, features: ReadonlySet<Feature>) {
+    this.#random = random;
+    this.#features = features;
+    this.#network = random.pick(NETWORKS);
+    this.#hosts = random.pick(features.has('roles') ? [2, 2, 2, 3] : [1, 2, 2, 2, 2, 3]);
+    this.#delays = Array.from({ length: 3 }, () => random.pick(DELAYS));
+  }
+
+  description(): string {
+    const has = this.#has;
+    const roles = () =>
+      `roles: (role) => ({\nx: role({\n${this.#program()}\n}),\ny: role({\n${this.#program()}\n}),\n})`;
+    const parts = [
+      "name: 'generated'",
+      `hosts: ${has('roles') ? `{ x: 1, y: ${this.#hosts - 1} }` : this.#hosts}`,
+      `network: ${this.#network}`,
+      `messages: { ${has('silent') ? '' : this.#messages()} }`,
+      has('clocks') && this.#clocks(),
+      has('roles') ? roles() : this.#program(),
+      has('initialChoice')
+        && this.#maybe(0.4, 'initially: ({ hosts }) => hosts[0].state.n >= hosts.at(-1).state.n'),
+      has('strangers') && 'strangers: true',
+      has('clients') && CLIENTS,
+      ...this.#properties(),
+    ];
+    const moduleState = has('moduleState') ? 'const seen = new Set();\n' : '';
+    return `${moduleState}return {\n${join(parts, ',\n')},\n};`;
+  }
+
+  readonly #has = (feature: Feature): boolean => this.#features.has(feature);
+
+  get #hasWatchdogTimer(): boolean {
+    return this.#has('watchdog') && !this.#has('after');
+  }
+
+  #maybe(probability: number, text: string): string | false {
+    return this.#random.happens(probability) && text;
+  }
+
+  /** Picks a random option, ignoring those that are `false`. */
+  #pick(...options: readonly (string | false)[]): string {
+    return this.#random.pick(options.filter((option) => option !== false));
+  }
+
+  #messages(): string {
+    return join([
+      `p: { v: 'number' }, q: { ${this.#has('set') ? "s: { set: 'number' }" : ''} }`,
+      this.#has('quorum') && "vote: { v: 'number' }",
+      this.#has('clients') && "get: { v: 'number' }, ok: { v: 'number' }",
+    ]);
+  }
+
+  #clocks(): string {
+    const bounds = [
+      `drift: ${this.#pick('0', '0', '0.25')}`,
+      this.#maybe(0.6, 'skew: 0'),
+      this.#maybe(0.1, 'jump: 50'),
+      this.#has('wallClock') && `wall: ${this.#pick('0', '60')}`,
+    ];
+    return `clocks: { ${join(bounds)} }`;
+  }
+
+  #program(): string {
+    const has = this.#has;
+    const handler = (trigger: Trigger) => `(h) => { ${this.#body(trigger)} }`;
+    const actions = [
+      this.#maybe(has('timers') || has('after') ? 0.4 : 1, `go: ${handler('')}`),
+      has('after') && has('watchdog') && `expire: { after: ${this.#delays[2]}, do: ${EXPIRE} }`,
+      has('after') && `slow: { after: ${this.#delays[0]}, do: ${handler('')} }`,
+      has('after') && this.#maybe(0.4, `slower: { after: ${this.#delays[1]}, do: ${handler('')} }`),
+      has('request') && `submit: ${SUBMIT}`,
+      has('quorum') && `decide: (h) => { ${this.#quorum()} }`,
+    ];
+    const on = [
+      has('request') ? `p: ${this.#serve()}` : this.#maybe(0.9, `p: ${handler('p')}`),
+      this.#maybe(0.7, `q: ${handler('q')}`),
+      has('clients')
+        && `get: (h) => { ${this.#update('p')} h.send(h.from, { type: 'ok', v: ${this.#pick('h.message.v', 'h.message.v', 'h.state.n')} }); }`,
+    ];
+    const timers = TIMERS.map(
+      (name) =>
+        `${name}: (h) => { ${this.#maybe(0.5, this.#setTimer(name)) || ''} ${this.#body('')} }`,
+    );
+    const durable = ['left', 'n', 'f', has('set') && 's'].filter(
+      (field) => field === 'left' || (field && this.#random.happens(0.5)),
+    );
+    return join(
+      [
+        this.#initial(),
+        has('restarts') && this.#maybe(0.85, `durable: ${JSON.stringify(durable)}`),
+        `actions: {\n${join(actions, ',\n')}\n}`,
+        has('timers')
+          && `timers: {\n${join([...timers, this.#hasWatchdogTimer && `w: ${EXPIRE}`], ',\n')}\n}`,
+        !has('silent') && `on: {\n${join(on, ',\n')}\n}`,
+        has('quorum') && "collects: ['vote']",
+      ],
+      ',\n',
+    );
+  }
+
+  #serve(): string {
+    const isBusy = this.#pick(
+      this.#condition('p'),
+      this.#has('choose') && 'h.choose([true, false])',
+    );
+    return `(h) => { if (${isBusy}) return h.defer(); h.update({ f: true }); }`;
+  }
+
+  #initial(): string {
+    const has = this.#has;
+    const fields = [
+      `n: ${has('initialChoice') ? 'h.choose([0, 1])' : 0}, f: false, left: ${this.#pick('1', '2')}`,
+      has('set') && 's: new Set()',
+      has('map') && 'm: new Map()',
+      has('record') && 'r: {}',
+    ];
+    const timers = (has('timers') ? TIMERS : []).map((name) =>
+      this.#pick(
+        this.#setTimer(name),
+        `if (h.me === h.hosts[0]) ${this.#setTimer(name)}`,
+        `if (h.me !== h.hosts[0]) ${this.#setTimer(name)}`,
+      ),
+    );
+    if (this.#hasWatchdogTimer) timers.push(this.#setTimer('w'));
+    return `initial: (h) => { ${timers.join(' ')} return { ${join(fields)} }; }`;
+  }
+
+  #setTimer(name: string): string {
+    const delay = this.#random.pick(DELAYS);
+    return `h.set('${name}', ${this.#pick(`${delay}`, `${delay}`, `[${delay}, ${2 * delay}]`)});`;
+  }
+
+  #body(trigger: Trigger): string {
+    const has = this.#has;
+    const timer = this.#random.pick(TIMERS);
+    const statements = [
+      this.#maybe(0.3, `if (h.me ${this.#pick('===', '!==')} h.hosts[0]) return;`),
+      this.#maybe(0.5, `if (${this.#condition(trigger)}) return;`),
+      has('defer')
+        && trigger !== ''
+        && this.#maybe(0.5, `if (${this.#condition(trigger)}) return h.defer();`),
+      has('moduleState') && this.#maybe(0.4, 'if (seen.has(h.me)) return; seen.add(h.me);'),
+      has('throws') && this.#maybe(0.3, "if (h.state.n === 2) throw new Error('two');"),
+      this.#maybe(0.65, this.#update(trigger)),
+      this.#maybe(0.2, `if (${this.#condition(trigger)}) ${this.#update(trigger)}`),
+      has('timers')
+        && this.#maybe(
+          0.35,
+          this.#pick(this.#setTimer(timer), this.#setTimer(timer), `h.cancel('${timer}');`),
+        ),
+      this.#hasWatchdogTimer && this.#maybe(0.3, this.#setTimer('w')),
+      !has('silent') && this.#maybe(trigger === '' ? 0.65 : 0.35, this.#send(trigger)),
+    ];
+    return join(statements, ' ');
+  }
+
+  #condition(trigger: Trigger): string {
+    const has = this.#has;
+    return this.#pick(
+      'h.state.f',
+      '!h.state.f',
+      `h.state.n ${this.#pick('===', '!==')} ${this.#random.below(3)}`,
+      trigger === 'p' && `h.message.v ${this.#pick('<', '===', '>')} h.state.n`,
+      has('choose') && 'h.choose([true, false])',
+      has('set') && this.#pick('h.state.s.has(1)', 'h.state.s.size > 1'),
+      has('clocks') && `h.now ${this.#pick('<', '>=')} ${this.#pick('90', '110', '200')}`,
+      has('wallClock') && `h.wallClock ${this.#pick('<', '>=')} 150`,
+    );
+  }
+
+  /** Returns an expression whose value is 0, 1 or 2. */
+  #value(trigger: Trigger): string {
+    const has = this.#has;
+    return this.#pick(
+      'h.state.n',
+      `${this.#random.below(3)}`,
+      trigger === 'p' && 'h.message.v',
+      trigger === 'p' && 'h.message.v',
+      trigger !== '' && 'Math.max(0, h.hosts.indexOf(h.from))',
+      has('choose') && 'h.choose([0, 1])',
+      has('readsOrder') && has('set') && this.#maybe(0.3, '([...h.state.s].at(-1) ?? 0)'),
+      has('readsOrder') && has('set') && trigger === 'q' && '([...h.message.s][0] ?? 0)',
+    );
+  }
+
+  #update(trigger: Trigger): string {
+    const value = this.#value(trigger);
+    const collections = [
+      this.#has('set')
+        && `s: new Set(${this.#pick(`[...h.state.s, ${value}]`, `[...h.state.s, ${value}]`, `[${value}, ...h.state.s]`, trigger === 'q' && '[...h.state.s, ...h.message.s]')})`,
+      this.#has('map') && `m: new Map(h.state.m).set(${value}, h.state.f)`,
+      this.#has('record')
+        && `r: { ${this.#pick(`...h.state.r, ['k' + ${value}]: 1`, `['k' + ${value}]: 1, ...h.state.r`)} }`,
+    ];
+    const change = this.#pick(
+      `n: ${this.#pick(value, '(h.state.n + 1) % 3', 'Math.min(h.state.n + 1, 2)')}`,
+      !this.#has('watchdog')
+        && !this.#has('request')
+        && `f: ${this.#pick('true', 'true', 'false', '!h.state.f')}`,
+      ...collections,
+      ...collections,
+      this.#has('readsOrder') && (collections[2] ?? false),
+    );
+    return `h.update({ ${change} });`;
+  }
+
+  #send(trigger: Trigger): string {
+    const has = this.#has;
+    const message = this.#pick(
+      `type: 'p', v: ${this.#value(trigger)}`,
+      `type: 'q'${has('set') ? ', s: h.state.s' : ''}`,
+      has('quorum') && `type: 'vote', v: ${this.#pick('0', 'h.state.n')}`,
+    );
+    const to = this.#pick(
+      'h.next',
+      'h.next',
+      'h.hosts[0]',
+      trigger === '' ? 'h.others' : 'h.from',
+      has('roles') && trigger === '' && 'h.roles.y',
+    );
+    const send = `h.send(${to}, { ${message} });`;
+    // If the network queues messages, their number must be bounded. Replying to a message does not increase it.
+    if (this.#network === "'lossy'" || has('constraint') || trigger !== '') return send;
+    return `if (h.state.left > 0) { h.update({ left: h.state.left - 1 }); ${send} }`;
+  }
+
+  #quorum(): string {
+    const size = this.#pick('1', 'Math.min(2, h.hosts.length)');
+    const pattern = this.#pick(
+      '',
+      ', v: 0',
+      this.#has('choose') ? ', v: h.choose([0, 1])' : ', v: h.state.n',
+    );
+    const change = this.#pick(
+      'f: true',
+      'n: Math.max(0, ...votes.map(({ message }) => message.v))',
+    );
+    return `const votes = h.quorum(${size}, { type: 'vote'${pattern} }); h.update({ ${change} });`;
+  }
+
+  #properties(): readonly (string | false)[] {
+    const has = this.#has;
+    const invariants = [
+      has('sortsHosts')
+        && 'sorted: ({ hosts }) => hosts.sort((a, b) => b.state.n - a.state.n).length > 0',
+      'observe',
+      this.#maybe(0.5, `random: ({ hosts, time }) => ${this.#invariant()}`),
+    ];
+    const bounds = [
+      has('clocks') && `time <= ${this.#pick('100', '200', '200')}`,
+      has('constraint')
+        && (this.#network === "'lossy'"
+          ? 'hosts[0].state.n < 2'
+          : `packets.length < ${this.#pick('2', '3')}`),
+    ];
+    const bound = join(bounds, ' && ');
+    const parameters = `{ hosts, time }${bound.includes('packets') ? ', packets' : ''}`;
+    const goal = this.#pick(
+      'hosts.at(-1).state.f',
+      'hosts.some(({ state }) => state.f)',
+      'hosts.some(({ state }) => state.f || state.n > 0)',
+      'hosts.at(-1).state.n > 0',
+      'hosts[0].state.n !== then.hosts[0].state.n',
+      'hosts.every(({ state }) => state.n === hosts[0].state.n)',
+    );
+    return [
+      `invariants: {\n${join(invariants, ',\n')}\n}`,
+      has('spec') && this.#spec(),
+      has('packetInvariant')
+        && `packetInvariants: { current: ({ src, msg }, { hosts }) => msg.type !== '${this.#pick('p', 'vote')}' || hosts.every(({ name, state }) => name !== src || ${this.#pick('msg.v <= state.n', '!state.f')}) }`,
+      has('eventually')
+        && `eventually: { goal: ({ hosts }, then) => ${has('watchdog') || has('request') ? 'hosts.at(-1).state.f' : goal} }`,
+      bound !== '' && `exploreWhile: (${parameters}) => ${bound}`,
+    ];
+  }
+
+  #invariant(): string {
+    const has = this.#has;
+    const keys = [
+      has('set') && '[...$.state.s]',
+      has('map') && '[...$.state.m.keys()]',
+      has('record') && 'Object.keys($.state.r)',
+    ].filter((each) => each !== false);
+    if (has('readsOrder') && keys.length > 0) {
+      const list = this.#random.pick(keys);
+      const [first, last] = ['hosts[0]', 'hosts.at(-1)'].map((host) => list.replace('$', host));
+      return this.#pick(
+        `${last}.join() === ${last}.sort().join()`,
+        `${last}.join() === ${last}.sort().reverse().join()`,
+        `${first}.sort().join() !== ${last}.sort().join() || ${first}.join() === ${last}.join()`,
+      );
+    }
+    return this.#pick(
+      `!(hosts.at(-1).state.n === ${this.#pick('1', '2')} && hosts[0].state.f)`,
+      'hosts.some(({ state }) => state.n < 2)',
+      '!hosts.every(({ state }) => state.f && state.n > 0)',
+      has('clocks')
+        && `time >= ${this.#pick('100', '200')} || hosts.every(({ state }) => !state.f)`,
+    );
+  }
+
+  #spec(): string {
+    const view = this.#pick(
+      '({ hosts }) => hosts[0].state.n',
+      '({ hosts }, before) => Math.max(before ?? 0, ...hosts.map(({ state }) => state.n))',
+    );
+    const parts = [
+      `view: ${view}`,
+      `next: { step: (before, after) => ${this.#pick('after > before', 'after !== before + 2', 'after < 3')} }`,
+      this.#maybe(0.1, 'initial: { zero: (view) => view === 0 }'),
+      this.#maybe(
+        0.6,
+        `packets: { recent: ({ msg }, view) => ${this.#pick("msg.type !== 'q' || view < 2", "msg.type !== 'p' || msg.v >= view")} }`,
+      ),
+    ];
+    return `spec: { ${join(parts)} }`;
+  }
+}
+
+const CLIENTS = `clients: {
+count: 1,
+sends: ['get'],
+request: ({ choose }) => ({ type: 'get', v: choose([0, 1]) }),
+answers: ({ type }) => type === 'ok',
+machine: { initial: 0, handle: (state, { v }) => ({ state, reply: { type: 'ok', v } }) },
+}`;
+
+const join = (parts: readonly (string | false)[], separator = ', '): string =>
+  parts.filter((part) => part !== false).join(separator);

@@ -1,0 +1,29 @@
+/** # The programs of a server campaign with a mutant patched in */
+import { fileURLToPath } from 'node:url';
+import { CLIENT_SCRIPTS, type MainModules } from '../../servers/cluster/campaign.ts';
+import type { Patch } from './mutant.ts';
+import { PatchedBuild } from './patchedBuild.ts';
+
+const SCRIPTS = 'servers/cluster/scripts';
+
+/** The twins must run the patched code too. */
+const build = new PatchedBuild(
+  'harness/cli.js',
+  ...['client', 'probes', ...Object.values(CLIENT_SCRIPTS)].map(
+    (name) => `harness/${SCRIPTS}/${name}.js`,
+  ),
+);
+
+export const withPatchedServers = <Result>(
+  patches: readonly Patch[],
+  run: (modules: MainModules) => Result,
+): Promise<Result> =>
+  build.with(patches, async (cli) => {
+    const scriptPath = (name: string): string =>
+      fileURLToPath(new URL(`${SCRIPTS}/${name}.js`, cli));
+    return run({
+      cli: fileURLToPath(cli),
+      client: scriptPath('client'),
+      probes: scriptPath('probes'),
+    });
+  });

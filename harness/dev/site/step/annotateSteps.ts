@@ -1,0 +1,70 @@
+/** # Annotations for steps that ignore a message or break the protocol */
+import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
+import { equal } from '../../../../spec/framework/equal.ts';
+import type { Source } from '../../../campaign/counterexamples/sourceLocation.ts';
+import { explainStep, type TakenStep, takenStepAt } from '../../../record/explainStep.ts';
+import type { BehaviourRecord } from '../../../record/record.ts';
+import type {
+  PageBehaviour,
+  PageStep,
+  SourceNote,
+  SourceNotes,
+} from '../../../reports/report/pageData.ts';
+import { noteAt } from '../../../reports/report/sourceNotes.ts';
+import type { AnyProtocol } from '../../../simulator/mutation/protocolChanges.ts';
+import type { SteppedSystem } from './steppedSystem.ts';
+
+const IGNORED_PREFIX = 'ignores ';
+
+/** True if the step is annotated as ignoring its message. Its `note` holds the reason, if known. */
+export const isMarkedIgnored = ({ action = '' }: PageStep): boolean =>
+  action.startsWith(IGNORED_PREFIX);
+
+/** Whether a host received a packet, and did nothing. */
+export const isIgnored = ({
+  packet,
+  sends,
+  before,
+  after,
+}: Pick<TakenStep, 'packet' | 'sends' | 'before' | 'after'>): boolean =>
+  packet !== undefined && sends.length === 0 && equal(before, after);
+
+/** Marks the steps that ignore a message, with the reason, and those that the correct protocol does not allow. */
+export function annotateSteps(
+  page: PageBehaviour,
+  record: BehaviourRecord,
+  correctProtocol: AnyProtocol,
+  { sources, formatHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
+): PageBehaviour {
+  const actions: Record<string, SourceNotes['actions'][string]> = {
+    ...page.notes.actions,
+    [RESTART]: sources.flatMap(restartNotes),
+  };
+  const steps = page.steps.map(({ note: _, ...step }, index): PageStep => {
+    const taken = takenStepAt(record, index);
+    if (taken === undefined) return step;
+    if (!allows(correctProtocol, taken)) return { ...step, note: 'against the rule' };
+    if (!isIgnored(taken)) return step;
+    const { type = taken.action } = page.packets[step.received ?? -1] ?? {};
+    const action = `${IGNORED_PREFIX}${type}`;
+    actions[action] = actions[taken.action] ?? [];
+    const fieldsRead = new Set(step.dependsOn?.map(({ field }) => field));
+    const reasons = formatHost(taken.before).filter(({ field }) => fieldsRead.has(field));
+    const note = `it ${reasons.map(({ text }) => text).join(' and ')}`;
+    return { ...step, action, ...(reasons.length > 0 && { note }) };
+  });
+  return { ...page, steps, notes: { ...page.notes, actions } };
+}
+
+/** Finds the code that defines what survives a restart: a protocol's `restart` or a description's `durable` list. */
+function restartNotes(source: Source): readonly SourceNote[] {
+  const line = source.lines.findIndex((text) => /^export const restart\b|^ {2}durable:/.test(text));
+  return line < 0 ? [] : [noteAt({ source, line })];
+}
+
+function allows(protocol: AnyProtocol, taken: TakenStep): boolean {
+  const { action, before, after, sends } = taken;
+  if (action === RESTART) return equal(protocol.restart?.(before), after);
+  const step = explainStep(protocol, taken)?.step;
+  return step !== undefined && equal(step.sends, sends) && equal(step.state, after);
+}

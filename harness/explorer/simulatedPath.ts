@@ -1,0 +1,117 @@
+/**
+ * # Replaying an explorer path in the simulator
+ *
+ * The simulated hosts take the same steps, on the same packets, with the same choices. This turns the explorer's
+ * counterexample into an ordinary behaviour of a campaign. If the model has no clocks, each host's clock advances just
+ * enough to enable its action.
+ */
+
+import { toJson } from '../../impl/framework/json.ts';
+import { TICK } from '../../protocol/framework/described/discreteTime.ts';
+import { guardOf } from '../../protocol/framework/steps.ts';
+import { RESTART } from '../../refinement/framework/systemRefinement.ts';
+import { equal } from '../../spec/framework/equal.ts';
+import type { Behaviours } from '../campaign/behaviour/behaviour.ts';
+import type { BehaviourOutcome, Driver } from '../campaign/behaviour/behaviourRun.ts';
+import type { AnyProtocol } from '../simulator/mutation/protocolChanges.ts';
+import type { SimWorld } from '../simulator/world.ts';
+import type { SimPacket } from '../simulator/worldEvent.ts';
+import type { ViewedStep } from './engine/hostsView.ts';
+import type { HostTimes } from './exploration.ts';
+
+const MAX_WAIT_MS = 2 ** 50;
+
+/** A step, with its time if known. */
+export interface PathStep extends ViewedStep {
+  readonly times: HostTimes | undefined;
+}
+
+/** Replays the path up to the first disabled step. Returns the outcome with its schedule, and whether a step was disabled. */
+export function simulatePath(
+  behaviours: Behaviours,
+  path: readonly PathStep[],
+): (BehaviourOutcome & { readonly isBlocked: boolean }) | undefined {
+  let isBlocked = false;
+  const driver: Driver = (world) => {
+    const follower = new PathFollower(world);
+    isBlocked = !path.every((step) => follower.take(step));
+    if (!isBlocked) world.checkAll();
+  };
+  const outcome = behaviours.drive?.(driver, { schedule: true });
+  return outcome && { ...outcome, isBlocked };
+}
+
+class PathFollower<Payload, P extends SimPacket<Payload>> {
+  readonly #world: SimWorld<Payload, P>;
+  readonly #sent: P[] = [];
+  /** Each host's last clock reading. */
+  readonly #clocks: number[];
+
+  constructor(world: SimWorld<Payload, P>) {
+    this.#world = world;
+    this.#clocks = world.names.map(() => 0);
+  }
+
+  /** Takes the step. Returns false if it is disabled. */
+  take({ host, action, packet, times, choice, sends }: PathStep): boolean {
+    const world = this.#world;
+    if (action === TICK) return true;
+    if (host < 0) {
+      for (const { src, dst, msg } of sends) {
+        this.#sent.push(world.send(src, dst, world.read(toJson(msg))));
+      }
+      return true;
+    }
+    if (action === RESTART) {
+      world.restart?.(host);
+      return world.restart !== undefined;
+    }
+    const simPacket = packet && this.#findSimPacket(packet);
+    if (packet !== undefined && simPacket === undefined) return false;
+    const clock = times?.clock ?? this.#clockFor(host, { action, packet, choice });
+    world.time = Math.max(world.time, times?.time ?? 0);
+    this.#clocks[host] = clock;
+    const move = choice === undefined ? { action } : { action, choice };
+    const sent = world.again(host, simPacket, clock, move);
+    this.#sent.push(...(sent ?? []));
+    return sent !== undefined;
+  }
+
+  /**
+   * Returns the latest matching packet, or the first one still in flight if the network delivers each packet only once.
+   */
+  #findSimPacket(packet: NonNullable<ViewedStep['packet']>): P | undefined {
+    const { inFlight } = this.#world;
+    const matches = this.#sent.filter((sent) => this.#carries(sent, packet));
+    return inFlight?.covers(packet) ? matches.find((sent) => inFlight.has(sent)) : matches.at(-1);
+  }
+
+  #carries({ src, dst, msg }: P, packet: NonNullable<ViewedStep['packet']>): boolean {
+    return (
+      src === packet.src && dst === packet.dst && equal(this.#world.messageOf(msg), packet.msg)
+    );
+  }
+
+  /** Returns the earliest clock reading, from the host's last one onwards, that enables the action. */
+  #clockFor(
+    host: number,
+    { action: name, packet, choice }: Pick<ViewedStep, 'action' | 'packet' | 'choice'>,
+  ): number {
+    const latest = this.#clocks[host] as number;
+    const action = (this.#world.protocol as AnyProtocol).actions.find((each) => each.name === name);
+    if (action?.readsClock !== true) return latest;
+    const state = this.#world.stateOf(host);
+    const isEnabled = (wait: number): boolean =>
+      guardOf(action, state, { packet, now: latest + wait }, choice) === undefined;
+    if (isEnabled(0)) return latest;
+    let high = 1;
+    while (!isEnabled(high) && high < MAX_WAIT_MS) high *= 2;
+    let low = Math.floor(high / 2);
+    while (high - low > 1) {
+      const middle = Math.floor((low + high) / 2);
+      if (isEnabled(middle)) high = middle;
+      else low = middle;
+    }
+    return latest + high;
+  }
+}

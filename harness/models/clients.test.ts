@@ -1,0 +1,106 @@
+import { expect, test } from 'vitest';
+import { encode } from '../../impl/framework/messageBytes.ts';
+import { runBatch } from '../campaign/batch.ts';
+import { exploreDescription } from '../dev/testing/checkers/exploreDescription.ts';
+import { endPoint, RecordedHosts } from '../dev/testing/hosts/recordedHosts.ts';
+import { testFolder } from '../dev/testing/testFolder.ts';
+import { checkTracesOf } from '../traces/checkTraces.ts';
+import { describeReport, reportJson } from '../traces/report.ts';
+import { defineSystem } from './defineSystem.ts';
+import { serverDefinitionOf, traceOf } from './serving.ts';
+import { campaignAt } from './system.ts';
+
+const folder = testFolder();
+
+/** A counter that executes each request once. `duplicateReply` is its reply to a duplicate. */
+const counter = (duplicateReply, clients = {}) => ({
+  name: 'counter',
+  hosts: 1,
+  messages: { add: { id: 'number' }, ok: { id: 'number', n: 'number' } },
+  initial: () => ({ n: 0, last: new Map() }),
+  on: {
+    add({ state, message: { id }, from, send, update }) {
+      const last = state.last.get(from) ?? { id: 0 };
+      if (id === last.id) send(from, { type: 'ok', id, n: duplicateReply(last, state) });
+      if (id <= last.id) return;
+      update({ n: state.n + 1, last: new Map(state.last).set(from, { id, n: state.n + 1 }) });
+      send(from, { type: 'ok', id, n: state.n + 1 });
+    },
+  },
+  clients: {
+    request: ({ id }) => ({ type: 'add', id }),
+    answers: (reply, request) => reply.id === request.id,
+    machine: {
+      initial: 0,
+      handle: (n, { id }) => ({ state: n + 1, reply: { type: 'ok', id, n: n + 1 } }),
+    },
+    ...clients,
+  },
+});
+
+test('the reply to a duplicate of a write must be the first reply', async () => {
+  expect(
+    (await exploreDescription(counter((last) => last.n))).found.counterexample,
+  ).toBeUndefined();
+  expect((await exploreDescription(counter((_, state) => state.n))).report).toContain(
+    'gets two replies',
+  );
+});
+
+test('a campaign counts the histories that have too many possible orders to decide', () => {
+  const countUndecided = (entryOf) => {
+    const handle = (log, { id, v }) => ({ state: [...log, entryOf(v)], reply: { type: 'ok', id } });
+    const system = defineSystem({
+      name: 'log',
+      hosts: 1,
+      messages: { add: { id: 'number', v: 'number' }, ok: { id: 'number' } },
+      initial: () => ({}),
+      on: { add: ({ message: { id }, from, send }) => send(from, { type: 'ok', id }) },
+      clients: {
+        count: 4,
+        request: ({ id, choose }) => ({ type: 'add', id, v: choose([1, 2, 3, 4, 5]) }),
+        answers: (reply, request) => reply.id === request.id,
+        machine: { initial: [], handle },
+      },
+    });
+    return runBatch(campaignAt(system), { options: { steps: 200 }, seed: 1, runs: 4 }).tally
+      .unclear;
+  };
+  // The order of different entries is never read, so every order stays possible.
+  expect(countUndecided((v) => v)).toBeGreaterThan(0);
+  expect(countUndecided(() => 0)).toBe(0);
+});
+
+test('the verdict on traces names replies that were not checked', () => {
+  const description = {
+    ...counter((last) => last.n),
+    hosts: 3,
+    initial: () => ({}),
+    on: { add() {} },
+    implementation: { create: () => ({ receive() {} }), state: () => ({}) },
+  };
+  const checkRequests = (...ids) => {
+    const hosts = new RecordedHosts(folder, {
+      serviceType: 'Counter',
+      parameters: {},
+      createHost: (me, all) => serverDefinitionOf(description).createHost(me, all, {}),
+    });
+    for (const id of ids)
+      hosts.post(endPoint('f'), hosts.ids[0], encode(description.messages, { type: 'add', id }));
+    hosts.settle();
+    hosts.close();
+    return checkTracesOf({ Counter: traceOf(description) }, hosts.paths);
+  };
+  const retransmitted = describeReport(checkRequests(1, 1));
+  expect(retransmitted).toContain('LEGAL');
+  expect(retransmitted).not.toContain('NOT GREEN');
+  const abandoned = checkRequests(1, 2);
+  expect(describeReport(abandoned)).toContain('NOT GREEN: not checked: some replies to clients');
+  expect(describeReport(abandoned)).not.toContain('LEGAL');
+  expect(describeReport(abandoned, { strict: false })).toMatch(/^LEGAL.*\nNote: not checked/s);
+  expect(JSON.parse(reportJson(abandoned))).toMatchObject({
+    verdict: 'incomplete',
+    notGreen: true,
+  });
+  expect(JSON.parse(reportJson(abandoned)).unchecked).toContain('some replies to clients');
+});

@@ -1,0 +1,372 @@
+/**
+ * # The protocol of a described system, in one configuration
+ *
+ * Provides the protocol's refinement, and a bounded system for the explorer.
+ */
+
+import { showCount } from '../../impl/support/counts.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import { forEveryChoice } from '../../protocol/framework/described/choices.ts';
+import {
+  atTimeZero,
+  type TickOptions,
+  timesOf,
+  withTicks,
+} from '../../protocol/framework/described/discreteTime.ts';
+import {
+  type HandlerProtocol,
+  handlerProtocol,
+} from '../../protocol/framework/described/handlerProtocol.ts';
+import {
+  type ChoiceIndices,
+  type HandlerHostState,
+  type HandlerOptions,
+  hostContextOf,
+} from '../../protocol/framework/described/handlerRunner.ts';
+import { clockBounds, type SettingValue } from '../../protocol/framework/described/handlers.ts';
+import { actionOfHandler, entryOf } from '../../protocol/framework/described/names.ts';
+import {
+  type ChannelGuarantees,
+  channelsOf,
+  formatChannels,
+} from '../../protocol/framework/described/network.ts';
+import { QUORUM_ORDER } from '../../protocol/framework/described/quorum.ts';
+import {
+  type AnySnapshot,
+  checkOne,
+  type Requirements,
+  type ViewGhost,
+  viewRefinement,
+} from '../../refinement/framework/viewRefinement.ts';
+import { HostViolation } from '../../refinement/framework/violation.ts';
+import { show } from '../../spec/framework/difference.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
+import type { AnyMessage } from '../../spec/framework/support/messages.ts';
+import type { DescribedOptions } from '../explorer/described/describedModel.ts';
+import type { SmallSystem } from '../explorer/exploration.ts';
+import type { AnyDescription } from './description.ts';
+import { notExploredIn, omittedFaultsIn } from './exploredParts.ts';
+import { type InitialChoiceIndices, type InitialChoices, InitialStates } from './initialStates.ts';
+import { checkHandlers, withPureFunctions } from './pureFunctions.ts';
+import type { PurityCheck } from './purityCheck.ts';
+import { type AnyConfiguration, configurationOf, programOf } from './roles.ts';
+
+const DEFAULT_CLIENTS = 2;
+
+/** The explorer's tick length, and the number of ticks that it explores if there is no `exploreWhile`. */
+const DEFAULT_TICK_MS = 100;
+const DEFAULT_TICKS = 10;
+
+/** The default bound on clock drift, the same as in campaigns. */
+export const DEFAULT_DRIFT = 0.2;
+
+/** Time advances in every fair behaviour, so every one runs into the explorer's bound. */
+const NO_LIVENESS_WITH_CLOCKS = 'with `clocks` time ends each behaviour; campaigns check it';
+
+const withinDefaultTicks =
+  ({ length }: TickOptions) =>
+  ({ time }: AnySnapshot): boolean =>
+    time < length * DEFAULT_TICKS;
+
+/** Returns the network's guarantees in a configuration, or `undefined` if it is lossy. */
+export const channelsIn = (
+  { network }: AnyDescription,
+  configuration: AnyConfiguration,
+): ChannelGuarantees | undefined =>
+  channelsOf(typeof network === 'function' ? network(configuration) : network);
+
+export type RefinementOptions = Pick<
+  HandlerOptions,
+  'timed' | 'ignores' | 'rests' | 'timeOf' | 'begins'
+>;
+
+type LivenessPredicate = (now: AnySnapshot, then: AnySnapshot) => boolean;
+
+export const hasChecks = (checks: object | undefined): boolean =>
+  typeof checks === 'function' || Object.keys(checks ?? {}).length > 0;
+
+export class DescribedProtocol {
+  protected readonly description: AnyDescription;
+  protected readonly configuration: AnyConfiguration;
+  /** The network's guarantees, or `undefined` if it is lossy. */
+  protected readonly channels: ChannelGuarantees | undefined;
+  /** The choices that hosts make in `initial`. If undefined, they take the first options. */
+  protected readonly beginning: InitialChoiceIndices | undefined;
+  /** Client names. The last client joins once the network has healed. */
+  protected readonly clients: readonly string[];
+  /** The senders other than hosts whose messages are accepted. */
+  protected readonly senders: NonNullable<HandlerOptions['senders']>;
+  readonly #purity: PurityCheck | undefined;
+
+  /**
+   * With `isServed`, clients may have any name; simulated clients are named here. Throws a RangeError if the hosts or
+   * the initial choices are invalid for this system.
+   */
+  constructor(
+    original: AnyDescription,
+    hosts: readonly string[],
+    settings: Readonly<Record<string, SettingValue>>,
+    {
+      isServed = false,
+      initial,
+      purity,
+    }: { isServed?: boolean; initial?: InitialChoices | undefined; purity?: PurityCheck } = {},
+  ) {
+    const description = withPureFunctions(original, purity);
+    this.description = description;
+    this.#purity = purity;
+    this.configuration = configurationOf(description, hosts, settings);
+    this.channels = channelsIn(description, this.configuration);
+    this.beginning =
+      initial && new InitialStates(description, this.configuration).indicesOf(initial);
+    const { clients } = description;
+    this.clients = Array.from(
+      { length: clients ? (clients.count ?? DEFAULT_CLIENTS) + 1 : 0 },
+      (_, index) => `client${index + 1}`,
+    );
+    this.senders = description.strangers || (isServed && clients !== undefined) || this.clients;
+  }
+
+  /** Returns the refinement from the protocol to the system's specification. */
+  refinement(options: RefinementOptions) {
+    return this.#refinementOf(this.#handlers(options));
+  }
+
+  #handlers(options: RefinementOptions, ticks?: TickOptions): HandlerProtocol {
+    return handlerProtocol(this.description.name, this.description, this.configuration, {
+      begins: this.beginning,
+      consumes: this.channels !== undefined,
+      ...(ticks && { hasTicks: true, timeOf: (host) => timesOf(host, ticks.length).time }),
+      ...(this.#purity && { onRun: checkHandlers(this.#purity) }),
+      ...options,
+      senders: this.senders,
+      accepts: this.accepts,
+      tooMany: options.ignores ? this.#throwTooManyToCompare : this.#throwTooMany,
+    });
+  }
+
+  #refinementOf(handlers: HandlerProtocol, ticks?: TickOptions) {
+    const mayRestart = (me: string): boolean => this.#programOf(me).durable !== undefined;
+    const protocol = this.description.roles ? { ...handlers, mayRestart } : handlers;
+    return viewRefinement(
+      ticks ? withTicks(protocol, ticks) : protocol,
+      this.description as Requirements,
+      this.configuration,
+      ticks?.length,
+    );
+  }
+
+  /** Returns the actions of all handlers that `impossible` does not list. */
+  protected requiredActions(): readonly string[] {
+    const { roles = {}, impossible } = this.description;
+    const excused = impossible?.(this.configuration) ?? [];
+    return [this.description, ...Object.values(roles)]
+      .flatMap(({ actions = {}, on = {}, timers = {} }) =>
+        [actions, on, timers].flatMap(Object.keys),
+      )
+      .filter((name) => !excused.includes(name) && !excused.includes(actionOfHandler(name)))
+      .map(actionOfHandler);
+  }
+
+  /** Returns the system for the explorer, in which each client makes one request. */
+  smallSystem(): SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown> & DescribedOptions {
+    const { clients, eventually, sometimes = {} } = this.description;
+    const { hosts } = this.configuration;
+    const ticks = this.#ticks();
+    const exploreWhile = this.description.exploreWhile ?? (ticks && withinDefaultTicks(ticks));
+    const livenessChecks = Object.entries(eventually ?? {}) as [string, LivenessPredicate][];
+    return {
+      ...this.#explorerSetup(ticks),
+      purity: this.#purity,
+      mayViewChange: hasChecks(this.description.spec?.next),
+      notChecked: notExploredIn(this.description, this.configuration),
+      named: {
+        actions: this.requiredActions(),
+        omittedFaults: omittedFaultsIn(this.description, this.configuration),
+        hasClocks: ticks !== undefined,
+        constraint: this.description.exploreWhile ? 'exploreWhile' : ticks && 'default',
+      },
+      warningFor: (packet) => this.#missingHandlerWarning(packet),
+      showSpec: (view) => this.showView(view),
+      sometimes: Object.fromEntries(
+        Object.entries(sometimes).map(([goal, isMet]) => [
+          goal,
+          ({ ghost }) => this.#evaluate(goal, isMet, ghost.snapshot),
+        ]),
+      ),
+      ...(exploreWhile && {
+        constraint: (
+          { ghost }: { readonly ghost: ViewGhost },
+          packets: readonly Packet<AnyMessage>[] = [],
+        ) => this.#evaluate('`exploreWhile`', exploreWhile, ghost.snapshot, packets),
+      }),
+      ...(eventually && ticks && { whyNotLiveness: NO_LIVENESS_WITH_CLOCKS }),
+      ...(eventually
+        && !ticks && {
+          eventually: Object.fromEntries(
+            livenessChecks.map(([sentence, holds]) => [
+              sentence,
+              (now, then) =>
+                this.#evaluate(sentence, holds, now.ghost.snapshot, then.ghost.snapshot),
+            ]),
+          ),
+        }),
+      ...(clients && {
+        clients: ({ ghost: { calls } }) =>
+          this.clients.slice(0, -1).flatMap((src) => {
+            const latestRequest = calls?.latest[src];
+            if (latestRequest !== undefined && calls?.open[src] === undefined) return [];
+            const requests = latestRequest
+              ? [latestRequest]
+              : forEveryChoice(
+                  (choose) => clients.request({ id: 1, choose }) as AnyMessage,
+                  this.#throwTooMany,
+                );
+            return hosts.flatMap((dst) =>
+              requests.filter((msg) => this.#serves(dst, msg)).map((msg) => ({ src, dst, msg })),
+            );
+          }),
+      }),
+    };
+  }
+
+  /** Returns the explorer's initial states and network, and the equivalent campaign configuration. */
+  #explorerSetup(ticks: TickOptions | undefined) {
+    const { channels, configuration, description } = this;
+    const initials = new InitialStates(description, configuration).all();
+    const begins = initials[0]?.indicesByHost;
+    const handlers = this.#handlers({ timed: false, rests: true, begins }, ticks);
+    const refinement = this.#refinementOf(handlers, ticks);
+    const {
+      collects = [],
+      packetInvariants,
+      pairInvariants,
+      exploreWhile,
+      eventually,
+      within,
+    } = description;
+    // A collected packet that the network has delivered is no longer among those that may arrive.
+    const readsPackets =
+      (packetInvariants ?? pairInvariants) !== undefined || (exploreWhile?.length ?? 0) > 1;
+    const fixed = (description.onlyIfAsked ?? [])
+      .map(String)
+      .map((name) => `${name} ${configuration.settings[name]}`);
+    const config = { hosts: configuration.hosts.length, settings: configuration.settings };
+    return {
+      refinement,
+      configuration,
+      channels,
+      collects: channels && readsPackets ? [] : (collects as readonly string[]),
+      hasTicks: ticks !== undefined,
+      initials,
+      start(me: string, choices: ChoiceIndices): HandlerHostState {
+        const host = handlers.start(me, choices);
+        return ticks ? atTimeZero(host) : host;
+      },
+      beginWith: refinement.beginWith,
+      about: [
+        ...(fixed.length > 0
+          ? [`Other values of these settings are explored only on request: ${fixed.join(', ')}.`]
+          : []),
+        ...(channels ? [formatChannels(channels)] : []),
+        ...(collects.length > 0 ? [QUORUM_ORDER] : []),
+        ...(ticks
+          ? [`Time passes in ticks of ${ticks.length} ms, and all hosts start at the same time.`]
+          : []),
+        ...(eventually && !ticks && within === undefined
+          ? ['`eventually` has no deadline here; campaigns check that.']
+          : []),
+        ...(eventually && !ticks && description.clients
+          ? [
+              'Each client makes one request, and may not retry. If `eventually` needs more, use --no-liveness.',
+            ]
+          : []),
+        ...(initials.length > 1 ? [`It has ${showCount(initials.length)} initial states.`] : []),
+      ],
+      simulated: {
+        config,
+        configAt(start: number) {
+          const initial = initials[start]?.chosen ?? {};
+          return Object.keys(initial).length > 0 ? { ...config, initial } : config;
+        },
+        hasClients: description.clients !== undefined,
+        ...(ticks && { timesOf: (host: HandlerHostState) => timesOf(host, ticks.length) }),
+      },
+    };
+  }
+
+  #programOf(me: string) {
+    return programOf(this.description, hostContextOf(this.configuration, me));
+  }
+
+  /** False if the host's role ignores this request, so that clients need not send it there. */
+  #serves(host: string, { type }: AnyMessage): boolean {
+    return !this.description.roles || this.#handles(host, type);
+  }
+
+  #handles(host: string, type: string): boolean {
+    const { on, collects } = this.#programOf(host);
+    return entryOf(on, type) !== undefined || collects?.includes(type) === true;
+  }
+
+  /** A warning, if one host sends another a message that it has no handler for. */
+  #missingHandlerWarning({ src, dst, msg: { type } }: Packet<AnyMessage>): string | undefined {
+    const { hosts, roles = {} } = this.configuration;
+    if (!hosts.includes(src) || !hosts.includes(dst) || this.#handles(dst, type)) return undefined;
+    const role = Object.keys(roles).find((name) => roles[name]?.includes(dst));
+    return role === undefined
+      ? `\`${type}\` is sent to hosts, which drop it: \`on\` has no handler for it.`
+      : `\`${type}\` is sent to the role \`${role}\`, which drops it: it has no handler for it.`;
+  }
+
+  /**
+   * Evaluates a predicate that is not a safety property. If the predicate itself is broken, that is a usage error and
+   * not a violation.
+   */
+  #evaluate<Args extends readonly unknown[]>(
+    name: string,
+    predicate: (...args: Args) => boolean,
+    ...args: Args
+  ): boolean {
+    const verdict = checkOne(name, predicate, ...args);
+    if (verdict?.because === undefined) return verdict === undefined;
+    const reason = verdict.because.map(({ failed }) => failed).join('; ');
+    throw new UsageError(`${this.description.name} cannot be explored: ${name}: ${reason}`);
+  }
+
+  readonly #formatTooMany = (combinations: number): string =>
+    `${this.description.name} has ${showCount(combinations)} combinations of choices in one step, and all of them would be `
+    + 'tried: pass fewer options to `choose`, for example through a setting';
+
+  readonly #throwTooMany = (combinations: number): never => {
+    throw new UsageError(this.#formatTooMany(combinations));
+  };
+
+  /** An implementation's choices are unknown, so its step must be compared with every combination. */
+  readonly #throwTooManyToCompare = (combinations: number): never => {
+    const location = { host: 'a host', step: 0, action: 'is compared with the description' };
+    throw new HostViolation(location, { failed: this.#formatTooMany(combinations) });
+  };
+
+  /** How time passes in the explorer, if hosts read clocks. */
+  #ticks(): TickOptions | undefined {
+    const bounds = clockBounds(this.description, this.configuration);
+    return (
+      bounds && { length: bounds.tick ?? DEFAULT_TICK_MS, drift: bounds.drift ?? DEFAULT_DRIFT }
+    );
+  }
+
+  /** The message types that hosts accept from clients, or `undefined` if they accept all. */
+  protected get accepts(): readonly string[] | undefined {
+    const { clients, strangers } = this.description;
+    return strangers ? undefined : (clients?.sends as readonly string[] | undefined);
+  }
+
+  /** Formats a view. `maxLength` does not apply if the description has `spec.show`. */
+  protected readonly showView = (view: unknown, maxLength?: number): string => {
+    const { spec } = this.description;
+    if (spec === undefined) return '';
+    if (spec.show) return spec.show(view);
+    return typeof view === 'string' ? view : show(view, maxLength);
+  };
+}

@@ -1,0 +1,377 @@
+/**
+ * # One configuration of a described system
+ *
+ * Turns a description into what the simulator runs: the hosts of its protocol, and those of its
+ * implementation, if there is one.
+ */
+
+import type { Storage } from '../../impl/framework/durable.ts';
+import { findNonPlainField } from '../../impl/framework/json.ts';
+import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import { HostAdapter, type RunningHost } from '../../impl/framework/runningHost.ts';
+import type { StateFields } from '../../impl/framework/storedFields.ts';
+import { IGNORE } from '../../protocol/framework/described/handlerProtocol.ts';
+import {
+  type HandlerHostState,
+  hostContextOf,
+} from '../../protocol/framework/described/handlerRunner.ts';
+import {
+  type Chooser,
+  type ClockBounds,
+  clockBounds,
+  durableFields,
+} from '../../protocol/framework/described/handlers.ts';
+import {
+  actionOfHandler,
+  entryOf,
+  handlerOfAction,
+} from '../../protocol/framework/described/names.ts';
+import { isUndecided, isWaiting } from '../../refinement/framework/clientCalls.ts';
+import { INVALID, messageReader } from '../../refinement/framework/messageReader.ts';
+import {
+  type AnySnapshot,
+  snapshotOf,
+  VIEW_CHANGES,
+  type ViewGhost,
+} from '../../refinement/framework/viewRefinement.ts';
+import { INITIAL_TIME } from '../../refinement/framework/worldTime.ts';
+import { type Difference, difference } from '../../spec/framework/difference.ts';
+import { equal } from '../../spec/framework/equal.ts';
+import type { AnyMessage } from '../../spec/framework/support/messages.ts';
+import { disabledKey } from '../campaign/coverage/coverage.ts';
+import type { InductionModel } from '../induction/model.ts';
+import { GoalTracker } from '../simulator/goals/goalTracker.ts';
+import { PremiseTracker } from '../simulator/goals/premiseTracker.ts';
+import { emptyMachineGoals } from '../simulator/hosts/machine.ts';
+import type { Random } from '../simulator/random.ts';
+import { runningHosts } from '../simulator/runningHosts.ts';
+import type {
+  GoalWatcher,
+  SimulatedProtocol,
+  SimulatedService,
+  SimulatedSystem,
+} from '../simulator/service.ts';
+import { outsideCalls } from '../simulator/supervision/outsideCalls.ts';
+import {
+  DEFAULT_DRIFT,
+  DescribedProtocol,
+  hasChecks,
+  type RefinementOptions,
+} from './describedProtocol.ts';
+import type { AnyDescription } from './description.ts';
+import { forgedMessage } from './forgedMessage.ts';
+import { progressOf } from './progress.ts';
+import { RetryingClient } from './retryingClient.ts';
+
+/** Generous, because reports show only the part of a long view that changes. */
+const MAX_VIEW_LENGTH = 10_000;
+
+/** Fills in the clock error bounds that campaigns use by default. */
+const withDefaultBounds = ({
+  drift = DEFAULT_DRIFT,
+  skew = Number.POSITIVE_INFINITY,
+  jump = 0,
+}: ClockBounds) => ({
+  drift,
+  skew,
+  jump,
+});
+
+/** Actions that read the clock are retried at this interval, because time alone may enable them. */
+const RETRY_INTERVAL_MS = 10;
+
+/** The clock readings in the induction check, which ignores time. */
+const TIMES = [0];
+
+const NO_TIME = {
+  text: '`clocks` was not checked, because clocks read 0 in all steps',
+  remedy: 'Check time with `ironfleet explore` or a campaign, and pass --no-strict here',
+};
+
+/** The faults that only strangers cause. */
+const STRANGER_FAULTS = [
+  'a stranger lied',
+  'a stranger repeated a host',
+  'a stranger sent malformed bytes',
+  'a stranger sent something huge',
+];
+
+/** The faults in which a clock jumps. */
+const CLOCK_FAULTS = ['a clock was set forward', 'a clock was set back'];
+
+/** True if the description has checks on packets, and none on states or their transitions. */
+export const specifiesOnlyPackets = ({ spec, invariants, packetInvariants }: AnyDescription) =>
+  (hasChecks(spec?.packets) || hasChecks(packetInvariants))
+  && !hasChecks(spec ? spec.next : invariants);
+
+export class SystemInstance extends DescribedProtocol {
+  /** Returns the protocol for the simulator. */
+  protocol(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown> {
+    const { strangers } = this.description;
+    const faults = strangers ? STRANGER_FAULTS.slice(2) : STRANGER_FAULTS;
+    let time = 0;
+    return {
+      ...this.#simulatedSystem(this.hostRefinement({ timed: true, timeOf: () => time }), faults),
+      setTime(now) {
+        time = now;
+      },
+    };
+  }
+
+  /** Returns the implementation for the simulator. Each step is checked against the description. */
+  hosts(): SimulatedService<
+    HostAdapter<RunningHost>,
+    HandlerHostState,
+    AnyMessage,
+    ViewGhost,
+    unknown
+  > {
+    const faults = this.description.strangers ? [] : [...STRANGER_FAULTS, IGNORE];
+    const { lie, ...hosts } = runningHosts(this.#simulatedSystem(this.hostRefinement(), faults));
+    // Without messages there is nothing to forge: strangers send only malformed bytes.
+    return lie && Object.keys(this.description.messages).length > 0 ? { ...hosts, lie } : hosts;
+  }
+
+  #simulatedSystem(
+    hostRefinement: ReturnType<SystemInstance['hostRefinement']>,
+    impossibleFaults: readonly string[],
+  ): SimulatedSystem<HostAdapter<RunningHost>, HandlerHostState, AnyMessage, ViewGhost, unknown> {
+    const clocks = clockBounds(this.description, this.configuration);
+    const { actions = {}, durable, messages, name, on = {} } = this.description;
+    const { collects = [] } = this.description;
+    const never = this.#impossibleGoals(impossibleFaults);
+    const mayReceive = [...Object.keys(on), ...collects].some(
+      (type) => !never.includes(actionOfHandler(String(type))),
+    );
+    const { channels } = this;
+    const delays = Object.values(actions).flatMap((action) =>
+      typeof action === 'object' ? [action.after] : [],
+    );
+    const readsClock = clocks !== undefined && Object.keys(actions).length > 0;
+    const receivers = new Map(
+      Object.keys(messages).map((type) => [type, [actionOfHandler(type), IGNORE]]),
+    );
+    const { packetInvariants, pairInvariants } = this.description;
+    const readsPackets = hasChecks(packetInvariants) || hasChecks(pairInvariants);
+    const createHost = this.#hostFactory(hostRefinement);
+    const expect = this.#livenessCheck();
+    const roles = this.configuration.roles && Object.entries(this.configuration.roles);
+    return {
+      name,
+      refinement: {
+        ...hostRefinement,
+        network: readsPackets ? { channels } : undefined,
+        compare: (host, { state }) => differenceOf(state, host),
+      },
+      isMessage: (value): value is AnyMessage => receivers.has(String(Object(value).type)),
+      receivers: ({ type }) => receivers.get(type) ?? [],
+      ...(clocks && { clocks: withDefaultBounds(clocks) }),
+      ...(channels && { channels }),
+      ...(roles && {
+        roles: new Map(roles.flatMap(([role, names]) => names.map((me) => [me, role]))),
+      }),
+      nextDeadline({ since, timers }, clock) {
+        let next = readsClock ? clock + RETRY_INTERVAL_MS : Number.POSITIVE_INFINITY;
+        for (const delay of delays) if (since + delay > clock) next = Math.min(next, since + delay);
+        for (const timer in timers) {
+          const { at, runs } = timers[timer] as HandlerHostState['timers'][string];
+          if (at + runs > clock) next = Math.min(next, at + runs);
+        }
+        return next;
+      },
+      createHost: (me) => createHost(me),
+      ...(durable && { createDurable: (me, _, storage) => createHost(me, storage) }),
+      encode: (message) => encode(messages, message as never),
+      lie: (random, observed) => forgedMessage(messages, random, observed),
+      clients: (random) => this.#createClients(random),
+      maySend: ({ calls }, { src, msg }) =>
+        calls === undefined || !this.clients.includes(src) || !isWaiting(calls, src, msg),
+      watch: () => this.#createWatcher(hostRefinement.begin()),
+      ...(expect && { expect }),
+      boundaries: expect ? ['liveness'] : [],
+      isSilent: !mayReceive && !specifiesOnlyPackets(this.description),
+      never,
+      showSpec: (view) => this.showView(view, MAX_VIEW_LENGTH),
+    };
+  }
+
+  /** Returns a function that creates a host of the implementation. */
+  #hostFactory(hostRefinement: ReturnType<SystemInstance['hostRefinement']>) {
+    const { implementation, name, on = {}, collects = [] } = this.description;
+    const isHandled = (type: string): boolean =>
+      entryOf(on, type) !== undefined || collects.includes(type);
+    const { protocol, readAsImpl } = hostRefinement;
+    const senders = this.senders;
+    const knownSenders = senders === true ? undefined : new Set([...protocol.hosts, ...senders]);
+    const nameOf = (src: string, bytes: Uint8Array): string | undefined => {
+      const { type } = readAsImpl(bytes);
+      const isAccepted = this.accepts?.includes(type) ?? true;
+      const isSenderAllowed = isAccepted
+        ? knownSenders?.has(src) !== false
+        : protocol.hosts.includes(src);
+      return isHandled(type) && isSenderAllowed ? type : undefined;
+    };
+    return (me: string, storage?: Storage) => {
+      if (implementation === undefined) throw new TypeError(`${name} has no implementation`);
+      const context = hostContextOf(this.configuration, me);
+      const program = {
+        create: (recovered: unknown) =>
+          // An implementation may mutate its arguments, so it gets a copy.
+          implementation.create(
+            { ...structuredClone(context), ...this.#chooser(me) },
+            recovered as never,
+          ),
+        state: (host: RunningHost) => implementation.state(host),
+        durable: this.durableFieldsOf(me),
+        actions: new Set(protocol.actions.map((action) => handlerOfAction(action.name))),
+        actionOf: actionOfHandler,
+        actionNames: protocol.actions.map((action) => action.name),
+        nameOf,
+      };
+      const host = new HostAdapter(me, program, storage);
+      // Real servers replace this, because there hosts may call anything.
+      host.watch = outsideCalls;
+      return host;
+    };
+  }
+
+  /** Returns the model for induction: all protocol states that satisfy the invariants, reachable or not. */
+  inductionModel(): InductionModel<HandlerHostState, AnyMessage, ViewGhost, unknown> {
+    const { spec, name } = this.description;
+    const refinement = this.refinement({ timed: false });
+    return {
+      name: `${name}, ${this.configuration.hosts.length} hosts`,
+      ghostOf: (_, hosts) => {
+        const snapshot = this.#snapshot(hosts);
+        const view = spec?.view(snapshot, undefined);
+        return { snapshot, view, calls: undefined, world: INITIAL_TIME };
+      },
+      dependsOnHosts: true,
+      refinement,
+      times: TIMES,
+      gaps: this.description.clocks ? [NO_TIME] : [],
+      requiredActions: this.requiredActions(),
+      others: this.description.strangers ? ['mallory'] : [],
+    };
+  }
+
+  /** Returns the refinement from implementation to protocol. The caller adds the comparison of states. */
+  hostRefinement(options: RefinementOptions = { timed: false, ignores: true }) {
+    const { implementation, messages } = this.description;
+    return {
+      ...this.refinement(options),
+      read: messageReader(messages),
+      readAsImpl: (bytes: Uint8Array): AnyMessage => {
+        const message = implementation?.decode
+          ? implementation.decode(bytes)
+          : decode(messages, bytes);
+        return (message as AnyMessage | undefined) ?? INVALID;
+      },
+      invalid: INVALID,
+    };
+  }
+
+  /** The fields of a host that survive a crash. */
+  durableFieldsOf(me: string): readonly string[] {
+    return durableFields(this.description, hostContextOf(this.configuration, me));
+  }
+
+  /** Replays the choices of `initial` to a host of the implementation. */
+  #chooser(me: string): Chooser {
+    const picks = [...(entryOf(this.beginning, me) ?? [])];
+    return { choose: (options) => options[picks.shift() ?? 0] as never };
+  }
+
+  /** Lists the faults, actions and coverage goals that need not occur in this configuration. */
+  #impossibleGoals(faults: readonly string[]): readonly string[] {
+    const { actions = {}, on = {}, timers = {}, collects = [], impossible } = this.description;
+    const { channels } = this;
+    const clocks = clockBounds(this.description, this.configuration);
+    return [
+      ...faults,
+      // How much hosts write, and so what can happen to their disks, depends on the system.
+      ...Object.keys(emptyMachineGoals()),
+      ...(impossible?.(this.configuration) ?? []).flatMap((name) => [name, actionOfHandler(name)]),
+      ...(clocks && !clocks.jump ? CLOCK_FAULTS : []),
+      // Handlers have no guards, so being disabled is not a meaningful coverage goal.
+      ...[...[actions, on, timers].flatMap(Object.keys), ...collects.map(String)]
+        .map(actionOfHandler)
+        .map(disabledKey),
+      ...(channels ? [IGNORE, disabledKey(IGNORE)] : []),
+    ];
+  }
+
+  #createClients(random: Random): readonly RetryingClient[] {
+    const { clients } = this.description;
+    if (clients === undefined) return [];
+    const { hosts } = this.configuration;
+    return this.clients
+      .slice(0, -1)
+      .map((name) => new RetryingClient(name, clients, hosts, random));
+  }
+
+  #snapshot(states: readonly HandlerHostState[], time = 0, ghost?: ViewGhost): AnySnapshot {
+    const hosts = states.map(({ me, state }) => ({ name: me, state }));
+    return snapshotOf(this.configuration, hosts, time, ghost?.snapshot.ghost);
+  }
+
+  #createWatcher(first: ViewGhost): GoalWatcher<HandlerHostState, AnyMessage, ViewGhost> {
+    const { sometimes = {}, eventually, spec } = this.description;
+    const goals = new GoalTracker<[snapshot: AnySnapshot]>(sometimes);
+    const premises = eventually && new PremiseTracker<AnySnapshot>(eventually);
+    let latest = first.snapshot;
+    let hasViewChanged = false;
+    let wasUndecided = false;
+    const mayViewChange = hasChecks(spec?.next);
+    goals.evaluate(latest);
+    premises?.evaluate(latest);
+    return {
+      step: (_, { snapshot, view, calls }) => {
+        wasUndecided ||= isUndecided(calls);
+        if (snapshot === latest) return;
+        goals.evaluate(snapshot);
+        premises?.evaluate(snapshot);
+        latest = snapshot;
+        hasViewChanged ||= !equal(view, first.view);
+      },
+      premises: () => premises?.counts,
+      // Calls are not counted here: they are checked at B3.
+      testimony: () => first.calls && { calls: 0, undecided: Number(wasUndecided) },
+      sometimes: () => ({ ...goals.met, ...(mayViewChange && { [VIEW_CHANGES]: hasViewChanged }) }),
+    };
+  }
+
+  /** After the network heals, `eventually` must become true and a new client must be answered. */
+  #livenessCheck(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown>['expect'] {
+    const { clients, eventually } = this.description;
+    if (clients === undefined && eventually === undefined) return undefined;
+    // `states` belongs to the monitor, which keeps it up to date.
+    return (states, clock, monitor) =>
+      progressOf(this.description, this.configuration.hosts, this.clients.at(-1), states, () =>
+        this.#snapshot(states, clock.time, monitor?.ghost),
+      );
+  }
+}
+
+/**
+ * Returns the first difference between the protocol's state and the implementation's. A state that cannot be compared
+ * counts as different.
+ */
+export function differenceOf(
+  expected: StateFields,
+  host: HostAdapter<RunningHost>,
+): Difference | undefined {
+  // A host that crashed in the middle of a step will restart, and its state is lost.
+  if (host.hasStopped) return undefined;
+  let state: StateFields | undefined;
+  try {
+    ({ state } = host);
+    return difference(expected, state);
+  } catch (error) {
+    const name = state && findNonPlainField(state);
+    const actual = error instanceof Error ? error.message : String(error);
+    return name === undefined
+      ? { path: '', expected, actual }
+      : { path: `.${name}`, expected: expected[name], actual };
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * # The coverage goals that a description names
+ *
+ * Even a short campaign must meet these. Other goals, such as a late packet, are the simulator's own.
+ */
+import { plural } from '../../impl/support/counts.ts';
+import type { SettingValue } from '../../protocol/framework/described/handlers.ts';
+import { actionOfHandler } from '../../protocol/framework/described/names.ts';
+import { VIEW_CHANGES } from '../../refinement/framework/viewRefinement.ts';
+import { RESTARTED, takenKey } from '../campaign/coverage/coverage.ts';
+import type { CampaignOptions } from '../campaign/generation/settings.ts';
+import type { FaultCounts } from '../simulator/faults/faults.ts';
+import { wrongStepGoal } from '../simulator/mutation/wrongSteps.ts';
+import { type AnyDescription, settingValuesOf } from './description.ts';
+import { sizesOf } from './roles.ts';
+
+type VariedSettings = Readonly<Record<string, readonly SettingValue[]>>;
+
+interface Config {
+  readonly hosts: number;
+  readonly settings: Readonly<Record<string, SettingValue>>;
+}
+
+/** These faults are possible only with `durable` and `strangers`, respectively. */
+const NAMED_FAULTS: readonly (keyof FaultCounts)[] = [RESTARTED, 'a stranger lied'];
+
+/** One goal for each listed size and each value of a setting, unless an option fixes it. */
+export function configGoalsOf(
+  system: AnyDescription,
+  varied: VariedSettings,
+  config: Config | undefined,
+  { hosts, settings = {} }: CampaignOptions,
+): Readonly<Record<string, boolean>> {
+  const goals: Record<string, boolean> = {};
+  const sizes = sizesOf(system);
+  if (hosts === undefined && sizes.length > 1) {
+    for (const size of sizes)
+      goals[`a behaviour has ${plural(size, 'host')}`] = size === config?.hosts;
+  }
+  for (const [name, values] of Object.entries(varied)) {
+    if (settings[name] !== undefined) continue;
+    for (const value of values)
+      goals[`the setting ${name} is ${value}`] = value === config?.settings[name];
+  }
+  return goals;
+}
+
+export function namedGoalsOf(
+  system: AnyDescription,
+  varied: VariedSettings,
+  options: CampaignOptions,
+): readonly string[] {
+  const { actions = {}, on = {}, timers = {}, collects = [], sometimes = {} } = system;
+  const handlers = [...[actions, on, timers].flatMap(Object.keys), ...collects.map(String)];
+  return [
+    ...Object.keys(sometimes),
+    ...Object.keys({ ...system.invariants, ...system.packetInvariants }).map(wrongStepGoal),
+    VIEW_CHANGES,
+    ...Object.keys(configGoalsOf(system, varied, undefined, options)),
+    ...NAMED_FAULTS,
+    ...(excludesConfigs(system, options) ? [] : handlers.map(actionOfHandler).map(takenKey)),
+  ];
+}
+
+/** True if the options exclude a size or a value of a setting. A handler may be needed only with those. */
+const excludesConfigs = (
+  system: AnyDescription,
+  { hosts, settings = {} }: CampaignOptions,
+): boolean =>
+  (hosts !== undefined && sizesOf(system).some((size) => size !== hosts))
+  || Object.entries(settingValuesOf(system)).some(
+    ([name, values]) => settings[name] !== undefined && values.length > 1,
+  );
+
+const EMPTY_FUNCTION = /^[\w$'"\s]*\([^()]*\)\s*(?:=>\s*)?\{(?:\s|\/\/.*\n|\/\*[^*]*\*\/)*\}$/;
+
+/**
+ * The actions of handlers with an empty body, which drop their messages on purpose. A handler without an effect does
+ * not count as taken. `description` must be the user's own, whose functions are not wrapped.
+ */
+export function emptyHandlersOf(description: AnyDescription): readonly string[] {
+  const programs = [description, ...Object.values(description.roles ?? {})];
+  const handlers = programs.flatMap(({ on = {} }) => Object.entries(on));
+  const isEmpty = (type: string): boolean =>
+    handlers.every(([name, handler]) => name !== type || EMPTY_FUNCTION.test(String(handler)));
+  return handlers.flatMap(([type]) => (isEmpty(type) ? actionOfHandler(type) : []));
+}

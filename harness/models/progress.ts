@@ -1,0 +1,89 @@
+/**
+ * # Progress of a described system
+ *
+ * Once the network has healed, `eventually` must become true before the deadline, and a new client must be answered. A
+ * violation reports what each host did in that time, and what it is waiting for.
+ */
+import { plural } from '../../impl/support/counts.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
+import type { AnySnapshot } from '../../refinement/framework/viewRefinement.ts';
+import { show } from '../../spec/framework/difference.ts';
+import type { AnyMessage } from '../../spec/framework/support/messages.ts';
+import { GoalTracker } from '../simulator/goals/goalTracker.ts';
+import type { BoundedLiveness } from '../simulator/liveness.ts';
+import { Random } from '../simulator/random.ts';
+import type { AnyDescription } from './description.ts';
+import { RetryingClient } from './retryingClient.ts';
+
+const DEFAULT_DEADLINE_MS = 10_000;
+
+/** In characters. Generous, because the field that explains a stall may come last. */
+const MAX_STATE_LENGTH = 1_000;
+
+/** Returns the liveness check. `client` names the client that joins when the network heals. */
+export function progressOf(
+  { clients, eventually, within = DEFAULT_DEADLINE_MS }: AnyDescription,
+  hosts: readonly string[],
+  client: string | undefined,
+  states: readonly HandlerHostState[],
+  takeSnapshot: () => AnySnapshot,
+): BoundedLiveness<AnyMessage> {
+  return {
+    silent: 0,
+    begin: ({ latency }) => {
+      const atHealing = takeSnapshot();
+      const goals = new GoalTracker<[now: AnySnapshot, atHealing: AnySnapshot]>(eventually ?? {});
+      goals.evaluate(atHealing, atHealing);
+      const newClient =
+        clients && client !== undefined
+          ? new RetryingClient(client, clients, hosts, new Random(0))
+          : undefined;
+      const actionCounts = hosts.map(() => new Map<string, number>());
+      const missing = (): readonly string[] => [
+        ...goals.unmet,
+        ...(newClient?.replyCount === 0 ? [`${newClient.name} gets an answer`] : []),
+      ];
+      return {
+        law: ANSWERED,
+        lawFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
+        bound: within,
+        ...(newClient && { client: newClient }),
+        observe(host, action) {
+          const counts = actionCounts[host];
+          counts?.set(action, (counts.get(action) ?? 0) + 1);
+          goals.evaluate(takeSnapshot(), atHealing);
+        },
+        // Only the first is the violated clause. The message lists the others separately.
+        waitsFor: () => missing().slice(0, 1),
+        story: () => [
+          ...missing()
+            .slice(1)
+            .map((name) => `    also ✗    ${name}`),
+          `    network   messages took up to ${latency} ms`,
+          ...states.flatMap((state, host) => [
+            `    ${state.me.padEnd(9)} ${formatActivity(state, actionCounts[host])}`,
+            `              ${show(state.state, MAX_STATE_LENGTH)}`,
+          ]),
+        ],
+      };
+    },
+  };
+}
+
+/** The clause that is violated if the new client receives no reply. */
+export const ANSWERED = 'clients get answers once the network works';
+
+/** Such as `took election 12 times, vote 5 times; waits for a message or its timer election`. */
+function formatActivity(
+  { timers }: HandlerHostState,
+  actionCounts: ReadonlyMap<string, number> | undefined,
+): string {
+  const byFrequency = [...(actionCounts ?? [])].sort(([, a], [, b]) => b - a);
+  const summary = byFrequency
+    .map(([action, count]) => `${action} ${plural(count, 'time')}`)
+    .join(', ');
+  const timerNames = Object.keys(timers);
+  const awaited =
+    timerNames.length === 0 ? 'a message' : `a message or its timer ${timerNames.join(', ')}`;
+  return `${summary === '' ? 'took no action' : `took ${summary}`}; waits for ${awaited}`;
+}

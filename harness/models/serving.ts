@@ -1,0 +1,145 @@
+/**
+ * # Described systems as servers
+ *
+ * The implementation of a description can run on real servers. They record traces, which are checked against the same
+ * description.
+ */
+
+import type { Storage } from '../../impl/framework/durable.ts';
+import { NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
+import { fromJson } from '../../impl/framework/json.ts';
+import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import type { HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
+import { layoutOf } from '../../impl/network/messageLayout.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import { z } from '../../impl/zod.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
+import type { SettingValue, SettingValues } from '../../protocol/framework/described/handlers.ts';
+import type { ClientSpec } from '../../refinement/framework/clientCalls.ts';
+import type { CallModel } from '../../refinement/framework/linearizability.ts';
+import { difference, show } from '../../spec/framework/difference.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { AnyMessage, Messages } from '../../spec/framework/support/messages.ts';
+import { type TracedService, tracedService } from '../traces/tracedService.ts';
+import { isAnswer } from './checkedFunctions.ts';
+import type { ClientWorkload } from './clientsProgram.ts';
+import { channelsIn } from './describedProtocol.ts';
+import { type AnyDescription, settingValuesOf } from './description.ts';
+import { SystemInstance } from './instance.ts';
+import { machineCalls } from './machineCalls.ts';
+import { configurationOf, fixedHostCount } from './roles.ts';
+
+/** How a system's hosts run as servers. */
+export interface ServerDefinition {
+  /** The service type in the system's service files. */
+  readonly serviceType: string;
+  readonly acceptsClients: boolean;
+  readonly messages?: Messages;
+  readonly clients?: ClientWorkload | undefined;
+  /** The settings that must be equal on all servers, each with its allowed values, the default first. */
+  readonly settings: Readonly<Record<string, SettingValues>>;
+  /** Whether hosts have durable state. */
+  readonly isDurable: boolean;
+  /** Whether the description relies on a reliable network, with these hosts and settings. */
+  needsReliable?(
+    hosts: readonly EndPoint[],
+    settings: Readonly<Record<string, SettingValue>>,
+  ): boolean;
+  /** Creates a host, which is durable if `storage` is passed. */
+  createHost(
+    me: EndPoint,
+    hosts: readonly EndPoint[],
+    settings: Readonly<Record<string, SettingValue>>,
+    storage?: Storage,
+  ): HostAdapter<RunningHost>;
+}
+
+/** Such as `TwoPhaseCommit` for a system called `two-phase commit`. */
+export const serviceTypeOf = (name: string): string =>
+  name
+    .replace(
+      /[^A-Za-z0-9]*([A-Za-z0-9]+)/g,
+      (_, word: string) => word[0]?.toUpperCase() + word.slice(1),
+    )
+    .replace(/[^A-Za-z0-9]/g, '');
+
+export const serverDefinitionOf = (system: AnyDescription): ServerDefinition => ({
+  serviceType: serviceTypeOf(system.name),
+  acceptsClients: system.clients !== undefined || system.strangers === true,
+  messages: system.messages,
+  clients: workloadOf(system),
+  settings: settingValuesOf(system),
+  isDurable: system.durable !== undefined,
+  needsReliable: (hosts, settings) =>
+    channelsIn(system, configurationOf(system, hosts, settings))?.isReliable === true,
+  createHost(me, hosts, settings, storage) {
+    const service = serverInstance(system, hosts, settings).hosts();
+    const durable = storage && service.createDurable?.(me, NO_FLOW_CONTROL, storage);
+    return durable ?? service.createHost(me);
+  },
+});
+
+function workloadOf({ clients, messages }: AnyDescription): ClientWorkload | undefined {
+  if (clients === undefined) return undefined;
+  const { count = 2, request } = clients;
+  return {
+    count,
+    request: (id, random) => {
+      const choose = <Option>(options: readonly Option[]): Option => random.pick(options);
+      return encode(messages, request({ id, choose }) as never);
+    },
+    async connect(service, key) {
+      const { ServerClient } = await import('../../impl/client/serverClient.ts');
+      return ServerClient.connect(service, replyPredicate(messages, clients), {
+        messages: layoutOf(messages),
+        key,
+      });
+    },
+  };
+}
+
+/** Returns `clients.answers` for encoded messages. */
+export const replyPredicate =
+  (messages: Messages, clients: Pick<ClientSpec, 'answers'>) =>
+  (replyBytes: Uint8Array, requestBytes: Uint8Array): boolean => {
+    const reply = decode(messages, replyBytes);
+    const request = decode(messages, requestBytes);
+    return reply !== undefined && request !== undefined && isAnswer(clients, reply, request);
+  };
+
+/** Returns the model against which recorded client histories are checked. */
+export const callModelOf = ({ clients, messages, name }: AnyDescription): CallModel =>
+  machineCalls(
+    name,
+    clients as unknown as ClientSpec,
+    (bytes) => decode(messages, Buffer.from(bytes, 'latin1')) as AnyMessage | undefined,
+  );
+
+/** Real hosts identify each other by end point, so traces use end points as host names. */
+export const traceOf = (system: AnyDescription): TracedService =>
+  tracedService(
+    {
+      state: z.unknown().transform(fromJson),
+      parameters: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])),
+    },
+    (hosts, settings) => {
+      const refinement = serverInstance(system, hosts, settings).hostRefinement();
+      const compare = (recorded: unknown, { state }: HandlerHostState) =>
+        difference(state, recorded);
+      return { ...refinement, compare };
+    },
+    'endPoint',
+    (view) => system.spec?.show?.(view) ?? (typeof view === 'string' ? view : show(view)),
+  );
+
+export const serverInstance = (
+  system: AnyDescription,
+  hosts: readonly EndPoint[],
+  settings: Readonly<Record<string, SettingValue>>,
+): SystemInstance => {
+  if (hosts.length > fixedHostCount(system))
+    return new SystemInstance(system, hosts, settings, { isServed: true });
+  throw new UsageError(
+    `The roles of ${system.name} need at least ${fixedHostCount(system) + 1} servers, and the service has ${hosts.length}`,
+  );
+};

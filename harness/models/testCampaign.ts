@@ -1,0 +1,166 @@
+/** # A campaign in a test: it runs in the test's thread, and throws an Error unless it is green */
+import { plural } from '../../impl/support/counts.ts';
+import { terminalText } from '../../impl/support/terminalText.ts';
+import { show } from '../../spec/framework/difference.ts';
+import { addTally, type BatchResult, emptyTally } from '../campaign/batch.ts';
+import type { CampaignFailure } from '../campaign/behaviour/failure.ts';
+import type { CampaignRequest, CampaignResult } from '../campaign/campaign.ts';
+import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
+import { type CampaignTally, neverHappened } from '../campaign/coverage/coverage.ts';
+import { formatGaps, missedGoals, notesIn, transcriptsIn } from '../campaign/coverage/gaps.ts';
+import type { CampaignOptions } from '../campaign/generation/settings.ts';
+import { conductCampaign } from '../campaign/phases/conduct.ts';
+import { type ExplorationResult, NOTHING_EXPLORED } from '../campaign/phases/exploration.ts';
+import { type RunChoices, requestFor } from '../campaign/phases/request.ts';
+import { runInThisThread } from '../campaign/phases/runInThisThread.ts';
+import { runSync } from '../campaign/phases/task.ts';
+import { formatExploredViolation, unreachableHint } from '../campaign/report.ts';
+import type { AnyCampaignService } from '../campaign/services.ts';
+import { assess, verdictOf } from '../campaign/verdict.ts';
+import { exploreInThisThread } from '../explorer/campaignExploration.ts';
+import type { SystemExploration } from '../explorer/exploration.ts';
+import type { Level } from '../simulator/simulatedLevel.ts';
+import { campaignAt, type System } from './system.ts';
+
+interface TestOptions extends CampaignOptions, Pick<RunChoices, 'seed' | 'runs' | 'strict'> {
+  readonly level?: Level;
+}
+
+/** The seed of the behaviours that tell a gap from bad luck. It is fixed, so that a test is not flaky. */
+export const FALLBACK_SEED = 1;
+
+export class TestCampaign {
+  readonly service: AnyCampaignService;
+  readonly request: CampaignRequest;
+  readonly #system: System;
+  readonly #exploration: SystemExploration | undefined;
+  readonly #options: Omit<TestOptions, 'seed' | 'runs'>;
+  readonly #tally = emptyTally();
+  /** The notes so far, without their counts and examples. */
+  readonly #noted = new Set<string>();
+  #explored: ExplorationResult | undefined;
+  #result: CampaignResult | undefined;
+  #failure: CampaignFailure | undefined;
+  #repeatHint: string | undefined;
+
+  constructor(
+    system: System,
+    exploration: SystemExploration | undefined,
+    { seed, runs, ...options }: TestOptions,
+  ) {
+    const { level, strict, ...campaignOptions } = options;
+    this.service = campaignAt(system, level);
+    this.request = requestFor(this.service, campaignOptions, { seed, runs, strict });
+    this.#system = system;
+    this.#exploration = exploration;
+    this.#options = options;
+  }
+
+  get behaviours(): number {
+    return this.#tally.behaviours;
+  }
+
+  get hasFailed(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /**
+   * Conducts the campaign, and throws unless it is green. `runBehaviours` calls the methods below. A further call adds
+   * behaviours to the same campaign.
+   */
+  conduct(runBehaviours: (request: CampaignRequest) => void): void {
+    const { service, request } = this;
+    const serviceOf = ({ level }: CampaignFailure) => campaignAt(this.#system, level);
+    this.#failure = undefined;
+    const task = conductCampaign(
+      { service, request, serviceOf },
+      {
+        explore: () => this.#explore(),
+        run: (remaining) => {
+          runBehaviours(remaining);
+          return this.#resultOf(this.#tally);
+        },
+        note: (text) => this.#warnOnce([text], `${service.name}: ${text}`),
+      },
+    );
+    const { result } = runSync(task);
+    const { failure, exploredViolation } = result;
+    const violations = [
+      this.#explored?.impurity,
+      exploredViolation?.verdict,
+      exploredViolation && formatExploredViolation(exploredViolation),
+      failure && explainFailure(serviceOf(failure), failure).text,
+      failure && this.#repeatHint,
+    ].filter((text) => text !== undefined);
+    if (violations.length > 0) throw new Error(violations.join('\n\n'));
+    if (verdictOf(request, result) !== 'green') throw new Error(this.#formatNotGreen(result));
+    this.#result = result;
+  }
+
+  /** Records behaviours. `repeatHint` follows their counterexample, if they have one. */
+  add({ tally, failure }: BatchResult, repeatHint?: string): void {
+    addTally(this.#tally, tally);
+    this.#failure = failure;
+    this.#repeatHint = repeatHint;
+  }
+
+  runRandom(
+    { seed, runs }: Pick<CampaignRequest, 'seed' | 'runs'>,
+    isDone?: (tally: CampaignTally) => boolean,
+  ): void {
+    const result = runInThisThread(this.service, { ...this.request, seed, runs }, isDone);
+    const options = { seed, runs: result.tally.behaviours, ...this.#options };
+    this.add(result, `Repeat it with check(${show(options)}).`);
+  }
+
+  /** Runs up to `runs` further behaviours, while something has not been checked. */
+  runUntilGreen(runs: number): void {
+    const isDone = (further: CampaignTally): boolean => {
+      const sum = emptyTally();
+      for (const each of [this.#tally, further]) addTally(sum, each);
+      return ['green', 'refused'].includes(verdictOf(this.request, this.#resultOf(sum)));
+    };
+    if (!isDone(emptyTally())) this.runRandom({ seed: FALLBACK_SEED, runs }, isDone);
+  }
+
+  /** Warns of what a green campaign did not have to check. Does nothing unless some of it is new. */
+  warn(): void {
+    if (this.#result === undefined) return;
+    const { unchecked, optionalGoals } = assess(this.request, this.#result);
+    const notes = notesIn(this.#result.tally.exercised).map((text) => ({ text, isFatal: false }));
+    const gaps = [...unchecked, ...missedGoals(optionalGoals), ...notes];
+    const keys = gaps.map(({ text }) => text.replace(/\d+ \w+| \(.*/gs, ''));
+    this.#warnOnce(keys, this.#formatUnchecked(formatGaps(gaps)));
+  }
+
+  #explore(): ExplorationResult {
+    if (this.#exploration === undefined) return NOTHING_EXPLORED;
+    const protocol = campaignAt(this.#system, 'protocol');
+    this.#explored ??= exploreInThisThread(this.#exploration, protocol, this.request.options);
+    return this.#explored;
+  }
+
+  #resultOf(tally: CampaignTally): CampaignResult {
+    return { tally, failure: this.#failure, never: neverHappened(tally), seconds: 0, jobs: 1 };
+  }
+
+  #formatNotGreen(result: CampaignResult): string {
+    const { unchecked, requiredGoals } = assess(this.request, result);
+    const hint = `If it is only rare, raise \`runs\`. ${unreachableHint(this.request.level)}`;
+    const text = `NOT GREEN: ${this.#formatUnchecked(formatGaps(unchecked))}`;
+    return requiredGoals.length > 0 ? `${text}\n${hint}` : text;
+  }
+
+  #formatUnchecked(gaps: string): string {
+    const { behaviours, exercised } = this.#tally;
+    const start = `${this.service.name}: no violation was found in ${plural(behaviours, 'behaviour')}`;
+    const text = `${start}, but ${terminalText(gaps)}.`;
+    return [text, ...transcriptsIn(exercised).values()].join('\n\n');
+  }
+
+  #warnOnce(keys: readonly string[], text: string): void {
+    const { size } = this.#noted;
+    for (const key of keys) this.#noted.add(key);
+    if (this.#noted.size > size) process.emitWarning(text, 'IronfleetWarning');
+  }
+}

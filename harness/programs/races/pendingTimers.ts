@@ -1,0 +1,63 @@
+/**
+ * # The timers that are pending when the outcome is read
+ *
+ * Their work is part of the outcome, so some behaviours wait a minute for it: see `review.ts`. A slower timer that the
+ * user's files have set is a coverage gap.
+ */
+import { type AddCount, errorKey } from '../../campaign/coverage/gaps.ts';
+import type { RecordedTimer } from '../worldMessages.ts';
+import { MAX_SETTLE_MS } from './checkRequests.ts';
+import { formatIgnore } from './effectsExplanation.ts';
+import { matcherOf } from './outcomeMasks.ts';
+import { settleOf } from './requestPlan.ts';
+import type { RequestsDescription } from './requests.ts';
+
+/** Long enough for a job that runs each minute. */
+export const TIMER_WAIT_MS = 61_000;
+/** The time that is left for a timer's work. */
+const WORK_MS = 1_000;
+
+/** Without a line, a table's name such as `worker` would match `worker.js:11`. */
+export const isIgnored = ({ name }: RecordedTimer, { ignore = [] }: RequestsDescription): boolean =>
+  matcherOf(ignore.filter((each) => each.includes(':')))(name);
+
+export const isDueSoon = ({ isPending, periodMs }: RecordedTimer): boolean =>
+  isPending && periodMs <= TIMER_WAIT_MS;
+
+/** Rounds up to one significant digit. */
+function settleFor(periodMs: number): number {
+  const ms = Math.ceil(periodMs + WORK_MS);
+  const unit = 10 ** (String(ms).length - 1);
+  return Math.ceil(ms / unit) * unit;
+}
+
+function formatAdvice({ name, periodMs }: RecordedTimer, requests: RequestsDescription): string {
+  const settle = settleFor(periodMs);
+  const need =
+    settle > MAX_SETTLE_MS
+      ? 'a shorter period, since `settle` is at most ten minutes'
+      : `\`settle: ${settle}\` in \`requests\``;
+  const line = formatIgnore([...(requests.ignore ?? []), name]);
+  return `it needs ${need}; if its work is unrelated, add to \`requests\`: ${line}`;
+}
+
+export function countTimers(
+  timers: readonly RecordedTimer[],
+  requests: RequestsDescription,
+  count: AddCount,
+): void {
+  for (const timer of timers) {
+    const { name, isPending, isOfUser, periodMs } = timer;
+    if (periodMs <= settleOf(requests) && isPending) continue;
+    // One helper may set fast and slow timers. The fast ones must not count for the others.
+    const isSlow = periodMs > TIMER_WAIT_MS;
+    const gap = `the ${isSlow ? 'slow ' : ''}timer at ${name} never fired after the requests, so its work was not checked`;
+    if (isIgnored(timer, requests)) {
+      if (isPending) count('uncompared', errorKey('ignored', `the timer at ${name}`), 1);
+    } else if (isOfUser) {
+      count('expected', gap, !isPending);
+      if (isPending) count('errors', errorKey(gap, formatAdvice(timer, requests)), 1);
+    } else if (isPending && isSlow)
+      count('uncompared', errorKey('slow timers of packages', name), 1);
+  }
+}

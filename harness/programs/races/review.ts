@@ -1,0 +1,182 @@
+/**
+ * # Decides when the outcome of a behaviour is read
+ *
+ * The outcome is read `settle` after the last response. A behaviour runs again, with the same steps and a later
+ * reading, in two cases:
+ *
+ * - It differs from every serial run, and unfinished background work may be the reason. The later comparison decides.
+ * - It matches, but timers are pending. The later outcome must match too: see `pendingTimers.ts`.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
+import { addCounts } from '../../campaign/coverage/coverage.ts';
+import { runIsolated } from '../behaviour.ts';
+import type { ProgramSystem, ProgramsRun } from '../programSystem.ts';
+import type { DeploymentScenario } from '../scenario.ts';
+import type { CancelSignal, Coroutine } from '../worldThread.ts';
+import { differingTables } from './effectsExplanation.ts';
+import { explain, violationOf } from './explanation.ts';
+import { isDueSoon, isIgnored, TIMER_WAIT_MS } from './pendingTimers.ts';
+import { RequestChecker } from './requestChecker.ts';
+import { settleOf } from './requestPlan.ts';
+import type { RequestsDescription } from './requests.ts';
+import { checkSerial, type Finding } from './serialCheck.ts';
+import { SerialComparer, type SerialWaits } from './serialComparer.ts';
+import type { SerialRuns } from './serialRuns.ts';
+
+const EXTRA_SETTLES = 4;
+/** Shifts the reading against work with a round period. */
+const SHIFT_MS = 337;
+
+interface ReviewContext {
+  readonly programs: ProgramSystem<DeploymentScenario>;
+  readonly requests: RequestsDescription;
+  readonly serialRuns: SerialRuns;
+  readonly signal: CancelSignal;
+}
+
+/** Returns the run to report, which is a longer one if the behaviour has waited for its timers. */
+export function* review(
+  context: ReviewContext,
+  run: ProgramsRun,
+  scenario: DeploymentScenario,
+): Coroutine<ProgramsRun> {
+  const { requests } = context;
+  const { checker } = run;
+  const { calls, order, drainMs } = scenario;
+  // One request in the default order is a serial run.
+  const isSerial = calls.length === 1 && order?.switches.length === 0;
+  if (!isComplete(checker) || isSerial) return run;
+  const violation = yield* compare(context, run, scenario, { drainMs, gapMs: 0 });
+  if (violation) return { ...run, violation };
+
+  // Each request meets the background timers once. Two different requests wait only for timers that they have set.
+  const isSelfPair = calls[0]?.request?.index === calls[1]?.request?.index;
+  const hasTimers = checker.timers.some(
+    (each) => isDueSoon(each) && !isIgnored(each, requests) && (isSelfPair || !each.isBackground),
+  );
+  if (!order?.alternates || !hasTimers || settleOf(requests) > TIMER_WAIT_MS) return run;
+  const late = yield* awaitTimers(context, run, scenario, 0);
+  if (late.violation || !isComplete(late.checker)) return late;
+  if (isDeepStrictEqual(lastingOutcomeOf(checker), lastingOutcomeOf(late.checker))) return late;
+  // A job that takes the work of both requests at once may race in the serial run too, unless it runs between them.
+  return yield* awaitTimers(context, late, scenario, TIMER_WAIT_MS);
+}
+
+const lastingOutcomeOf = (checker: RequestChecker) => [
+  checker.effects?.tables.filter(({ kind }) => kind !== 'expiring keys'),
+  checker.exchanges('after').map(({ reply }) => reply?.compared),
+];
+
+/** Repeats a pair of requests that has passed in `earlier`. `gapMs` is added to the pause of its serial runs. */
+function* awaitTimers(
+  context: ReviewContext,
+  earlier: ProgramsRun,
+  scenario: DeploymentScenario,
+  gapMs: number,
+): Coroutine<ProgramsRun> {
+  const { programs, requests, signal } = context;
+  const { seed, hasCoverage = false, reportsSilentSteps = false } = earlier.worldConfig;
+  // It lasts as long as its serial runs with their pause, so that a periodic job runs equally often in all.
+  const longer = { ...scenario, drainMs: settleOf(requests) + gapMs + TIMER_WAIT_MS };
+  const extras = { hasCoverage, reportsSilentSteps };
+  const run = yield* runIsolated(programs, longer, seed, signal, undefined, extras);
+  if (run.violation || !isComplete(run.checker) || !isComplete(earlier.checker)) return run;
+  run.checker.addUncomparedOf(earlier.checker);
+  if (run.coverage) addCounts(run.coverage.functions, earlier.coverage?.functions ?? {});
+  const violation = yield* compare(context, run, longer, { drainMs: TIMER_WAIT_MS, gapMs });
+  return { ...run, violation };
+}
+
+const isComplete = (checker: ProgramsRun['checker']): checker is RequestChecker =>
+  checker instanceof RequestChecker && checker.isComplete;
+
+function* compare(
+  { programs, requests, serialRuns, signal }: ReviewContext,
+  run: ProgramsRun,
+  scenario: DeploymentScenario,
+  waits: SerialWaits,
+): Coroutine<BoundaryViolation | undefined> {
+  const { checker, worldConfig } = run;
+  if (!isComplete(checker)) return undefined;
+  const { seed } = worldConfig;
+  const comparer = new SerialComparer(requests, serialRuns, {
+    checker,
+    scenario,
+    waits,
+    seed,
+    signal,
+  });
+  const finding = yield* checkSerial(comparer);
+  comparer.reportUncompared();
+  if (finding === undefined) return undefined;
+
+  const extraMs = yield* extraWaitFor(comparer, finding, run);
+  const longer = { ...scenario, drainMs: (scenario.drainMs ?? 0) + extraMs };
+  const later = extraMs > 0 ? yield* runIsolated(programs, longer, seed, signal) : undefined;
+  if (later === undefined || !isComplete(later.checker))
+    return violationOf(comparer, finding, yield* explain(comparer, finding));
+  const laterComparer = new SerialComparer(requests, serialRuns, {
+    checker: later.checker,
+    scenario: longer,
+    waits: { ...waits, drainMs: (waits.drainMs ?? 0) + extraMs },
+    seed,
+    signal,
+  });
+  const lasting = yield* checkSerial(laterComparer);
+  const waitMs = settleOf(requests) + longer.drainMs;
+  if (lasting) {
+    const lines = yield* explain(laterComparer, lasting);
+    const heading = `Work continued, so this is the outcome after ${waitMs} ms.`;
+    return violationOf(comparer, finding, [heading, ...lines]);
+  }
+  laterComparer.reportUncompared();
+  checker.addUncomparedOf(later.checker);
+  checker.addUncompared('unfinished background work', 'compared later than `settle`');
+  return undefined;
+}
+
+/** Returns how much later to read. That is 0 if unfinished work cannot explain the difference. */
+function* extraWaitFor(
+  comparer: SerialComparer,
+  { comparisons }: Finding,
+  { worldConfig: { machines } }: ProgramsRun,
+): Coroutine<number> {
+  const { checker, requests, kind, timing } = comparer;
+  const settle = settleOf(requests);
+  const usualMs = EXTRA_SETTLES * settle + SHIFT_MS;
+  const programs = machines.flatMap(({ name, client, database }) =>
+    client || database ? [] : name,
+  );
+  const lastResponse = Math.max(...checker.exchanges('concurrent').map(({ lastStep }) => lastStep));
+  const hasWork = checker.steps
+    .slice(lastResponse)
+    .some(({ program, action }) => action === 'timer' && programs.includes(program));
+  const [closest] = comparisons;
+  if (closest === undefined) return hasWork && kind !== 'burst' ? usualMs : 0;
+  // A later reading changes no response to `concurrent`.
+  if (comparisons.every(({ order, mismatches }) => mismatches.some((at) => at < order.length)))
+    return 0;
+  const differing = differingTables(closest);
+  const expiring = differing.filter(({ table }) =>
+    checker.effects?.tables.some(({ name, lifetimes }) => lifetimes && name === table),
+  );
+  // A wrong value must not get the time to expire. A lock is released at once, but a stale entry stays.
+  if (expiring.some(({ columns }) => columns.length > 0)) return 0;
+  if (differing.length > 0 && expiring.length === differing.length)
+    return hasWork && kind !== 'burst' ? SHIFT_MS : 0;
+
+  // A slow timer may have fired during the pauses of the serial run. A run without them then matches.
+  const periods = checker.timers.filter(isDueSoon).map(({ periodMs }) => periodMs);
+  const periodMs = Math.max(0, ...periods);
+  const orders = comparisons.map(({ order }) => order);
+  const isOutOfPhase =
+    periodMs > settle
+    && (kind !== 'overlap'
+      || (yield* comparer.compareAll(orders, comparer.unpausedTiming)) === 'explained');
+  if (isOutOfPhase) return periodMs + usualMs;
+  // With equal data and calls, a wrong response comes from a program's memory, where a stale entry may expire too.
+  if (differing.length === 0) return 0;
+  // A burst may have waited for its backlog already.
+  return hasWork && (kind !== 'burst' || timing.drainMs === undefined) ? usualMs : 0;
+}

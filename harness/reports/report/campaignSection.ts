@@ -1,0 +1,92 @@
+/** # The campaign section of a report: checks, coverage and gaps */
+import { plural, showCount } from '../../../impl/support/counts.ts';
+import { formatBoundary } from '../../../refinement/framework/violation.ts';
+import type { CampaignRequest, CampaignResult } from '../../campaign/campaign.ts';
+import { formatNeverRun } from '../../campaign/coverage/gaps.ts';
+import { formatExploredViolation, formatSpeed } from '../../campaign/report.ts';
+import { assess, verdictOf } from '../../campaign/verdict.ts';
+import { disabledByClauseKey } from '../../simulator/hosts/actionScheduler.ts';
+import { html, type Markup } from './markup.ts';
+
+type Counts = Readonly<Record<string, number>>;
+
+const VERDICTS = {
+  green: 'Every step was allowed',
+  refused: 'A violation was found',
+  vacuous: 'Too little was checked',
+  incomplete: 'No violation was found, but the campaign is incomplete',
+} as const;
+
+export const campaignVerdict = (request: CampaignRequest, result: CampaignResult): string =>
+  VERDICTS[verdictOf(request, result)];
+
+function formatSummary(request: CampaignRequest, result: CampaignResult): string {
+  const { tally, seconds } = result;
+  const { behaviours, steps } = tally;
+  const totals = `${plural(behaviours, 'behaviour')}, ${showCount(steps)} steps`;
+  return `${request.service}, ${request.level}: ${totals} in ${seconds.toFixed(1)} s (${formatSpeed(result)}), seed ${request.seed}`;
+}
+
+/** How many of the functions that never ran are listed. */
+const MAX_FUNCTIONS = 200;
+
+const warning = (heading: string, items: readonly string[]): Markup | undefined =>
+  items.length > 0
+    ? html`<div class="refusal"><strong>${heading}</strong><ul>${items.map((each) => html`<li>${each}</li>`)}</ul></div>`
+    : undefined;
+
+export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
+  const { tally, exploredViolation: violation } = result;
+  const { verdict, requiredGoals, optionalGoals, ...assessment } = assess(request, result);
+  const never = [...requiredGoals, ...optionalGoals];
+  const gaps = [assessment.vacuity ?? [], assessment.gaps.map(({ text }) => text)].flat();
+  // A violation stops a campaign early, so its coverage means nothing.
+  const exercised = verdict === 'refused' ? undefined : tally.exercised;
+  const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
+  const boundaries = Object.entries(tally.checked).map(
+    ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,
+  );
+  return html`<p class="quiet">${formatSummary(request, result)}</p>
+${violation && html`<div class="refusal"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
+<div class="levels">
+${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
+${countTable('Coverage goals, and in how many behaviours each was met', tally.sometimes)}
+${countTable('Faults', tally.faults)}
+${actionTable(tally)}
+</div>`;
+}
+
+/** Renders counts as a bar chart, scaled to the largest. */
+function countTable(
+  title: string,
+  counts: Counts,
+  detailsOf: (name: string) => Markup | undefined = () => undefined,
+): Markup | undefined {
+  const rows = Object.entries(counts).filter(([, count]) => !Number.isNaN(count));
+  if (rows.length === 0) return undefined;
+  const maxCount = Math.max(1, ...rows.map(([, count]) => count));
+  return html`<section><h2>${title}</h2><table class="counts">${rows.map(
+    ([
+      name,
+      count,
+    ]) => html`<tr${count === 0 ? html` class="never"` : undefined}><td>${name}${detailsOf(name)}</td><td>${count === 0 ? '✗ never' : showCount(count)}</td>
+<td><svg aria-hidden="true" height="8"><rect height="8" width="${(100 * count) / maxCount}%"/></svg></td></tr>`,
+  )}</table></section>`;
+}
+
+/** Shows how often each action was taken, and how often each clause of its guard disabled it. */
+function actionTable({
+  actions: taken,
+  refused,
+  clauses,
+}: CampaignResult['tally']): Markup | undefined {
+  return countTable('Actions taken', taken, (action) => {
+    const prefix = disabledByClauseKey(action, '');
+    const guard = Object.entries(clauses).filter(([name]) => name.startsWith(prefix));
+    const count = refused[action];
+    if (count === undefined) return undefined;
+    const missed = guard.filter(([, times]) => times === 0).length;
+    return html`<details><summary>disabled ${showCount(count)} times${missed > 0 ? html`, <strong>${missed} clauses never false</strong>` : undefined}</summary>
+<ul>${guard.map(([name, times]) => html`<li>${name.slice(prefix.length)}: false ${showCount(times)} times</li>`)}</ul></details>`;
+  });
+}

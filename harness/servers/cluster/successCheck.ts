@@ -1,0 +1,198 @@
+/**
+ * # A call succeeds, within a few round trips and flushes
+ *
+ * That holds unless a fault has struck the service, or the call's own client, server or link; see `routes.ts`. Each call
+ * is judged when it ends. Whether a waiver holds does not depend on its outcome, so the counts show how many calls could
+ * have been refused. The exceptions are a call whose client or session is closed, and one that a host has forgotten.
+ * Times are in milliseconds.
+ */
+import { showCount } from '../../../impl/support/counts.ts';
+import type { ClientCall } from '../../programs/history.ts';
+import type { ProgramStep, StepOutput } from '../../programs/worldMessages.ts';
+import type { WaiverLog } from '../../simulator/waivers.ts';
+import { CLIENT_CLOSED, CLIENTS, SET_PASSWORD, type ServiceDeployment } from './deployments.ts';
+import { type Route, Routes } from './routes.ts';
+import type { ServerScenario } from './scenario.ts';
+import { isError, TRANSIENT, userOf } from './sessions/history.ts';
+import { SERVER_WAIVERS, type WaiverName } from './waivers.ts';
+
+const SUCCEEDS = 'a call succeeds while nothing is wrong';
+const IS_PROMPT = 'a call takes a few round trips and flushes while nothing is wrong';
+
+/** From the message of an `AnswerLostError`. */
+const REQUEST_FORGOTTEN = 'have forgotten this request';
+const ANSWER_LOST = 'was lost and will not be resent';
+
+/** These are no calls of a user: tasks and probes repeat other calls, and the others are parts of one. */
+const UNCOUNTED = ['task', 'backup', 'probe', 'message', 'see', 'isHeld'];
+
+/** These wait for other clients, or make many requests. They have only the deadline of `deadlines.ts`. */
+const UNTIMED = ['lock', 'watch', 'bulk', 'export'];
+
+/** A server delays the reply to a wrong password, and a client that pings does not read for a while. */
+const UNTIMED_COMMANDS = ['AUTH', 'PING'];
+
+/** A flush takes no longer than a packet. The count includes connecting, a relay, and a request that is in flight. */
+const PROMPT_DELAYS = 30;
+/** The wait for a batch or a tick. */
+const PROMPT_MS = 100;
+/** With small limits, data travels in many parts. */
+const SMALL_LIMITS_FACTOR = 4;
+/** A longer value takes several windows. */
+const SHORT_BYTES = 4_096;
+/** How much longer a call may take that need not be prompt. */
+const SLACK_MS = 5_000;
+
+/** The fields that matter here, of the requests of all kinds of client. */
+interface Request {
+  readonly op: string;
+  readonly value?: string;
+  readonly ttl?: number;
+  /** Set if the caller may give the call up. */
+  readonly timeout?: number;
+  readonly words?: readonly string[];
+  readonly action?: { readonly type: string; readonly name?: string };
+}
+
+interface PendingCall {
+  readonly route: Route;
+  readonly request: Request;
+  /** The end of the client's latest earlier call, if that is later than the start of this one. */
+  queuedUntil: number;
+}
+
+export interface FailedCall {
+  readonly clause: string;
+  readonly call: ClientCall;
+  readonly error: string;
+}
+
+type CallOutput = StepOutput & { readonly call: number };
+
+function errorOf(output: CallOutput): string | undefined {
+  if (output.type === 'failure') return output.text;
+  const reply = 'value' in output ? output.value : undefined;
+  return isError(reply) && TRANSIENT.test(reply.error) ? reply.error : undefined;
+}
+
+const isTimed = ({ op, words = [] }: Request): boolean =>
+  !UNTIMED.includes(op) && !words.some((word) => UNTIMED_COMMANDS.includes(word));
+
+const isLong = (value: unknown): boolean => typeof value === 'string' && value.length > SHORT_BYTES;
+
+export class SuccessCheck {
+  readonly routes: Routes;
+  readonly #limits: Readonly<Record<string, number>>;
+  readonly #waived: WaiverLog;
+  readonly #isStore: boolean;
+  /** True if hosts of the hash table remember so few clients that a new one displaces the others. */
+  readonly #forgetsClients: boolean;
+  readonly #promptMs: number;
+  /** By client, and then by number. */
+  readonly #pending = new Map<string, Map<number, PendingCall>>();
+  /** The users whose removal has been requested. */
+  readonly #removedUsers = new Set<string | undefined>();
+  #passwordSetAt = Number.POSITIVE_INFINITY;
+
+  constructor({ type }: ServiceDeployment, scenario: ServerScenario, waived: WaiverLog) {
+    const { limits = {}, option } = scenario.setup;
+    this.routes = new Routes(scenario, type.startsWith('IronRSL'));
+    this.#limits = limits;
+    this.#waived = waived;
+    this.#isStore = type === 'IronRSLStore';
+    this.#forgetsClients = option.startsWith('peers=');
+    const factor = Object.keys(limits).length > 0 ? SMALL_LIMITS_FACTOR : 1;
+    this.#promptMs = factor * (PROMPT_MS + PROMPT_DELAYS * scenario.latency);
+  }
+
+  onStart({ time }: ProgramStep, number: number, call: ClientCall): void {
+    const calls = this.#pending.get(call.client) ?? new Map<number, PendingCall>();
+    const route = this.routes.begin(call, time);
+    const request = call.request as Request;
+    if (request.action?.type === 'removeUser') this.#removedUsers.add(request.action.name);
+    calls.set(number, { route, request, queuedUntil: time });
+    this.#pending.set(call.client, calls);
+  }
+
+  /** `hasRecovered` returns true for a time at which the servers must be ready, whatever they report. */
+  onEnd(
+    { program, time }: ProgramStep,
+    output: CallOutput,
+    hasRecovered: (time: number) => boolean,
+  ): FailedCall | undefined {
+    const calls = this.#pending.get(program);
+    const pending = calls?.get(output.call);
+    if (calls === undefined || pending === undefined) return undefined;
+    calls.delete(output.call);
+    for (const [number, later] of calls) if (number > output.call) later.queuedUntil = time;
+    const { route, request } = pending;
+    const error = errorOf(output);
+    if (output.type === 'reply' && output.text?.startsWith(SET_PASSWORD))
+      this.#passwordSetAt = time;
+    const isStruck = this.routes.isStruck(route, hasRecovered(route.calledAt));
+    const failed = this.#isRequired(pending, isStruck, error) && this.#judge(pending, time, error);
+    const isLate = isTimed(request) && time - route.calledAt > this.#promptMs;
+    this.routes.end(route, time, { isAnswered: error === undefined, isLate });
+    return failed || undefined;
+  }
+
+  /** Counts the call, and returns whether it must succeed. */
+  #isRequired(pending: PendingCall, isStruck: boolean, error = ''): boolean {
+    const { op, value = '' } = pending.request;
+    // The checker refuses a store that rejects any other value for its length.
+    const mustBeRejected = value.length >= (this.#limits['storeBytes'] ?? Number.POSITIVE_INFINITY);
+    if (UNCOUNTED.includes(op) || mustBeRejected) return false;
+    const waiver = isStruck ? 'recovery' : this.#waiverFor(pending, error);
+    return !this.#waived.count(SERVER_WAIVERS[waiver ?? 'recovery'], waiver !== undefined);
+  }
+
+  #judge(pending: PendingCall, time: number, error: string | undefined): FailedCall | undefined {
+    const { call } = pending.route;
+    if (error !== undefined) return { clause: SUCCEEDS, call, error };
+    if (!isTimed(pending.request)) return undefined;
+    const boundMs = this.#promptMs + (this.#mustBePrompt(pending) ? 0 : SLACK_MS);
+    if (time - pending.queuedUntil <= boundMs) return undefined;
+    return { clause: IS_PROMPT, call, error: `it may take ${showCount(boundMs)} ms` };
+  }
+
+  #waiverFor(pending: PendingCall, error: string): WaiverName | undefined {
+    const { request, route } = pending;
+    const { op, timeout } = request;
+    // A key client waits for a lock only for a while.
+    const mayGiveUp =
+      timeout !== undefined || (op === 'lock' && CLIENTS[route.call.client] !== 'locks');
+    const isClosed = error.includes(CLIENT_CLOSED) || (op === 'redis' && /is lost$/.test(error));
+    if (mayGiveUp || isClosed) return 'cancelledCall';
+    if (error.includes('WRONGPASS') && route.calledAt < this.#passwordSetAt) return 'recovery';
+    if (op === 'export' && 'changesBytes' in this.#limits) return 'forgottenChanges';
+    if ('requestMs' in this.#limits) return 'smallTimeout';
+    if ('cachedReplies' in this.#limits && error.includes(REQUEST_FORGOTTEN)) return 'lostReply';
+    // A host that has forgotten its client cannot tell whether it has executed a resent request.
+    const isForgotten =
+      this.#forgetsClients && error.includes(ANSWER_LOST) && this.routes.mayRedial(route);
+    return isForgotten || this.#mayLoseReply(pending) ? 'lostReply' : undefined;
+  }
+
+  /**
+   * A reply is needed again only if its server had no connection to the client, or has dropped a message. A store's
+   * client then needs only its latest reply, and repeats its reads.
+   */
+  #mayLoseReply({ request, route }: PendingCall): boolean {
+    const hasSmallCache = 'cachedBytes' in this.#limits;
+    const mayRedial = this.routes.mayRedial(route);
+    const mayDrop = this.routes.mayDrop(route);
+    if (!this.#isStore) return mayDrop || (hasSmallCache && mayRedial);
+    return hasSmallCache && request.op !== 'get' && (mayDrop || mayRedial);
+  }
+
+  /** Counts the call. */
+  #mustBePrompt({ request, route }: PendingCall): boolean {
+    const hasLongValue = isLong(request.value) || isLong(route.call.reply);
+    if (hasLongValue || 'flushBytes' in this.#limits || this.routes.mayDrop(route))
+      return !this.#waived.count(SERVER_WAIVERS.slowData, true);
+    if (request.op === 'library' && this.#removedUsers.has(userOf(route.call.client)))
+      return !this.#waived.count(SERVER_WAIVERS.removedUser, true);
+    const isUnsettled = this.routes.mayRedial(route) || this.routes.maySearch(route);
+    return !this.#waived.count(SERVER_WAIVERS.newRoute, isUnsettled);
+  }
+}

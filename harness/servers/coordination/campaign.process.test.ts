@@ -1,0 +1,169 @@
+// @module-tag deep
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { PatchedBuild } from '../../../dist/harness/dev/mutants/patchedBuild.js';
+import { STORE_BUGS } from '../../dev/testing/serverBugs.ts';
+import { behavioursOf, run } from '../../programs/behaviour.ts';
+import { Random } from '../../simulator/random.ts';
+import { AT_LEADER } from '../cluster/aimedFaults.ts';
+import { TERMS } from '../cluster/longLife.ts';
+import { coordinationPrograms } from './campaign.ts';
+import { SHARED } from './machines.ts';
+import { randomLockScenario, randomScenario, randomSessionScenario } from './scenario.ts';
+
+test('a behaviour does not depend on those that used its modules before', () => {
+  const programs = coordinationPrograms();
+  const digestOf = (seed) => {
+    const scenario = (seed > 2 ? randomSessionScenario : randomLockScenario)(new Random(seed));
+    if (seed === 2) Object.assign(scenario.setup, { data: true });
+    const { refusal, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
+    expect(refusal).toBeUndefined();
+    return digest;
+  };
+  const seeds = [1, 2, 3, 4];
+  expect(seeds.map(digestOf)).toEqual(seeds.toReversed().map(digestOf).reverse());
+});
+
+test('the incomplete message of a removed server is discarded', () => {
+  const programs = coordinationPrograms();
+  const seed = 231;
+  const scenario = programs.generateScenario(new Random(seed), undefined, {});
+  expect(scenario.calls.map(({ op }) => op)).toEqual(expect.arrayContaining(['fill', 'replace']));
+  expect(run(programs, scenario, seed, undefined).violation?.message).toBeUndefined();
+});
+
+const SERVER = new PatchedBuild('harness/servers/coordination/scripts/server.js');
+
+test.for([
+  ['time is taken from a client', /the gate rejects a client's privileged request/],
+  [
+    'the leader ticks only once a second',
+    /promptly[\s\S]*last sent .* to server\d[\s\S]*server\d at .*: becomes the leader/,
+  ],
+])('random behaviours detect the bug: %s', ([name, expected]) =>
+  SERVER.with([STORE_BUGS[name]], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200 && !violation; seed++)
+      ({ violation } = run(programs, randomLockScenario(new Random(seed)), seed, undefined));
+    expect(violation?.message).toMatch(expected);
+  }),
+);
+
+test.for([
+  ['from a late reply', 'this.#renewedAt = sentAt;', 'this.#renewedAt = this.#now;'],
+  ['by the slower clock', 'Math.max(monotonic -', 'Math.min(monotonic -'],
+])('an isolated holder is detected if it counts its time %s', ([, find, replace]) => {
+  const patch = { file: 'impl/store/client/lock.ts', find, replace };
+  const client = new PatchedBuild('harness/servers/cluster/scripts/lockClient.js');
+  return client.with([patch], async (url) => {
+    const [correct, patched] = [{}, { [`${SHARED}/lockClient`]: fileURLToPath(url) }].map(
+      coordinationPrograms,
+    );
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200; seed++) {
+      const scenario = randomLockScenario(new Random(seed));
+      if (!scenario.calls.some(({ library }) => library?.holdMs === 1_000)) continue;
+      expect(run(correct, scenario, seed, undefined).violation).toBeUndefined();
+      violation ??= run(patched, scenario, seed, undefined).violation;
+    }
+    expect(violation?.message).toMatch(/a lock has one holder at a time/);
+    expect(violation?.message).toMatch(
+      /How (client\d) lost[\s\S]*the key expired; no call deleted it[\s\S]*\1 at .*: is cut off/,
+    );
+  });
+});
+
+test.for([
+  [
+    'sends its latest call first',
+    'this.#waiting.add(call)',
+    'this.#waiting.addFirst(call)',
+    /calls take effect in order/,
+  ],
+  [
+    'swaps the replies of a request',
+    'merged.split(reply)',
+    'merged.split(reply).toReversed()',
+    /lineariz|was answered with/,
+  ],
+])('random behaviours detect a shared client that %s', ([, find, replace, expected]) => {
+  const client = new PatchedBuild('harness/servers/cluster/scripts/lockClient.js');
+  return client.with([{ file: 'impl/rsl/client/callMerging.ts', find, replace }], async (url) => {
+    const programs = coordinationPrograms({ [`${SHARED}/lockClient`]: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 200 && !violation; seed++)
+      ({ violation } = run(programs, randomLockScenario(new Random(seed)), seed, undefined));
+    expect(violation?.message).toMatch(expected);
+  });
+});
+
+test('a lock whose key expires early is explained, and the steps cited are causes', () => {
+  const { file, find, replace } = STORE_BUGS['time is taken from the wall clock'];
+  const patch = { file, find, replace: replace.replace('Date.now()', '8 * this.#timers.now()') };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    for (let seed = 0; seed < 200; seed++) {
+      const { violation, checker } = run(
+        programs,
+        randomLockScenario(new Random(seed)),
+        seed,
+        undefined,
+      );
+      if (!violation?.clause.startsWith('a lock has one holder')) continue;
+      expect(violation.message).toMatch(/vanished before its time[\s\S]*becomes the leader/);
+      for (const [, step] of violation.message.matchAll(/\(step (\d+)\)/g))
+        expect(checker.causes).toContain(Number(step));
+      return;
+    }
+    expect.unreachable('no behaviour had two holders');
+  });
+});
+
+test('long lives detect a former leader that keeps the clock of its last term', () => {
+  const patch = {
+    file: 'impl/store/timekeeper.ts',
+    find: 'if (!leads) this.#clock = undefined;',
+    replace: 'if (!leads && this.#clock) this.#clock.last = time?.now;',
+  };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    const messages: string[] = [];
+    for (let seed = 0; messages.length < 3; seed++) {
+      const scenario = randomScenario(new Random(seed));
+      if (scenario.faults.filter(({ after }) => after === AT_LEADER).length < TERMS.length)
+        continue;
+      messages.push(run(programs, scenario, seed, undefined).violation?.message);
+    }
+    expect(messages).not.toContain(undefined);
+    expect(messages.join()).toMatch(
+      /runs no faster[\s\S]*tick +(server\d) ticks from[\s\S]*\1 at .*: becomes the leader/,
+    );
+  });
+});
+
+test('sessions detect a slow subscriber that stays connected and misses notifications', () => {
+  const patch = {
+    file: 'impl/resp/connection.ts',
+    find: 'this.#socket.writableLength)) {',
+    replace: 'this.#socket.writableLength)) { return;',
+  };
+  return SERVER.with([patch], async (url) => {
+    const programs = coordinationPrograms({ server: fileURLToPath(url) });
+    let violation: Error | undefined;
+    for (let seed = 0; seed < 500 && !violation; seed++) {
+      const scenario = randomSessionScenario(new Random(seed), [], 1);
+      if (scenario.setup.limits.backlog > 1_000)
+        ({ violation } = run(programs, scenario, seed, undefined));
+    }
+    expect(violation?.message).toMatch(
+      /a subscriber misses no notification[\s\S]*call +P?SUBSCRIBE[\s\S]*last received .* from server1/,
+    );
+  });
+});
+
+test('options that the campaign cannot honour are rejected', () => {
+  expect(
+    coordinationPrograms().validateOptions({ hosts: 5, settings: { faults: 'crash,fullDisk' } }),
+  ).toEqual([expect.stringContaining('has 3 servers')]);
+});

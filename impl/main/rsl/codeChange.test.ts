@@ -1,0 +1,376 @@
+import { fc, test } from '@fast-check/vitest';
+import { afterEach, beforeEach, expect, vi } from 'vitest';
+import { MemoryStorage } from '../../../harness/dev/testing/hosts/memoryStorage.ts';
+import { bankService } from '../../../harness/dev/testing/rsl/bank.ts';
+import { RunningReplicas } from '../../../harness/dev/testing/rsl/runningReplicas.ts';
+import { SimulatedDisk } from '../../../harness/simulator/hosts/simulatedDisk.ts';
+import { DEFAULT } from '../../rsl/parameters.ts';
+import { ExecutionRecord } from '../../storage/executionRecord.ts';
+import { UsageError } from '../../support/usageError.ts';
+import { Absences } from './absences.ts';
+import { CodeChange } from './codeChange.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** A code's id is its limit for deposits. */
+const OLD = 1000;
+const HARMLESS = 2000;
+const STRICT = 500;
+/** Codes with an odd id have `requestsVersion` 2. */
+const STRICT_V2 = 501;
+const HARMLESS_V2 = 2001;
+const ALL = [0, 1, 2];
+const TICK_MS = 25;
+
+class Deployment {
+  readonly running = new Map<number, { change; network }>();
+  readonly refusals: string[] = [];
+  readonly warnings: string[] = [];
+  readonly #starts = ALL.map(() => []);
+  readonly #disks = ALL.map(() => new SimulatedDisk());
+  readonly #versions = new Map<string, number>();
+  readonly #boots = ALL.map(() => 0);
+  readonly #service = bankService();
+  readonly #reports = [];
+  readonly #cluster: RunningReplicas;
+  #acceptFrom: number | undefined;
+  #seqno = 0;
+
+  constructor() {
+    vi.clearAllTimers();
+    const storages = { a0: new MemoryStorage(), b0: new MemoryStorage(), c0: new MemoryStorage() };
+    this.#cluster = new RunningReplicas(3, DEFAULT, this.#service, (id) => ({
+      storage: storages[id],
+      replay: { hasChecksums: true, warn() {}, acceptFrom: this.#acceptFrom },
+    }));
+    this.#cluster.isLost = ({ dst }) =>
+      dst !== '01' && !this.running.has(this.#cluster.ids.indexOf(dst));
+    this.start(ALL, OLD);
+    this.deposit(100);
+    this.run(500);
+  }
+
+  start(indices: number[], code: number, acceptFrom?: number) {
+    Object.assign(this.#service, bankService({ limit: code }));
+    this.#acceptFrom = acceptFrom;
+    for (const index of indices)
+      this.#attempt(index, () => {
+        const replica = Object.assign(this.#cluster.restart(index), {
+          service: { ...this.#service },
+        });
+        this.#versions.set(replica.constants.me, 1 + (code % 2));
+        replica.policy.versionOf = (id) => this.#versions.get(id);
+        const checkpoint = replica.executor.operationsComplete;
+        const record = new ExecutionRecord(this.#disks[index], checkpoint, `${this.#boots[index]}`);
+        const network = this.#networkOf(index);
+        const starts = this.#starts[index];
+        starts.push(`${starts.length}`);
+        const change = new CodeChange(replica, network, {
+          code,
+          record,
+          absences: new Absences(network, { disk: this.#disks[index], starts }),
+          advanceLog: () => this.#advanceLog(replica.constants.me),
+          warn: (warning) => this.warnings.push(warning),
+          wake() {},
+        });
+        replica.policy.notSavedReason = () => change.notSavedReason;
+        this.running.set(index, { change, network });
+      });
+  }
+
+  stop(indices: number[], how: 'cleanly' | 'kill' | 'power') {
+    for (const index of indices.filter((each) => this.running.has(each))) {
+      const disk = this.#disks[index];
+      if (how === 'cleanly') this.#cluster.hosts[index].lastStep();
+      else this.#disks[index] = disk.afterKill({});
+      if (how === 'power') {
+        this.#boots[index]++;
+        for (const name of disk.list()) if (name !== 'code') this.#disks[index].remove(name);
+      }
+      this.running.get(index).change.close();
+      this.running.delete(index);
+    }
+  }
+
+  /** Returns the balance in the reply, as soon as there is one. */
+  deposit(amount: number): number | undefined {
+    const request = { type: 'request', seqno: this.#seqno++, request: Buffer.from(`${amount}`) };
+    for (let ms = 0; ms < 30_000; ms += TICK_MS) {
+      if (ms % 1000 === 0)
+        for (const id of this.#cluster.ids) this.#cluster.send('01', id, request);
+      this.run(TICK_MS);
+      const reply = this.#cluster.replies().find(({ msg }) => msg.seqno === request.seqno);
+      if (reply) return Number(Buffer.from(reply.msg.reply).toString());
+    }
+  }
+
+  run(ms: number) {
+    const cluster = this.#cluster;
+    for (let passed = 0; passed < ms; passed += TICK_MS) {
+      cluster.now += TICK_MS;
+      vi.advanceTimersByTime(TICK_MS);
+      for (let next = this.#reports.shift(); next; next = this.#reports.shift())
+        for (const [index, { network }] of this.running)
+          if (index !== next.index) network.onCodeReport(cluster.ids[next.index], next.bytes);
+      do {
+        for (const [index, { change }] of this.running)
+          this.#attempt(index, () => {
+            cluster.settle([index]);
+            change.check();
+          });
+      } while ([...this.running.keys()].some((index) => cluster.isAwake(index)));
+    }
+  }
+
+  /** The balance that a client gets, and then those of the running replicas. */
+  balances() {
+    const received = this.deposit(0);
+    this.run(8000);
+    return [
+      received,
+      ...[...this.running.keys()].map((index) => this.#cluster.hosts[index].executor.app.balance),
+    ];
+  }
+
+  #advanceLog(server: string) {
+    const seqno = Math.floor(this.#cluster.now / 1000);
+    this.#cluster.send('02', server, { type: 'request', seqno, request: Buffer.from('0') });
+  }
+
+  get ready() {
+    return [...this.running.keys()].filter((index) => !this.#cluster.hosts[index].notReadyReason());
+  }
+
+  #attempt(index: number, action: () => void) {
+    try {
+      action();
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      this.refusals.push(error.message);
+      this.running.get(index)?.change.close();
+      this.running.delete(index);
+    }
+  }
+
+  #networkOf(index: number) {
+    const { running } = this;
+    const starts = this.#starts;
+    const earlier = ALL.map((other) => starts[other].length - Number(running.has(other)));
+    const { ids } = this.#cluster;
+    const servers = ids.map((id) => ({ endPoint: id, friendlyName: id }));
+    return {
+      service: { servers },
+      get others() {
+        return ALL.toSpliced(index, 1).map((other) => ({
+          endPoint: ids[other],
+          isConnected: running.has(other),
+          connectionsOpened: starts[other].length - earlier[other],
+        }));
+      },
+      get reached() {
+        return new Set(ids.filter((_, other) => other !== index && running.has(other)));
+      },
+      sendComparison: (bytes) => this.#reports.push({ index, bytes }),
+    };
+  }
+}
+
+/** Only the leader has executed the last deposit, and no checkpoint covers it. */
+function stoppedUnderLoad(how) {
+  const servers = new Deployment();
+  expect(servers.deposit(900)).toBe(1000);
+  servers.stop(ALL, how);
+  return servers;
+}
+
+test.each([
+  ['cleanly', STRICT, ALL],
+  ['cleanly', STRICT, [0, 2]],
+  ['kill', OLD, ALL],
+  ['power', OLD, [1, 2]],
+])('after a stop (%s), code %i on %j serves the same balance', (how, code, indices) => {
+  const servers = stoppedUnderLoad(how);
+  servers.start(indices, code);
+  expect([servers.balances(), servers.refusals]).toEqual([
+    Array(indices.length + 1).fill(1000),
+    [],
+  ]);
+});
+
+test.each(['kill', 'power'])(
+  'after a stop (%s), a new rule is refused until it is accepted',
+  (how) => {
+    const servers = stoppedUnderLoad(how);
+    servers.start(ALL, STRICT);
+    expect(servers.deposit(0)).toBeUndefined();
+    expect(servers.refusals).toEqual(
+      Array(3).fill(expect.stringMatching(/no saved state after operation 0.* acceptreplay=0$/)),
+    );
+    servers.start(ALL, STRICT, 0);
+    expect(servers.balances()).toEqual(Array(4).fill(100));
+  },
+);
+
+test('after a crash, changed code is ready only with the state of a peer, even without requests', () => {
+  const servers = new Deployment();
+  servers.stop([2], 'kill');
+  servers.start([2], HARMLESS);
+  servers.run(200);
+  expect(servers.ready).toEqual([0, 1]);
+  servers.run(8000);
+  expect([servers.ready, servers.refusals]).toEqual([ALL, []]);
+});
+
+test('servers wait for a late one that may have answered, and repeat their warning', () => {
+  const servers = stoppedUnderLoad('cleanly');
+  servers.start([1, 2], STRICT);
+  servers.run(40_000);
+  expect([servers.ready, servers.refusals, servers.warnings]).toEqual([
+    [],
+    [],
+    Array(4).fill(expect.stringMatching(/cannot execute operation 1.* Start a0 too/)),
+  ]);
+  servers.start([0], STRICT);
+  expect(servers.balances()).toEqual(Array(4).fill(1000));
+});
+
+test.each([1, 2])(
+  'a server that was down is not needed, after %i starts of the others',
+  (count) => {
+    const servers = new Deployment();
+    servers.stop([2], 'cleanly');
+    servers.deposit(900);
+    servers.stop([1], 'cleanly');
+    // Only the leader votes for this one.
+    expect(servers.deposit(900)).toBeUndefined();
+    servers.stop([0], 'cleanly');
+    for (let start = 1; start < count; start++) {
+      servers.start([0], STRICT);
+      servers.run(100);
+      servers.stop([0], 'cleanly');
+    }
+    servers.start([0, 1], STRICT);
+    expect(servers.balances()).toEqual([1000, 1000, 1000]);
+  },
+);
+
+test.each([
+  ['new', OLD, STRICT, 1000],
+  ['old', STRICT, OLD, 100],
+])(
+  '%s code does not execute what the others have answered while it was down',
+  (_, others, own, balance) => {
+    const servers = new Deployment();
+    servers.stop(ALL, 'cleanly');
+    servers.start([0, 1], others);
+    servers.deposit(900);
+    servers.run(500);
+    servers.start([2], own);
+    expect(servers.balances()).toEqual(Array(4).fill(balance));
+  },
+);
+
+test('a crashed server follows the others to a higher version by a clean stop', () => {
+  const servers = new Deployment();
+  servers.deposit(900);
+  servers.run(500);
+  servers.deposit(900);
+  servers.stop([0], 'kill');
+  servers.deposit(0);
+  servers.stop([1, 2], 'cleanly');
+  servers.start(ALL, STRICT_V2);
+  expect([servers.deposit(900), servers.refusals.splice(0).length]).toEqual([1900, 1]);
+  servers.start([0], OLD);
+  servers.run(25_000);
+  servers.stop([0], 'cleanly');
+  servers.start([0], STRICT_V2);
+  expect(servers.balances()).toEqual(Array(4).fill(1900));
+});
+
+test('the last server of a lower version catches up after a restart', () => {
+  const servers = new Deployment();
+  for (const [index, code] of [
+    [2, HARMLESS_V2],
+    [1, HARMLESS_V2],
+    [0, OLD],
+  ]) {
+    servers.stop([index], 'cleanly');
+    servers.deposit(1);
+    servers.start([index], code);
+    servers.run(3000);
+  }
+  expect(servers.balances()).toEqual(Array(4).fill(103));
+});
+
+test('servers that accept different replays end with one state', () => {
+  const servers = new Deployment();
+  for (const index of ALL) {
+    servers.stop([index], 'cleanly');
+    servers.start([index], OLD);
+    servers.deposit(900);
+    servers.run(1000);
+  }
+  servers.stop(ALL, 'kill');
+  servers.start(ALL, STRICT);
+  const named = servers.refusals.map((refusal) => Number(refusal.split('=').at(-1)));
+  expect(new Set(named).size).toBe(3);
+  for (const index of ALL) servers.start([index], STRICT, named[index]);
+  expect(servers.balances()).toEqual(Array(4).fill(100));
+});
+
+const restart = fc.record({
+  amounts: fc.array(fc.constantFrom(1, 900), { maxLength: 3 }),
+  stops: fc.tuple(...ALL.map(() => fc.constantFrom('cleanly', 'cleanly', 'kill', 'power'))),
+  code: fc.constantFrom(OLD, HARMLESS, STRICT),
+  order: fc.shuffledSubarray(ALL, { minLength: 3 }),
+  delayMs: fc.constantFrom(0, 100, 3000),
+});
+
+test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
+  'new code keeps the balance, if necessary by the advice of its refusal',
+  (restarts) => {
+    const servers = new Deployment();
+    let previous = OLD;
+    let received = 100;
+    for (const { amounts, stops, code, order, delayMs } of restarts) {
+      for (const amount of amounts) received = servers.deposit(amount);
+      for (const index of ALL) servers.stop([index], stops[index]);
+      for (const index of order) {
+        servers.start([index], code);
+        servers.run(delayMs);
+      }
+      expect([received, undefined]).toContain(servers.balances()[0]);
+      if (servers.refusals.splice(0).length > 0) {
+        expect(code !== previous && stops.some((how) => how !== 'cleanly')).toBe(true);
+        const refused = ALL.filter((index) => !servers.running.get(index)?.change.hasTakenOver);
+        for (const each of [previous, code]) {
+          servers.stop(refused, 'cleanly');
+          servers.start(refused, each);
+          servers.run(8000);
+        }
+      }
+      expect([servers.balances(), servers.refusals]).toEqual([Array(4).fill(received), []]);
+      previous = code;
+    }
+  },
+);
+
+test.each(ALL)(
+  'an accepted replay wins over the snapshots that others have taken of it (full log on %i)',
+  (complete) => {
+    const servers = new Deployment();
+    const others = ALL.filter((index) => index !== complete);
+    servers.deposit(900);
+    servers.run(1000);
+    for (const index of others) {
+      servers.stop([index], 'cleanly');
+      servers.deposit(1);
+      servers.start([index], HARMLESS + 2 * index);
+      servers.run(3000);
+    }
+    servers.stop(ALL, 'cleanly');
+    servers.start(ALL, STRICT, 0);
+    expect(servers.balances()).toEqual(Array(4).fill(102));
+  },
+);

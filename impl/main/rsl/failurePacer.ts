@@ -1,0 +1,108 @@
+/**
+ * # Pacing the clients whose writes throw
+ *
+ * An undo blocks every replica for as long as it takes to load the state. So a client is a *suspect* from a failed write
+ * until its next successful one. The writes of all suspects take turns, one at a time, and wait in their inboxes meanwhile.
+ * While other clients call, the turns are so far apart that undos take a small share of the time.
+ */
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import type { ReceivedPacket } from '../../framework/io.ts';
+import { isReadOnly } from '../../rsl/reads.ts';
+import { parsePacket } from '../../rsl/receiving.ts';
+import type { Replica } from '../../rsl/replica.ts';
+import { NOT_UNDONE, UndoingService } from '../../server/undoingService.ts';
+
+/** The next undo waits this many times as long as one takes. The service stalls for two: the leader's and the followers'. */
+const PAUSE_FACTOR = 10;
+
+/** This many failures cause no wait, so that an occasional one does not delay its client. */
+const FREE_FAILURES = 2;
+
+/** A shorter wait is not worth a timer. */
+const MIN_WAIT_MS = 2;
+
+/** Other clients count as calling for this long after their latest request. */
+const CONTENTION_MS = 10_000;
+
+const MAX_SUSPECTS = 1024;
+
+export class FailurePacer {
+  readonly #replica: Replica;
+  /** The latest failure last. */
+  readonly #suspects = new Set<EndPoint>();
+  readonly #waiting: (() => void)[] = [];
+  /** The latest two clients that have called without being suspects, since the latest undo. */
+  #callers: readonly [latest?: EndPoint | undefined, before?: EndPoint | undefined] = [];
+  #contendedUntil = 0;
+  /** The pause that the latest undo has earned. */
+  #pauseMs = 0;
+  /** When the pauses for all undos so far are over. */
+  #paidAt = 0;
+  /** When the current turn ends, unless its write is executed earlier. */
+  #turnEndsAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(replica: Replica) {
+    this.#replica = replica;
+    replica.policy.afterRequest = (client) => this.#afterRequest(client);
+  }
+
+  /** True if a client's next message must wait for its turn. */
+  mustWait({ src, bytes }: ReceivedPacket): boolean {
+    if (!this.#suspects.has(src)) {
+      const [latest] = this.#callers;
+      if (src !== latest) this.#callers = [src, latest];
+      return false;
+    }
+    const { app, replyCache } = this.#replica.executor;
+    const msg = parsePacket(this.#replica, bytes);
+    if (msg?.type !== 'request' || isReadOnly(app, msg.request)) return false;
+    return msg.seqno > (replyCache.get(src)?.seqno ?? -1);
+  }
+
+  /** Calls `release` when it is the message's turn, which may be at once. */
+  enqueue(release: () => void): void {
+    this.#waiting.push(release);
+    this.#admit();
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+  }
+
+  #afterRequest(client: EndPoint): void {
+    const { app } = this.#replica.executor;
+    const undoMs = app instanceof UndoingService ? app.undoMs : undefined;
+    if (undoMs === undefined) return;
+    const wasSuspect = this.#suspects.delete(client);
+    if (undoMs !== NOT_UNDONE) this.#onUndone(client, undoMs);
+    if (!wasSuspect) return;
+    this.#turnEndsAt = 0;
+    this.#admit();
+  }
+
+  #onUndone(client: EndPoint, undoMs: number): void {
+    const now = performance.now();
+    const [oldest = client] = this.#suspects.add(client);
+    if (this.#suspects.size > MAX_SUSPECTS) this.#suspects.delete(oldest);
+    if (this.#callers.some((caller) => caller !== undefined && caller !== client))
+      this.#contendedUntil = now + CONTENTION_MS;
+    this.#callers = [];
+    this.#pauseMs = PAUSE_FACTOR * undoMs;
+    if (now < this.#contendedUntil) this.#paidAt = Math.max(now, this.#paidAt) + this.#pauseMs;
+  }
+
+  #admit(): void {
+    clearTimeout(this.#timer);
+    while (this.#waiting.length > 0) {
+      const now = performance.now();
+      const waitMs = Math.max(this.#paidAt - FREE_FAILURES * this.#pauseMs, this.#turnEndsAt) - now;
+      if (waitMs >= MIN_WAIT_MS) {
+        this.#timer = setTimeout(() => this.#admit(), waitMs);
+        return;
+      }
+      this.#turnEndsAt = Math.max(now, this.#turnEndsAt) + this.#pauseMs;
+      this.#waiting.shift()?.();
+    }
+  }
+}

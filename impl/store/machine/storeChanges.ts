@@ -1,0 +1,237 @@
+/**
+ * # The store's change log
+ *
+ * Implements `spec/apps/storeChanges.ts`. Each write of a key is a *change* with the next *revision* number. Watchers
+ * read the changes after a revision. Beyond a budget in bytes, the oldest are *forgotten*: removed from the queue.
+ *
+ * One request can write more than the budget. So the keys of forgotten changes are kept for longer, within a second budget.
+ * They are not part of the replicated state, and no request reads them. Only the server does, for its watchers.
+ */
+
+import { DEFAULT_LIMITS } from '../../../spec/apps/store.ts';
+import type { ChangeLimits } from '../../../spec/apps/storeChanges.ts';
+import type { ChangeMessage } from '../../../spec/apps/storeMessages.ts';
+import { ENTRY_BYTES } from '../../apps/entryMap.ts';
+import { type ByteString, bytesOf, type StoredValue } from '../../apps/fields.ts';
+import { MAX_LIST_LENGTH } from '../../apps/messages.ts';
+import { Limit, Tap } from '../../framework/probes.ts';
+import { ChangeQueue } from './changeQueue.ts';
+import type { SentReply } from './storeMessages.ts';
+
+export const CHANGES_BYTES = new Limit(DEFAULT_LIMITS.changesBytes, {
+  name: 'changesBytes',
+  scope: 'storeReplies',
+  small: [400, 1_500, 4_000],
+  goal: 'the store forgets a change',
+});
+export const CHANGED_VALUE_BYTES = new Limit(DEFAULT_LIMITS.changedValueBytes, {
+  name: 'changedValueBytes',
+  scope: 'storeReplies',
+  small: [200, 600],
+  goal: 'a change omits a long value',
+});
+
+/** The size of a page of keys or changes. */
+export const RANGE_ENTRIES = new Limit(MAX_LIST_LENGTH, {
+  name: 'rangeEntries',
+  scope: 'storeReplies',
+  small: [1, 3],
+  goal: 'a page of changes has all the entries that it may have',
+});
+export const RANGE_BYTES = new Limit(1024 * 1024, {
+  name: 'rangeBytes',
+  scope: 'storeReplies',
+  small: [20, 300],
+  goal: 'a page of changes has all the bytes that it may have',
+});
+
+export const CHANGE_KEPT = new Tap<[change: Pick<ChangeMessage, 'type' | 'revision' | 'key'>]>(
+  'changeKept',
+);
+export const REVISIONS_SKIPPED = new Tap<[from: number, to: number]>('revisionsSkipped');
+
+/** The key of a forgotten change is truncated to this length. */
+const MAX_FORGOTTEN_KEY_BYTES = new Limit(256, {
+  name: 'forgottenKeyBytes',
+  scope: 'storeServer',
+  small: [1, 2],
+  goal: 'the key of a forgotten change is truncated',
+});
+
+export class StoreChanges {
+  readonly #limits: ChangeLimits;
+  readonly #chunkBytes: number;
+  #queue: ChangeQueue;
+  /** How much of the budget is used. */
+  #bytes = 0;
+  readonly #keepsForgottenKeys: boolean;
+  /** The latest forgotten changes, without values. */
+  #forgottenKeys: StoreChanges | undefined;
+
+  constructor(limits: ChangeLimits, chunkBytes: number, keepsForgottenKeys = true) {
+    this.#limits = limits;
+    this.#chunkBytes = chunkBytes;
+    this.#queue = new ChangeQueue(chunkBytes, 0);
+    this.#keepsForgottenKeys = keepsForgottenKeys;
+  }
+
+  /** The revision of the latest change. */
+  get revision(): number {
+    return this.#queue.latest;
+  }
+
+  /** The revision of the latest change that is no longer kept. */
+  get forgotten(): number {
+    return this.#queue.removed;
+  }
+
+  /** The mean size of the changes that are kept. */
+  get meanBytes(): number {
+    return Math.ceil(this.#bytes / Math.max(this.revision - this.forgotten, 1));
+  }
+
+  /** Records that a key was set, or deleted if `value` is undefined. */
+  note(key: ByteString, value: StoredValue | undefined): void {
+    const revision = this.revision + 1;
+    if (value === undefined) this.keep({ type: 'deleted', revision, key });
+    else if (CHANGED_VALUE_BYTES.hitIf(value.length > this.#limits.changedValueBytes))
+      this.keep({ type: 'setLong', revision, key });
+    else this.keep({ type: 'set', revision, key, value: value.toString('latin1') });
+  }
+
+  /** Continues at a higher revision, and forgets all changes. */
+  skipTo(revision: number): void {
+    REVISIONS_SKIPPED.emit(this.revision, revision);
+    this.startAt(revision);
+  }
+
+  /** Starts at a revision, without any changes. */
+  startAt(revision: number): void {
+    this.#queue = new ChangeQueue(this.#chunkBytes, revision);
+    this.#forgottenKeys = undefined;
+    this.#bytes = 0;
+  }
+
+  /** Appends the next change. */
+  keep(change: ChangeMessage): void {
+    CHANGE_KEPT.emit(change);
+    const { type, key } = change;
+    const value = type === 'set' ? change.value : undefined;
+    this.#queue.push(type, key, value);
+    this.#charge(key.length + (value?.length ?? 0));
+  }
+
+  /** Like {@link keep} for a snapshot's record, but faster. Returns false unless it is the next change, and a set. */
+  keepEncodedSet(record: Buffer): boolean {
+    if (!this.#queue.pushEncodedSet(record)) return false;
+    const { revision } = this;
+    const segment = this.#queue.segmentOf(revision);
+    CHANGE_KEPT.emit({ type: 'set', revision, key: segment.key(revision) });
+    this.#charge(segment.payloadBytes(revision));
+    return true;
+  }
+
+  /** Charges a new change to the budget, and forgets the oldest ones that no longer fit. */
+  #charge(payloadBytes: number): void {
+    this.#bytes += ENTRY_BYTES + payloadBytes;
+    while (CHANGES_BYTES.hitIf(this.#bytes > this.#limits.changesBytes)) {
+      if (this.#keepsForgottenKeys) this.#keepOldestKey();
+      this.#bytes -= this.#bytesOf(this.forgotten + 1);
+      this.#queue.shift();
+    }
+  }
+
+  /** Once the budget is used, this runs for every write. So it copies the key without making a string of it. */
+  #keepOldestKey(): void {
+    if (this.#forgottenKeys === undefined) {
+      this.#forgottenKeys = new StoreChanges(this.#limits, this.#chunkBytes, false);
+      this.#forgottenKeys.startAt(this.forgotten);
+    }
+    const oldest = this.forgotten + 1;
+    const segment = this.#queue.segmentOf(oldest);
+    const keyLength = MAX_FORGOTTEN_KEY_BYTES.clamp(segment.keyLength(oldest));
+    this.#forgottenKeys.#queue.pushKeyFrom(segment, keyLength);
+    this.#forgottenKeys.#charge(keyLength);
+  }
+
+  /** Returns the keys of the forgotten changes if none after `since` is missing. */
+  #forgottenKeysAfter(since: number): StoreChanges | undefined {
+    const keys = this.#forgottenKeys;
+    return keys !== undefined && keys.forgotten <= since ? keys : undefined;
+  }
+
+  /** Advances `since` past all forgotten changes, if it is known that none of them has a key with the prefix. */
+  skipForgotten(prefix: ByteString, since: number): number {
+    const keys = since < this.forgotten ? this.#forgottenKeysAfter(since) : undefined;
+    if (keys === undefined) return since;
+    const truncated = prefix.slice(0, MAX_FORGOTTEN_KEY_BYTES.value);
+    for (let previous = since; previous < keys.revision; previous++)
+      if (keys.#queue.segmentOf(previous + 1).hasPrefix(previous + 1, truncated)) return since;
+    return this.forgotten;
+  }
+
+  /** The next forgotten changes after a revision, as many as a reply may have. Empty if their keys are not known. */
+  forgottenEvents(since: number) {
+    const reply = this.#forgottenKeysAfter(since)?.read('', since);
+    if (reply?.type !== 'changed') return [];
+    return reply.changes.map(({ type, revision, key }) => ({
+      type: type === 'setLong' ? ('set' as const) : type,
+      revision,
+      key: bytesOf(key),
+      isTruncated: key.length === MAX_FORGOTTEN_KEY_BYTES.value,
+    }));
+  }
+
+  /** Returns the records of the retained changes, in chunks that later writes do not affect. */
+  snapshot(): readonly Uint8Array[] {
+    return this.#queue.snapshot();
+  }
+
+  /** The keys of the changes after a revision, in order. They must not be forgotten. */
+  keysAfter(since: number): readonly ByteString[] {
+    const keys: ByteString[] = [];
+    for (let previous = since; previous < this.revision; previous++)
+      keys.push(this.#queue.segmentOf(previous + 1).key(previous + 1));
+    return keys;
+  }
+
+  read(prefix: ByteString, since: number): SentReply {
+    if (since < this.forgotten) return { type: 'forgotten', revision: this.forgotten };
+    const { rangeEntries, rangeBytes } = this.#limits;
+    const changes: ChangeMessage[] = [];
+    let bytes = 0;
+    for (let previous = since; previous < this.revision; previous++) {
+      const revision = previous + 1;
+      const segment = this.#queue.segmentOf(revision);
+      if (!segment.hasPrefix(revision, prefix)) continue;
+      bytes += this.#bytesOf(revision);
+      if (
+        RANGE_ENTRIES.hitIf(changes.length >= rangeEntries)
+        || (changes.length > 0 && RANGE_BYTES.hitIf(bytes > rangeBytes))
+      ) {
+        return { type: 'changed', revision: previous, changes };
+      }
+      changes.push(segment.change(revision));
+    }
+    return { type: 'changed', revision: Math.max(since, this.revision), changes };
+  }
+
+  /** Whether each key is known to have had no change after its revision. */
+  areUnchanged(watched: readonly { readonly key: ByteString; readonly since: number }[]): boolean {
+    const earliest = new Map<ByteString, number>();
+    let first = this.revision;
+    for (const { key, since } of watched) {
+      earliest.set(key, Math.min(since, earliest.get(key) ?? since));
+      first = Math.min(first, since);
+    }
+    // The change at `index` has the revision `first + index + 1`. For a watched key, that must be at most `since`.
+    const isAllowed = (key: ByteString, index: number) =>
+      first + index < (earliest.get(key) ?? this.revision);
+    return first >= this.forgotten && this.keysAfter(first).every(isAllowed);
+  }
+
+  /** The bytes charged to the budget for a change. */
+  #bytesOf(revision: number): number {
+    return ENTRY_BYTES + this.#queue.segmentOf(revision).payloadBytes(revision);
+  }
+}
