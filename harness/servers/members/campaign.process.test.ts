@@ -1,6 +1,6 @@
 // @module-tag deep
 import { describe, expect, test } from 'vitest';
-import { withPatchedServers } from '../../../../dist/harness/dev/mutants/patchedServers.js';
+import { withPatchedServers } from '../../../dist/harness/dev/mutants/patchedServers.js';
 import { DATA_BUGS } from '../../dev/testing/serverBugs.ts';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
 import { LEADER, NEW_FILE } from '../cluster/deployments.ts';
