@@ -5,7 +5,7 @@
  */
 
 import type { CallObserver, HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
-import { layoutOf } from '../../impl/network/messageLayout.ts';
+import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
 import { COMMON_OPTIONS, DATA, MEMORY, ORIGINAL_OPTIONS } from '../../impl/server/commonOptions.ts';
 import { serverLogStyle } from '../../impl/server/errorLines.ts';
 import { type Surroundings, serve } from '../../impl/server/serve.ts';

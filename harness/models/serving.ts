@@ -10,7 +10,7 @@ import { NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
 import { fromJson } from '../../impl/framework/json.ts';
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import type { HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
-import { layoutOf } from '../../impl/network/messageLayout.ts';
+import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { z } from '../../impl/zod.ts';
 import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';

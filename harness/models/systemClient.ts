@@ -3,7 +3,7 @@ import type { ConnectionOptions, SubmitOptions } from '../../impl/client/caller.
 import type { ServerClient } from '../../impl/client/serverClient.ts';
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
-import { layoutOf } from '../../impl/network/messageLayout.ts';
+import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import type { MessageOf, Messages } from '../../spec/framework/support/messages.ts';
 import type { AnyDescription } from './description.ts';

@@ -14,7 +14,7 @@
 import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework/durable.ts';
 import type { Host, ReceivedPacket } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
-import { FrameReader } from '../../impl/network/frame.ts';
+import { FrameReader } from '../../impl/network/wire/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
 import { Monitor, type MonitorStats } from '../../refinement/framework/monitor.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { encodeHello } from '../../impl/network/hello.ts';
+import { encodeHello } from '../../impl/network/wire/hello.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { checkTraces } from '../dev/testing/builtIn.ts';
 import { endPoint, RecordedLock } from '../dev/testing/hosts/recordedHosts.ts';

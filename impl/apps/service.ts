@@ -50,7 +50,7 @@ export interface Service {
    * other. The result must depend only on the request. Without this method, all replicas execute all requests.
    */
   reads?(request: Uint8Array): boolean;
-  /** @internal About the bytes that the reply to a request would need now; see `impl/network/replyPacer.ts`. */
+  /** @internal About the bytes that the reply to a request would need now; see `impl/network/flow/replyPacer.ts`. */
   estimateReply?(request: Uint8Array): number;
   /** The bytes of the `limitedTo` budget in use. Servers report it, and warn when the state is nearly full. */
   readonly usedBytes?: number;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import { proofSigner, verifyProof } from '../identity/proof.ts';
-import { NO_PROOF } from '../network/gate.ts';
+import { NO_PROOF } from '../network/connection/gate.ts';
 import { proofFor } from './clientKey.ts';
 
 const [me, user, administrator] = await Promise.all(

@@ -2,7 +2,7 @@
 import type { Credentials } from '../identity/certificate.ts';
 import { readCredentials, type ServiceIdentity } from '../identity/identity.ts';
 import { createProof } from '../identity/proof.ts';
-import { NO_PROOF } from '../network/gate.ts';
+import { NO_PROOF } from '../network/connection/gate.ts';
 import type { ConnectionOptions } from './caller.ts';
 
 /** Returns the `proof` for the hello of the client `me`. Throws a UsageError if the key cannot be read. */

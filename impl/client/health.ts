@@ -7,7 +7,7 @@ import { systemTimers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import type { ServerIdentity, ServiceIdentity } from '../identity/identity.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
-import type { Hello } from '../network/hello.ts';
+import type { Hello } from '../network/wire/hello.ts';
 import { STILL_CONNECTING } from './serverLink.ts';
 import { ServerLinks } from './serverLinks.ts';
 

@@ -5,8 +5,8 @@
  * server's inbox. If the server drops queued messages, the client sees a broken connection.
  */
 import type { Timers } from '../framework/timers.ts';
-import type { InProcessClient } from '../network/inProcessClient.ts';
-import type { TransferProgress } from '../network/socketWriter.ts';
+import type { TransferProgress } from '../network/flow/socketWriter.ts';
+import type { InProcessClient } from '../network/peers/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
 import type { NetworkListener } from './network.ts';
 import type { ClientLink } from './serverLinks.ts';

@@ -9,7 +9,7 @@ import { systemTimers } from '../framework/timers.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
-import type { TableLayout } from '../network/messageLayout.ts';
+import type { TableLayout } from '../network/wire/messageLayout.ts';
 import { UsageError } from '../support/usageError.ts';
 import { AbortListeners } from './abortListeners.ts';
 import type { ConnectionOptions, SubmitOptions } from './caller.ts';

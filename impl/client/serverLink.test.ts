@@ -1,9 +1,9 @@
 import { Duplex } from 'node:stream';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { systemTimers } from '../framework/timers.ts';
-import { encodeFrame, FrameReader } from '../network/frame.ts';
-import { encodeHello } from '../network/hello.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { encodeFrame, FrameReader } from '../network/wire/frame.ts';
+import { encodeHello } from '../network/wire/hello.ts';
 import { ServerLink, STILL_CONNECTING } from './serverLink.ts';
 
 beforeEach(() => void vi.useFakeTimers());

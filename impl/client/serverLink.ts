@@ -18,25 +18,25 @@ import type { Socket } from 'node:net';
 import { BACKLOGS, Limit, Probe, Tap } from '../framework/probes.ts';
 import type { Timers } from '../framework/timers.ts';
 import { describe, type ServerIdentity } from '../identity/identity.ts';
-import { encodeFrame } from '../network/frame.ts';
-import { closeGracefully } from '../network/gracefulClose.ts';
-import type { Handshake } from '../network/handshake.ts';
+import { closeGracefully } from '../network/connection/gracefulClose.ts';
+import type { Handshake } from '../network/connection/handshake.ts';
+import type {
+  HandshakeFailure,
+  HandshakeListener,
+  IdentifiedSocket,
+  PendingConnection,
+} from '../network/connection/pendingConnection.ts';
+import { SocketWriter, type TransferProgress } from '../network/flow/socketWriter.ts';
+import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { encodeFrame } from '../network/wire/frame.ts';
 import {
   encodeHello,
   type Hello,
   HelloReader,
   isHello,
   MAX_HELLO_FRAME,
-} from '../network/hello.ts';
-import type {
-  HandshakeFailure,
-  HandshakeListener,
-  IdentifiedSocket,
-  PendingConnection,
-} from '../network/pendingConnection.ts';
-import { encodeSignal, isSignal } from '../network/signals.ts';
-import { SocketWriter, type TransferProgress } from '../network/socketWriter.ts';
-import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+} from '../network/wire/hello.ts';
+import { encodeSignal, isSignal } from '../network/wire/signals.ts';
 import type { RateLimitedLog } from '../support/rateLimitedLog.ts';
 import type { NetworkListener } from './network.ts';
 import { SignalExchange } from './signalExchange.ts';

@@ -1,13 +1,13 @@
 /**
  * # A client's signals on one connection
  *
- * Signals are control frames (`impl/network/signals.ts`). `serverLink.ts` reports its traffic here. This class sends
+ * Signals are control frames (`impl/network/wire/signals.ts`). `serverLink.ts` reports its traffic here. This class sends
  * pings, whose pongs show that the connection works and how many bytes the server has read.
  */
 import type { Timers } from '../framework/timers.ts';
-import { ConnectionWatch } from '../network/connectionWatch.ts';
-import { decodeSignal, encodeSignal } from '../network/signals.ts';
+import { ConnectionWatch } from '../network/flow/connectionWatch.ts';
 import { largeBytes } from '../network/transportLimits.ts';
+import { decodeSignal, encodeSignal } from '../network/wire/signals.ts';
 
 export interface SignalledConnection {
   write(frame: Uint8Array): void;

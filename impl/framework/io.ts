@@ -188,7 +188,7 @@ export interface Host {
   readonly backlogBytes?: number;
   /** While this returns true, the host receives nothing from clients. They are notified that it is busy. */
   readonly isSaturated?: (() => boolean) | undefined;
-  /** About the bytes that the reply to a client's message would need; see `impl/network/replyPacer.ts`. */
+  /** About the bytes that the reply to a client's message would need; see `impl/network/flow/replyPacer.ts`. */
   estimateReply?(message: Uint8Array): number;
   /** The sum of those estimates for the requests that the host has received and not answered. */
   readonly owedReplyBytes?: number;
@@ -214,7 +214,7 @@ export interface Host {
   readonly counters?: Readonly<Record<string, number>>;
   /** Gauges of current sizes and progress, by name. */
   readonly amounts?: Readonly<Record<string, number>>;
-  /** The current leader, if any. Clients may be relayed to it; see `impl/network/relay.ts`. */
+  /** The current leader, if any. Clients may be relayed to it; see `impl/network/peers/relay.ts`. */
   readonly leader?: EndPoint | undefined;
   /** True if only the leader needs this relayed request. */
   isForLeader?(request: Uint8Array): boolean;

@@ -18,13 +18,13 @@ import {
 } from '../../harness/dev/testing/servers/transports.ts';
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
-import { encodeFrame } from './frame.ts';
-import { createHandshake } from './handshake.ts';
-import { encodeHello, type Hello, HelloReader, isHello } from './hello.ts';
-import type { IdentifiedSocket } from './pendingConnection.ts';
-import { encodeRelayed } from './relayFrames.ts';
+import { createHandshake } from './connection/handshake.ts';
+import type { IdentifiedSocket } from './connection/pendingConnection.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS } from './transportLimits.ts';
+import { encodeFrame } from './wire/frame.ts';
+import { encodeHello, type Hello, HelloReader, isHello } from './wire/hello.ts';
+import { encodeRelayed } from './wire/relayFrames.ts';
 
 /** Three servers, the administrator, and a client. */
 let identities: readonly PrivateIdentity[];

@@ -11,9 +11,9 @@ import {
 } from '../../harness/dev/testing/servers/transports.ts';
 import { encodeChunk, isChunkFrame } from '../framework/chunkedTransfer.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
-import { encodeFrame, FrameReader } from './frame.ts';
-import { encodeHello } from './hello.ts';
 import type { Transport } from './transport.ts';
+import { encodeFrame, FrameReader } from './wire/frame.ts';
+import { encodeHello } from './wire/hello.ts';
 
 let identities: PrivateIdentity[];
 let bench: TransportFixture;

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
 import { MAX_LOG_BYTES } from '../rsl/proposer.ts';
-import { Inboxes } from './inboxes.ts';
+import { Inboxes } from './flow/inboxes.ts';
 import { Loopback, shareAhead } from './transport.ts';
 import { DEFAULT_LIMITS, FRAME_OVERHEAD, newCounters } from './transportLimits.ts';
 

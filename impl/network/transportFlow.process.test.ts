@@ -13,9 +13,9 @@ import {
 } from '../../harness/dev/testing/servers/transports.ts';
 import type { Credentials } from '../identity/certificate.ts';
 import { endPointOf, type PrivateIdentity } from '../identity/identity.ts';
-import { encodeFrame } from './frame.ts';
 import type { Transport } from './transport.ts';
 import { DEFAULT_LIMITS, FRAME_OVERHEAD, limitsWith } from './transportLimits.ts';
+import { encodeFrame } from './wire/frame.ts';
 
 let identities: PrivateIdentity[];
 let me: Credentials;

@@ -5,7 +5,7 @@
  * dropped and counted instead of blocking.
  */
 import { Knob, Limit } from '../framework/probes.ts';
-import { MAX_PAYLOAD } from './frame.ts';
+import { MAX_PAYLOAD } from './wire/frame.ts';
 
 export interface TransportLimits {
   /** Maximum payload from a server. A connection that announces a longer one is closed. */

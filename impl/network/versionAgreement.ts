@@ -6,8 +6,9 @@
  * version, it *requires* that version. It records this in its data, and announces it in its hello. From then on, it and any
  * server that lacks the version reject each other.
  */
-import { knownVersion, requiredVersion } from './hello.ts';
+
 import type { Transport } from './transport.ts';
+import { knownVersion, requiredVersion } from './wire/hello.ts';
 
 export interface VersionTerms {
   /** The latest version that this server supports. */

@@ -3,8 +3,8 @@
  */
 
 import type { Networks } from '../identity/networks.ts';
-import { type PortAddress, portAddress } from '../network/extraPort.ts';
-import type { UnreadReplies } from '../network/unreadReplies.ts';
+import { type PortAddress, portAddress } from '../network/addresses/extraPort.ts';
+import type { UnreadReplies } from '../network/flow/unreadReplies.ts';
 import { type OptionValues, text } from '../support/keyValue.ts';
 import { option } from '../support/optionHelp.ts';
 import { UsageError } from '../support/usageError.ts';

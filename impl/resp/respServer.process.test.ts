@@ -10,7 +10,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../harness/dev/testing/serverProcess.ts';
 import { selfSignedFile } from '../../harness/dev/testing/servers/selfSigned.ts';
 import { until } from '../../harness/dev/testing/servers/transports.ts';
-import { HandshakeQueue } from '../network/handshakeQueue.ts';
+import { HandshakeQueue } from '../network/connection/handshakeQueue.ts';
 import type { StoreReply, StoreRequest } from '../store/machine/storeMessages.ts';
 import type { KeyspaceOwner } from './keyspace.ts';
 import type { RespSettings } from './options.ts';

@@ -8,8 +8,8 @@
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { GAUGES, Limit } from '../framework/probes.ts';
-import { listenAt } from '../network/extraPort.ts';
-import { queueHandshake } from '../network/handshakeQueue.ts';
+import { listenAt } from '../network/addresses/extraPort.ts';
+import { queueHandshake } from '../network/connection/handshakeQueue.ts';
 import { limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import { UsageError } from '../support/usageError.ts';

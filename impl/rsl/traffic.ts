@@ -1,7 +1,7 @@
 /**
  * # How the network treats a replica's messages
  *
- * Classifies encoded messages by their first bytes, for the send queues; see `impl/network/sendQueue.ts`.
+ * Classifies encoded messages by their first bytes, for the send queues; see `impl/network/flow/sendQueue.ts`.
  */
 import type { Priority } from '../framework/io.ts';
 import { u64 } from '../framework/marshal.ts';

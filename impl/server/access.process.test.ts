@@ -7,9 +7,9 @@ import { testCredentials } from '../../harness/dev/testing/servers/testKeys.ts';
 import { TestService } from '../../harness/dev/testing/servers/testService.ts';
 import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { RespClient } from '../../harness/servers/cluster/scripts/respClient.ts';
-import { encodeFrame } from '../network/frame.ts';
-import { createHandshake } from '../network/handshake.ts';
+import { createHandshake } from '../network/connection/handshake.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
+import { encodeFrame } from '../network/wire/frame.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import { requestMessage } from '../rsl/client/messages.ts';
 

@@ -10,7 +10,7 @@
  */
 
 import { isLoopback } from '../identity/networks.ts';
-import type { Access } from '../network/gate.ts';
+import type { Access } from '../network/connection/gate.ts';
 import { UsageError } from '../support/usageError.ts';
 import type { ServerSettings } from './serverSettings.ts';
 

@@ -6,7 +6,7 @@
 
 import { hostAddress } from '../identity/hostAddress.ts';
 import { networks } from '../identity/networks.ts';
-import { portAddress } from '../network/extraPort.ts';
+import { portAddress } from '../network/addresses/extraPort.ts';
 import { flag, type OptionValues, port, text, wholeNumber } from '../support/keyValue.ts';
 import { logStyle } from '../support/logLine.ts';
 import { option } from '../support/optionHelp.ts';

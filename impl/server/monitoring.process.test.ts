@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { freePorts } from '../../harness/dev/testing/serverProcess.ts';
 import { until } from '../../harness/dev/testing/servers/transports.ts';
-import { portAddress } from '../network/extraPort.ts';
+import { portAddress } from '../network/addresses/extraPort.ts';
 import { type MonitoringSource, openMonitoring } from './serverMonitor.ts';
 
 describe('an HTTP address', () => {

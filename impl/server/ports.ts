@@ -5,12 +5,12 @@
  */
 
 import { fingerprint } from '../identity/identity.ts';
-import { REQUESTS_VERSION } from '../network/hello.ts';
-import { KeyGate } from '../network/keyGate.ts';
+import { KeyGate } from '../network/connection/keyGate.ts';
+import { lowLimitWarning, openFileLimit } from '../network/connection/openFiles.ts';
 import { limitWarner } from '../network/limitWarner.ts';
-import { lowLimitWarning, openFileLimit } from '../network/openFiles.ts';
 import { type HelloOptions, Transport } from '../network/transport.ts';
 import { DEFAULT_LIMITS, unreadBytesFor } from '../network/transportLimits.ts';
+import { REQUESTS_VERSION } from '../network/wire/hello.ts';
 import { SPARE_CONNECTIONS } from '../resp/admission.ts';
 import type { RespServer } from '../resp/respServer.ts';
 import { accessOf } from './access.ts';

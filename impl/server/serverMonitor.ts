@@ -16,12 +16,12 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Host } from '../framework/io.ts';
-import { listenAt, type PortAddress } from '../network/extraPort.ts';
+import { listenAt, type PortAddress } from '../network/addresses/extraPort.ts';
 import {
   countReachable,
   formatReachable,
   unreachableServers,
-} from '../network/reachabilityReport.ts';
+} from '../network/peers/reachabilityReport.ts';
 import type { Transport } from '../network/transport.ts';
 import { RELEASE, VERSION } from '../support/version.ts';
 import { type DiskWatch, describeStall } from './diskWatch.ts';

@@ -6,8 +6,8 @@
  */
 
 import { execFile } from 'node:child_process';
-import { watchOpenFiles } from '../network/openFiles.ts';
-import { LOOKUPS } from '../network/sharedLookups.ts';
+import { LOOKUPS } from '../network/addresses/sharedLookups.ts';
+import { watchOpenFiles } from '../network/connection/openFiles.ts';
 import { formatLogLine } from '../support/logLine.ts';
 import { bufferFileOutput, bufferTerminalOutput } from '../support/processOutput.ts';
 import { logErrorsOfProcess, serverLogStyle } from './errorLines.ts';

@@ -10,7 +10,7 @@ import {
   type Parameter,
   type ParameterTable,
 } from '../../spec/framework/parameter.ts';
-import type { NamedParameters } from '../network/hello.ts';
+import type { NamedParameters } from '../network/wire/hello.ts';
 import { flag, wholeNumber } from '../support/keyValue.ts';
 import {
   type Layout,

@@ -51,7 +51,7 @@ const FILE = 'starts';
 interface StartsFile {
   /** By the id of the peer's store. */
   readonly histories: Readonly<Record<string, StartHistory>>;
-  /** The signed addresses that a peer has vouched for; see `impl/network/serverAddresses.ts`. */
+  /** The signed addresses that a peer has vouched for; see `impl/network/addresses/serverAddresses.ts`. */
   readonly vouched?: string;
   /** Set if a peer has found this server's data outdated, during this start. */
   readonly outdated?: { readonly start: string | undefined; readonly reason: string };

@@ -12,7 +12,7 @@ import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { readInt32 } from '../apps/fields.ts';
-import { KeyGate, type KeyRole } from '../network/keyGate.ts';
+import { KeyGate, type KeyRole } from '../network/connection/keyGate.ts';
 import type { Transport } from '../network/transport.ts';
 import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';

@@ -10,7 +10,7 @@ import {
   encodeManagement,
   type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
-import type { InProcessClient } from '../network/inProcessClient.ts';
+import type { InProcessClient } from '../network/peers/inProcessClient.ts';
 import type { Transport } from '../network/transport.ts';
 import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
 

@@ -11,7 +11,7 @@ import {
   ServiceUnreachableError,
   UnexpectedReplyError,
 } from '../../../impl/client/errors.ts';
-import { MAX_PAYLOAD } from '../../../impl/network/frame.ts';
+import { MAX_PAYLOAD } from '../../../impl/network/wire/frame.ts';
 import type { ListOptions, StoreClient } from '../../../impl/store/client/storeClient.ts';
 import type { WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import { terminalLine, terminalText } from '../../../impl/support/terminalText.ts';

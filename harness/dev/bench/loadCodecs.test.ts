@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
+import { encodeFrame, FrameReader } from '../../../impl/network/wire/frame.ts';
 import { setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
 import { requestMessage, setSeqno } from '../../../impl/rsl/client/messages.ts';
 import { type Content, type Message, marshal, parse } from '../../../impl/sht/messages.ts';

@@ -6,8 +6,8 @@
  * replies. An unexpected reply aborts the measurement.
  */
 import { u64 } from '../../../impl/framework/marshal.ts';
-import { encodeFrame, FrameReader } from '../../../impl/network/frame.ts';
-import { isHello } from '../../../impl/network/hello.ts';
+import { encodeFrame, FrameReader } from '../../../impl/network/wire/frame.ts';
+import { isHello } from '../../../impl/network/wire/hello.ts';
 import { setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
 import { requestMessage } from '../../../impl/rsl/client/messages.ts';
 import {

@@ -11,14 +11,14 @@ export const AVAILABILITY_BUGS = {
       replace: '',
     },
     {
-      file: 'impl/network/sendQueue.ts',
+      file: 'impl/network/flow/sendQueue.ts',
       find: 'if (identity !== undefined) this.#held.add(identity);',
       replace: '',
     },
   ],
   'a client with much data does not wait for its turn': [
     {
-      file: 'impl/network/inboxes.ts',
+      file: 'impl/network/flow/inboxes.ts',
       find: '#mustThrottle(sender: Sender): boolean {',
       replace: '#mustThrottle(sender: Sender): boolean { return false;',
     },
@@ -55,13 +55,13 @@ export const AVAILABILITY_BUGS = {
   ],
   'a server keeps a silent connection': [
     {
-      file: 'impl/network/connectionFlow.ts',
+      file: 'impl/network/flow/connectionFlow.ts',
       find: 'onSilent: () => this.#owner',
       replace: 'onSilent: () => false && this.#owner',
     },
-    { file: 'impl/network/failureDetector.ts', find: 'this.#isSilent = true;', replace: '' },
+    { file: 'impl/network/peers/failureDetector.ts', find: 'this.#isSilent = true;', replace: '' },
     {
-      file: 'impl/network/failureDetector.ts',
+      file: 'impl/network/peers/failureDetector.ts',
       find: 'this.#unansweredSince = now;',
       replace: 'return false;',
     },
@@ -82,7 +82,11 @@ export const AVAILABILITY_BUGS = {
     },
   ],
   'a server keeps the connection on which its silent peer writes': [
-    { file: 'impl/network/peer.ts', find: 'other.flow.quietMs >= STALE_MS', replace: 'false' },
+    {
+      file: 'impl/network/peers/peer.ts',
+      find: 'other.flow.quietMs >= STALE_MS',
+      replace: 'false',
+    },
   ],
   'a follower keeps a request whose client has given up': [
     { file: 'impl/rsl/replica.ts', find: 'if (mayDropRequests(this))', replace: 'if (false)' },

@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
-import { FrameReader } from '../../../impl/network/frame.ts';
+import { FrameReader } from '../../../impl/network/wire/frame.ts';
 import { setRequest } from '../../../impl/rsl/client/keyValueMessages.ts';
 import { requestBytes } from './original/originalClient.ts';
 import { ackBytes, setBytes, singleBytes } from './original/originalShtClient.ts';

@@ -5,7 +5,7 @@
  * requires a higher version of any format whose schema differs from that of the last release.
  */
 import fc from 'fast-check';
-import { helloSchema } from '../../../impl/network/hello.ts';
+import { helloSchema } from '../../../impl/network/wire/hello.ts';
 import { headerSchema as backupHeader } from '../../../impl/storage/backup.ts';
 import { storedActionNames } from '../../../impl/trace/storedActionNames.ts';
 import { z } from '../../../impl/zod.ts';

@@ -40,7 +40,11 @@ export const FORMATS: Readonly<Record<string, Format>> = {
   },
   backups: { title: 'backups', source: 'impl/storage/backup.ts' },
   exports: { title: 'exports', source: 'harness/tools/transfer/jsonLines.ts' },
-  hellos: { title: 'hellos on connections', source: 'impl/network/hello.ts', isExtensible: true },
+  hellos: {
+    title: 'hellos on connections',
+    source: 'impl/network/wire/hello.ts',
+    isExtensible: true,
+  },
   traces: { title: 'traces', source: 'impl/trace/traceFormat.ts' },
   histories: { title: 'histories', source: 'harness/histories/writer.ts' },
   failures: { title: 'failure files', source: 'harness/campaign/behaviour/failure.ts' },

@@ -12,7 +12,7 @@ export const SERVER_BUGS = {
     replace: '',
   },
   'relayed requests count as those of the server that relays them': {
-    file: 'impl/network/relay.ts',
+    file: 'impl/network/peers/relay.ts',
     find: "inboxes.open(client, 'client', NO_BACKPRESSURE)",
     replace: "inboxes.open(server, 'client', NO_BACKPRESSURE)",
   },
@@ -41,7 +41,7 @@ export const SERVER_BUGS = {
       { timeout: 1000,`,
   },
   'each attempt to connect has a look-up of its own': {
-    file: 'impl/network/sharedLookups.ts',
+    file: 'impl/network/addresses/sharedLookups.ts',
     find: 'LOOKUPS.value.lookUp(host, hints,',
     replace: 'new SharedLookups().lookUp(host, hints,',
   },
@@ -198,7 +198,7 @@ export const SILENT_BUGS = {
     replace: "const kept = this.#opening; kept?.fail('brokenHandshake', ''); this.#opening = kept;",
   },
   'each attempt extends the back-off of a name': {
-    file: 'impl/network/sharedLookups.ts',
+    file: 'impl/network/addresses/sharedLookups.ts',
     find: 'respond([caller], last);',
     replace: 'respond([caller], (name.last = { ...last, endedAt: performance.now() }));',
   },
@@ -214,7 +214,7 @@ export const SILENT_BUGS = {
       '#restartWithdrawalTimer(): void { if (this.#withdrawalTimer && this.#unanswered > 0) return;',
   },
   'a send queue keeps counting the overhead of a frame': {
-    file: 'impl/network/sendQueue.ts',
+    file: 'impl/network/flow/sendQueue.ts',
     find: 'this.#shortBytes -= FRAME_OVERHEAD;',
     replace: '',
   },

@@ -36,28 +36,28 @@ test('no server sets a listener for probes', () => {
 /** The limits that no behaviour lowers, by reason. */
 const NOT_LOWERED = {
   'part of a format': `
-    network/frame:MAX_PAYLOAD network/handshake:MAX_KEY_BYTES network/hello:MAX_HELLO network/hello:MAX_HELLO_FRAME
-    network/hello:MAX_INCOMPLETE resp/shtKeyspace:MAX_KEY resp/words:MAX_TOKEN_BYTES rsl/batch:MAX_BATCH_SIZE
+    network/wire/frame:MAX_PAYLOAD network/connection/handshake:MAX_KEY_BYTES network/wire/hello:MAX_HELLO network/wire/hello:MAX_HELLO_FRAME
+    network/wire/hello:MAX_INCOMPLETE resp/shtKeyspace:MAX_KEY resp/words:MAX_TOKEN_BYTES rsl/batch:MAX_BATCH_SIZE
     rsl/batch:MAX_CLIENT_BYTES rsl/client/memberLinks:MAX_INITIAL_SEQNO rsl/messages:MAX_COMPATIBLE_VOTES
     storage/backup:MAX_HEADER_BYTES storage/folderSockets:MAX_SOCKET_PATH_BYTES storage/peerStores:MAX_ID_LENGTH
     storage/recovery:MAX_FIRST_LINE store/client/storeClient:MAX_LIST_LIMIT store/setup:MAX_TIME
     apps/messages:MAX_LIST_LENGTH store/machine/storeMessages:MAX_KEY_BYTES store/machine/storeMessages:MAX_VALUE_BYTES
     store/machine/storeMessages:MAX_REPLIES_BYTES sht/messages:MAX_STATUS_RANGES sht/messages:MAX_SAMPLES
     sht/messages:MAX_BATCH_REQUESTS sht/messages:MAX_END_POINT_BYTES sht/batchedRequests:MAX_ANSWER_BYTES
-    apps/messages:MAX_ELEMENTS sht/client/client:MAX_KEY network/messageLayout:MAX_LAYOUT_BYTES`,
+    apps/messages:MAX_ELEMENTS sht/client/client:MAX_KEY network/wire/messageLayout:MAX_LAYOUT_BYTES`,
   'rejects or disconnects a client, whose calls must succeed in a campaign': `
-    network/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
+    network/connection/connection:MAX_HELLOS resp/certificate:MAX_FILE_BYTES
     resp/connectionCommands:MAX_NAME_LENGTH resp/glob:MAX_PATTERN_BYTES resp/glob:MAX_COMPARISONS
     resp/requestReader:MAX_LINE_BYTES resp/scripts:MAX_TRIES resp/serverCommands:MAX_PARAMETERS
     sht/client/requestQueue:MAX_HANG_UPS
     sht/client/administrator:MAX_POLL_ATTEMPTS sht/client/originalMoves:MAX_PROBED_KEYS`,
-  'only invalid input reaches it': 'network/handshakeQueue:MAX_BUFFERED_BYTES',
+  'only invalid input reaches it': 'network/connection/handshakeQueue:MAX_BUFFERED_BYTES',
   'a guarantee ends there': `
     storage/manifest:MAX_STARTS store/client/storeWatch:MAX_TRACKED_REVISIONS resp/timerGuard:MAX_GUARDED_KEYS`,
   'small already, or chosen by the scenario': `
-    network/failureDetector:MAX_QUIET_CHECKS network/failureDetector:MAX_MISSED_HEARTBEATS
-    network/serverProcesses:MAX_SILENCES
-    network/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING
+    network/peers/failureDetector:MAX_QUIET_CHECKS network/peers/failureDetector:MAX_MISSED_HEARTBEATS
+    network/peers/serverProcesses:MAX_SILENCES
+    network/wire/frame:MAX_LOOP_COPY_BYTES resp/listing:MAX_COUNT resp/logins:MAX_RUNNING
     rsl/client/callMerging:MAX_LOST_REPLIES rsl/client/callMerging:MAX_SKIPPED_CALLS
     rsl/client/callMerging:MAX_OVERLAPPING_GROUPS
     rsl/client/leaderGuess:MAX_TIMEOUT_FACTOR rsl/client/leaderGuess:MAX_DOUBLINGS rsl/proposer:MAX_EMPTY_POLLS
@@ -67,10 +67,10 @@ const NOT_LOWERED = {
   'chooses between two ways that other transactions both take':
     'resp/timerGuard:MAX_COPIED_CONDITIONS',
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
-  'needs more names than a world has': 'network/sharedLookups:MAX_NAMES',
+  'needs more names than a world has': 'network/addresses/sharedLookups:MAX_NAMES',
   'needs a slow link': `
-    network/connectionFlow:MAX_SIGNAL_BACKLOG_BYTES network/sendWindow:MAX_WINDOW_BYTES
-    network/socketWriter:MAX_SLICE_BYTES sht/moving:MAX_BYTES_IN_FLIGHT sht/host:LONG_ANSWER_BYTES`,
+    network/flow/connectionFlow:MAX_SIGNAL_BACKLOG_BYTES network/flow/sendWindow:MAX_WINDOW_BYTES
+    network/flow/socketWriter:MAX_SLICE_BYTES sht/moving:MAX_BYTES_IN_FLIGHT sht/host:LONG_ANSWER_BYTES`,
   'shortens a text or a sample': `
     resp/replies:MAX_ECHOED_BYTES rsl/client/memberLinks:MAX_SAMPLES storage/backup:MAX_ERROR_LENGTH`,
 };

@@ -39,8 +39,8 @@ const builtScript = (name: string): string => builtPath(`coordination/scripts/${
 
 /** By import, the faster script that replaces it. Even without TLS, programs read key files with `node:tls`. */
 const STAND_INS = {
-  './handshake.js': 'withoutTls',
-  '../network/handshake.js': 'withoutTls',
+  './connection/handshake.js': 'withoutTls',
+  '../network/connection/handshake.js': 'withoutTls',
   '../identity/transientIdentity.js': 'withoutTls',
   '../../identity/transientIdentity.js': 'withoutTls',
   '../../../../impl/identity/transientIdentity.js': 'withoutTls',

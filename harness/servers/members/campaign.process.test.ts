@@ -31,7 +31,7 @@ const BUGS = {
     expected: /a replacement does not need the old machine[\s\S]*is 0 operations behind/,
   },
   'a removed leader is shut out before the log removes it': {
-    file: 'impl/network/knownService.ts',
+    file: 'impl/network/addresses/knownService.ts',
     find: 'for (const server of [...leaving, ...inOrder(this.#newest)])',
     replace: 'for (const server of inOrder(this.#newest))',
     tasks: ['silence', 'replace'],
@@ -42,7 +42,7 @@ const BUGS = {
     expected: /operator replace server\d by server4\s+✗ every call ends/,
   },
   'a copy dials the addresses in the signed service file': {
-    file: 'impl/network/serverAddresses.ts',
+    file: 'impl/network/addresses/serverAddresses.ts',
     find: 'return differs && this.vouched !== this.#addressesWith(file);',
     replace: 'return false;',
     tasks: ['replace', 'copy'],
@@ -51,7 +51,7 @@ const BUGS = {
     expected: /a copy of the cluster sends nothing to the live one/,
   },
   'a second process displaces the first': {
-    file: 'impl/network/serverProcesses.ts',
+    file: 'impl/network/peers/serverProcesses.ts',
     find: '[connection] : this.#rivalsOf(claim);',
     replace: '[connection] : [];',
     tasks: ['clone'],

@@ -7,7 +7,7 @@
  */
 
 import type { ClientNetwork, NetworkListener } from '../../../impl/client/network.ts';
-import type { Hello } from '../../../impl/network/hello.ts';
+import type { Hello } from '../../../impl/network/wire/hello.ts';
 import { showCount } from '../../../impl/support/counts.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { FramedPacket } from '../worldEvent.ts';

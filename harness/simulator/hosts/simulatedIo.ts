@@ -16,7 +16,7 @@ import type {
   ReceivedPacket,
   WakeReason,
 } from '../../../impl/framework/io.ts';
-import { joinFrames } from '../../../impl/network/frame.ts';
+import { joinFrames } from '../../../impl/network/wire/frame.ts';
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import {
   BoundaryViolation,

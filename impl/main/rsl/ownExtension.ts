@@ -6,9 +6,9 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceClass } from '../../apps/service.ts';
-import { knownVersion } from '../../network/hello.ts';
 import type { Transport } from '../../network/transport.ts';
 import { VersionAgreement } from '../../network/versionAgreement.ts';
+import { knownVersion } from '../../network/wire/hello.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import type { ServerExtension, ServerSettings } from '../../server/serverSettings.ts';
 import { UndoSwitch } from '../../server/undoSwitch.ts';

@@ -15,8 +15,8 @@
  *    `firstSeqno`.
  */
 import { FIRST_TRACKED_SEQNO, isTracked } from '../../../spec/replication/seqnos.ts';
-import type { TrackingStage } from '../../network/hello.ts';
 import type { Transport } from '../../network/transport.ts';
+import type { TrackingStage } from '../../network/wire/hello.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import { seqnoOf } from '../../rsl/traffic.ts';
 import type { ServerExtension } from '../../server/serverSettings.ts';

@@ -4,7 +4,7 @@
  * The original's options, and those that this project adds. Options that set parameters are defined in impl/rsl/parameters.ts.
  */
 import { LATEST_VERSION } from '../../../spec/apps/storeMessages.ts';
-import type { NamedParameters } from '../../network/hello.ts';
+import type { NamedParameters } from '../../network/wire/hello.ts';
 import { RESP_OPTIONS } from '../../resp/options.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
 import {

@@ -13,7 +13,7 @@ import {
 } from '../../identity/identity.ts';
 import { signService } from '../../identity/signService.ts';
 import { transientIdentity } from '../../identity/transientIdentity.ts';
-import { requireAddresses } from '../../network/serverAddresses.ts';
+import { requireAddresses } from '../../network/addresses/serverAddresses.ts';
 import { UsageError } from '../../support/usageError.ts';
 import { COMMAND_RESULTS, encodeCommand, type MembershipCommand } from '../configuration.ts';
 import { type ChangeOptions, changeMembers, type MemberChange } from './changeMembers.ts';

@@ -15,7 +15,7 @@ import { Alarm } from '../../client/retry.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Probe } from '../../framework/probes.ts';
 import { EndOfTurn, type Timers } from '../../framework/timers.ts';
-import { REPORT_INTERVAL_MS } from '../../network/progressReports.ts';
+import { REPORT_INTERVAL_MS } from '../../network/peers/progressReports.ts';
 import { GroupSizes, MIN_GROUP_BYTES } from './groupSizes.ts';
 import type { ReplyHandler, SessionRequest, WindowLimits } from './requestWindow.ts';
 import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';

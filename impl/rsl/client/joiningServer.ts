@@ -8,7 +8,7 @@
 import { createServer } from '../../identity/createServer.ts';
 import { hostAndPort } from '../../identity/hostAddress.ts';
 import { type ServerIdentity, serversByIndex } from '../../identity/identity.ts';
-import { requireAddresses } from '../../network/serverAddresses.ts';
+import { requireAddresses } from '../../network/addresses/serverAddresses.ts';
 import { UsageError } from '../../support/usageError.ts';
 import type { RslAdministrator } from './administrator.ts';
 import type { MemberSurvey, ReportedConfiguration } from './memberStatus.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { framed, onFrames } from '../../../harness/dev/testing/original/originalSockets.ts';
 import { replyMessage } from '../../../harness/dev/testing/rsl/fakeReplicas.ts';
 import { endPointOf } from '../../identity/identity.ts';
-import { isHello } from '../../network/hello.ts';
+import { isHello } from '../../network/wire/hello.ts';
 import { RslClient } from './client.ts';
 
 test('the client sends a hello after a partial reply, so that an original server need not wait for a TCP ACK', async () => {

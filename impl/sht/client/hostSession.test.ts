@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/dev/testing/sht/runningShtHosts.ts';
 import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
-import type { Hello } from '../../network/hello.ts';
+import type { Hello } from '../../network/wire/hello.ts';
 import { type Content, KEY_INF, KEY_ZERO, type Message, marshal, parse } from '../messages.ts';
 import { HostSession } from './hostSession.ts';
 import { type HostResponse, requestFromHost, ShtHosts } from './hosts.ts';

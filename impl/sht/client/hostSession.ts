@@ -25,7 +25,7 @@ import type { ClientNetwork } from '../../client/network.ts';
 import { Alarm, Backoff, inTransitUntil } from '../../client/retry.ts';
 import { Probe } from '../../framework/probes.ts';
 import { EndOfTurn, type Timers } from '../../framework/timers.ts';
-import type { Hello } from '../../network/hello.ts';
+import type { Hello } from '../../network/wire/hello.ts';
 import { type Message, marshal } from '../messages.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { BatchingHost, type HostKind, OriginalHost, type SessionChannel } from './hostKinds.ts';

@@ -10,7 +10,7 @@ import type { ListNode } from '../../client/linkedList.ts';
 import { NumberedQueue } from '../../client/numberedQueue.ts';
 import { WaitingRequests } from '../../client/waitingRequests.ts';
 import { BACKLOGS, Knob, Limit, Probe } from '../../framework/probes.ts';
-import type { Hello } from '../../network/hello.ts';
+import type { Hello } from '../../network/wire/hello.ts';
 import type { Reason } from '../messages.ts';
 import {
   getRequest,

@@ -2,7 +2,7 @@
  * # What requests cost the store
  *
  * The *work* of a request ends an `each`, so it is part of the specification: see `spec/apps/storeEach.ts`. The estimate
- * of a reply only paces clients, and may be wrong: see `impl/network/replyPacer.ts`.
+ * of a reply only paces clients, and may be wrong: see `impl/network/flow/replyPacer.ts`.
  */
 import type { StoreLimits } from '../../../spec/apps/store.ts';
 import { STEP_WORK } from '../../../spec/apps/storeEach.ts';

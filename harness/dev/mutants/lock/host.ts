@@ -106,7 +106,7 @@ export const wire: readonly ServiceMutant[] = [
     },
   ),
   ...bugsIn(
-    'impl/network/frame.ts',
+    'impl/network/wire/frame.ts',
     killedBy('a frame is the length of its payload, then the payload'),
     {
       'the length of a frame counts its header': [

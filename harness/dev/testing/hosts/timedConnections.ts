@@ -4,7 +4,7 @@
  * One client's connections to the servers of a service. The test controls when they break and when their send buffers
  * are full.
  */
-import type { TransferProgress } from '../../../../impl/network/socketWriter.ts';
+import type { TransferProgress } from '../../../../impl/network/flow/socketWriter.ts';
 import { type HelloOf, SimulatedConnections } from '../../../simulator/clients/connections.ts';
 import type { VirtualTimers } from '../../../simulator/clients/virtualTimers.ts';
 import type { Random } from '../../../simulator/random.ts';

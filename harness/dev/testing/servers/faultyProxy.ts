@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import { createServer, connect as dial, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { SocketAddress } from '../../../../impl/network/listenAddresses.ts';
+import type { SocketAddress } from '../../../../impl/network/addresses/listenAddresses.ts';
 
 /** An incoming connection and the matching connection to the target. */
 interface SocketPair {

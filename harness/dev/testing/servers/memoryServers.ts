@@ -6,9 +6,14 @@ import { ServerLinks } from '../../../../impl/client/serverLinks.ts';
 import { changedService } from '../../../../impl/identity/createServer.ts';
 import type { ServerIdentity, ServiceIdentity } from '../../../../impl/identity/identity.ts';
 import { signService } from '../../../../impl/identity/signService.ts';
-import { encodeFrame, FrameReader } from '../../../../impl/network/frame.ts';
-import { encodeHello, type Hello, HelloReader, isHello } from '../../../../impl/network/hello.ts';
-import type { IdentifiedSocket } from '../../../../impl/network/pendingConnection.ts';
+import type { IdentifiedSocket } from '../../../../impl/network/connection/pendingConnection.ts';
+import { encodeFrame, FrameReader } from '../../../../impl/network/wire/frame.ts';
+import {
+  encodeHello,
+  type Hello,
+  HelloReader,
+  isHello,
+} from '../../../../impl/network/wire/hello.ts';
 import { testCredentials } from './testKeys.ts';
 
 export const ADMINISTRATOR = await testCredentials('admin');

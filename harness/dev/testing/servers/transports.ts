@@ -14,12 +14,12 @@ import type {
   ServiceIdentity,
 } from '../../../../impl/identity/identity.ts';
 import type { KeyKind } from '../../../../impl/identity/keyKinds.ts';
-import { encodeFrame } from '../../../../impl/network/frame.ts';
 import {
   type ClientTransportOptions,
   type ServerTransportOptions,
   Transport,
 } from '../../../../impl/network/transport.ts';
+import { encodeFrame } from '../../../../impl/network/wire/frame.ts';
 import { testCredentials } from './testKeys.ts';
 
 export const makeIdentities = (count: number, kind?: KeyKind): Promise<PrivateIdentity[]> =>

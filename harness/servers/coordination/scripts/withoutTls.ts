@@ -5,7 +5,7 @@
  * its end point. Proofs of users' keys are still signed and verified.
  */
 import * as transient from '../../../../impl/identity/transientIdentity.ts';
-import * as handshake from '../../../../impl/network/handshake.ts';
+import * as handshake from '../../../../impl/network/connection/handshake.ts';
 
 export const createHandshake: typeof handshake.createHandshake = (_, ...rest) =>
   handshake.createHandshake({ useSsl: false }, ...rest);

@@ -1,0 +1,81 @@
+/**
+ * # The keys of clients
+ *
+ * A client proves in its hello that it acts for a key: that of a user, an administrator or a server. An administrator
+ * may also connect with its own key. In most services, each of these keys may send any request.
+ */
+import type { EndPoint } from '../../../spec/framework/environment.ts';
+import { GAUGES } from '../../framework/probes.ts';
+import type { ServiceIdentity } from '../../identity/identity.ts';
+import { proofSigner, verifyProof } from '../../identity/proof.ts';
+import type { Hello } from '../wire/hello.ts';
+import type { Gate } from './gate.ts';
+
+/** A user is known by its key. */
+export type KeyRole = 'server' | 'administrator' | { readonly user: EndPoint };
+
+const UNKNOWN_KEY = 'its key is that of no user of this service';
+const NO_MEMBER = 'its server is not a member of this service';
+
+const lists = (owners: readonly { readonly endPoint: EndPoint }[] | undefined, key: EndPoint) =>
+  owners?.some(({ endPoint }) => endPoint === key) === true;
+
+export class KeyGate implements Gate {
+  readonly #transport: { readonly service: ServiceIdentity };
+  /** The clients that have proved a key. Those of a removed server keep their role while they are connected. */
+  readonly #roles = new Map<EndPoint, KeyRole>();
+
+  constructor(transport: { readonly service: ServiceIdentity }) {
+    this.#transport = transport;
+    GAUGES.emit(() => ({
+      'roles of clients': [...this.#roles.values()].filter((role) => role !== 'server').length,
+    }));
+  }
+
+  objectionTo(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
+    if (!proof || this.#roles.has(client)) return undefined;
+    const role = this.#roleOfKey(proofSigner(proof));
+    // As a user, a removed server would get replies that mislead its Redis clients.
+    if (isServerClient && role !== 'server') return NO_MEMBER;
+    if (role === undefined || !verifyProof(proof, client, this.#transport.service))
+      return UNKNOWN_KEY;
+    this.#roles.set(client, role);
+    return undefined;
+  }
+
+  hasKey(client: EndPoint): boolean {
+    return this.roleOf(client) !== undefined;
+  }
+
+  pass(
+    _client: EndPoint,
+    messages: readonly Uint8Array[],
+    _isInProcess: boolean,
+  ): readonly Uint8Array[] {
+    return messages;
+  }
+
+  noteRelayed(_message: Uint8Array): void {}
+
+  noteGone(client: EndPoint): void {
+    this.#roles.delete(client);
+  }
+
+  protected isUserKey(key: EndPoint): boolean {
+    return lists(this.#transport.service.clients, key);
+  }
+
+  protected roleOf(client: EndPoint): KeyRole | undefined {
+    const { administrators, servers } = this.#transport.service;
+    const role = lists(administrators, client) ? 'administrator' : this.#roles.get(client);
+    // The clients of a new server may have connected before this server knew that member.
+    return typeof role === 'object' && lists(servers, role.user) ? 'server' : role;
+  }
+
+  #roleOfKey(key: EndPoint): KeyRole | undefined {
+    const { administrators, servers } = this.#transport.service;
+    if (lists(administrators, key)) return 'administrator';
+    if (lists(servers, key)) return 'server';
+    return this.isUserKey(key) ? { user: key } : undefined;
+  }
+}

@@ -1,0 +1,87 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { DEFAULT_LIMITS, newCounters } from '../transportLimits.ts';
+import { Inboxes } from './inboxes.ts';
+import { ReplyPacer } from './replyPacer.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const MIB = 2 ** 20;
+
+/** A request is one byte: the mebibytes of its reply. */
+function server() {
+  const inboxes = new Inboxes(DEFAULT_LIMITS, newCounters());
+  const unread = {};
+  const peers = {
+    get: (client) => ({ queued: unread[client] ?? 0 }),
+    unreadReplies: { pressure: 'none' },
+    delayed() {},
+  };
+  const wake = vi.fn();
+  const pacer = new ReplyPacer(peers, wake);
+  const host = { owedReplyBytes: 0, estimateReply: ([size]) => size * MIB };
+  pacer.host = host;
+  inboxes.pacer = pacer;
+  const put = (name, sizes, role = 'client') =>
+    inboxes.put(
+      inboxes.open(name, role, { drained() {} }),
+      sizes.map((size) => Uint8Array.of(size)),
+      0,
+    );
+  /** Answers all requests, and returns the senders of the next. */
+  const round = () => {
+    host.owedReplyBytes = 0;
+    pacer.admit();
+    let sources = '';
+    for (let packet = inboxes.receive(); packet; packet = inboxes.receive()) {
+      host.owedReplyBytes += host.estimateReply(packet.bytes);
+      sources += packet.src;
+    }
+    return sources;
+  };
+  const setUnread = (client, size) => {
+    unread[client] = size * MIB;
+  };
+  return { pacer, peers, wake, put, round, setUnread };
+}
+
+test('clients with long replies take turns, and neither short ones nor servers wait', () => {
+  const { pacer, put, round } = server();
+  for (const name of 'abc') put(name, [20, 20]);
+  put('d', [0, 0]);
+  put('S', [20], 'server');
+  expect([round(), [...pacer.clients].join('')]).toEqual(['addS', 'abc']);
+  expect(Array.from({ length: 6 }, round).join()).toBe('a,b,c,b,c,');
+});
+
+test('a client that does not read its replies delays only itself', () => {
+  const { wake, put, round, setUnread } = server();
+  setUnread('a', 16);
+  for (const name of 'ab') put(name, [20, 20]);
+  expect([round(), round(), round()]).toEqual(['b', 'b', '']);
+  setUnread('a', 15);
+  vi.advanceTimersToNextTimer();
+  expect([wake.mock.calls.length, round()]).toEqual([1, 'a']);
+});
+
+test('as memory runs out, long replies wait for clients with a backlog, and then for all', () => {
+  const { peers, put, round, setUnread } = server();
+  setUnread('a', 1);
+  peers.unreadReplies.pressure = 'full';
+  for (const name of 'ab') put(name, [1]);
+  put('c', [0]);
+  const sources = ['full', 'scarce', 'none'].map((pressure) => {
+    peers.unreadReplies.pressure = pressure;
+    return round();
+  });
+  expect(sources).toEqual(['c', 'b', 'a']);
+});
+
+test('while memory is scarce, a new client does not wait behind a crowd', () => {
+  const { peers, put, round } = server();
+  peers.unreadReplies.pressure = 'full';
+  for (const name of 'abcde') put(name, [8]);
+  round();
+  peers.unreadReplies.pressure = 'scarce';
+  expect([round(), round(), round()]).toEqual(['ea', 'db', 'c']);
+});
