@@ -6,7 +6,7 @@
  * `steps` of its plan count rounds of invented packets.
  */
 import fc from 'fast-check';
-import type { Host } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
 import { z } from '../../impl/zod.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { Cluster } from '../simulator/cluster.ts';

@@ -11,6 +11,6 @@ test('a host lists the names of its steps, so that their counters start at 0', (
     timers: { tock() {} },
     implementation: { create: () => ({ receive() {} }), state: () => ({}) },
   });
-  const { actionNames } = createHost('a', ['a'], {});
+  const { actionNames } = createHost('a', ['a'], {}).status;
   expect(new Set(actionNames)).toEqual(new Set(['add', 'tock', 'idle', 'ignore']));
 });

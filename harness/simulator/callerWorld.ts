@@ -15,7 +15,7 @@
  * Each step is checked against the guarantees of a client library: see {@link ReportedCalls} and `clients/connectionRules.ts`.
  */
 
-import type { Host } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
 import { ofBytes } from '../../refinement/framework/byteStrings.ts';
 import { HistoryViolation } from '../../refinement/framework/linearizability.ts';
 import type { SystemStep } from '../../refinement/framework/systemRefinement.ts';

@@ -12,7 +12,8 @@
  */
 
 import { type DurableHost, NO_STORAGE, type Storage } from '../../impl/framework/durable.ts';
-import type { Host, ReceivedPacket } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
+import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/wire/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
@@ -155,7 +156,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     if (packet !== undefined) this.inFlight?.arrived(packet);
     const arrived = packet && { src: packet.src, bytes: this.#unframe(host, packet) };
     // A real host preprocesses a long message between steps. Here that runs to its end at once.
-    const preparing = arrived && this.hosts[host]?.prepare?.(arrived);
+    const preparing = arrived && this.hosts[host]?.traffic?.prepare?.(arrived);
     while (preparing?.next().done === false);
     if (this.#durable !== undefined) {
       this.needsRedelivery = false;

@@ -7,7 +7,7 @@
  *
  * It runs as a cluster of one, whose peers send like clients. They obey no protocol, so there is no specification.
  */
-import type { Host } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
 import type { HostRefinement } from '../../refinement/framework/hostStep.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Cluster } from './cluster.ts';

@@ -4,7 +4,7 @@
  * Derives it from the system's description. Clients, forged messages and liveness checks are those of the protocol,
  * with their messages encoded as bytes.
  */
-import type { Host } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { SimulatedClient } from './clients/client.ts';
 import { edgeCaseMessage as messageAtLimits, tamperedMessage } from './faults/edgeCaseMessages.ts';

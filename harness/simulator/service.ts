@@ -7,7 +7,8 @@
  */
 
 import type { DurableHost, SnapshotChunk, Storage } from '../../impl/framework/durable.ts';
-import type { FlowControl, Host } from '../../impl/framework/io.ts';
+import type { Host } from '../../impl/framework/host.ts';
+import type { FlowControl } from '../../impl/framework/io.ts';
 import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { Refinement } from '../../refinement/framework/monitor.ts';
 import type {

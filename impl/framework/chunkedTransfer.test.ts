@@ -19,13 +19,13 @@ const decode = (frame: Uint8Array): ChunkFrame => {
 
 /** A message with chunks of the given lengths. Its header holds the number of chunks pulled. */
 class FakeMessage implements ChunkedMessage {
-  readonly pieces: Iterator<Uint8Array>;
+  readonly chunks: Iterator<Uint8Array>;
   pullCount = 0;
   hasReturned = false;
   canBeSent = true;
 
   constructor(lengths: readonly number[]) {
-    this.pieces = {
+    this.chunks = {
       next: () => {
         const length = lengths[this.pullCount];
         if (length === undefined) return { done: true, value: undefined };

@@ -16,7 +16,8 @@
  * After a restart the host loads the latest snapshot, then replays all later records in order. B5 checks that the
  * result matches the protocol's restart step.
  */
-import type { Host, ReceivedPacket } from './io.ts';
+import type { Host } from './host.ts';
+import type { ReceivedPacket } from './io.ts';
 
 /** A record, in parts that are written one after the other. */
 export type RecordParts = readonly Uint8Array[];

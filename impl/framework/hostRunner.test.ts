@@ -93,7 +93,7 @@ describe('running a host', () => {
       else host.deadline = Number.POSITIVE_INFINITY;
     };
     let polls = 0;
-    host.expectsMore = () => {
+    host.scheduling.expectsMore = () => {
       if (++polls < 3) network.arrive();
       return polls < 3;
     };
@@ -146,7 +146,7 @@ describe('running a host', () => {
 
   test('low-priority work takes one step per turn, after packets', async () => {
     host.deadline = Number.NEGATIVE_INFINITY;
-    Object.assign(host, { isPatient: true });
+    host.scheduling.isLowPriority = () => true;
     host.onStep = (io, wake) => {
       if (wake === 'packet') io.receive();
       else network.arrive();
@@ -202,7 +202,8 @@ describe('running a host', () => {
     host.onStep = () => {
       host.deadline = Number.POSITIVE_INFINITY;
     };
-    const done = stage.run({}, Object.assign(host, { leave }));
+    host.scheduling.leave = leave;
+    const done = stage.run();
     await eventLoopTurns();
     events.length = 0;
     stage.stop();

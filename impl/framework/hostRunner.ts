@@ -11,7 +11,8 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { sendChunked } from './chunkedTransfer.ts';
-import type { ChunkedMessage, Host, Io, ReceivedPacket, WakeReason } from './io.ts';
+import type { Host } from './host.ts';
+import type { ChunkedMessage, Io, ReceivedPacket, WakeReason } from './io.ts';
 import { OrderedIo } from './orderedIo.ts';
 import { Limit, Tap } from './probes.ts';
 
@@ -155,7 +156,7 @@ class HostRunner {
     return {
       steps: [...actions.values()].reduce((sum, count) => sum + count, 0),
       actions,
-      counters: this.#host.counters ?? {},
+      counters: this.#host.status?.counters ?? {},
       wakeUps: this.#wakeUps,
     };
   }
@@ -176,7 +177,7 @@ class HostRunner {
       // With a recorder, no packet may leave before its step is recorded.
       if (this.#recorder === undefined) this.#network.flushEarly?.();
       // While the host expects more packets, its due steps are left for a later turn.
-      const hasMoreWork = this.#host.expectsMore?.() === true || this.#runDueSteps();
+      const hasMoreWork = this.#host.scheduling?.expectsMore?.() === true || this.#runDueSteps();
       this.#recorder?.flush();
       this.#network.flush();
       this.#afterBatch();
@@ -191,16 +192,17 @@ class HostRunner {
 
   /** Stops the run, after a final turn if the host has a `leave` action. */
   #shutDown(): void {
-    const host = this.#host;
-    const { leave } = host;
+    const { scheduling } = this.#host;
+    const leave = scheduling?.leave;
     if (leave !== undefined) {
       try {
-        this.#takeStep((io) => leave.call(host, io));
+        this.#takeStep(leave);
         this.#runDueSteps();
         this.#recorder?.flush();
         this.#network.flush();
-        if (host.lastStep !== undefined) {
-          this.#takeStep(host.lastStep);
+        const lastStep = scheduling?.lastStep?.();
+        if (lastStep !== undefined) {
+          this.#takeStep(lastStep);
           this.#recorder?.flush();
         }
       } catch (error) {
@@ -235,7 +237,7 @@ class HostRunner {
     const now = this.#clock();
     for (let count = 0; deadline <= now; count++) {
       if (MAX_DEADLINES.isReachedBy(count)) return true;
-      const isLowPriority = this.#host.isPatient === true;
+      const isLowPriority = this.#host.scheduling?.isLowPriority?.() === true;
       this.#step('deadline');
       if (isLowPriority) return true;
       deadline = this.#host.nextDeadline();
@@ -310,7 +312,7 @@ class NetworkIo implements Io {
     this.#network.send(dst, bytes);
   }
 
-  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
+  sendChunked(dst: EndPoint, begin: () => ChunkedMessage): void {
     sendChunked(this.#network, dst, begin);
   }
 }

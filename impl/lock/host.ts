@@ -48,11 +48,14 @@ export class LockHost implements DurableHost, LockState {
   held: boolean;
   epoch: number;
   offeredAt: number | undefined = undefined;
-  readonly actionNames = ['accept', 'answer', 'confirm', 'grant', 'idle', 'ignore', 'offer'];
   /** `malformed` counts packets that cannot be parsed. */
   readonly counters = {
     /** Packets that could not be parsed. */
     malformed: 0,
+  };
+  readonly status = {
+    actionNames: ['accept', 'answer', 'confirm', 'grant', 'idle', 'ignore', 'offer'],
+    counters: this.counters,
   };
   /** The local time at which this host first saw that it holds the lock. */
   #heldSince: number | undefined = undefined;

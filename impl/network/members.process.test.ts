@@ -272,7 +272,9 @@ describe.each([
     async function startBehind() {
       const one = await start(0);
       one.meet(new Uint8Array(0), true);
-      one.receiver = { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') };
+      one.receiver = {
+        traffic: { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') },
+      };
       const file = fileOf(2, [0]);
       await connectWithHello(identity(4), { members: file.text });
       await until(() => one.service.change !== undefined);

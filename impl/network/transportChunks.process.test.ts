@@ -31,7 +31,7 @@ const terms = { parameters: {}, warn: () => {} };
 
 /** A message of `count` chunks of 50,000 bytes. */
 const message = (count: number): ChunkedMessage => ({
-  pieces: Array.from({ length: count }, (_, index) => new Uint8Array(50_000).fill(index)).values(),
+  chunks: Array.from({ length: count }, (_, index) => new Uint8Array(50_000).fill(index)).values(),
   header: () => Uint8Array.of(0, count),
 });
 
@@ -54,7 +54,7 @@ test('a chunked message does not block others, and resumes after a broken connec
   const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
   const before = link.bytesForwarded;
-  sender.sendInPieces(endPoint(1), () => message(200));
+  sender.sendChunked(endPoint(1), () => message(200));
   const texts: string[] = [];
   let reassembled: Uint8Array | undefined;
   let cuts = 0;
@@ -84,18 +84,18 @@ test('only one chunked message is in flight, and peers without chunk support get
     begun++;
     return message(100);
   };
-  sender.sendInPieces(endPoint(1), begin);
-  sender.sendInPieces(endPoint(1), begin);
+  sender.sendChunked(endPoint(1), begin);
+  sender.sendChunked(endPoint(1), begin);
   expect([begun, sender.counters.droppedQueueFull]).toEqual([1, 1]);
   await until(() => receiver.waiting === 1);
-  sender.sendInPieces(endPoint(0), begin);
+  sender.sendChunked(endPoint(0), begin);
   sender.flush();
   expect(sender.receive()?.bytes).toHaveLength(5_000_002);
   link.close();
   await bench.close();
   bench = new TransportFixture(identities, false);
   const [old, older] = (await bench.startAll()) as [Transport, Transport];
-  old.sendInPieces(endPoint(1), begin);
+  old.sendChunked(endPoint(1), begin);
   old.flush();
   await until(() => older.waiting === 1);
   expect(older.receive()?.bytes).toHaveLength(5_000_002);
@@ -104,9 +104,9 @@ test('only one chunked message is in flight, and peers without chunk support get
 test('a message that the receiver discards frees the sender for another', async () => {
   const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
-  sender.sendInPieces(endPoint(1), () => message(1000));
+  sender.sendChunked(endPoint(1), () => message(1000));
   await until(() => receiver.isReceivingLong);
-  receiver.losePieces();
+  receiver.dropChunked();
   expect(receiver.isReceivingLong).toBe(false);
   let begun = false;
   const begin = () => {
@@ -115,7 +115,7 @@ test('a message that the receiver discards frees the sender for another', async 
   };
   while (!begun) {
     await new Promise((resolve) => setTimeout(resolve, 5));
-    sender.sendInPieces(endPoint(1), begin);
+    sender.sendChunked(endPoint(1), begin);
   }
   await until(() => receiver.waiting === 1);
   expect(receiver.receive()?.bytes).toHaveLength(50_002);
@@ -137,7 +137,7 @@ test('a long message does not block short ones', async () => {
 
 test('a long client message reaches the other servers before the local host', async () => {
   const [server, other, link] = await connectPair();
-  server.receiver = { destinations: () => [endPoint(1)] };
+  server.receiver = { traffic: { destinations: () => [endPoint(1)] } };
   const client = bench.client({ me: await testCredentials() });
   const before = link.bytesForwarded;
   client.send(endPoint(0), Buffer.alloc(3_000_000, 'long'));

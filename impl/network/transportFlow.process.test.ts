@@ -197,7 +197,7 @@ test('a host with a backlog takes no bulk request while it cannot reach a majori
   await bench.assignFreePort(1);
   const server = await bench.start(0);
   const host = { backlogBytes: 10_000_000 };
-  server.receiver = host;
+  server.receiver = { traffic: host };
   sendText(bench.client({ me }), endPoint(0), 'x'.repeat(500_000));
   await until(() => server.waiting > 0);
   expect(server.receive()).toBeUndefined();

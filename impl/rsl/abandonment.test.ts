@@ -30,7 +30,7 @@ test('a follower forwards the requests for which a client still waits, however l
 
 test('it drops those that the client has abandoned', () => {
   const { follower, answeredAfterHealing } = cutOff();
-  follower.abandon('02', 3);
+  follower.traffic.abandon('02', 3);
   expect(answeredAfterHealing()).toEqual([3]);
 });
 
@@ -39,7 +39,7 @@ test('it drops those of a silent client, and keeps nothing of them', () => {
   cluster.advance(3_000);
   cluster.isListening = () => false;
   expect(answeredAfterHealing()).toEqual([]);
-  expect([follower.backlogBytes, follower.forwarded.size]).toEqual([0, 0]);
+  expect([follower.traffic.backlogBytes, follower.forwarded.size]).toEqual([0, 0]);
 });
 
 test('a leader keeps abandoned requests until it steps down, except those that the client sends again', () => {
@@ -51,7 +51,7 @@ test('a leader keeps abandoned requests until it steps down, except those that t
   };
   cluster.isolate(0);
   for (const seqno of [1, 2, 3]) send(seqno);
-  leader.abandon('02', Infinity);
+  leader.traffic.abandon('02', Infinity);
   send(3);
   cluster.advance(2_000);
   expect(cluster.count('dropRequests')).toBe(0);
@@ -77,7 +77,7 @@ function answeredByLeader(giveUp) {
 }
 
 test('a leader drops the queued requests that their client has given up', () => {
-  expect(answeredByLeader((leader) => leader.abandon('02', 4))).toEqual([
+  expect(answeredByLeader((leader) => leader.traffic.abandon('02', 4))).toEqual([
     '03#2',
     '03#3',
     '02#4',
@@ -87,8 +87,8 @@ test('a leader drops the queued requests that their client has given up', () => 
 
 test('it keeps those of a client that has only closed its connection', () => {
   const answered = answeredByLeader((leader) => {
-    leader.abandon('02', Infinity);
-    leader.abandon('03', 5);
+    leader.traffic.abandon('02', Infinity);
+    leader.traffic.abandon('03', 5);
   });
   expect(answered).toEqual(['02#2', '02#3', '02#4']);
 });
@@ -96,14 +96,14 @@ test('it keeps those of a client that has only closed its connection', () => {
 test('it keeps a last request that follows a cancelled one', () => {
   const answered = answeredByLeader((leader) => {
     for (const client of ['02', '03'])
-      for (const below of [4, Infinity]) leader.abandon(client, below);
+      for (const below of [4, Infinity]) leader.traffic.abandon(client, below);
   });
   expect(answered).toEqual(['02#4', '03#4']);
 });
 
 test('with a backlog it drops those too', () => {
   const answered = answeredByLeader((leader) => {
-    leader.abandon('02', Infinity);
+    leader.traffic.abandon('02', Infinity);
     leader.election.waiting.startEpoch();
     leader.election.waiting.startEpoch();
   });
@@ -118,7 +118,7 @@ test('a dropped request is queued again if its client still sends it', () => {
     send(seqno);
     cluster.settle([0]);
   }
-  cluster.hosts[0].abandon('02', 3);
+  cluster.hosts[0].traffic.abandon('02', 3);
   cluster.advance(500);
   expect(cluster.replies().map(({ msg }) => msg.seqno)).toEqual([1]);
   send(2);

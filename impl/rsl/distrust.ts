@@ -29,9 +29,9 @@ export function withoutReplies({ membership }: RoleContext, io: Io): Io {
     readClock: () => io.readClock(),
     send(dst, bytes) {
       if (isReplica(dst)) io.send(dst, bytes);
-      else io.lose?.(dst, () => ({ pieces: [].values(), header: () => bytes }));
+      else io.lose?.(dst, () => ({ chunks: [].values(), header: () => bytes }));
     },
-    ...(io.sendInPieces && { sendInPieces: io.sendInPieces.bind(io) }),
+    ...(io.sendChunked && { sendChunked: io.sendChunked.bind(io) }),
     ...(io.lose && { lose: io.lose.bind(io) }),
   };
 }

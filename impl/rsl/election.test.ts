@@ -20,7 +20,11 @@ test('a leader that shuts down hands over immediately', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   const io = { receive: () => undefined, readClock: () => cluster.now, send: () => {} };
-  expect(cluster.hosts.map((replica) => replica.leave(io))).toEqual(['handOver', 'idle', 'idle']);
+  expect(cluster.hosts.map((replica) => replica.scheduling.leave(io))).toEqual([
+    'handOver',
+    'idle',
+    'idle',
+  ]);
   cluster.settle();
   expect(views(cluster)).toEqual(['1.1', '1.1', '1.1']);
   expect(cluster.hosts[1].proposer.phase).toBe(2);
@@ -31,7 +35,7 @@ test('compatible mode neither hands over nor suspects a leader early', () => {
   const cluster = new RunningReplicas(3, COMPATIBLE, CounterService, () => ({ flow }));
   cluster.settle();
   const io = { receive: () => undefined, readClock: () => cluster.now, send: () => {} };
-  expect(cluster.hosts[0].leave(io)).toBe('idle');
+  expect(cluster.hosts[0].scheduling.leave(io)).toBe('idle');
   expect(cluster.count('suspectEarly')).toBe(0);
 });
 

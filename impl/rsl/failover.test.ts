@@ -190,7 +190,7 @@ describe('a leader hands over', () => {
     const [leader] = cluster.hosts;
     leader.acceptor.lastCheckpointed[2] = 3 * DEFAULT.maxLogLength;
     const io = { receive() {}, readClock: () => cluster.now, send() {} };
-    expect([leader.leave(io), leader.election.view.proposer]).toEqual(['nominate', 2]);
+    expect([leader.scheduling.leave(io), leader.election.view.proposer]).toEqual(['nominate', 2]);
   });
 
   test('to the first replica that it reaches, when it stops', () => {
@@ -198,14 +198,14 @@ describe('a leader hands over', () => {
     cluster.isolate(1);
     cluster.advance(1_000);
     const io = { receive() {}, readClock: () => cluster.now, send() {} };
-    expect(cluster.hosts[0].leave(io)).toBe('nominate');
+    expect(cluster.hosts[0].scheduling.leave(io)).toBe('nominate');
     cluster.settle();
     expect(cluster.leaders).toEqual([2]);
   });
 
   test('to the replica that an administrator names', () => {
     const cluster = new PartitionedReplicas(3);
-    expect(cluster.hosts[0].transferLeadership('c0')).toBeUndefined();
+    expect(cluster.hosts[0].administration.transferLeadership('c0')).toBeUndefined();
     cluster.settle();
     expect(cluster.leaders).toEqual([2]);
   });
@@ -216,30 +216,32 @@ describe('a leader hands over', () => {
       [from, to].includes(1) || ([from, to].includes(2) && ![from, to].includes(0));
     cluster.advance(1_000);
     const [leader, follower] = cluster.hosts;
-    expect(['a0', 'b0', 'c0', 'ff'].map((id) => leader.transferLeadership(id))).toEqual([
+    expect(
+      ['a0', 'b0', 'c0', 'ff'].map((id) => leader.administration.transferLeadership(id)),
+    ).toEqual([
       'that server leads already',
       'the leader does not reach that server',
       'that server does not reach a majority',
       'that server does not vote',
     ]);
-    expect(follower.transferLeadership('d0')).toBe('this server does not lead');
+    expect(follower.administration.transferLeadership('d0')).toBe('this server does not lead');
   });
 });
 
 describe('readiness', () => {
-  const reasons = (cluster) => cluster.hosts.map((replica) => replica.notReadyReason());
+  const reasons = (cluster) => cluster.hosts.map((replica) => replica.status.notReadyReason());
 
   test('holds wherever a route to a working leader exists', () => {
     const cluster = new PartitionedReplicas(3);
     cluster.cutLink(0, 2);
     cluster.advance(1_000);
     expect(reasons(cluster)).toEqual([undefined, undefined, undefined]);
-    expect(cluster.hosts.map(({ unreachable }) => unreachable)).toEqual([['c0'], [], ['a0']]);
+    expect(cluster.hosts.map(({ status }) => status.unreachable)).toEqual([['c0'], [], ['a0']]);
   });
 
   test('ends without a majority, and the time since the last progress grows', () => {
     const cluster = new PartitionedReplicas(3);
-    expect(cluster.hosts[0].amounts.sinceProgressSeconds).toBe(0);
+    expect(cluster.hosts[0].status.gauges().sinceProgressSeconds).toBe(0);
     cluster.isCut = () => true;
     cluster.advance(5_000);
     expect(reasons(cluster)).toEqual([
@@ -247,7 +249,7 @@ describe('readiness', () => {
       'This server reaches no leader',
       'This server reaches no leader',
     ]);
-    expect(cluster.hosts[0].amounts.sinceProgressSeconds).toBeGreaterThan(4);
+    expect(cluster.hosts[0].status.gauges().sinceProgressSeconds).toBeGreaterThan(4);
   });
 });
 
@@ -281,19 +283,21 @@ function withLaggingSuccessor() {
 
 test('a replica that lacks a few operations is not ready, and gets no leadership on request', () => {
   const cluster = withLaggingSuccessor();
-  expect(cluster.hosts.map((host) => host.notReadyReason())).toEqual([
+  expect(cluster.hosts.map((host) => host.status.notReadyReason())).toEqual([
     undefined,
     'This server is catching up: it is at operation 1 of 4',
     undefined,
   ]);
-  expect(cluster.hosts[0].transferLeadership(cluster.ids[1])).toBe('that server has not caught up');
+  expect(cluster.hosts[0].administration.transferLeadership(cluster.ids[1])).toBe(
+    'that server has not caught up',
+  );
 });
 
 test('the successor of a failed leader is the replica that has executed most', () => {
   const cluster = withLaggingSuccessor();
   cluster.isolate(0);
   cluster.advance(1_000);
-  expect(cluster.hosts.slice(1).map(({ leader }) => leader)).toEqual([
+  expect(cluster.hosts.slice(1).map(({ traffic }) => traffic.leader)).toEqual([
     cluster.ids[2],
     cluster.ids[2],
   ]);

@@ -66,10 +66,10 @@ test('the service stays available while all members are replaced one by one', ()
   expect(membership.recipients).toEqual(cluster.ids.slice(3));
   expect(executor.configurations?.length).toBe(2);
   expect(cluster.hosts[0].membership.isRemoved(0)).toBe(true);
-  const { leads, members: last, ...status } = cluster.hosts[4].status();
+  const { leads, members: last, ...status } = cluster.hosts[4].status.report();
   expect(last).toEqual({ number, from: last?.from, voters: [3, 4, 5], learners: [], next: 6 });
   const { operationsComplete: operation } = cluster.hosts[4].executor;
-  const leader = cluster.hosts.findLastIndex((replica) => replica.status().leads);
+  const leader = cluster.hosts.findLastIndex((replica) => replica.status.report().leads);
   expect([status, leads]).toEqual([
     { place: 4, operation, checkpoint: operation, leader },
     leader === 4,
@@ -213,7 +213,7 @@ test('the members leave the view of a replica that never joined, without a reque
   const view = { seqno: 1, proposer: members.founders };
   cluster.send('a0', 'b0', { type: 'heartbeat', view, suspicious: false, checkpoint: 0 });
   cluster.advance(2 * DEFAULT.baselineViewTimeout);
-  const leaders = cluster.hosts.filter((replica) => replica.status().leads);
+  const leaders = cluster.hosts.filter((replica) => replica.status.report().leads);
   expect(leaders.map(({ election }) => election.view.seqno)).toEqual([2]);
 });
 

@@ -39,7 +39,7 @@ function deploy(code: BankCode = {}, firstOptions = {}, count = 1) {
         cluster.advance(DEFAULT.heartbeatPeriod + 10);
       }
     },
-    stop: (index = 0) => cluster.hosts[index].lastStep(),
+    stop: (index = 0) => cluster.hosts[index].scheduling.lastStep()(),
     /** Without a `stop` before it, this is a crash. */
     start(newCode: BankCode, newOptions = {}, index = 0) {
       Object.assign(service, bankService(newCode));

@@ -112,9 +112,11 @@ test('only a request to the leader goes on to the other members', () => {
   const cluster = new RunningReplicas(3, DEFAULT, CounterService);
   cluster.settle();
   const bytes = marshal({ type: 'request', seqno: 1, request: new Uint8Array(8) });
-  const destinations = cluster.hosts.map((replica) => replica.destinations({ src: '01', bytes }));
+  const destinations = cluster.hosts.map((replica) =>
+    replica.traffic.destinations({ src: '01', bytes }),
+  );
   expect(destinations).toEqual([['b0', 'c0'], [], []]);
-  expect(cluster.hosts[0].destinations({ src: '01', bytes: Uint8Array.of(9) })).toEqual([]);
+  expect(cluster.hosts[0].traffic.destinations({ src: '01', bytes: Uint8Array.of(9) })).toEqual([]);
 });
 
 test('neither a retry nor a read goes on to the other members', () => {
@@ -123,7 +125,7 @@ test('neither a retry nor a read goes on to the other members', () => {
   cluster.send('01', 'a0', increment(1));
   cluster.advance(100);
   const countFor = (msg: Message) =>
-    cluster.hosts[0].destinations({ src: '01', bytes: marshal(msg) }).length;
+    cluster.hosts[0].traffic.destinations({ src: '01', bytes: marshal(msg) }).length;
   expect([increment(1), { ...increment(2), isRead: true }, increment(2)].map(countFor)).toEqual([
     0, 0, 2,
   ]);

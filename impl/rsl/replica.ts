@@ -11,19 +11,19 @@
 
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
-import { snapshotOf } from '../apps/snapshots.ts';
+import type { Administration } from '../framework/administration.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import {
   type FlowControl,
   type Io,
   NO_FLOW_CONTROL,
   type ReceivedPacket,
-  type ServiceState,
   type WakeReason,
 } from '../framework/io.ts';
 import { Limit, Tap } from '../framework/probes.ts';
 import { dropRequests, mayDropRequests, mustHoldBackRequests } from './abandonment.ts';
 import { Acceptor, truncate } from './acceptor.ts';
+import { administrationOf } from './administration.ts';
 import {
   backgroundRecord,
   beginCheckpoint,
@@ -31,9 +31,8 @@ import {
   mayBeginCheckpoint,
 } from './backgroundWrites.ts';
 import { CatchUp, fetchTime, requestDecisions } from './catchUp.ts';
-import type { MemberConfiguration } from './configuration.ts';
 import { type Constants, constantsOf } from './constants.ts';
-import { distrustReason, hasDiverged, withoutReplies } from './distrust.ts';
+import { hasDiverged, withoutReplies } from './distrust.ts';
 import { EarlyVotes } from './earlyVotes.ts';
 import { Election, endEpoch, epochDeadline, isLeading, leadAnew, mayLeadAnew } from './election.ts';
 import { decide, Executor, execute, mayDecide, mayExecute } from './executor.ts';
@@ -50,7 +49,6 @@ import {
   staleSuspector,
   suspectEarly,
   transferLeadership,
-  transferObstacle,
   withdrawSuspicion,
   yieldLeadership,
 } from './failover.ts';
@@ -74,13 +72,7 @@ import type { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
 import { Links } from './links.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
-import {
-  CASE_OFFSET,
-  FORWARDED_CASE,
-  isBackgroundWrite,
-  isRequest,
-  READ_CASE,
-} from './messages.ts';
+import { isBackgroundWrite } from './messages.ts';
 import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
 import type { ReplicaPolicy } from './policy.ts';
@@ -94,12 +86,11 @@ import {
   mayStartPhase2,
   nextProposal,
   Proposer,
-  type ProposerContext,
   proposeBatch,
   startPhase1,
   startPhase2,
 } from './proposer.ts';
-import { notReadyReason, Readiness } from './readiness.ts';
+import { Readiness } from './readiness.ts';
 import { giveUpReads, nextReadAction, Reads, roundDeadline } from './reads.ts';
 import { parsePacket, type ReceiveContext, receive, senderIndex } from './receiving.ts';
 import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
@@ -112,11 +103,11 @@ import {
   maySaveSnapshot,
   restoreSnapshot,
   saveSnapshot,
-  stableCheckpoint,
 } from './snapshot.ts';
-import { isSupply, prepareState } from './stateTransfer.ts';
+import { isSupply } from './stateTransfer.ts';
+import { Counters, ReplicaStatus } from './status.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
-import { identityOf, priorityOf, seqnoOf } from './traffic.ts';
+import { ReplicaTraffic } from './traffic.ts';
 import { Transfers } from './transfers.ts';
 
 /** A log of at most this size is quick to send and re-propose. */
@@ -151,37 +142,6 @@ export interface ReplicaOptions {
   readonly replay?: (ReplayOptions & JournalOptions) | undefined;
 }
 
-/** Events since the replica started, other than its actions. */
-class Counters implements Readonly<Record<string, number>> {
-  readonly [name: string]: number;
-  /** Packets and snapshots that cannot be parsed. */
-  malformed = 0;
-  /** Packets other than requests that were ignored, as when their sender is not a member. */
-  uncalledFor = 0;
-  /** Repeated requests that were answered from the reply cache. */
-  answeredFromCache = 0;
-  /** Replies that were too long to be sent. */
-  repliesTooLong = 0;
-  /** Writes rejected because the store was full. */
-  writesRefused = 0;
-  /** How often a client was paused by back-pressure. */
-  clientsHeld = 0;
-  /** Requests on which your own service threw an exception. */
-  requestsFailed = 0;
-}
-
-const ACTION_NAMES =
-  `adoptState announceChosen answerFromCache answerReads beginCheckpoint beginTruncation changeView
-  collectConfirmation collectPromise completeCheckpoint completeTruncation confirm decide dropRequests
-  execute expediteHeartbeat fillGap followPromise forwardPending giveUpReads handOver idle ignore
-  leadAnew learn learnAccepted nominate noteProgress onChosen onHeartbeat promise proposeBatch
-  proposeVoted receiveDecisions receivePassed receiveRead receiveRequest repeat1a repeat2a
-  repeatPromise repeatVotes requestDecisions requestSnapshot requestState requestVotes resetEpoch
-  sendHeartbeat startBatchTimer startEpoch startPhase1 startPhase2 startRound supplyDecisions
-  supplyState suspect suspectEarly takeCheckpoint takeOverReplies truncateLog vote withdrawSuspicion`.split(
-    /\s+/,
-  );
-
 export class Replica implements DurableHost, ReplicaState {
   readonly constants: Constants;
   readonly membership: Membership;
@@ -190,7 +150,6 @@ export class Replica implements DurableHost, ReplicaState {
   readonly longestMessage: number;
   readonly flow: FlowControl;
   readonly policy: ReplicaPolicy = {};
-  readonly actionNames: readonly string[] = ACTION_NAMES;
   readonly counters = new Counters();
   readonly backPressure: BackPressure;
   nextHeartbeat = 0;
@@ -216,6 +175,14 @@ export class Replica implements DurableHost, ReplicaState {
   readonly journal: Journal | undefined;
   readonly #batchLinger = new BatchLinger();
   readonly replayCheck: ReplayCheck | undefined;
+  readonly scheduling = {
+    expectsMore: () => this.#batchLinger.shouldPollAgain(this),
+    leave: (io: Io) => handOver(this, io),
+    lastStep: () => (this.journal?.hasChecksums ? this.#saveState : undefined),
+  };
+  readonly traffic: ReplicaTraffic = new ReplicaTraffic(this);
+  readonly status: ReplicaStatus = new ReplicaStatus(this);
+  readonly administration: Administration = administrationOf(this);
   #recovery: Recovery | undefined;
   /** The running time of the latest truncation. */
   #truncatedAt = 0;
@@ -280,38 +247,7 @@ export class Replica implements DurableHost, ReplicaState {
     );
   }
 
-  expectsMore(): boolean {
-    return this.#batchLinger.shouldPollAgain(this);
-  }
-
-  leave(io: Io): string {
-    return handOver(this, io);
-  }
-
-  get lastStep(): (() => string) | undefined {
-    return this.journal?.hasChecksums ? this.#saveState : undefined;
-  }
-
   readonly #saveState = (): string => this.replayCheck?.saveState() ?? 'idle';
-
-  transferLeadership(successor: EndPoint): string | undefined {
-    const index = this.membership.indices.get(successor) ?? -1;
-    const obstacle = transferObstacle(this, index);
-    if (obstacle === undefined) this.successor = index;
-    return obstacle;
-  }
-
-  /** Absent in compatible mode, where a replica has no failure detector. */
-  get notReadyReason(): (() => string | undefined) | undefined {
-    return this.constants.parameters.compatible
-      ? undefined
-      : () => distrustReason(this) ?? notReadyReason(this);
-  }
-
-  get unreachable(): readonly EndPoint[] {
-    const { others, indices } = this.membership;
-    return others.filter((other) => !this.links.works(indices.get(other) ?? -1));
-  }
 
   get pendingCheckpoint(): number | undefined {
     return this.journal?.pendingCheckpoint?.operation;
@@ -325,98 +261,9 @@ export class Replica implements DurableHost, ReplicaState {
     return summarize(this);
   }
 
-  get leader(): EndPoint | undefined {
-    return this.membership.replicas[this.election.view.proposer];
-  }
-
   /** True if this replica is the leader, in phase 2. */
   get leads(): boolean {
     return isLeading(this);
-  }
-
-  /** Reads are for the leader only: a follower would treat one as a pending request for the log. */
-  isForLeader(request: Uint8Array): boolean {
-    return request[CASE_OFFSET] === READ_CASE;
-  }
-
-  carriesRequest(message: Uint8Array): boolean {
-    return isRequest(message) || message[CASE_OFFSET] === FORWARDED_CASE;
-  }
-
-  status(): ReplicaStatus {
-    return statusOf(this);
-  }
-
-  backupRefusal(): string | undefined {
-    return distrustReason(this);
-  }
-
-  backup(): ServiceState {
-    const { operation, leads } = this.status();
-    return { operation, leads, pieces: snapshotOf(this.executor.app) };
-  }
-
-  get amounts() {
-    const { operation, checkpoint, leads } = this.status();
-    const { usedBytes } = this.executor.app;
-    return {
-      operation,
-      checkpoint,
-      leads: Number(leads),
-      ...(usedBytes !== undefined && Number.isFinite(usedBytes) && { storeBytes: usedBytes }),
-      requestsQueued: this.proposer.requestQueue.length,
-      votesKept: this.acceptor.votes.size,
-      repliesKept: this.executor.replyCache.size,
-      ...(!this.constants.parameters.compatible && {
-        sinceProgressSeconds: (this.links.now - this.readiness.progressAt) / 1000,
-        roundTripSeconds: this.links.roundTripMs / 1000,
-      }),
-    };
-  }
-
-  prepare({ bytes }: ReceivedPacket): Iterator<unknown> | undefined {
-    return isSupply(bytes) ? prepareState(this, bytes) : undefined;
-  }
-
-  /** A leader will send a client's request on to the other members, in a proposal, unless it is a read or a retry. */
-  destinations({ src, bytes }: ReceivedPacket): readonly EndPoint[] {
-    const msg =
-      this.proposer.phase === 2 && isRequest(bytes) ? parsePacket(this, bytes) : undefined;
-    if (msg?.type !== 'request' || msg.isRead) return [];
-    const queued = this.proposer.highestRequested.get(src) ?? -1;
-    const executed = this.executor.replyCache.get(src)?.seqno ?? -1;
-    return msg.seqno > Math.max(queued, executed) ? this.membership.others : [];
-  }
-
-  readonly priorityOf = priorityOf;
-  readonly identityOf = identityOf;
-  readonly seqnoOf = seqnoOf;
-  /** The client of a forwarded request may have given up meanwhile. */
-  readonly prefersLossToDelay = true;
-
-  get backlogBytes(): number {
-    return this.backPressure.total;
-  }
-
-  get isSaturated(): (() => boolean) | undefined {
-    return this.policy.isSaturated;
-  }
-
-  estimateReply(message: Uint8Array): number {
-    const msg = isRequest(message) ? parsePacket(this, message) : undefined;
-    return (msg?.type === 'request' && this.executor.app.estimateReply?.(msg.request)) || 0;
-  }
-
-  get owedReplyBytes(): number {
-    return this.reads.replyBytes + this.election.waiting.replyBytes;
-  }
-
-  isWaitingForData(client: EndPoint, isDelayed: boolean): boolean {
-    return this.transfers.isBlocking && (isDelayed || this.election.waiting.has(client));
-  }
-
-  abandon(client: EndPoint, below: number): void {
-    if (!this.constants.parameters.compatible) this.election.waiting.abandon(client, below);
   }
 
   recordOf(packet: ReceivedPacket): RecordParts | undefined {
@@ -589,32 +436,6 @@ function announceEarly(r: Replica, io: Io): string {
   io.readClock();
   return announceChosen(r, io);
 }
-
-export type ReplicaStatus = ReturnType<typeof statusOf>;
-
-/** A replica's status. Administrators use it to decide whether the members can be changed. */
-export function statusOf(r: ProposerContext) {
-  const { constants, executor, election, membership } = r;
-  const { last } = membership;
-  return {
-    place: constants.index,
-    /** The next operation that it executes. */
-    operation: executor.operationsComplete,
-    /** All operations before this one are executed, and stay so after a restart. */
-    checkpoint: stableCheckpoint(r),
-    /** The index of the current view's leader. */
-    leader: election.view.proposer,
-    /** True if this replica is the leader, in phase 2. */
-    leads: isLeading(r),
-    /** The latest known configuration. Absent while the replica is joining, or if membership is fixed. */
-    ...(last && { members: withoutFile(last) }),
-  };
-}
-
-const withoutFile = ({
-  file: _,
-  ...members
-}: MemberConfiguration): Omit<MemberConfiguration, 'file'> => members;
 
 /** A server has created its host. */
 export const REPLICA_CREATED = new Tap<

@@ -114,12 +114,12 @@ function clusterAfterBatch(clients: readonly string[], parameters = DEFAULT): Ru
 test('a leader lingers until it has as many requests as in its last batch', () => {
   const cluster = clusterAfterBatch(['01', '02', '03']);
   const leader = cluster.hosts[0];
-  expect(leader.expectsMore()).toBe(false);
+  expect(leader.scheduling.expectsMore()).toBe(false);
   const results: boolean[] = [];
   for (const client of ['01', '02', '03']) {
     cluster.send(client, 'a0', request(2));
     cluster.step(0);
-    results.push(leader.expectsMore());
+    results.push(leader.scheduling.expectsMore());
   }
   expect(results).toEqual([true, true, false]);
 });
@@ -129,7 +129,7 @@ test('lingering is bounded, and skipped with a batch in flight, one client, or c
   const leader = cluster.hosts[0];
   const countPolls = (): number => {
     let polls = 0;
-    while (leader.expectsMore()) polls++;
+    while (leader.scheduling.expectsMore()) polls++;
     return polls;
   };
   cluster.send('01', 'a0', request(2));
@@ -146,7 +146,7 @@ test('lingering is bounded, and skipped with a batch in flight, one client, or c
   ]) {
     other.send('01', 'a0', request(2));
     other.step(0);
-    expect(other.hosts[0].expectsMore()).toBe(false);
+    expect(other.hosts[0].scheduling.expectsMore()).toBe(false);
   }
 });
 

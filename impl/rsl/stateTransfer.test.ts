@@ -108,7 +108,7 @@ test('a snapshot is unaffected by writes made while it is being encoded', () => 
     receive: () => ({ src: 'b0', bytes: stateRequest }),
     readClock: () => 0,
     send: () => expect.unreachable(),
-    sendInPieces: (_, begin) => snapshots.push(begin(), begin()),
+    sendChunked: (_, begin) => snapshots.push(begin(), begin()),
   };
   expect(cluster.hosts[0].step(io, 'packet')).toBe('supplyState');
   const [now, later] = snapshots as [ChunkedMessage, ChunkedMessage];

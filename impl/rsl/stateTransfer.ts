@@ -129,7 +129,7 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
     });
   }
 
-  get pieces(): Iterator<Uint8Array> {
+  get chunks(): Iterator<Uint8Array> {
     return this;
   }
 

@@ -1,11 +1,96 @@
 /**
  * # How the network treats a replica's messages
  *
- * Classifies encoded messages by their first bytes, for the send queues; see `impl/network/flow/sendQueue.ts`.
+ * Messages between replicas are classified by their first bytes, for the send queues. The rest lets the network route
+ * and throttle the requests of clients.
  */
-import type { Priority } from '../framework/io.ts';
+import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { ReceivedPacket } from '../framework/io.ts';
 import { u64 } from '../framework/marshal.ts';
-import { CASE_OFFSET, isRequest, type WireType, wireTypeOf } from './messages.ts';
+import type { Priority, Traffic } from '../framework/traffic.ts';
+import {
+  CASE_OFFSET,
+  FORWARDED_CASE,
+  isRequest,
+  READ_CASE,
+  type WireType,
+  wireTypeOf,
+} from './messages.ts';
+import type { BackPressure } from './pendingRequests.ts';
+import { parsePacket, type ReceiveContext } from './receiving.ts';
+import { isSupply, prepareState } from './stateTransfer.ts';
+
+type TrafficContext = ReceiveContext & { readonly backPressure: BackPressure };
+
+export class ReplicaTraffic implements Traffic {
+  readonly priorityOf = priorityOf;
+  readonly identityOf = identityOf;
+  readonly seqnoOf = seqnoOf;
+  /** The client of a forwarded request may have given up meanwhile. */
+  readonly prefersLossToDelay = true;
+  readonly #replica: TrafficContext;
+
+  constructor(replica: TrafficContext) {
+    this.#replica = replica;
+  }
+
+  prepare({ bytes }: ReceivedPacket): Iterator<unknown> | undefined {
+    return isSupply(bytes) ? prepareState(this.#replica, bytes) : undefined;
+  }
+
+  get leader(): EndPoint | undefined {
+    const { membership, election } = this.#replica;
+    return membership.replicas[election.view.proposer];
+  }
+
+  /** Reads are for the leader only: a follower would treat one as a pending request for the log. */
+  isForLeader(request: Uint8Array): boolean {
+    return request[CASE_OFFSET] === READ_CASE;
+  }
+
+  carriesRequest(message: Uint8Array): boolean {
+    return isRequest(message) || message[CASE_OFFSET] === FORWARDED_CASE;
+  }
+
+  /** A leader will send a client's request on to the other members, in a proposal, unless it is a read or a retry. */
+  destinations({ src, bytes }: ReceivedPacket): readonly EndPoint[] {
+    const r = this.#replica;
+    const msg = r.proposer.phase === 2 && isRequest(bytes) ? parsePacket(r, bytes) : undefined;
+    if (msg?.type !== 'request' || msg.isRead) return [];
+    const queued = r.proposer.highestRequested.get(src) ?? -1;
+    const executed = r.executor.replyCache.get(src)?.seqno ?? -1;
+    return msg.seqno > Math.max(queued, executed) ? r.membership.others : [];
+  }
+
+  get backlogBytes(): number {
+    return this.#replica.backPressure.total;
+  }
+
+  get isSaturated(): (() => boolean) | undefined {
+    return this.#replica.policy?.isSaturated;
+  }
+
+  estimateReply(message: Uint8Array): number {
+    const r = this.#replica;
+    const msg = isRequest(message) ? parsePacket(r, message) : undefined;
+    return (msg?.type === 'request' && r.executor.app.estimateReply?.(msg.request)) || 0;
+  }
+
+  get owedReplyBytes(): number {
+    const { reads, election } = this.#replica;
+    return reads.replyBytes + election.waiting.replyBytes;
+  }
+
+  isWaitingForData(client: EndPoint, isDelayed: boolean): boolean {
+    const { transfers, election } = this.#replica;
+    return transfers.isBlocking && (isDelayed || election.waiting.has(client));
+  }
+
+  abandon(client: EndPoint, below: number): void {
+    const { constants, election } = this.#replica;
+    if (!constants.parameters.compatible) election.waiting.abandon(client, below);
+  }
+}
 
 /**
  * Other messages keep their order. A follower relies on that to tell a lost proposal from one in transit, and a client's

@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { Host } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
 import { type BackupHeader, encodeBackup } from '../storage/backup.ts';
 import type { StateConfirmation } from './stateConfirmation.ts';
 import { splitSnapshot } from './undoingService.ts';
@@ -28,34 +28,35 @@ type BackupNames = Pick<BackupHeader, 'service' | 'serviceType' | 'server'>;
 
 /** Returns a connection handler that replies with a backup of the host's state. */
 export function createBackupHandler(
-  host: Host,
+  { administration }: Host,
   names: BackupNames,
   confirmation: Pick<StateConfirmation, 'confirm'> | undefined,
 ): (socket: Socket) => void {
   let isBusy = false;
-  const findRefusal = async (): Promise<string | undefined> => {
-    const isConfirmed = host.backupRefusal?.() === undefined && (await confirmation?.confirm());
-    const reason = host.backupRefusal?.();
+  const findObstacle = async (): Promise<string | undefined> => {
+    const isConfirmed =
+      administration?.backupObstacle() === undefined && (await confirmation?.confirm());
+    const reason = administration?.backupObstacle();
     if (reason !== undefined)
       return `${reason}. Back up another server; --unconfirmed saves what this one has`;
     return isConfirmed === false ? NO_MAJORITY : undefined;
   };
   const sendBackup = async (socket: Socket, needsMajority: boolean): Promise<void> => {
-    const refusal = needsMajority ? await findRefusal() : undefined;
-    if (refusal !== undefined) {
-      socket.end(`${refusal}\n`);
+    const obstacle = needsMajority ? await findObstacle() : undefined;
+    if (obstacle !== undefined) {
+      socket.end(`${obstacle}\n`);
       return;
     }
-    const state = host.backup?.();
+    const state = administration?.backup();
     if (state === undefined) {
       socket.end(
         `Only replicated services can be backed up while they run, and ${names.service} is not one\n`,
       );
       return;
     }
-    const { pieces, ...progress } = state;
+    const { chunks, ...progress } = state;
     // A restored service has its own log, and thus its own switch.
-    const { own } = splitSnapshot(pieces);
+    const { own } = splitSnapshot(chunks);
     const header: BackupHeader = {
       format: 'ironfleet-backup',
       version: 1,

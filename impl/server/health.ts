@@ -1,6 +1,6 @@
 /** # Health figures of a server */
 import { statfsSync } from 'node:fs';
-import type { Host } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
 import { blockingCall } from '../storage/blockingCalls.ts';
 import type { ServerSettings } from './serverSettings.ts';
 
@@ -24,9 +24,9 @@ export function healthOf(
     ...(diskFreeBytes !== undefined && { diskFreeBytes }),
     ...(storeBudgetBytes !== undefined && {
       storeBudgetBytes,
-      writesRefused: host?.counters?.['writesRefused'] ?? 0,
+      writesRefused: host?.status?.counters?.['writesRefused'] ?? 0,
     }),
-    ...host?.amounts,
+    ...host?.status?.gauges?.(),
   };
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Host } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
 import { NO_FLOW_CONTROL } from '../framework/io.ts';
 import { ProfiledHost, Profiler, studentT975 } from './profiler.ts';
 
@@ -56,7 +56,7 @@ describe('ProfiledHost', () => {
     const host: Host = {
       step: (_, wake) => (wake === 'packet' ? 'vote' : 'decide'),
       nextDeadline: () => 7,
-      counters: { things: 3 },
+      status: { counters: { things: 3 } },
       snapshot: () => ({ at: 'rest' }),
     };
     const profiled = new ProfiledHost(host, profiler);
@@ -64,7 +64,7 @@ describe('ProfiledHost', () => {
     expect(profiled.step(io, 'packet')).toBe('vote');
     expect(profiled.step(io, 'packet')).toBe('vote');
     expect(profiled.step(io, 'deadline')).toBe('decide');
-    expect([profiled.nextDeadline(), profiled.counters, profiled.snapshot()]).toEqual([
+    expect([profiled.nextDeadline(), profiled.status.counters, profiled.snapshot()]).toEqual([
       7,
       { things: 3 },
       { at: 'rest' },
@@ -76,9 +76,9 @@ describe('ProfiledHost', () => {
 });
 
 test('a profiled host is scheduled like the host itself', () => {
-  const host = new ProfiledHost(
-    { isPatient: true, expectsMore: () => true },
+  const { scheduling } = new ProfiledHost(
+    { scheduling: { isLowPriority: () => true, expectsMore: () => true } },
     new Profiler(() => {}),
   );
-  expect([host.isPatient, host.expectsMore()]).toEqual([true, true]);
+  expect([scheduling.isLowPriority(), scheduling.expectsMore()]).toEqual([true, true]);
 });

@@ -7,7 +7,10 @@
  * Follows Profiler.cs of IronFleet and its output format, except that it uses the protocol's action names and also
  * prints on exit.
  */
-import type { Host, Io, WakeReason } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
+import type { Io, WakeReason } from '../framework/io.ts';
+import type { Scheduling } from '../framework/scheduling.ts';
+import type { Status } from '../framework/status.ts';
 
 /** The number of initial measurements to ignore, and the number between two reports. */
 const WARM_UP_STEPS = 10_000;
@@ -73,12 +76,16 @@ export class Profiler {
 
 /** Wraps a host and times its steps. */
 export class ProfiledHost implements Host {
+  readonly scheduling: Scheduling;
+  readonly status: Status;
   readonly #host: Host;
   readonly #profiler: Profiler;
 
   constructor(host: Host, profiler: Profiler) {
     this.#host = host;
     this.#profiler = profiler;
+    this.scheduling = { leave: () => 'idle', ...host.scheduling };
+    this.status = host.status ?? {};
   }
 
   step(io: Io, wake: WakeReason): string {
@@ -90,26 +97,6 @@ export class ProfiledHost implements Host {
 
   nextDeadline(): number {
     return this.#host.nextDeadline();
-  }
-
-  get isPatient(): boolean {
-    return this.#host.isPatient === true;
-  }
-
-  expectsMore(): boolean {
-    return this.#host.expectsMore?.() === true;
-  }
-
-  leave(io: Io): string {
-    return this.#host.leave?.(io) ?? 'idle';
-  }
-
-  get lastStep(): Host['lastStep'] {
-    return this.#host.lastStep;
-  }
-
-  get counters(): Readonly<Record<string, number>> {
-    return this.#host.counters ?? {};
   }
 
   snapshot(): unknown {

@@ -6,7 +6,8 @@ import {
   until,
 } from '../../harness/dev/testing/servers/transports.ts';
 import { NO_LIMIT } from '../../spec/framework/parameter.ts';
-import type { Host, Io, WakeReason } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
+import type { Io, WakeReason } from '../framework/io.ts';
 import { fingerprint, type PrivateIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
 import { UsageError } from '../support/usageError.ts';
@@ -41,7 +42,7 @@ class CapturedOutput extends Writable {
 
 /** A host that sends itself one packet, and calls `onPacket` when it arrives. */
 class LoopbackHost implements Host {
-  readonly counters = { malformed: 0 };
+  readonly status = { counters: { malformed: 0 } };
   readonly #onPacket: (io: Io) => void;
   #hasSent = false;
 
@@ -52,7 +53,7 @@ class LoopbackHost implements Host {
   step(io: Io, wake: WakeReason): string {
     if (wake === 'packet') this.#onPacket(io);
     else io.send(me.endPoint, Uint8Array.of(1));
-    if (wake === 'packet') this.counters.malformed++;
+    if (wake === 'packet') this.status.counters.malformed++;
     this.#hasSent = true;
     return wake;
   }

@@ -15,7 +15,7 @@
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { Host } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
 import { listenAt, type PortAddress } from '../network/addresses/extraPort.ts';
 import {
   countReachable,
@@ -93,7 +93,7 @@ export class ServerMonitor {
     this.#disk = disk;
     this.#host = host;
     this.#health = health;
-    this.metrics.addHost(host, health);
+    this.metrics.addHost(host.status ?? {}, health);
   }
 
   close(): void {
@@ -111,9 +111,10 @@ export class ServerMonitor {
       reach?.needed !== undefined && reach.reached < reach.needed
         ? formatReachable(reach)
         : undefined;
-    if (this.#host.notReadyReason === undefined) return shortfall;
+    const notReadyReason = this.#host.status?.notReadyReason;
+    if (notReadyReason === undefined) return shortfall;
     // The host decides, because a server that reaches only the leader is ready too. A shortfall is the clearer reason.
-    const reason = this.#host.notReadyReason();
+    const reason = notReadyReason();
     return reason && (shortfall ?? reason);
   }
 

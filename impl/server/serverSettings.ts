@@ -5,7 +5,8 @@
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Storage } from '../framework/durable.ts';
-import type { FlowControl, Host } from '../framework/io.ts';
+import type { Host } from '../framework/host.ts';
+import type { FlowControl } from '../framework/io.ts';
 import type { PrivateIdentity, ServiceIdentity } from '../identity/identity.ts';
 import type { Transport } from '../network/transport.ts';
 import type { NamedParameters } from '../network/wire/hello.ts';

@@ -19,10 +19,10 @@ function hostWith(clients: number, changes = {}) {
 
 test('clients count with their answers, until these are acknowledged', () => {
   const { held } = hostWith(2);
-  expect(held.restart().amounts.clientBytes).toBe(2 * CLIENT_BYTES);
+  expect(held.restart().status.gauges().clientBytes).toBe(2 * CLIENT_BYTES);
   expect(held.host.nextDeadline()).toBe(Infinity);
   held.deliver('00', { type: 'ack', seqno: 1 });
-  expect(held.host.amounts.clientBytes).toBe(CLIENT_BYTES + CLIENT_COST.client);
+  expect(held.host.status.gauges().clientBytes).toBe(CLIENT_BYTES + CLIENT_COST.client);
 });
 
 test('beyond the budget they are forgotten durably, and no request is executed again', () => {
@@ -32,7 +32,7 @@ test('beyond the budget they are forgotten durably, and no request is executed a
   storage.isQuiet = true;
   expect(held.host.nextDeadline()).toBe(-Infinity);
   expect(held.step(0, 'deadline')).toBe('forgetClients');
-  expect(held.restart().amounts).toMatchObject({ clientBytes: 0, keys: 1 });
+  expect(held.restart().status.gauges()).toMatchObject({ clientBytes: 0, keys: 1 });
   const copy = { type: 'single', seqno: 1, dst: 'a0', content: SET } as const;
   expect(held.deliver('00', copy)).toBe('sendBeginAfter');
 });
@@ -70,7 +70,7 @@ test.prop([fc.array(REQUEST, { size: 'medium' })])(
     host.limitRecovery();
     storage.recover(host);
     expect([...host.table]).toEqual([...writer.host.table]);
-    expect(host.amounts).toEqual(writer.host.amounts);
+    expect(host.status.gauges()).toEqual(writer.host.status.gauges());
     expect(host.answers.placeholders).toBeGreaterThanOrEqual(6);
     const copy = { type: 'single', seqno: 1, dst: 'a0', content: SET } as const;
     expect(reader.deliver('08', copy)).toBe('forgetClients');

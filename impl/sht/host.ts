@@ -16,6 +16,7 @@ import type { EndPoint } from '../../spec/framework/environment.ts';
 import { clientBudget } from '../../spec/sht/parameters.ts';
 import type { DurableHost, RecordParts, Storage } from '../framework/durable.ts';
 import type { Io, ReceivedPacket, WakeReason } from '../framework/io.ts';
+import type { Status } from '../framework/status.ts';
 import { FORGETTING_FORMAT } from '../storage/manifest.ts';
 import { ClientAnswers } from './clientAnswers.ts';
 import { type Configuration, Constants } from './configuration.ts';
@@ -33,6 +34,7 @@ import { type ReceivingHost, receive } from './receiving.ts';
 import { firstUnacked, hasUnacknowledged, resend } from './resending.ts';
 import { PeersSnapshot, restoreSnapshot, snapshotOf } from './snapshot.ts';
 import { ENTRY_BYTES, Table } from './table.ts';
+import { SHT_TRAFFIC } from './traffic.ts';
 
 /** Event counts since the host started. Actions are counted separately. */
 class Counters implements Readonly<Record<string, number>> {
@@ -90,8 +92,17 @@ export class ShtHost implements DurableHost, ShtHostState {
   readonly links: HostLinks;
   /** Undefined if the host is not durable. */
   readonly storage: Storage | undefined;
-  readonly actionNames: readonly string[] = ACTION_NAMES;
   readonly counters = new Counters();
+  readonly scheduling = {
+    // Moving keys has a lower priority than serving clients.
+    isLowPriority: (): boolean => this.orders.length > 0 && !this.isBusy,
+  };
+  readonly traffic = SHT_TRAFFIC;
+  readonly status: Status = {
+    actionNames: ACTION_NAMES,
+    counters: this.counters,
+    gauges: () => gaugesOf(this),
+  };
   delegationMap: DelegationMap;
   readonly table = new Table();
   peers = new Map<EndPoint, Peer>();
@@ -141,11 +152,6 @@ export class ShtHost implements DurableHost, ShtHostState {
   /** An accepted message must be processed before the next one is received. */
   get isBusy(): boolean {
     return this.received !== undefined && !isStuck(this, this.received);
-  }
-
-  /** True if the due work is moving keys, which has a lower priority than serving clients. */
-  get isPatient(): boolean {
-    return this.orders.length > 0 && !this.isBusy;
   }
 
   step(io: Io, wake: WakeReason): string {
@@ -275,18 +281,6 @@ export class ShtHost implements DurableHost, ShtHostState {
     }
   }
 
-  get amounts() {
-    const { keys, ranges, peers, unacked } = this.snapshot();
-    return {
-      keys,
-      storeBytes: this.table.bytes,
-      ranges,
-      peersKnown: peers,
-      clientBytes: clientBytes(this),
-      messagesUnacknowledged: unacked,
-    };
-  }
-
   snapshot(): HostSummary {
     return summarize(this, this.constants.hosts);
   }
@@ -354,4 +348,16 @@ export class ShtHost implements DurableHost, ShtHostState {
     this.#hasServed = true;
     if (bytes >= LONG_ANSWER_BYTES) this.observer.answeredAtLength?.(client, bytes);
   }
+}
+
+function gaugesOf(h: ShtHost) {
+  const { keys, ranges, peers, unacked } = h.snapshot();
+  return {
+    keys,
+    storeBytes: h.table.bytes,
+    ranges,
+    peersKnown: peers,
+    clientBytes: clientBytes(h),
+    messagesUnacknowledged: unacked,
+  };
 }

@@ -82,10 +82,10 @@ test.each([8, -1])(
   (delay) => {
     const held = hostWithKeys(30n, { maxDelegationsUnderWay: 9 });
     const step = () => held.step(0, 'deadline');
-    expect(held.host.isPatient).toBe(false);
+    expect(held.host.scheduling.isLowPriority()).toBe(false);
     held.request('01', shard(ALL));
     held.request('02', { type: 'get', key: 29n });
-    expect([held.host.isPatient, step(), step(), step()]).toEqual([
+    expect([held.host.scheduling.isLowPriority(), step(), step(), step()]).toEqual([
       true,
       'delegate',
       'idle',

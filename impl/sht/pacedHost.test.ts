@@ -16,7 +16,7 @@ function start(flow: Partial<FlowControl> = {}, parameters = {}, hosts = ['a0', 
   const recordingFlow = {
     hold: (src: EndPoint) => void events.push(`hold ${src}`),
     release: (src: EndPoint) => void events.push(`release ${src}`),
-    refuse: (client: EndPoint, reason: string) => void events.push(`${client}: ${reason}`),
+    reject: (client: EndPoint, reason: string) => void events.push(`${client}: ${reason}`),
     ...flow,
   };
   const allParameters = { ...DEFAULT, ...parameters };
@@ -151,7 +151,7 @@ test('delegates only to hosts that are connected and have the same options', () 
   const incompatible = new Set<EndPoint>();
   const connected = new Set<EndPoint>();
   start({
-    refusal: (id) => (incompatible.has(id) ? 'other options' : undefined),
+    rejectionOf: (id) => (incompatible.has(id) ? 'other options' : undefined),
     connect: (id) => connected.has(id),
   });
   const shard = (seqno: number, low: bigint): Message =>

@@ -55,9 +55,9 @@ describe('the network of a durable host', () => {
 
   test('delegates chunked sends', () => {
     const sent: string[] = [];
-    const sendInPieces = (dst: string) => sent.push(dst);
-    Object.assign(inner, { sendInPieces });
-    network.sendInPieces('b', () => {
+    const sendChunked = (dst: string) => sent.push(dst);
+    Object.assign(inner, { sendChunked });
+    network.sendChunked('b', () => {
       throw new Error('only the inner network may read the chunks');
     });
     expect(sent).toEqual(['b']);

@@ -78,7 +78,7 @@ export class DurableNetwork implements HostNetwork {
     this.#network.send(dst, bytes);
   }
 
-  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
+  sendChunked(dst: EndPoint, begin: () => ChunkedMessage): void {
     sendChunked(this.#network, dst, begin);
   }
 

@@ -4,7 +4,7 @@
  * Runs one behaviour of a service, either simulated from a plan or replayed from a schedule, and returns its outcome. A
  * violation is an ordinary outcome; an exception from here is a bug in the harness.
  */
-import type { Host } from '../../../impl/framework/io.ts';
+import type { Host } from '../../../impl/framework/host.ts';
 import type { Protocol } from '../../../protocol/framework/action.ts';
 import type { ChannelGuarantees } from '../../../protocol/framework/described/network.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';

@@ -4,7 +4,7 @@ import { GAUGE_HELP, Metrics, snakeCase } from '../../../impl/server/metrics.ts'
 import { blocks, code, escapeText, section, table } from './markdown.ts';
 import { childOf, descendants, loadModule } from './source/modules.ts';
 
-const HOSTS = { RSL: 'impl/rsl/replica.ts', SHT: 'impl/sht/host.ts' };
+const HOSTS = { RSL: 'impl/rsl/status.ts', SHT: 'impl/sht/host.ts' };
 const TRANSPORT = 'impl/network/transportLimits.ts';
 
 /** The metrics, other than the gauges of hosts, that only some servers measure. */
@@ -36,7 +36,7 @@ function scrape(): Promise<string> {
 /** The names of the gauges that a host reports. */
 function gaugesOf(path: string): readonly string[] {
   const file = loadModule(path);
-  return descendants(file.definition('amounts').node)
+  return descendants(file.definition('gaugesOf').node)
     .filter(({ type }) => type === 'ReturnStatement')
     .flatMap((node) => descendants(node).filter(({ type }) => type === 'Property'))
     .map((node) => {

@@ -286,10 +286,10 @@ export const SILENT_BUGS = {
     replace: 'administrator.transferLeadership(index, signal).catch(() => {});',
   },
   'a backup has the state of the first one': {
-    file: 'impl/rsl/replica.ts',
-    find: 'pieces: snapshotOf(this.executor.app)',
+    file: 'impl/rsl/administration.ts',
+    find: 'chunks: snapshotOf(r.executor.app)',
     replace:
-      'pieces: (this.cached ??= [...{ [Symbol.iterator]: () => snapshotOf(this.executor.app) }]).values()',
+      'chunks: (r.cached ??= [...{ [Symbol.iterator]: () => snapshotOf(r.executor.app) }]).values()',
   },
   'an import overwrites a key that has a time to live': {
     file: 'harness/tools/transfer/importer.ts',

@@ -261,7 +261,7 @@ export function backlogOf(r: RunningReplica): readonly string[] {
   };
   const isVoter =
     membership.configurationAt(operationsComplete)?.voters.includes(constants.index) ?? true;
-  const notReady = isVoter ? r.notReadyReason?.() : undefined;
+  const notReady = isVoter ? r.status.notReadyReason?.() : undefined;
   return [
     ...Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : plural(count, noun))),
     ...(isWaiting(r) ? ['retry timer'] : []),

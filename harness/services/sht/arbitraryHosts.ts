@@ -235,7 +235,7 @@ export function hostFromState(
   const { me, parameters } = state.constants;
   const h = new PacedHost(me, configuration, parameters, {
     ...NO_FLOW_CONTROL,
-    refusal: (host) => (links?.isRefused(host) ? 'it runs with other options' : undefined),
+    rejectionOf: (host) => (links?.isRefused(host) ? 'it runs with other options' : undefined),
     connect: (host) => links?.isConnected(host) ?? true,
   });
   h.delegationMap = new DelegationMap(state.delegationMap);

@@ -84,6 +84,6 @@ function send(random: Random): number {
 }
 
 const messageOf = (lengths: readonly number[]): ChunkedMessage => ({
-  pieces: lengths.map((length, index) => new Uint8Array(length).fill(index + 1)).values(),
+  chunks: lengths.map((length, index) => new Uint8Array(length).fill(index + 1)).values(),
   header: () => Uint8Array.of(0, lengths.length),
 });

@@ -5,7 +5,8 @@
  * only because no packet that would expose them can ever be sent. So hosts are put into arbitrary states, given
  * arbitrary packets, and take one step, which is checked at B0, B1 and B2.
  */
-import type { Host, ReceivedPacket } from '../../../impl/framework/io.ts';
+import type { Host } from '../../../impl/framework/host.ts';
+import type { ReceivedPacket } from '../../../impl/framework/io.ts';
 import type { Step } from '../../../protocol/framework/action.ts';
 import {
   type HostRefinement,

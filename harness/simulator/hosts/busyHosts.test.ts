@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Host } from '../../../impl/framework/io.ts';
+import type { Host } from '../../../impl/framework/host.ts';
 import { catchViolation } from '../../dev/testing/checkers/catchViolation.ts';
 import { pingService } from '../../dev/testing/checkers/pingProtocol.ts';
 import { ProtocolWorld } from '../protocolWorld.ts';

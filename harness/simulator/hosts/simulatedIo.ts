@@ -9,13 +9,8 @@
  */
 
 import { joinChunks } from '../../../impl/framework/chunkedTransfer.ts';
-import type {
-  ChunkedMessage,
-  Host,
-  Io,
-  ReceivedPacket,
-  WakeReason,
-} from '../../../impl/framework/io.ts';
+import type { Host } from '../../../impl/framework/host.ts';
+import type { ChunkedMessage, Io, ReceivedPacket, WakeReason } from '../../../impl/framework/io.ts';
 import { joinFrames } from '../../../impl/network/wire/frame.ts';
 import type { ObservedIo } from '../../../refinement/framework/hostStep.ts';
 import {
@@ -93,7 +88,7 @@ export class SimulatedIo implements Io {
     this.#lastSent = bytes;
   }
 
-  sendInPieces(dst: EndPoint, begin: () => ChunkedMessage): void {
+  sendChunked(dst: EndPoint, begin: () => ChunkedMessage): void {
     const now = begin();
     const later = begin();
     const sent = joinChunks(now);
@@ -123,7 +118,7 @@ export class SimulatedIo implements Io {
   #writeNextChunks(step: number): void {
     for (const pending of this.#pendingWrites) {
       const { src: host, message, sent, chunks } = pending;
-      const { done, value } = message.pieces.next();
+      const { done, value } = message.chunks.next();
       if (!done) {
         chunks.push(value);
         continue;
@@ -180,7 +175,7 @@ const locationOf = ({ host, step }: StepContext, action: string): StepLocation =
 
 function runStep(impl: Host, io: SimulatedIo, wake: WakeReason, context: StepContext): string {
   try {
-    return (context.isToStop ? impl.leave?.(io) : undefined) ?? impl.step(io, wake);
+    return (context.isToStop ? impl.scheduling?.leave?.(io) : undefined) ?? impl.step(io, wake);
   } catch (error) {
     if (error === MACHINE_STOPPED) throw error;
     const violation = findViolation(error);

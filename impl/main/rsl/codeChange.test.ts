@@ -82,7 +82,7 @@ class Deployment {
   stop(indices: number[], how: 'cleanly' | 'kill' | 'power') {
     for (const index of indices.filter((each) => this.running.has(each))) {
       const disk = this.#disks[index];
-      if (how === 'cleanly') this.#cluster.hosts[index].lastStep();
+      if (how === 'cleanly') this.#cluster.hosts[index].scheduling.lastStep()();
       else this.#disks[index] = disk.afterKill({});
       if (how === 'power') {
         this.#boots[index]++;
@@ -139,7 +139,9 @@ class Deployment {
   }
 
   get ready() {
-    return [...this.running.keys()].filter((index) => !this.#cluster.hosts[index].notReadyReason());
+    return [...this.running.keys()].filter(
+      (index) => !this.#cluster.hosts[index].status.notReadyReason(),
+    );
   }
 
   #attempt(index: number, action: () => void) {

@@ -110,15 +110,15 @@ test('an outvoted leader hands over, and is passed over until it agrees again', 
   cluster.hosts[0].executor.app.balance++;
   seconds(2);
   expect(leader()).toBe(1);
-  expect(cluster.hosts[1].transferLeadership('a0')).toContain('diverged');
-  cluster.hosts[1].transferLeadership('c0');
+  expect(cluster.hosts[1].administration.transferLeadership('a0')).toContain('diverged');
+  cluster.hosts[1].administration.transferLeadership('c0');
   expect(leader()).toBe(2);
   cluster.isLost = ({ src, dst }) => src === 'c0' || dst === 'c0';
   cluster.advance(3000);
   expect(leader()).toBe(1);
   cluster.hosts[0].executor.app.balance--;
   seconds(1);
-  expect(cluster.hosts[1].transferLeadership('a0')).toBeUndefined();
+  expect(cluster.hosts[1].administration.transferLeadership('a0')).toBeUndefined();
 });
 
 test('an outvoted replica supplies its state only if no other can, also after its restart', () => {
@@ -154,7 +154,11 @@ test('an outvoted replica serves no client until it agrees again, unless all are
     const before = cluster.replies().length;
     cluster.send('01', 'b0', { type: 'request', seqno: 0, request: Buffer.from('5') });
     cluster.advance(300);
-    return [cluster.replies().length > before, !replica.notReadyReason(), !replica.backupRefusal()];
+    return [
+      cluster.replies().length > before,
+      !replica.status.notReadyReason(),
+      !replica.administration.backupObstacle(),
+    ];
   };
   deposit(5);
   replica.executor.app.balance++;

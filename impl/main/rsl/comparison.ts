@@ -17,6 +17,7 @@
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { extendChecksum, stateChecksum } from '../../apps/checksum.ts';
 import type { Service } from '../../apps/service.ts';
+import type { Administration } from '../../framework/administration.ts';
 import { marshal, parse } from '../../framework/marshal.ts';
 import type { Transport } from '../../network/transport.ts';
 import type { ReplicaPolicy } from '../../rsl/policy.ts';
@@ -64,7 +65,7 @@ interface ComparedReplica {
   readonly proposer: { readonly nextOperation: number };
   readonly leads: boolean;
   readonly policy: ReplicaPolicy;
-  transferLeadership(successor: EndPoint): string | undefined;
+  readonly administration: Pick<Administration, 'transferLeadership'>;
 }
 
 interface ComparisonNetwork extends Pick<Transport, 'service' | 'reached'> {
@@ -163,7 +164,7 @@ export class ReplicaComparison {
     const replica = this.#replica;
     if (!replica.leads || !this.#detector.outvoted.has(replica.constants.me)) return;
     for (const server of this.#network.reached)
-      if (replica.transferLeadership(server) === undefined) break;
+      if (replica.administration.transferLeadership(server) === undefined) break;
     this.#options.wake?.();
   }
 

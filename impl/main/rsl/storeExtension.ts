@@ -62,7 +62,7 @@ function createExtension(
   // Looked up each time, because adopting a snapshot replaces the store object.
   const store = () => replica?.executor.app as StoreStateMachine | undefined;
   const leads = (): boolean => replica?.leads === true;
-  const isLeaderGone = (): boolean => transport.isGone(replica?.leader ?? '');
+  const isLeaderGone = (): boolean => transport.isGone(replica?.traffic.leader ?? '');
   const requests = new LocalRequests(transport);
   const setup = new StoreSetup(transport.service, restored);
   const upgrade = new Upgrade(transport, requests, { store, leads }, setup, version);

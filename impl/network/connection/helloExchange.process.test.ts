@@ -79,7 +79,7 @@ describe.each([
     await until(() => warnings.every(({ length }) => length === 1));
     expect(warnings[0][0]).toContain(`it runs with ${theirs}, and this server with ${mine};`);
     expect(warnings[1][0]).toContain(`it runs with ${mine}, and this server with ${theirs};`);
-    expect(one.refusal(endPoint(1))).toBe(`runs with ${theirs}, and this server with ${mine}`);
+    expect(one.rejectionOf(endPoint(1))).toBe(`runs with ${theirs}, and this server with ${mine}`);
     expect([one.reached.size, two.reached.size]).toEqual([0, 0]);
     sendText(one, endPoint(1), 'to two');
     sendText(two, endPoint(0), 'to one');
@@ -96,11 +96,11 @@ describe('a server', () => {
     bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.refusal(endPoint(1)) !== undefined);
+    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const right = await start(1, PARAMETERS);
     await until(() => one.reached.size === 1 && right.reached.size === 1);
-    expect(one.refusal(endPoint(1))).toBe(undefined);
+    expect(one.rejectionOf(endPoint(1))).toBe(undefined);
     sendText(one, endPoint(1), 'welcome');
     await expectReceived(right, 'welcome');
   });
@@ -109,7 +109,7 @@ describe('a server', () => {
     bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.refusal(endPoint(1)) !== undefined);
+    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const original = await bench.start(1);
     sendText(original, endPoint(0), 'a message');
@@ -123,10 +123,10 @@ describe('a server', () => {
     const limits = { greetingMs: 300, redialRefusedMs: 10 };
     const one = await bench.start(0, { limits, terms: { parameters: PARAMETERS, warn: () => {} } });
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.refusal(endPoint(1)) !== undefined);
+    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const original = await bench.start(1);
-    await until(() => one.refusal(endPoint(1)) === undefined);
+    await until(() => one.rejectionOf(endPoint(1)) === undefined);
     sendText(one, endPoint(1), 'welcome');
     await expectReceived(original, 'welcome');
   });
@@ -233,7 +233,7 @@ describe('a client', () => {
     const silent = await bench.dialAs(Buffer.from('two'), server);
     await until(() => server.counters.connectionsOpened === 2);
     for (const name of ['one', 'two', 'unknown']) {
-      server.refuse(endPointOf(Buffer.from(name)), 'the table is closed');
+      server.reject(endPointOf(Buffer.from(name)), 'the table is closed');
     }
     await untilClosed(socket);
     expect(hellos[1]).toMatchObject({ refusal: 'the table is closed' });

@@ -8,8 +8,8 @@
  * ones is rejected. A server that sends no hello, like the original's, is accepted. Both cases are logged.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { HostStatus } from '../../framework/io.ts';
 import { nonce } from '../../framework/nonce.ts';
+import type { StatusReport } from '../../framework/status.ts';
 import { describe, type ServerIdentity } from '../../identity/identity.ts';
 import { REFUSED_PROCESS_ADVICE } from '../../storage/manifest.ts';
 import {
@@ -38,7 +38,7 @@ import { firstDifference, layoutConflict, type TableLayout } from '../wire/messa
 /** Information about the host that is included in hellos. */
 export interface HostInfo {
   /** For administrators. */
-  status?(): HostStatus | undefined;
+  status?(): StatusReport | undefined;
   /** Named gauges, for all clients. */
   health?(): Readonly<Record<string, number>>;
   /** The names of the servers that it does not reach, for all clients. */

@@ -7,8 +7,9 @@
  * take turns. Those whose next reply is short never wait.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Host, ReceivedPacket } from '../../framework/io.ts';
+import type { ReceivedPacket } from '../../framework/io.ts';
 import { BACKLOGS, Limit } from '../../framework/probes.ts';
+import type { Traffic } from '../../framework/traffic.ts';
 import { BULK_BYTES } from '../transportLimits.ts';
 import type { UnreadReplies } from './unreadReplies.ts';
 
@@ -38,7 +39,7 @@ interface PacedRequest {
 }
 
 export class ReplyPacer {
-  host: Pick<Host, 'owedReplyBytes' | 'estimateReply'> = {};
+  host: Pick<Traffic, 'owedReplyBytes' | 'estimateReply'> = {};
   readonly #peers: PacedPeers;
   readonly #wakeHost: () => void;
   /** Oldest first. */

@@ -16,8 +16,8 @@
  * any network may.
  */
 import { Fifo } from '../../framework/fifo.ts';
-import type { Host } from '../../framework/io.ts';
 import { Knob, Probe } from '../../framework/probes.ts';
+import type { Traffic } from '../../framework/traffic.ts';
 import { BULK_BYTES, FRAME_OVERHEAD } from '../transportLimits.ts';
 import { encodeSignal, SIGNAL_HEADER_BYTES } from '../wire/signals.ts';
 import { SendWindow } from './sendWindow.ts';
@@ -32,7 +32,7 @@ const RESEND_GRACE_MS = new Knob(500, { name: 'resendGraceMs', scope: 'server', 
 type Frame = readonly Uint8Array[];
 
 /** Classifies messages. */
-export type MessageClassifier = Pick<Host, 'priorityOf' | 'identityOf'>;
+export type MessageClassifier = Pick<Traffic, 'priorityOf' | 'identityOf'>;
 
 /** Sends long messages as chunked transfers. */
 export interface LongMessages {

@@ -20,7 +20,8 @@
 
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ChunkFrame, ChunkReceiver } from '../../framework/chunkedTransfer.ts';
-import type { ChunkedMessage, Host, TransferStatus } from '../../framework/io.ts';
+import type { ChunkedMessage, TransferStatus } from '../../framework/io.ts';
+import type { Traffic } from '../../framework/traffic.ts';
 import type { ServerIdentity } from '../../identity/identity.ts';
 import type { FileSender } from '../addresses/serverAddresses.ts';
 import { type ConnectionListener, PeerConnection } from '../connection/connection.ts';
@@ -89,7 +90,7 @@ export interface PeerContext {
   readonly unreadReplies?: UnreadReplies;
   /** The peer exceeded a limit, and its connection was closed. */
   troubled(peer: TransportPeer, reason: string): void;
-  readonly classifier?: MessageClassifier & Pick<Host, 'prefersLossToDelay' | 'carriesRequest'>;
+  readonly classifier?: MessageClassifier & Pick<Traffic, 'prefersLossToDelay' | 'carriesRequest'>;
   /** Bulk data is in transit on a connection, or it is not being read. */
   delayed?(): void;
   /** A client no longer waits for its requests below this sequence number. */
@@ -105,7 +106,7 @@ export interface PeerContext {
 /** How often a hello that waits for a full queue is retried. */
 const HELLO_RETRY_MS = 100;
 
-/** A message that has waited this long for a connection is stale; see {@link Host.prefersLossToDelay}. */
+/** A message that has waited this long for a connection is stale; see {@link Traffic.prefersLossToDelay}. */
 const STALE_MS = 2000;
 
 interface PendingMessage {

@@ -13,8 +13,8 @@
 import type { Socket } from 'node:net';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { ChunkReceiver } from '../../framework/chunkedTransfer.ts';
-import type { Host } from '../../framework/io.ts';
 import { BACKLOGS, GAUGES, type Gauges } from '../../framework/probes.ts';
+import type { Traffic } from '../../framework/traffic.ts';
 import { describeEndPoint, type ServerIdentity } from '../../identity/identity.ts';
 import type { PeerStores } from '../../storage/peerStores.ts';
 import type { RateLimitedLog } from '../../support/rateLimitedLog.ts';
@@ -65,7 +65,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   isFromClientValid: ((message: Uint8Array) => boolean) | undefined;
   /** The receiving host. */
   classifier: Pick<
-    Host,
+    Traffic,
     'priorityOf' | 'identityOf' | 'prefersLossToDelay' | 'seqnoOf' | 'abandon' | 'carriesRequest'
   > = {};
   /** Called when {@link reached} or the servers themselves may have changed. */

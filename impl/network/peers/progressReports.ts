@@ -12,7 +12,7 @@
  * Otherwise no timer runs.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Host } from '../../framework/io.ts';
+import type { Host } from '../../framework/host.ts';
 import type { PeerConnection } from '../connection/connection.ts';
 import type { Inboxes, PeerRole } from '../flow/inboxes.ts';
 import type { ReplyPacer } from '../flow/replyPacer.ts';
@@ -35,7 +35,7 @@ interface ReportedInboxes extends Pick<Inboxes, 'isDelayed'> {
 }
 
 export class ProgressReports {
-  host: Pick<Host, 'notReadyReason' | 'isWaitingForData'> = {};
+  host: Pick<Host, 'status' | 'traffic'> = {};
   localClients: ReadonlyMap<EndPoint, InProcessClient> = new Map();
   pacer: Pick<ReplyPacer, 'clients'> | undefined;
   readonly #peers: ReadonlyMap<EndPoint, ReportedPeer>;
@@ -61,7 +61,7 @@ export class ProgressReports {
 
   #report(): void {
     this.#timer = undefined;
-    const isReady = this.host.notReadyReason?.() === undefined;
+    const isReady = this.host.status?.notReadyReason?.() === undefined;
     const paced = this.pacer?.clients;
     const { isRationing = false } = this.#inboxes;
     if (isRationing) this.start();
@@ -85,6 +85,6 @@ export class ProgressReports {
   }
 
   #isWaiting(client: EndPoint): boolean {
-    return this.host.isWaitingForData?.(client, this.#inboxes.isDelayed(client)) === true;
+    return this.host.traffic?.isWaitingForData?.(client, this.#inboxes.isDelayed(client)) === true;
   }
 }

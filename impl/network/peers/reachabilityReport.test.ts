@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
-import type { HostStatus } from '../../framework/io.ts';
+import type { StatusReport } from '../../framework/status.ts';
 import type { ServiceIdentity } from '../../identity/identity.ts';
 import { type Reachability, ReachabilityReport } from './reachabilityReport.ts';
 
@@ -25,7 +25,7 @@ function serviceOf(indices: readonly number[], number = 0): ServiceIdentity {
 }
 
 /** Starts a report for server 0. */
-function setUp(indices: readonly number[], quorum?: number, status?: () => HostStatus) {
+function setUp(indices: readonly number[], quorum?: number, status?: () => StatusReport) {
   const timers = new VirtualTimers();
   const service = serviceOf(indices);
   const reach = {
@@ -34,7 +34,7 @@ function setUp(indices: readonly number[], quorum?: number, status?: () => HostS
     onReachChanged: () => {},
   } satisfies Reachability;
   const lines: string[] = [];
-  const options = { me: '0', service, quorum, host: status && { status } };
+  const options = { me: '0', service, quorum, host: status && { status: { report: status } } };
   const report = new ReachabilityReport(reach, options, (line) => lines.push(line), timers);
   /** Makes the first `reached` other servers reachable, and optionally replaces the service. */
   const change = (reached: number, nextService = reach.service): void => {

@@ -5,7 +5,7 @@
  * to, at startup and on each change. It also logs membership changes.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Host } from '../../framework/io.ts';
+import type { Host } from '../../framework/host.ts';
 import { systemTimers, type Timers } from '../../framework/timers.ts';
 import { type ServiceIdentity, serversByIndex } from '../../identity/identity.ts';
 import { plural } from '../../support/counts.ts';
@@ -107,7 +107,7 @@ export function countReachable(
 ): ReachableCount | undefined {
   const { service } = reachability;
   const isRemoved = !isServer(service, me);
-  const voters = isRemoved ? undefined : host?.status?.().members?.voters;
+  const voters = isRemoved ? undefined : host?.status?.report?.().members?.voters;
   const servers = serversByIndex(service);
   const counted = voters?.map((index) => servers.get(index)) ?? service.servers;
   const others = counted.filter((server) => server?.endPoint !== me);
@@ -126,12 +126,13 @@ export function countReachable(
 export const unreachableServers = (
   { service, reached }: Pick<Reachability, 'service' | 'reached'>,
   me: EndPoint,
-  host: Pick<Host, 'unreachable'> | undefined,
+  host: Pick<Host, 'status'> | undefined,
 ): readonly string[] =>
   service.servers
     .filter(
       ({ endPoint }) =>
-        endPoint !== me && (!reached.has(endPoint) || host?.unreachable?.includes(endPoint)),
+        endPoint !== me
+        && (!reached.has(endPoint) || host?.status?.unreachable?.includes(endPoint)),
     )
     .map(({ friendlyName }) => friendlyName);
 

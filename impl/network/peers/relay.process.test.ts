@@ -47,8 +47,10 @@ async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
   [leader, follower] = (await bench.startAll({ terms: TERMS, limits })) as [Transport, Transport];
   for (const server of [leader, follower]) {
     server.receiver = {
-      leader: endPoint(0),
-      isForLeader: (bytes) => Buffer.from(bytes).toString().startsWith('read'),
+      traffic: {
+        leader: endPoint(0),
+        isForLeader: (bytes) => Buffer.from(bytes).toString().startsWith('read'),
+      },
     };
   }
   await until(() => leader.reached.size + follower.reached.size === 2);
@@ -157,7 +159,7 @@ describe('a client that is relayed', () => {
     const [client, idle] = [await connect(follower), await connect(follower)];
     client.send('one');
     await nextPacket(follower);
-    follower.receiver = { leader: endPoint(1) };
+    follower.receiver = { traffic: { leader: endPoint(1) } };
     follower.flush();
     await untilClosed(client.socket);
     expect(idle.socket.closed).toBe(true); // It is the same client.

@@ -16,8 +16,8 @@
 
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { allocate } from '../../framework/allocate.ts';
-import type { Host } from '../../framework/io.ts';
 import { BACKLOGS, Limit } from '../../framework/probes.ts';
+import type { Traffic } from '../../framework/traffic.ts';
 import type { ServerIdentity } from '../../identity/identity.ts';
 import type { PeerConnection } from '../connection/connection.ts';
 import type { Gate } from '../connection/gate.ts';
@@ -64,7 +64,7 @@ const NO_BACKPRESSURE = { drained() {}, overdrawn() {} };
 
 export class Relay {
   /** Provides the current leader. */
-  host: Pick<Host, 'leader' | 'isForLeader'> = {};
+  host: Pick<Traffic, 'leader' | 'isForLeader'> = {};
   /** The server's filter for client messages. Relayed ones have passed another server's, so it is only notified. */
   gate: Pick<Gate, 'noteRelayed'> | undefined;
   readonly #context: RelayContext;

@@ -4,7 +4,8 @@
  * A script chooses which host runs and which packet it receives. The host chooses its action, as in a server. The run
  * throws if a boundary is violated, or if the action, a reply or the specification's step differs from the script.
  */
-import { type FlowControl, type Host, NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
+import type { Host } from '../../../../impl/framework/host.ts';
+import { type FlowControl, NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import type { EndPoint, Packet } from '../../../../spec/framework/environment.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
 import { BehaviourRecorder } from '../../../record/behaviourRecorder.ts';

@@ -9,7 +9,7 @@
  * assumptions `takesTurns` and fairness are left to the behaviour's own checks.
  */
 
-import type { Host } from '../../../../impl/framework/io.ts';
+import type { Host } from '../../../../impl/framework/host.ts';
 import type {
   Assumption,
   Goal,

@@ -8,7 +8,8 @@
  * forged states or messages should use the simulator, which checks every step.
  */
 import type { DurableHost } from '../../../../impl/framework/durable.ts';
-import type { Host, Io, ReceivedPacket, WakeReason } from '../../../../impl/framework/io.ts';
+import type { Host } from '../../../../impl/framework/host.ts';
+import type { Io, ReceivedPacket, WakeReason } from '../../../../impl/framework/io.ts';
 import { OrderedIo } from '../../../../impl/framework/orderedIo.ts';
 import type { EndPoint } from '../../../../spec/framework/environment.ts';
 import type { MemoryStorage } from './memoryStorage.ts';

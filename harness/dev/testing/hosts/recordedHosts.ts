@@ -6,7 +6,8 @@
  */
 import { join } from 'node:path';
 import type { ServiceClass } from '../../../../impl/apps/service.ts';
-import { type Host, NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
+import type { Host } from '../../../../impl/framework/host.ts';
+import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { LockHost } from '../../../../impl/lock/host.ts';
 import { serviceTypeOf } from '../../../../impl/main/rsl/server.ts';
 import type { MembershipOptions } from '../../../../impl/rsl/membership.ts';

@@ -4,6 +4,8 @@
  * For testing the code that runs hosts: a host whose steps and deadlines the test defines, a network backed by an
  * array, and a manual clock. All events are recorded in order in one shared list.
  */
+
+import type { Host } from '../../../../impl/framework/host.ts';
 import {
   type HostNetwork,
   type RunOptions,
@@ -11,11 +13,12 @@ import {
   runHost,
   type StepRecorder,
 } from '../../../../impl/framework/hostRunner.ts';
-import type { Host, Io, ReceivedPacket, WakeReason } from '../../../../impl/framework/io.ts';
+import type { Io, ReceivedPacket, WakeReason } from '../../../../impl/framework/io.ts';
+import type { Scheduling } from '../../../../impl/framework/scheduling.ts';
 
 export class ScriptedHost implements Host {
   deadline = Number.POSITIVE_INFINITY;
-  expectsMore = (): boolean => false;
+  readonly scheduling: Scheduling = {};
   onStep: (io: Io, wake: WakeReason) => void = (io, wake) => {
     if (wake === 'packet') io.receive();
   };

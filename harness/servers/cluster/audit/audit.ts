@@ -213,8 +213,8 @@ export class Audit {
 
 /** What the replica still does for clients and operators. A repeated request changes nothing, and bypasses the twin. */
 function* servicesOf(replica: Replica): Generator<string> {
-  if (replica.notReadyReason?.() === undefined) yield 'It is ready.';
-  if (replica.backupRefusal() === undefined) yield 'It would make a backup.';
+  if (replica.status.notReadyReason?.() === undefined) yield 'It is ready.';
+  if (replica.administration.backupObstacle() === undefined) yield 'It would make a backup.';
   const [cached] = replica.executor.replyCache;
   if (cached === undefined) return;
   const [src, { seqno }] = cached;

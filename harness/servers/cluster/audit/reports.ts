@@ -123,7 +123,9 @@ export function replaced(shell: Shell, members: readonly string[], old: string):
       for (const { name, replica } of remaining)
         if (!replica?.membership.hasJoined) yield `${name} has no state yet.`;
       const from = inForce?.from ?? 0;
-      const saved = remaining.filter(({ replica }) => (replica?.status().checkpoint ?? 0) >= from);
+      const saved = remaining.filter(
+        ({ replica }) => (replica?.status.report().checkpoint ?? 0) >= from,
+      );
       if (waivesIf(shell, 'unreachableMember', mayBeUnreachable())) return;
       if (2 * saved.length <= members.length)
         yield `${old} is still needed: only ${saved.length} members have saved the operations before ${from}.`;

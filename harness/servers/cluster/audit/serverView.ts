@@ -44,8 +44,8 @@ export class ServerView {
   /** Wraps the methods with which the replica takes a backup and records a heartbeat. */
   attachReplica(replica: Replica): void {
     this.replica = replica;
-    const backup = replica.backup.bind(replica);
-    replica.backup = () => {
+    const { backup } = replica.administration;
+    replica.administration.backup = () => {
       const { app, operationsComplete: operation } = replica.executor;
       const state = this.unobserved(() => Buffer.from(app.serialize()));
       this.backedUp = { operation, leads: replica.leads, state };

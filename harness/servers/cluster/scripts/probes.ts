@@ -56,7 +56,7 @@ export const createListener = (config: ProbeConfig, shell: Shell): ProbeListener
 /** A new store serves no clients until its leader has raised its version. */
 function isReady(replica: Replica): boolean {
   const { version } = replica.executor.app as Partial<StoreStateMachine>;
-  return version !== 1 && replica.notReadyReason?.() === undefined;
+  return version !== 1 && replica.status.notReadyReason?.() === undefined;
 }
 
 class Listener implements ProbeListener {

@@ -99,12 +99,12 @@ export function attachTwin<Host extends DurableHost>(
 class RecordingIo implements Io {
   packet: ReceivedPacket | undefined;
   readonly sent: Sent = [];
-  readonly sendInPieces?: NonNullable<Io['sendInPieces']>;
+  readonly sendChunked?: NonNullable<Io['sendChunked']>;
   readonly #io: Io;
 
   constructor(io: Io) {
     this.#io = io;
-    if (io.sendInPieces) this.sendInPieces = io.sendInPieces.bind(io);
+    if (io.sendChunked) this.sendChunked = io.sendChunked.bind(io);
   }
 
   receive(): ReceivedPacket | undefined {

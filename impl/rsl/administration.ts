@@ -1,0 +1,22 @@
+/** # What an operator may ask of a replica */
+import { snapshotOf } from '../apps/snapshots.ts';
+import type { Administration } from '../framework/administration.ts';
+import { distrustReason } from './distrust.ts';
+import { isLeading } from './election.ts';
+import type { ExecutorContext } from './executor.ts';
+import { type TransferContext, transferObstacle } from './failover.ts';
+
+export const administrationOf = (r: TransferContext & ExecutorContext): Administration => ({
+  transferLeadership(successor) {
+    const index = r.membership.indices.get(successor) ?? -1;
+    const obstacle = transferObstacle(r, index);
+    if (obstacle === undefined) r.successor = index;
+    return obstacle;
+  },
+  backupObstacle: () => distrustReason(r),
+  backup: () => ({
+    operation: r.executor.operationsComplete,
+    leads: isLeading(r),
+    chunks: snapshotOf(r.executor.app),
+  }),
+});
