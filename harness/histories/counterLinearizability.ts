@@ -43,7 +43,7 @@ export function findCounterViolation(
       findImpossibleRead(timeline, counter, budget) ?? new Search(timeline, counter, budget).run();
     if (failingCall === undefined) return undefined;
     const row = timeline.rows[failingCall] as number;
-    return { law: CLAUSE, row, rows: [row] };
+    return { clause: CLAUSE, row, rows: [row] };
   } catch (error) {
     if (error instanceof BudgetExceeded) return 'undecided';
     throw error;

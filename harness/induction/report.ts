@@ -48,7 +48,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
   models: readonly InductionModel<State, Message, Ghost, Spec>[],
   {
     model,
-    counterexample: { state, event, law: invariant, refusal },
+    counterexample: { state, event, invariant, refusal },
   }: ModelCounterexample<State, Message>,
 ): readonly string[] {
   const { name, refinement } = models[model] as InductionModel<State, Message, Ghost, Spec>;
@@ -89,7 +89,7 @@ const isEmptyChoice = (choice: unknown): boolean =>
 
 /** Formats an invariant's supporting invariants on one line. */
 export function formatSupport<State, Message>({
-  law: invariant,
+  invariant,
   needs,
   remaining,
   states,

@@ -35,7 +35,7 @@ export function shrink<State, Message extends object, Ghost, Spec>(
     const view = induction.view(state);
     if (induction.invariants.countViolated(preserved, view, 0) > 0) return false;
     const violation = induction.violationAfter(view, event);
-    if (violation?.law !== counterexample.law) return false;
+    if (violation?.invariant !== counterexample.invariant) return false;
     best = { ...violation, state, event };
     return true;
   };

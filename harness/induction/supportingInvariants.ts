@@ -14,7 +14,7 @@ import { shrink } from './shrink.ts';
 
 export interface Support<State, Message> {
   /** The invariant's name. */
-  readonly law: string;
+  readonly invariant: string;
   /** The supporting invariants, with which the final searches found no counterexample. */
   readonly needs: readonly string[];
   /** For each of them a counterexample that none of the others excludes. */
@@ -62,7 +62,7 @@ export function supportingInvariants<State, Message extends object, Ghost, Spec>
     for (const found of findings.counterexamples) known.push(simplify(found));
     const remaining = known.find(({ excludedBy }) => excludedBy.length === 0)?.found;
     if (remaining !== undefined) {
-      return { law: invariant, needs, because: new Map(), remaining, states, steps };
+      return { invariant, needs, because: new Map(), remaining, states, steps };
     }
     if (clean === 0) needs = minimalCover(known, others);
   }
@@ -72,7 +72,7 @@ export function supportingInvariants<State, Message extends object, Ghost, Spec>
     );
     return witness === undefined ? [] : [[name, witness.found] as const];
   });
-  return { law: invariant, needs, because: new Map(because), remaining: undefined, states, steps };
+  return { invariant, needs, because: new Map(because), remaining: undefined, states, steps };
 
   /** Shrinks a counterexample without violating further invariants. */
   function simplify({

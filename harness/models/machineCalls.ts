@@ -63,7 +63,7 @@ export function machineCalls(
       if (result.verdict === 'order') return undefined;
       if (result.verdict === 'unsure') return 'undecided';
       const clause = 'the history is linearizable';
-      return { law: clause, row: timeline.rowOfReply(result.place), rows: [] };
+      return { clause, row: timeline.rowOfReply(result.place), rows: [] };
     },
     // The machine is a black box, so every order is tried.
     observes: () => false,

@@ -44,8 +44,8 @@ export function progressOf(
         ...(newClient?.replyCount === 0 ? [`${newClient.name} gets an answer`] : []),
       ];
       return {
-        law: ANSWERED,
-        lawFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
+        property: ANSWERED,
+        propertyFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
         bound: within,
         ...(newClient && { client: newClient }),
         observe(host, action) {

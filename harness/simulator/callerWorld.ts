@@ -127,7 +127,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
   #checkCalls(index: number): void {
     const { violation } = this.#reported;
     if (violation === undefined) return;
-    const { law: clause, client, request, error } = violation;
+    const { clause, client, request, error } = violation;
     const caller = this.#callers.find(({ name }) => name === client);
     const about = `the request ${caller?.formatRequest(ofBytes(request))} of ${client}`;
     throw this.#violation(index, clause, about).withDetails([

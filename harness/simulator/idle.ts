@@ -54,7 +54,7 @@ export function expectIdle(rules: IdleRules): LivenessCheck<never> {
     },
   };
   return {
-    law: IDLE,
+    property: IDLE,
     bound: rules.bound + 2 * windowMs,
     client: timer,
     observe(host, action, now) {

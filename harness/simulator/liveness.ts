@@ -38,11 +38,11 @@ export interface LastingFaults {
 /** A running check of one liveness property. */
 export interface LivenessCheck<Payload> {
   /** The property as a sentence; the clause of a violation. */
-  readonly law: string;
+  readonly property: string;
   /** The time limit, in milliseconds of virtual time from the start of the check. */
   readonly bound: number;
   /** Returns a more specific clause for one item of `waitsFor`. */
-  lawFor?(missing: string): string;
+  propertyFor?(missing: string): string;
   /** Returns lines that help to explain a violation. */
   story?(): readonly string[];
   /** A client that takes part for the duration of the check. */
@@ -82,7 +82,7 @@ export function livenessViolation<Payload>(
   const { bound } = check;
   const missing = check.waitsFor();
   const names = missing.join(', ') || 'all hosts';
-  const property = check.lawFor?.(missing[0] ?? '') ?? check.law;
+  const property = check.propertyFor?.(missing[0] ?? '') ?? check.property;
   const timeout =
     busyAt === undefined
       ? `${names}: not within ${bound} ms of virtual time`
@@ -105,7 +105,7 @@ export function everyHostTakes(
     begin: (healed) => {
       const waiting = new Set(healed.live);
       return {
-        law: `once the network delivers, every host comes to ${action} in time`,
+        property: `once the network delivers, every host comes to ${action} in time`,
         bound: bound(healed),
         observe: (host, taken) => {
           if (taken === action) waiting.delete(host);

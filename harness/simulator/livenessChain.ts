@@ -10,7 +10,7 @@ export type CheckSequence<Payload> = Generator<
 >;
 
 export const PASSED: LivenessCheck<never> = {
-  law: 'nothing more is required',
+  property: 'nothing more is required',
   bound: 0,
   observe: () => {},
   waitsFor: () => [],

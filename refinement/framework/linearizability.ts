@@ -148,7 +148,7 @@ export interface TimedCall extends PartitionedCall {
 /** Calls from any partitions that contradict each other. They are shown as a partition named `about`. */
 export interface CallConflict {
   /** The violated clause. */
-  readonly law: string;
+  readonly clause: string;
   readonly about: string;
   /** The violation is reported at the last of these. */
   readonly calls: readonly TimedCall[];
@@ -355,7 +355,7 @@ export class CallHistory<Request = Bytes> {
       return { verdict: 'refused', refusal: this.#impossible.refusal };
     }
     const conclusion = this.#model.conclude?.() ?? [];
-    if ('law' in conclusion) {
+    if ('clause' in conclusion) {
       return { verdict: 'refused', refusal: this.#conflictViolation(conclusion, options) };
     }
     for (const call of conclusion) this.#addTimedCall(call);
@@ -430,7 +430,7 @@ export class CallHistory<Request = Bytes> {
   }
 
   #conflictViolation(
-    { law: clauseName, about, calls, details = [] }: CallConflict,
+    { clause: clauseName, about, calls, details = [] }: CallConflict,
     options: HistoryOptions,
   ): HistoryViolation {
     const sorted = [...new Set(calls)].sort((a, b) => a.invoked - b.invoked);
@@ -441,7 +441,7 @@ export class CallHistory<Request = Bytes> {
     const rows = [...sorted.keys()];
     const table = this.#partition(about);
     const violation = this.#violation(
-      { partition: about, table, law: clauseName, row, rows },
+      { partition: about, table, clause: clauseName, row, rows },
       options,
     );
     violation.story = [...details.map((line) => `    ${line}`), ...violation.story];
@@ -471,7 +471,7 @@ export class CallHistory<Request = Bytes> {
     const table = anonymise(partition, model);
     const timeline = new Timeline(table);
     const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
-      violationFor({ law: LINEARIZABLE, row: timeline.rowOfReply(position), ...cause });
+      violationFor({ clause: LINEARIZABLE, row: timeline.rowOfReply(position), ...cause });
     const search = { ...searchLimits(limits.search, share, timeline.calls), isOver };
     const searchResult = findOrder(timeline, model, search);
     if (searchResult.verdict === 'order') return 'linearizable';
@@ -520,7 +520,7 @@ export function buildViolation(
   machine: PrintableMachine,
   failure: FailedPartition,
 ): HistoryViolation {
-  const { table, clients, partition, law: clauseName, row, rows = [] } = failure;
+  const { table, clients, partition, clause: clauseName, row, rows = [] } = failure;
   const op = table.op[row] as number;
   const completed = table.completed[row] as number;
   const answered = table.completed.filter((time) => time < completed).length;
@@ -577,7 +577,7 @@ function indexOf(indices: Map<string, number>, name: string): number {
 /** The reason why calls are not linearizable. */
 export interface OrderViolation {
   /** The violated clause. */
-  readonly law: string;
+  readonly clause: string;
   /** The row of the call with the failing reply. */
   readonly row: number;
   /** The rows of the calls that demonstrate the violation, in invocation order. */
@@ -622,5 +622,5 @@ export function earliestViolation(
       ? findConflictingReply(table, timeline, machine, position)
       : undefined);
   // The evidence is a minimal contradiction, or else the model's own rows, or else an earlier reply that conflicts.
-  return { law: first.law, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
+  return { clause: first.clause, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
 }

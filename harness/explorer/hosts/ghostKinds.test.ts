@@ -66,7 +66,7 @@ describe('a model whose ghost follows from the packets sent', () => {
   test.each(mutants)('kills %s at the same depth as the default model', (_, mutation) => {
     const instance = { hosts: 3, epochs: 4, compatible: false };
     const refinement = mutation(instanceRefinement(instance));
-    const expected = explore(lockModel(instance, { laws: refinement })).counterexample;
+    const expected = explore(lockModel(instance, { refinement })).counterexample;
     const actual = explore(packetGhostModel(instance, refinement)).counterexample;
     expect(actual?.behaviour.steps.length).toBe(expected?.behaviour.steps.length);
     expect(actual?.refusal.failed).toBe(expected?.refusal.failed);

@@ -55,7 +55,7 @@ describe('the system of a protocol', () => {
         const refinement = restarting
           ? restarts((h) => ({ ...h, offeredAt: undefined }))(instanceRefinement(instance))
           : instanceRefinement(instance);
-        const fast = explore(lockModel(instance, { laws: refinement, separate }));
+        const fast = explore(lockModel(instance, { refinement, separate }));
         const slow = explore(textbookModel(refinement, forgedPackets(instance)));
         expect(fast.counterexample).toBeUndefined();
         expect(slow.counterexample).toBeUndefined();
@@ -107,7 +107,7 @@ describe('the system of a protocol', () => {
     'kills %s with the same violation and depth as the textbook',
     (_, mutation, violation) => {
       const refinement = mutation(instanceRefinement(instance));
-      const fast = explore(lockModel(instance, { laws: refinement })).counterexample;
+      const fast = explore(lockModel(instance, { refinement })).counterexample;
       const slow = explore(textbookModel(refinement, forgedPackets(instance))).counterexample;
       expect(summarise(fast?.refusal)).toBe(violation);
       expect(summarise(slow?.refusal)).toBe(violation);
@@ -121,7 +121,7 @@ describe('the system of a protocol', () => {
       fc.property(instances, mutant, ({ hosts, ...others }, [, mutation]) => {
         const small = { hosts: Math.min(hosts, 3), ...others };
         const refinement = mutation(instanceRefinement(small));
-        const fast = explore(lockModel(small, { laws: refinement }), { maxDepth: 8 });
+        const fast = explore(lockModel(small, { refinement }), { maxDepth: 8 });
         const slow = explore(textbookModel(refinement, forgedPackets(small)), { maxDepth: 8 });
         expect(fast.counterexample === undefined).toBe(slow.counterexample === undefined);
         expect(fast.counterexample?.behaviour.steps.length).toBe(
@@ -140,7 +140,7 @@ describe('the system of a protocol', () => {
     'the counterexample of %s can be replayed in the textbook’s system',
     (_, mutation) => {
       const refinement = mutation(instanceRefinement(instance));
-      const model = lockModel(instance, { laws: refinement });
+      const model = lockModel(instance, { refinement });
       const counterexample = explore(model).counterexample;
       const system = new DistributedSystem(refinement.protocol);
       const initial = forgedPackets(instance).reduce(
@@ -168,7 +168,7 @@ describe('the system of a protocol', () => {
 
   test('formats its states and steps', () => {
     const model = lockModel(instance, {
-      laws: LOCK_MUTANTS[0]?.[1](instanceRefinement(instance)) as LockInstanceRefinement,
+      refinement: LOCK_MUTANTS[0]?.[1](instanceRefinement(instance)) as LockInstanceRefinement,
     });
     const counterexample = explore(model).counterexample;
     expect(counterexample && model.showState(counterexample.behaviour.initial)).toBe('history ⟨a⟩');

@@ -27,7 +27,7 @@ const clausePath = ({ failed, because = [] }: Violation): readonly string[] => [
 
 /** Returns the violated clause and the counterexample's actions, and expects both models to agree. */
 function violationOf(refinement: LockInstanceRefinement) {
-  const fast = explore(lockModel(INSTANCE, { laws: refinement })).counterexample;
+  const fast = explore(lockModel(INSTANCE, { refinement })).counterexample;
   const slow = explore(textbookModel(refinement, forgedPackets(INSTANCE))).counterexample;
   expect(fast && clausePath(fast.refusal)).toEqual(slow && clausePath(slow.refusal));
   expect(fast?.behaviour.steps.length).toBe(slow?.behaviour.steps.length);
@@ -58,9 +58,9 @@ describe('an invariant that reads other hosts', () => {
     };
     // The invariant holds without restarts, and therefore when the packet is first seen.
     const withoutRestarts = { ...refinement, protocol: REFINEMENT.protocol };
-    expect(explore(lockModel(INSTANCE, { laws: withoutRestarts })).counterexample).toBeUndefined();
+    expect(explore(lockModel(INSTANCE, { refinement: withoutRestarts })).counterexample).toBeUndefined();
     const { refusal: violation, behaviour } =
-      explore(lockModel(INSTANCE, { laws: refinement })).counterexample ?? {};
+      explore(lockModel(INSTANCE, { refinement })).counterexample ?? {};
     expect(violation && clausePath(violation).at(-1)).toBe('b sends locked while a offers');
     expect(behaviour?.steps.map(({ action }) => action)).toEqual(['grant', 'restart', 'accept']);
   });

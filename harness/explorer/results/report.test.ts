@@ -90,7 +90,7 @@ describe('the report', () => {
   test('shows the checks, hosts, packets and history of the lock', () => {
     const refinement = instanceRefinement(LOCK);
     const model = lockModel(LOCK, {
-      laws: {
+      refinement: {
         ...refinement,
         correspondence: ({ msg }) => clause('no host locks', msg.type !== 'locked'),
       },

@@ -200,9 +200,9 @@ class Audit {
     };
   }
 
-  #check(law: string, healed: HealedConditions, waitsFor: Check['waitsFor']): Check {
+  #check(property: string, healed: HealedConditions, waitsFor: Check['waitsFor']): Check {
     const story = () => formatReplicas(this.#service.states, healed);
-    return { law, bound: this.#bound(healed), observe: () => {}, waitsFor, story };
+    return { property, bound: this.#bound(healed), observe: () => {}, waitsFor, story };
   }
 
   /** The time for an election, and for catching up. */

@@ -237,7 +237,7 @@ class AvailabilityRun {
     ];
     const call = (request: string, src?: EndPoint): Check => ({
       ...this.#call(healthy, this.#request(voters, request, src), intervalMs),
-      law: SHORT_PAUSE,
+      property: SHORT_PAUSE,
       bound: PAUSE_MS,
       observe,
       story,
@@ -336,18 +336,18 @@ class AvailabilityRun {
   }
 
   /** A check that is decided already. */
-  #require(topology: Topology, law: string, holds: boolean, details: string): Check {
+  #require(topology: Topology, property: string, holds: boolean, details: string): Check {
     return {
-      ...this.#checkIn(topology, law, new TimedClient(this.#client, 0)),
+      ...this.#checkIn(topology, property, new TimedClient(this.#client, 0)),
       failure: holds ? undefined : details,
       waitsFor: () => [],
     };
   }
 
-  #checkIn(topology: Topology, law: string, client: TimedClient): Omit<Check, 'waitsFor'> {
+  #checkIn(topology: Topology, property: string, client: TimedClient): Omit<Check, 'waitsFor'> {
     const { replicas } = this.#state(0).constants;
     return {
-      law,
+      property,
       bound: BOUND_MS + SLOW_FLUSHES * (topology.slowDisk?.flushMs ?? 0),
       client,
       faults: topology,

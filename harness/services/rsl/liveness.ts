@@ -135,7 +135,7 @@ export function expectReply(
     return {
       client,
       observe: () => {},
-      law: 'once a quorum lives and the network delivers, any live replica has a request answered in time',
+      property: 'once a quorum lives and the network delivers, any live replica has a request answered in time',
       bound:
         replyBound(states, healed, timing, 1) + (hasFixedMembers(states) ? 0 : catchUp(healed)),
       waitsFor: () =>
@@ -154,7 +154,7 @@ export function expectReply(
     if (parameters.compatible) {
       return {
         ...common,
-        law: 'once a quorum lives and the network delivers, a request is answered in time',
+        property: 'once a quorum lives and the network delivers, a request is answered in time',
         bound,
         waitsFor: () =>
           client.answeredBy.size > 0 ? [] : [`a reply to ${client.name}#${FRESH_SEQNO}`],
@@ -163,7 +163,7 @@ export function expectReply(
     const required = requiredReplicas(healed.live, states);
     return {
       ...common,
-      law: 'once a quorum lives and the network delivers, every live replica answers in time',
+      property: 'once a quorum lives and the network delivers, every live replica answers in time',
       bound: bound + catchUp(healed),
       waitsFor: () => {
         const silent = targets.filter((replica) => !client.answeredBy.has(replica));
@@ -190,7 +190,7 @@ export function expectQuiescence(
   const required = requiredReplicas(healed.live, states);
   const live = (): readonly Replica[] => required().map((index) => states[index] as Replica);
   return {
-    law: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
+    property: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
     bound: quiescenceBound(states, healed, timing),
     story: () => formatReplicas(states, healed),
     ...(!hasFixedMembers(states)

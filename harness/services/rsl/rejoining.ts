@@ -80,7 +80,7 @@ function expectJoinWithoutOne(
     !required().includes(next) && states.some((r) => configurationNumber(r) > number);
   const hasJoined = (): boolean => canHelp(states[next] as Replica, states[absent] as Replica);
   return {
-    law: JOINS,
+    property: JOINS,
     bound:
       replyBound(states, connected, IMPL_TIMING)
       + catchUpBound(states.length, IMPL_TIMING, parameters, connected),
@@ -114,7 +114,7 @@ function expectRejoin(states: readonly Replica[], healed: HealedConditions): Che
   const isPending = (): boolean =>
     executed(stateOf(index)) < target && pair.every((each) => required().includes(each));
   return {
-    law: REJOINS,
+    property: REJOINS,
     // The protocol does not back off, but needs as long: it picks its sources at random, also among the silent ones.
     bound:
       timersLeft(healed.live.map(stateOf), healed)

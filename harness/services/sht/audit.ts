@@ -97,7 +97,7 @@ const expectReplies =
     // Each redirect leads to a later owner, once all delegations have arrived.
     const visits = all.size * (states.length + 1);
     return {
-      law: CLIENTS_SERVED,
+      property: CLIENTS_SERVED,
       bound: deliveryBound(states, healed) + visits * MAX_ATTEMPTS * retryMs(healed),
       client: auditor,
       observe: () => {},

@@ -89,7 +89,7 @@ export class Availability {
     const outages = callers.flatMap((caller) => this.#chooseOutage(caller, states, random) ?? []);
     for (const outage of outages) outage.caller.follow(this.#movesInto(outage, random));
     return {
-      law: 'callers follow their scripts',
+      property: 'callers follow their scripts',
       bound: 2 * AT_REST_MS,
       observe: () => {},
       waitsFor: () =>
@@ -170,7 +170,7 @@ export class Availability {
       return { caller: outage.caller, request, description };
     });
     return {
-      law: AVAILABLE,
+      property: AVAILABLE,
       bound: SERVED_WITHIN_MS,
       observe: () => {},
       waitsFor: () => {

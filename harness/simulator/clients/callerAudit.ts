@@ -32,7 +32,7 @@ export function expectServedAgain(
   rules: ServiceRules,
   attempt = 1,
 ): LivenessCheck<never> {
-  const check = { law: SERVED_AGAIN, bound: rules.bound + HEALED_PAUSE_MS, observe: () => {} };
+  const check = { property: SERVED_AGAIN, bound: rules.bound + HEALED_PAUSE_MS, observe: () => {} };
   if (round === undefined) return { ...check, waitsFor: () => [] };
   const { caller, requests, remark } = round;
   const missing = [`the reply to ${caller.name}${remark === undefined ? '' : ` (${remark})`}`];
@@ -72,7 +72,7 @@ export function expectLibrariesIdle(
 ): LivenessCheck<never> {
   const firstBusy = () => callers.find(({ activity }) => activity !== undefined);
   return {
-    law: LIBRARY_IDLE,
+    property: LIBRARY_IDLE,
     bound: bound + MAX_TIMEOUT_MS,
     observe: () => {},
     waitsFor: () => {

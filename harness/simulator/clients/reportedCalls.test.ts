@@ -59,7 +59,7 @@ describe('requests that took effect', () => {
     calls.recordEffect({ client: '01', request });
     expect(calls.violation).toBeUndefined();
     calls.recordEffect({ client: '01', request });
-    expect(calls.violation?.law).toMatch('at most once');
+    expect(calls.violation?.clause).toMatch('at most once');
   });
 
   test('must not be reported as never sent, before or afterwards', () => {
@@ -70,7 +70,7 @@ describe('requests that took effect', () => {
     early.recordCall('01', INCREMENT).failed(aborted(false));
     early.recordEffect({ client: '01', request });
     for (const { violation } of [early, late])
-      expect(violation?.law).toMatch('reported as never sent');
+      expect(violation?.clause).toMatch('reported as never sent');
   });
 
   test('must have only one result', () => {
@@ -79,7 +79,7 @@ describe('requests that took effect', () => {
     call.failed(aborted(false));
     expect(calls.violation).toBeUndefined();
     call.replied(count(1));
-    expect(calls.violation?.law).toMatch('one reply or one error');
+    expect(calls.violation?.clause).toMatch('one reply or one error');
   });
 
   test('are ignored unless a program made them', () => {

@@ -39,7 +39,7 @@ interface RequestCounts {
 }
 
 interface CallViolation {
-  readonly law: string;
+  readonly clause: string;
   readonly client: EndPoint;
   readonly request: Bytes;
   readonly error?: string | undefined;
@@ -57,7 +57,7 @@ export interface ExecutedRequest {
 export interface ReportedCall {
   replied(reply: Uint8Array): void;
   failed(error: RequestError): void;
-  violates(law: string): void;
+  violates(clause: string): void;
 }
 
 export class ReportedCalls {
@@ -98,8 +98,8 @@ export class ReportedCalls {
     const count = this.#countOf(call);
     count.made++;
     let results = 0;
-    const violates = (law: string): void => {
-      this.#violation ??= { law, client, request: call.request };
+    const violates = (clause: string): void => {
+      this.#violation ??= { clause, client, request: call.request };
     };
     const isFirstResult = (): boolean => {
       if (++results > 1) violates(ONE_RESULT);
@@ -155,7 +155,7 @@ export class ReportedCalls {
     const { request, error, made, withoutEffect, tookEffect } = counts;
     if (tookEffect <= made - withoutEffect) return;
     const clause = tookEffect > made ? AT_MOST_ONCE : NO_EFFECT;
-    this.#violation ??= { law: clause, client, request, error };
+    this.#violation ??= { clause, client, request, error };
   }
 
   /** Returns a coverage goal for each of these errors, met if the error has occurred. */

@@ -57,7 +57,7 @@ test('a host is disconnected periodically, depending only on its clock', () => {
     latency: 1,
     reaction: 3,
   };
-  const check = { law: 'first', bound: 5, observe: () => {}, waitsFor: () => [] };
+  const check = { property: 'first', bound: 5, observe: () => {}, waitsFor: () => [] };
   const { bound } = withConnectDelay({ silent: 0, begin: () => check }).begin(healed);
   const later = Array.from({ length: 3_000 }, (_, wait) => connectedAt(2_000 + bound - 5 + wait));
   expect(new Set(later)).toEqual(new Set([true]));
@@ -65,15 +65,15 @@ test('a host is disconnected periodically, depending only on its clock', () => {
 
 describe('after the network heals', () => {
   const healed: HealedConditions = { live: [0, 1], clocks: [100, 5], latency: 1, reaction: 3 };
-  const check = { law: 'first', bound: 1, observe: () => {}, waitsFor: () => [] };
+  const check = { property: 'first', bound: 1, observe: () => {}, waitsFor: () => [] };
 
   /** Returns the last liveness check in the chain, and the properties of all of them. */
   function lastCheck(flows: readonly SimulatedFlow[], begin: () => LivenessCheck<never>) {
     let next = withReleaseCheck({ silent: 0, begin }, HOSTS, flows).begin(healed);
-    const properties = [next.law];
+    const properties = [next.property];
     while (next.after !== undefined) {
       next = next.after(healed);
-      properties.push(next.law);
+      properties.push(next.property);
     }
     return { ...next, properties };
   }
@@ -82,7 +82,7 @@ describe('after the network heals', () => {
     const flows = HOSTS.map(() => new SimulatedFlow());
     const { waitsFor, properties } = lastCheck(flows, () => ({
       ...check,
-      after: () => ({ ...check, law: 'second' }),
+      after: () => ({ ...check, property: 'second' }),
     }));
     expect(properties).toEqual([
       'first',

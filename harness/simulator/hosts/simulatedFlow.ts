@@ -156,7 +156,7 @@ export function withReleaseCheck(
       [...(flows[host]?.held.values() ?? [])].map((since) => since - (clocks[host] ?? 0)),
     );
     return {
-      law: 'once the network delivers, a host releases the clients that it holds in time',
+      property: 'once the network delivers, a host releases the clients that it holds in time',
       bound: Math.max(0, ...setBack) + MAX_HOLD_MS + 2 * reaction,
       observe: () => {},
       waitsFor: () =>

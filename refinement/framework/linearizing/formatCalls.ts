@@ -9,7 +9,7 @@ import type { CallTable } from './timeline.ts';
 /** The reason why a partition is not linearizable. */
 export interface ViolationCause {
   /** The violated clause. */
-  readonly law: string;
+  readonly clause: string;
   /** The row of the call with the failing reply. */
   readonly row: number;
   /** The rows of the calls that demonstrate the violation, in invocation order, if they were found. */

@@ -198,7 +198,7 @@ function findGap(
 function violationOf(clauseName: string, ...calls: readonly AnsweredCall[]): OrderViolation {
   const [last] = calls.toSorted((a, b) => b.completed - a.completed);
   return {
-    law: clauseName,
+    clause: clauseName,
     row: (last as AnsweredCall).row,
     rows: calls.toSorted((a, b) => a.invoked - b.invoked).map(({ row }) => row),
   };

@@ -206,7 +206,7 @@ export class KeyValueCalls implements CallModel {
       partition,
       row,
       rows: [row],
-      law: 'a store is not full that held more before or after',
+      clause: 'a store is not full that held more before or after',
     };
   }
 

@@ -54,7 +54,7 @@ export function checkArrivalOrder(calls: readonly TimedLockCall[]): Conflict | u
     joins.set(waiter, join);
     const later = latestArrivals[indexOfFirst(holders, ({ token }) => token > revision) - 1]?.call;
     return later !== undefined && later.invoked > join.completed
-      ? { law: 'a lock is given in order of arrival', calls: [...new Set([join, later, evidence])] }
+      ? { clause: 'a lock is given in order of arrival', calls: [...new Set([join, later, evidence])] }
       : undefined;
   }
 
@@ -90,12 +90,12 @@ function lastAttemptInQueue(
 
 /** No two holders share a token, and none relies on its lock after a later holder has got it. */
 export function checkOneHolder(calls: readonly TimedLockCall[]): Conflict | undefined {
-  const law = 'a lock has one holder at a time';
+  const clause = 'a lock has one holder at a time';
   const holders = calls.filter(isHolder).sort((a, b) => a.call.completed - b.call.completed);
   const byToken = new Map<number | undefined, Holder>();
   for (const holder of holders) {
     const other = byToken.get(holder.token);
-    if (other !== undefined) return { law, calls: [other.call, holder.call] };
+    if (other !== undefined) return { clause, calls: [other.call, holder.call] };
     byToken.set(holder.token, holder);
   }
   const highest = runningMaxima(holders, ({ token }) => token);
@@ -104,7 +104,7 @@ export function checkOneHolder(calls: readonly TimedLockCall[]): Conflict | unde
     const latest =
       highest[indexOfFirst(holders, (each) => each.call.completed >= call.invoked) - 1];
     if (holder && latest && latest.token > holder.token)
-      return { law, calls: [holder.call, latest.call, call] };
+      return { clause, calls: [holder.call, latest.call, call] };
   }
   return undefined;
 }

@@ -203,7 +203,7 @@ export class LockChecker {
       tokenOf(latest) ?? `${queuedAt(latest) + 1} or higher`,
     );
     return {
-      law: TOKEN_CLAUSE,
+      clause: TOKEN_CLAUSE,
       about: `the lock ${show(lock.key, MAX_SHOWN_KEY_LENGTH)}`,
       calls: [latest, call],
       details,

@@ -137,7 +137,7 @@ export class RevisionChecker {
 
   #reportViolation(clauseName: string, ...calls: readonly (TimedCall | undefined)[]): void {
     const shown = calls.filter((call) => call !== undefined);
-    this.#violation ??= { law: clauseName, about: 'the revisions', calls: shown };
+    this.#violation ??= { clause: clauseName, about: 'the revisions', calls: shown };
   }
 
   /** Returns the first violation, or else the expiries that watchers saw. */

@@ -108,7 +108,7 @@ export function shortestRefusal(
 ): number | undefined {
   const refinement = instanceRefinement(INSTANCE);
   const model = lockModel(INSTANCE, {
-    laws: { ...refinement, protocol: change(refinement.protocol) },
+    refinement: { ...refinement, protocol: change(refinement.protocol) },
   });
   return explore(model).counterexample?.behaviour.steps.length;
 }

@@ -25,7 +25,7 @@ const livenessOf = (
   refinement = instanceRefinement(instance),
   fair = true,
 ) => {
-  const model = lockModel(instance, { laws: refinement, separate: true });
+  const model = lockModel(instance, { refinement, separate: true });
   const property = lockCirculates(instance, model);
   const { holds, lasso } = checkLiveness(
     model,

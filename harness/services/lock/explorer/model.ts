@@ -59,7 +59,7 @@ export const forgedPackets = ({ hosts, epochs }: LockInstance): Packet<Message>[
 /** Builds the model of an instance. */
 export const lockModel = (
   instance: LockInstance,
-  { laws: refinement = instanceRefinement(instance), ...options }: LockModelOptions = {},
+  { refinement = instanceRefinement(instance), ...options }: LockModelOptions = {},
 ): SystemModel<Host, Message, Service, Service> =>
   new SystemModel(refinement, {
     name: nameOf(instance),
@@ -73,7 +73,7 @@ const nameOf = ({ hosts, epochs, compatible, durable }: LockInstance): string =>
 
 export interface LockModelOptions extends SystemOptions<Message, Service> {
   /** Replaces the instance's refinement, to explore a mutated protocol. */
-  readonly laws?: LockInstanceRefinement;
+  readonly refinement?: LockInstanceRefinement;
 }
 
 const MAX_SHOWN_HOLDERS = 12;
@@ -122,7 +122,7 @@ const unmutated: SystemExploration = {
     if (compatible && durable) throw new UsageError(COMPATIBLE_NOT_DURABLE);
     const instance: LockInstance = { hosts, epochs, compatible, durable };
     const modelOf = (separate: boolean, variant?: Variant) =>
-      lockModel(instance, { separate, laws: variantOf(instanceRefinement(instance), variant) });
+      lockModel(instance, { separate, refinement: variantOf(instanceRefinement(instance), variant) });
     return [
       fullInstance(nameOf(instance), instance, modelOf, (model) => [
         model,

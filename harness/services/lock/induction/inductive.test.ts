@@ -30,7 +30,7 @@ describe('the lock', () => {
       },
     }));
     expect(searchModel(weaker, 1_000).counterexamples).toMatchObject([
-      { counterexample: { law: 'L1', event: { action: 'offer', before: { epoch: 0 } } } },
+      { counterexample: { invariant: 'L1', event: { action: 'offer', before: { epoch: 0 } } } },
     ]);
   });
 

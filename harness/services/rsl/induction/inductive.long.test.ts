@@ -67,7 +67,7 @@ describe('the invariants of the replicated service', () => {
     const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: others(all) });
     const options = { seed: 3, states: 5_000, enough: 1, strange: 0 };
     const [found] = search(MODELS, claim, options).counterexamples;
-    expect([found?.counterexample.law, found?.counterexample.event.action]).toEqual([
+    expect([found?.counterexample.invariant, found?.counterexample.event.action]).toEqual([
       broken,
       action,
     ]);
@@ -84,7 +84,7 @@ describe('a counterexample', () => {
     const shrunk = shrink(induction, found.counterexample);
     expect(shrunk.state.sent.length).toBeLessThan(2);
     expect(induction.distance(shrunk.state)).toBe(0);
-    expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.law).toBe('R24');
+    expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.invariant).toBe('R24');
     const report = formatCounterexample(MODELS, { ...found, counterexample: shrunk }).join('\n');
     expect(report).toMatch(/is in its initial state[\s\S]* takes .*, and R24 no longer holds:/);
   });
@@ -110,7 +110,7 @@ describe('supportingInvariants', () => {
   test('returns the counterexample that no invariant excludes', () => {
     const rest = names.filter((number) => number !== 'R31');
     const { remaining } = supportingInvariants(MODELS, 'R29', rest, options);
-    expect(remaining?.counterexample.law).toBe('R29');
+    expect(remaining?.counterexample.invariant).toBe('R29');
   });
 });
 

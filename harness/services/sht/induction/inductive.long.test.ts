@@ -45,7 +45,7 @@ describe('the invariants of the hash table', () => {
       const claim: Claim = (all) => ({ hypothesis: others(all), conclusion: [broken] });
       const options = { seed, states: 150, enough: 1, strange: 0 };
       const [result] = search(MODELS, claim, options).counterexamples;
-      expect([result?.counterexample.law, result?.counterexample.event.action]).toEqual([
+      expect([result?.counterexample.invariant, result?.counterexample.event.action]).toEqual([
         broken,
         action,
       ]);
