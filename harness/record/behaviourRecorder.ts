@@ -137,10 +137,10 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     this.#delivered = undefined;
     this.#currentHost = 'host' in event ? this.#nameOf(event.host) : undefined;
     if (event.type === 'step') {
-      this.#delivered = event.parcel && this.#packets.get(event.parcel);
+      this.#delivered = event.packet && this.#packets.get(event.packet);
       if (this.#delivered !== undefined) this.#queued.push(this.#delivered);
     } else if (event.type === 'send') {
-      this.#recordExternalSend(event.parcel, event.repeats);
+      this.#recordExternalSend(event.packet, event.repeats);
     } else if (event.type === 'disk') {
       this.#addFault('disk flushed', [event.host]);
     }
@@ -234,7 +234,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     switch (event.type) {
       case 'packet lost':
       case 'packet cut off': {
-        const packet = this.#packets.get(event.parcel);
+        const packet = this.#packets.get(event.packet);
         // Another copy may have arrived.
         if (packet === undefined || packet.receivedBy.length > 0) break;
         packet.fate = event.type === 'packet lost' ? 'lost' : 'cut off';

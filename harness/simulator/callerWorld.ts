@@ -191,7 +191,7 @@ export class CallerWorld<Impl extends Host, State, Message, Ghost, Spec> extends
     const message = firstUpTo(packet, inFlight);
     this.needsRedelivery = false;
     if (packet !== undefined && message === undefined) return undefined;
-    this.listener?.event({ type: 'step', host: index, parcel: message, clock, move });
+    this.listener?.event({ type: 'step', host: index, packet: message, clock, move });
     this.lastAction = message === undefined ? (move?.action ?? 'timer fires') : 'receives';
     try {
       caller.probes.during(() => {

@@ -152,7 +152,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   ): readonly FramedPacket[] | undefined {
     if (packet !== undefined && this.#pendingSnapshots.size > 0)
       this.#pendingSnapshots.delete(packet);
-    this.listener?.event({ type: 'step', host, parcel: packet, clock, move: undefined });
+    this.listener?.event({ type: 'step', host, packet, clock, move: undefined });
     if (packet !== undefined) this.inFlight?.arrived(packet);
     const arrived = packet && { src: packet.src, bytes: this.#unframe(host, packet) };
     // A real host preprocesses a long message between steps. Here that runs to its end at once.
@@ -337,7 +337,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return this.#service.requestsOf?.(this.hosts);
   }
 
-  protected parcelOf(
+  protected packetOf(
     src: EndPoint,
     dst: EndPoint,
     msg: Uint8Array,
@@ -397,7 +397,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     for (const operation of operations) {
       if (operation.type !== 'send') continue;
       const { dst, bytes } = operation;
-      const packet = this.parcelOf(src, dst, bytes, frames[sent.length]);
+      const packet = this.packetOf(src, dst, bytes, frames[sent.length]);
       if (this.#recorder && !this.protocol.hosts.includes(dst)) this.#recorder.answered(packet);
       if (this.#durable && this.#service.isWholeState?.(bytes)) this.#pendingSnapshots.add(packet);
       sent.push(packet);
@@ -406,7 +406,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     const flow = this.flows[host] as SimulatedFlow;
     if (flow.redeliveries.length === 0) return sent;
     for (const { src: from, bytes } of flow.redeliveries)
-      sent.push(this.parcelOf(from, src, bytes));
+      sent.push(this.packetOf(from, src, bytes));
     flow.redeliveries = [];
     return sent;
   }

@@ -110,7 +110,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
       this.listener?.event({
         type: 'step',
         host,
-        parcel: received,
+        packet: received,
         clock: this.#clock,
         move: { action },
       });
@@ -248,7 +248,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     if (listener !== undefined) {
       const move: ActionChoice =
         action.choices === undefined ? { action: name } : { action: name, choice };
-      listener.event({ type: 'step', host, parcel: packet, clock, move });
+      listener.event({ type: 'step', host, packet, clock, move });
     }
     if (packet !== undefined) this.inFlight?.arrived(packet);
     const before = monitor.states[host] as State;
@@ -268,7 +268,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
 
   #sendAll(sends: readonly Packet<Message>[]): readonly SimPacket<Message>[] {
     const packets: SimPacket<Message>[] = [];
-    for (const { src, dst, msg } of sends) packets.push(this.parcelOf(src, dst, msg));
+    for (const { src, dst, msg } of sends) packets.push(this.packetOf(src, dst, msg));
     this.listener?.sent?.(packets);
     return packets;
   }
@@ -279,7 +279,7 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     this.#idleAt[host] = undefined;
   }
 
-  protected parcelOf(src: EndPoint, dst: EndPoint, msg: Message): SimPacket<Message> {
+  protected packetOf(src: EndPoint, dst: EndPoint, msg: Message): SimPacket<Message> {
     const packet = { src, dst, msg, index: this.countSent(src, dst) };
     this.inFlight?.add(packet);
     return packet;

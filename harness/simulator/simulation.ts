@@ -314,8 +314,8 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
         break;
       case 'reply':
         // The client may have been replaced since the reply was sent.
-        if (this.#clients[event.client]?.name !== event.parcel.dst) break;
-        this.#clients[event.client]?.hear(event.parcel, time);
+        if (this.#clients[event.client]?.name !== event.packet.dst) break;
+        this.#clients[event.client]?.hear(event.packet, time);
         this.#wakeClient(event.client);
         break;
       case 'client':
@@ -345,8 +345,8 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 
   #deliver(event: QueuedEvent<P> & { type: 'deliver' }): void {
     const { host } = event;
-    const channels = this.#channelsOf(event.parcel);
-    const packet = channels?.packetToDeliver(event.parcel) ?? event.parcel;
+    const channels = this.#channelsOf(event.packet);
+    const packet = channels?.packetToDeliver(event.packet) ?? event.packet;
     // The network uses `sentAt` only to count overtaking, which an ordered channel rules out.
     const sentAt = channels?.isInOrder ? this.#now : event.sentAt;
     const resumesAt = this.#pausedUntil[host] as number;
@@ -381,7 +381,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 
   #lose(packet: P, type: 'packet lost' | 'packet cut off'): void {
     this.#world.inFlight?.lose(packet);
-    this.#world.listener?.trouble?.({ type, parcel: packet });
+    this.#world.listener?.trouble?.({ type, packet });
   }
 
   #receive(host: number, packet: P): void {
@@ -517,9 +517,9 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const host = this.#network.destinationOf(packet);
     if (host === undefined) {
       const client = this.#clients.findIndex(({ name }) => name === packet.dst);
-      if (client >= 0) this.#queue.put(time, { type: 'reply', client, parcel: packet });
+      if (client >= 0) this.#queue.put(time, { type: 'reply', client, packet });
     } else if (this.#downUntil[host] !== Number.POSITIVE_INFINITY) {
-      this.#queue.put(time, { type: 'deliver', host, parcel: packet, sentAt: this.#now });
+      this.#queue.put(time, { type: 'deliver', host, packet, sentAt: this.#now });
     }
   }
 
@@ -547,10 +547,10 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 }
 
 export type QueuedEvent<P> =
-  | { readonly type: 'deliver'; readonly host: number; readonly parcel: P; readonly sentAt: number }
+  | { readonly type: 'deliver'; readonly host: number; readonly packet: P; readonly sentAt: number }
   | { readonly type: 'wake'; readonly host: number }
   | { readonly type: 'disk'; readonly host: number }
-  | { readonly type: 'reply'; readonly client: number; readonly parcel: P }
+  | { readonly type: 'reply'; readonly client: number; readonly packet: P }
   | { readonly type: 'client'; readonly client: number }
   | { readonly type: 'turn' };
 

@@ -233,22 +233,22 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
 
   /** Sends a message from a client or stranger. */
   send(src: EndPoint, dst: EndPoint, msg: Payload): P {
-    return this.#inject(this.parcelOf(src, dst, msg), undefined);
+    return this.#inject(this.packetOf(src, dst, msg), undefined);
   }
 
   /** Replays a captured packet from a stranger. */
   repeat(src: EndPoint, dst: EndPoint, captured: P): P {
-    return this.#inject(this.parcelOf(src, dst, captured.msg), captured);
+    return this.#inject(this.packetOf(src, dst, captured.msg), captured);
   }
 
   #inject(packet: P, repeats: P | undefined): P {
-    this.listener?.event({ type: 'send', parcel: packet, repeats });
+    this.listener?.event({ type: 'send', packet, repeats });
     this.observeSent(packet);
     this.listener?.passed();
     return packet;
   }
 
-  protected abstract parcelOf(src: EndPoint, dst: EndPoint, msg: Payload): P;
+  protected abstract packetOf(src: EndPoint, dst: EndPoint, msg: Payload): P;
   /** Checks a packet that a client or stranger has sent. */
   protected abstract observeSent(packet: P): void;
   /** Forges a message, possibly based on captured packets. */

@@ -32,7 +32,7 @@ export type WorldEvent<P> =
       readonly type: 'step';
       readonly host: number;
       /** The packet that wakes the host, or `undefined` if its deadline does. */
-      readonly parcel: P | undefined;
+      readonly packet: P | undefined;
       readonly clock: number;
       /** Undefined if the host selects its own action. */
       readonly move: ActionChoice | undefined;
@@ -40,7 +40,7 @@ export type WorldEvent<P> =
   | {
       /** A client or stranger sends a packet. */
       readonly type: 'send';
-      readonly parcel: P;
+      readonly packet: P;
       /** The original packet, if this is a replay. */
       readonly repeats: P | undefined;
     }
@@ -57,7 +57,7 @@ export type WorldEvent<P> =
 
 /** A fault that is reported to listeners but is not a {@link WorldEvent}. `until` is in virtual time. */
 export type FaultEvent<P> =
-  | { readonly type: 'packet lost' | 'packet cut off'; readonly parcel: P }
+  | { readonly type: 'packet lost' | 'packet cut off'; readonly packet: P }
   | {
       readonly type: LinkFault;
       readonly from: number;

@@ -318,7 +318,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         this.#events?.push(toScheduledEvent(event, world));
         if (recorder !== undefined) this.#stepsBefore.push(recorder.count);
         this.#sent?.push([]);
-        if (event.type === 'send') digest?.packet(event.parcel);
+        if (event.type === 'send') digest?.packet(event.packet);
         recorder?.event(event);
       },
       // `told` precedes the check of a step, and `passed` follows its success. `passes` advances virtual time.

@@ -90,7 +90,7 @@ export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
   const backOf = ({ src, dst, index }: P): number => world.sentSoFar(src, dst) - 1 - index;
   switch (event.type) {
     case 'send': {
-      const { src: from, dst: to, msg } = event.parcel;
+      const { src: from, dst: to, msg } = event.packet;
       if (event.repeats === undefined) return { from, to, says: world.write(msg) };
       const { src, dst } = event.repeats;
       return { from, to, repeats: { src, dst, back: backOf(event.repeats) } };
@@ -105,7 +105,7 @@ export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
     case 'heal':
       return { heal: 'machines' };
     case 'step': {
-      const { clock, move, parcel: packet } = event;
+      const { clock, move, packet } = event;
       return {
         step: world.names[event.host] as string,
         ...(move && { action: storedActionNames(world.protocol?.name).encode(move.action) }),

@@ -29,7 +29,7 @@ describe('a busy protocol host', () => {
       ['sendPing', true],
     ]);
     // The event of an urgent step has no packet.
-    const received = events.map((event) => event.type === 'step' && event.parcel !== undefined);
+    const received = events.map((event) => event.type === 'step' && event.packet !== undefined);
     expect(received).toEqual([false, false, true, false, true, false]);
   });
 

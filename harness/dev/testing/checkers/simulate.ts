@@ -45,7 +45,7 @@ export function simulate<State, Message, Ghost, Spec>(
   const world = new ProtocolWorld(withoutLiveness);
   world.listener = {
     event: (event) => {
-      if (event.type === 'send') observer.onExternalPacket?.(event.parcel);
+      if (event.type === 'send') observer.onExternalPacket?.(event.packet);
     },
     told: (act) => observer.act?.(act as SystemStep<State, Message>),
     passed: () => observer.passed?.(),
