@@ -31,7 +31,7 @@ export const TEST_DRIVERS = [
   'lone hosts',
   'applications alone',
   'messages alone',
-  'messages in pieces',
+  'chunked messages',
   'stores alone',
 ] as const;
 export type TestDriverName = (typeof TEST_DRIVERS)[number];

@@ -203,7 +203,7 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
     }
     const saved = machine.takeCompletedSnapshot();
     if (saved !== undefined) {
-      const restore = () => saved.check?.((fresh) => fresh.restore(saved.pieces));
+      const restore = () => saved.check?.((fresh) => fresh.restore(saved.chunks));
       this.#tryRecovery(host, restore, 'the snapshot that it has just saved');
       this.#dueTrials.set(host, NEW_SNAPSHOT);
     }

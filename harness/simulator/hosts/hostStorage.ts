@@ -27,7 +27,7 @@ export type RecoveryCheck = (recover: (host: DurableHost) => void) => void;
 /** A snapshot that is being written to disk. */
 export interface SnapshotWrite {
   /** The chunks written so far. */
-  readonly pieces: Uint8Array[];
+  readonly chunks: Uint8Array[];
   /** Checks the chunks once all are on disk. */
   check?: RecoveryCheck;
 }
@@ -99,11 +99,11 @@ export class HostStorage implements Storage {
 
   save(chunks: Iterator<SnapshotChunk>, done: () => void = () => {}): void {
     if (this.hasStopped) return;
-    const snapshot: SnapshotWrite = { pieces: [] };
+    const snapshot: SnapshotWrite = { chunks: [] };
     this.pendingSnapshot = snapshot;
     this.stepWrites = { ...this.stepWrites, saves: true };
     this.hasWork = true;
-    this.#store.save(copyingIterator(chunks, snapshot.pieces), () => {
+    this.#store.save(copyingIterator(chunks, snapshot.chunks), () => {
       this.pendingSnapshot = undefined;
       this.completedSnapshot = snapshot;
       done();

@@ -30,5 +30,5 @@ export const testDrivers: SystemMutants['testDrivers'] = {
   ),
   'applications alone': driverFromCheck(checkApplications),
   'messages alone': messagesAlone(rslHostCampaign, rslHosts),
-  'messages in pieces': driverFromCheck(checkChunkedTransfer),
+  'chunked messages': driverFromCheck(checkChunkedTransfer),
 };

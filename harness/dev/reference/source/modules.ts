@@ -18,7 +18,7 @@ export interface Declared {
   readonly doc: Doc;
 }
 
-/** A named piece of a module: a declaration, or a field of an object, class or interface. */
+/** A named part of a module: a declaration, or a field of an object, class or interface. */
 export interface Definition {
   readonly name: string;
   readonly node: AstNode;

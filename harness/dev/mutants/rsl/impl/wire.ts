@@ -134,7 +134,7 @@ export const decoding: readonly ServiceMutant[] = [
 const SENDER = 'impl/framework/chunkedTransfer.ts';
 const RECEIVER = 'impl/framework/chunkedTransfer.ts';
 
-const LOST = killedBy('a message in pieces arrives as it was sent', {}, 'messages in pieces');
+const LOST = killedBy('a message in pieces arrives as it was sent', {}, 'chunked messages');
 
 /** B0: the transport loses or duplicates part of a chunked message. */
 export const chunking: readonly ServiceMutant[] = [
