@@ -201,9 +201,9 @@ describe('a schedule', () => {
     fc.assert(
       fc.property(lockHostCampaign.shapes({ steps: 200 }), ({ config, plan }) => {
         const behaviours = LOCK.behaviours(config);
-        const found = behaviours.run(plan, { schedule: true, story: true });
-        const replayed = behaviours.replay(found.schedule ?? EMPTY_SCHEDULE, { story: true });
-        expect(replayed.story).toEqual(found.story);
+        const found = behaviours.run(plan, { schedule: true, transcript: true });
+        const replayed = behaviours.replay(found.schedule ?? EMPTY_SCHEDULE, { transcript: true });
+        expect(replayed.transcript).toEqual(found.transcript);
         expect(replayed.refusal).toBeUndefined();
       }),
       { numRuns: 50 },
@@ -264,14 +264,14 @@ test('a headline shows only the non-default parts of the configuration', () => {
 
 describe('the step table', () => {
   test('shows the host, action, clock, packets and specification state of each step', () => {
-    const { story: steps } = LOCK.behaviours(CONFIG).replay(
+    const { transcript: steps } = LOCK.behaviours(CONFIG).replay(
       {
         events: [
           { step: 'a', clock: 7 },
           { step: 'b', clock: 9, receives: { src: 'a', back: 0 } },
         ],
       },
-      { story: true },
+      { transcript: true },
     );
     expect(
       formatStepTable(steps)
@@ -299,7 +299,7 @@ describe('the step table of a counterexample', () => {
   });
 
   test('uses the same step numbers as the violation, and ends with the violating step', () => {
-    const { story: steps, refusal } = failingAtEnd.replay(
+    const { transcript: steps, refusal } = failingAtEnd.replay(
       {
         events: [
           { from: 'mallory', to: 'a', says: '00' },
@@ -308,7 +308,7 @@ describe('the step table of a counterexample', () => {
           { step: 'b', clock: 9, receives: { src: 'a', back: 0 } },
         ],
       },
-      { story: true },
+      { transcript: true },
     );
     expect(steps.map(({ step, host }) => [step, host])).toEqual([
       [undefined, 'mallory'],
@@ -324,14 +324,14 @@ describe('the step table of a counterexample', () => {
   });
 
   test('numbers a packet from a stranger if it is the violation', () => {
-    const { story: steps, refusal } = LOCK.behaviours(CONFIG).replay(
+    const { transcript: steps, refusal } = LOCK.behaviours(CONFIG).replay(
       {
         events: [
           { step: 'a', clock: 7 },
           { from: 'b', to: 'a', says: '00' },
         ],
       },
-      { story: true },
+      { transcript: true },
     );
     expect(refusal?.message).toContain('violation at step 1, b sends');
     expect(steps.map(({ step }) => step)).toEqual([0, 1]);
@@ -345,7 +345,7 @@ describe('the step table of a counterexample', () => {
           { from: 'eve', to: 'a', says: '00' },
         ],
       },
-      { story: true },
+      { transcript: true },
     );
     expect(legend('a eve mallory sends', roles)).toBe(
       'a (server); mallory (stranger that forges messages); eve (client)',

@@ -14,7 +14,7 @@ async function exploreFirstStates(
   const protocol = campaignAt(system, 'protocol');
   const found = firstStates(await system.exploration(), protocol, { settings });
   if (found.failure === undefined) return found;
-  const { story: steps, refusal: violation } = explainFailure(protocol, found.failure);
+  const { transcript: steps, refusal: violation } = explainFailure(protocol, found.failure);
   expect(violation?.clause).toBe(found.failure.refusal.clause);
   // Only the schedule reproduces the violation.
   expect(explainFailure(protocol, found.failure, true).refusal?.clause).toBe(violation?.clause);

@@ -55,7 +55,7 @@ export function progressOf(
         },
         // Only the first is the violated clause. The message lists the others separately.
         waitsFor: () => missing().slice(0, 1),
-        story: () => [
+        details: () => [
           ...missing()
             .slice(1)
             .map((name) => `    also ✗    ${name}`),

@@ -76,7 +76,7 @@ test('a power cut after random changes undoes nothing that was flushed', () => {
   const cut = [{ kind: 'powerCut', program: 'a', at: 100, for: 100 }];
   const outcomes = Array.from({ length: 150 }, (_, seed) => {
     const { lines, violation } = simulate(folder, { programs: { a: 'a.js' } }, cut, seed);
-    return violation?.story.join() ?? lines.join();
+    return violation?.details.join() ?? lines.join();
   });
   expect(new Set(outcomes)).toEqual(new Set(['a: all kept', 'a: some undone']));
 });
@@ -112,7 +112,7 @@ test.runIf(process.platform === 'linux')(
     const folder = projectWith({ 'a.js': CALLS });
     const { lines, violation } = simulate(folder, ONCE);
     const real = execFileSync(process.execPath, ['--no-warnings', 'a.js'], { cwd: folder });
-    expect(violation?.story).toBeUndefined();
+    expect(violation?.details).toBeUndefined();
     expect(lines.map((line) => line.slice('a: '.length))).toEqual(`${real}`.trimEnd().split('\n'));
   },
 );
@@ -157,5 +157,5 @@ test.for([
   const { lines, violation } = simulate(folder, ONCE);
   expect(lines).toEqual(['a: 5 start 2']);
   expect(violation?.clause).toBe('a writes no more than a simulated disk holds');
-  expect(violation?.story.join()).toMatch(/1 GiB.*project\/(?:new|big).*smaller data.*a\.js:4/);
+  expect(violation?.details.join()).toMatch(/1 GiB.*project\/(?:new|big).*smaller data.*a\.js:4/);
 });

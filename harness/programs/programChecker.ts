@@ -182,7 +182,7 @@ export abstract class ProgramChecker {
       failed: clause,
     });
     const lines = this.lastLines(violation.place.host, LAST_LINES).map((line) => `  ${line}`);
-    violation.story = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
+    violation.details = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
       (line) => `    ${line}`,
     );
     const { program: client = '', time = 0, received } = this.steps.at(-1) ?? {};
@@ -301,8 +301,8 @@ export abstract class ProgramChecker {
     const shown = [culprit, ...rows.map(callInRow), ...anomalies.map(({ original }) => original)];
     this.causes = shown.flatMap((original) => [original?.startStep ?? -1, original?.endStep ?? -1]);
     violation.place = { ...violation.place, step };
-    violation.story = [
-      ...violation.story,
+    violation.details = [
+      ...violation.details,
       ...anomalies.map(({ original: { client, text, request, startStep }, anomaly }, index) => {
         const call = `${client}'s ${text ?? show(request, 60)} (step ${startStep})`;
         return `    ${index === 0 ? 'The replies are as if' : 'or as if'} ${call} ${anomaly}`;

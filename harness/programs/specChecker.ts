@@ -241,7 +241,7 @@ export class SpecChecker extends ProgramChecker {
   /** Creates a violation at the latest step. */
   #violation(failedClause: Violation, details: readonly string[]): SystemViolation {
     const violation = new SystemViolation(this.locationOf(this.steps.length - 1), failedClause);
-    return Object.assign(violation, { between: describeBoundary('B3', 'program'), story: details });
+    return Object.assign(violation, { between: describeBoundary('B3', 'program'), details });
   }
 
   override formatState(state: unknown): string {
@@ -277,7 +277,7 @@ export class SpecChecker extends ProgramChecker {
       { failed: sentence, because },
     );
     const why = this.#isViewUnknown ? ` (${this.#committed.reason})` : '';
-    violation.story = [`    state     ${this.formatState(this.states.at(-1))}${why}`];
+    violation.details = [`    state     ${this.formatState(this.states.at(-1))}${why}`];
     const quietAt = this.#scenario.healsAt + this.#deployment.within / 2;
     this.causes = lostWork(this.steps, quietAt, this.observations.at(-1)?.step ?? -1);
     return violation;

@@ -305,7 +305,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
     const recovery = violatingStep.action === RESTART ? this.#recovery : undefined;
     const fate = formatFate(this.#batches.get(lost.step), recovery);
     const line = `    changed   by step ${number}, ${participant} ${action}, ${fate}`;
-    violation.story = [line, ...violation.story];
+    violation.details = [line, ...violation.details];
     violation.forgotten = action;
   }
 

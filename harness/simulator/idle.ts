@@ -24,7 +24,7 @@ export interface IdleRules {
   readonly uncounted?: string;
   /** Describes each queue that is not empty. Called at the end of a window. */
   backlog?(): readonly string[];
-  story?(): readonly string[];
+  details?(): readonly string[];
 }
 
 export function expectIdle(rules: IdleRules): LivenessCheck<never> {
@@ -67,6 +67,6 @@ export function expectIdle(rules: IdleRules): LivenessCheck<never> {
         restartWindow(now, `${name}'s ${plural(count, 'step')} in ${windowMs} ms (${action})`);
     },
     waitsFor: () => missing,
-    story: () => rules.story?.() ?? [],
+    details: () => rules.details?.() ?? [],
   };
 }

@@ -44,7 +44,7 @@ export interface LivenessCheck<Payload> {
   /** Returns a more specific clause for one item of `waitsFor`. */
   propertyFor?(missing: string): string;
   /** Returns lines that help to explain a violation. */
-  story?(): readonly string[];
+  details?(): readonly string[];
   /** A client that takes part for the duration of the check. */
   readonly client?: SimulatedClient<Payload>;
   readonly faults?: LastingFaults;
@@ -90,7 +90,7 @@ export function livenessViolation<Payload>(
   const failed = check.failure ?? timeout;
   const location = { host: names, step, action: 'wait' };
   const violation = new LivenessViolation(location, { failed: property, because: [{ failed }] });
-  violation.story = check.story?.() ?? [];
+  violation.details = check.details?.() ?? [];
   return violation;
 }
 

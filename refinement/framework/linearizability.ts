@@ -189,7 +189,7 @@ export class HistoryViolation extends BoundaryViolation {
 
   constructor(location: StepLocation, violation: Violation, details: readonly string[]) {
     super(location, violation);
-    this.story = details;
+    this.details = details;
   }
 }
 
@@ -444,7 +444,7 @@ export class CallHistory<Request = Bytes> {
       { partition: about, table, clause: clauseName, row, rows },
       options,
     );
-    violation.story = [...details.map((line) => `    ${line}`), ...violation.story];
+    violation.details = [...details.map((line) => `    ${line}`), ...violation.details];
     return violation;
   }
 

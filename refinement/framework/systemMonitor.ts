@@ -370,7 +370,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
         failed: ALLOWED,
         because: [violation],
       });
-      error.story = formatChange(this.#spec, spec);
+      error.details = formatChange(this.#spec, spec);
       throw error;
     }
     this.seen.specSteps++;

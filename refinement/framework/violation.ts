@@ -55,7 +55,7 @@ export abstract class BoundaryViolation extends Error {
   /** Where in the behaviour the violation occurred. */
   place: StepLocation;
   /** Additional lines of explanation for the report. */
-  story: readonly string[] = [];
+  details: readonly string[] = [];
   /** Other clauses that fail in the same step, in the order in which they are checked. */
   others: readonly string[] = [];
   /** Overrides the default name of the boundary. */
@@ -79,7 +79,7 @@ export abstract class BoundaryViolation extends Error {
 
   /** Appends lines of explanation. Returns `this`. */
   withDetails(lines: readonly string[]): this {
-    this.story = [...this.story, ...lines];
+    this.details = [...this.details, ...lines];
     return this;
   }
 
@@ -106,7 +106,7 @@ export abstract class BoundaryViolation extends Error {
       const [expected, actual] = showBoth(this.difference.expected, this.difference.actual);
       lines.push(`    at        ${path}`, `    expected  ${expected}`, `    actual    ${actual}`);
     }
-    return [...lines, ...this.story, ...this.others.map((other) => `    also ✗    ${other}`)].join(
+    return [...lines, ...this.details, ...this.others.map((other) => `    also ✗    ${other}`)].join(
       '\n',
     );
   }

@@ -34,6 +34,6 @@ test('a wrong update of a collection is reported at the step that makes it', () 
   for (const steps of [20, 21, 22, 23]) {
     const message = violationAfter(steps, {});
     expect(message).toContain('.acked');
-    expect(message).toBe(violationAfter(steps, { story: true }));
+    expect(message).toBe(violationAfter(steps, { transcript: true }));
   }
 });

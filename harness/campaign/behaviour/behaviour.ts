@@ -191,7 +191,7 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
     run: (plan, options = {}) => {
       const simulate = (run: BehaviourRun<Payload, P>): BehaviourOutcome => run.simulate(plan);
       const isObserved = Boolean(
-        level === 'protocol' || options.schedule || options.record || options.story,
+        level === 'protocol' || options.schedule || options.record || options.transcript,
       );
       const outcome = perform(options, simulate, isObserved);
       if (isObserved || outcome.refusal === undefined) return outcome;
@@ -219,7 +219,7 @@ export const emptyOutcome = (): BehaviourOutcome => ({
   anyState: false,
   digest: '',
   schedule: undefined,
-  story: [],
+  transcript: [],
 });
 
 /** The outcome of a violation in the initial state. */
@@ -231,6 +231,6 @@ const initialViolationOutcome = (
   ...emptyOutcome(),
   refusal,
   schedule: options.schedule ? { events: [] } : undefined,
-  story: options.story ? transcriptOf(record()) : [],
+  transcript: options.transcript ? transcriptOf(record()) : [],
   ...(options.record && { record: record() }),
 });

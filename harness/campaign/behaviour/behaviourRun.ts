@@ -93,7 +93,7 @@ export interface BehaviourOutcome {
   /** The complete behaviour; only if requested. */
   readonly record?: BehaviourRecord;
   /** The steps in human-readable form, one per line; empty unless requested. */
-  readonly story: readonly TranscriptStep[];
+  readonly transcript: readonly TranscriptStep[];
   /** The role of each participant of the record, by name. */
   readonly roles?: ReadonlyMap<string, string>;
 }
@@ -105,7 +105,7 @@ export interface BehaviourRunOptions {
   readonly digest?: boolean;
   readonly schedule?: boolean;
   readonly record?: boolean;
-  readonly story?: boolean;
+  readonly transcript?: boolean;
   /**
    * Replays a schedule literally, even if it is not a possible behaviour. In failure files of earlier releases, clocks
    * can go backwards without a restart.
@@ -150,7 +150,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     this.#options = options;
     this.#digest = options.digest ? new Digest() : undefined;
     this.#events = options.schedule ? [] : undefined;
-    this.#recorder = options.record || options.story ? new BehaviourRecorder(world) : undefined;
+    this.#recorder = options.record || options.transcript ? new BehaviourRecorder(world) : undefined;
     this.#listen(options);
   }
 
@@ -284,7 +284,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
           : this.#events && { events: this.#events },
       ...(this.#sent && { sent: this.#sent }),
       ...(this.#events && record && { stepsBefore: this.#stepsBefore }),
-      story: this.#options.story && record ? transcriptOf(record) : [],
+      transcript: this.#options.transcript && record ? transcriptOf(record) : [],
       ...(record && { record, roles: this.#roles(record) }),
     };
   }

@@ -67,7 +67,7 @@ const runAndFormat = (
   behaviours: Behaviours,
   plan: Plan,
   signal: Pick<AbortSignal, 'aborted'> | undefined,
-): readonly string[] => behaviours.run(plan, { story: true, signal }).story.map(formatStep);
+): readonly string[] => behaviours.run(plan, { transcript: true, signal }).transcript.map(formatStep);
 
 const formatStep = ({ host, action, clock, received, sent, spec }: TranscriptStep): string =>
   [

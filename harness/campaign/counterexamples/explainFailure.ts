@@ -30,7 +30,7 @@ const CLAUSE_PREFIX = 'clause: ';
 interface FailureExplanation {
   readonly text: string;
   readonly refusal: CampaignFailure['refusal'] | undefined;
-  readonly story: readonly TranscriptStep[];
+  readonly transcript: readonly TranscriptStep[];
   readonly record: BehaviourRecord;
   /** The source location of the violated clause as `file:line`, if found. */
   readonly place: string | undefined;
@@ -63,7 +63,7 @@ export function explainFailure(
     const outcome =
       differs?.message ?? `All runs of it are the same now. Before:\n${saved.refusal.message}`;
     const text = `${headline(failure, defaultConfigFor(service, config), service.programs)}\n\n${outcome}`;
-    return { text, refusal: differs, story: [], record, place: undefined };
+    return { text, refusal: differs, transcript: [], record, place: undefined };
   }
   const rows = transcriptOf(record);
   if (saved.repeats === false && refusal === undefined) {
@@ -73,7 +73,7 @@ export function explainFailure(
       saved,
       location === undefined ? [message] : [message, `  ${CLAUSE_PREFIX}${location}`],
     );
-    return { text, refusal, story: rows, record, place: location };
+    return { text, refusal, transcript: rows, record, place: location };
   }
   const shown = withDisplayNames(record);
   const rename = displayNamesIn(record);
@@ -99,7 +99,7 @@ export function explainFailure(
   const location = source
     .find((line) => line.startsWith(CLAUSE_PREFIX))
     ?.slice(CLAUSE_PREFIX.length);
-  return { text, refusal, story: rows, record, place: location };
+  return { text, refusal, transcript: rows, record, place: location };
 }
 
 /** Keeps the last steps. For a liveness violation it also keeps the first, which explain the lack of progress. */

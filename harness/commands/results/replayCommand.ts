@@ -77,7 +77,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   const {
     text,
     refusal,
-    story: steps,
+    transcript: steps,
     record,
   } = explainFailure(service, failure, options.full, writesViews);
   // No seed led to the saved violation, and this run has no other. That does not show that the bug is fixed.

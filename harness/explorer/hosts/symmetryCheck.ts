@@ -40,7 +40,7 @@ export function rename<State, Message, Ghost>(
 /** The fingerprints of a state and of its successors. Each step has a function that formats it. */
 export interface ExpandedState {
   readonly print: string;
-  readonly steps: readonly { readonly story: () => string; readonly print: string }[];
+  readonly steps: readonly { readonly describe: () => string; readonly print: string }[];
 }
 
 export function expand<State extends Fingerprint, Label>(
@@ -50,7 +50,7 @@ export function expand<State extends Fingerprint, Label>(
   const steps: ExpandedState['steps'][number][] = [];
   model.successors(state, (label, next) => {
     if (next === state) return;
-    steps.push({ story: () => model.showLabel?.(label) ?? '', print: digestOf(next) });
+    steps.push({ describe: () => model.showLabel?.(label) ?? '', print: digestOf(next) });
   });
   return { print: digestOf(state), steps };
 }
@@ -65,7 +65,7 @@ export function compareRenamed(original: ExpandedState, renamed: ExpandedState):
   const unmatched = original.steps.find(isNotIn(renamed)) ?? renamed.steps.find(isNotIn(original));
   return (
     unmatched
-    && symmetryViolation(`"${unmatched.story()}" leads to the same as a step of the renamed state`)
+    && symmetryViolation(`"${unmatched.describe()}" leads to the same as a step of the renamed state`)
   );
 }
 

@@ -97,7 +97,7 @@ describe('an invariant that is a query', () => {
       'no debts',
       2,
     ]);
-    expect(violation.story).toEqual([
+    expect(violation.details).toEqual([
       '    query     select balance >= 0 as ok, id from accounts',
       '    returns   {ok: false, id: 2}',
     ]);
@@ -169,7 +169,7 @@ describe('a view', () => {
       orders(1),
     );
     expect([violation.clause, checker.causes]).toEqual(['an order takes one step forward', [3]]);
-    expect(violation.story).toEqual([
+    expect(violation.details).toEqual([
       '    before    [{id: 0, status: "shipped"}]',
       '    after     [{id: 0, status: "paid"}]',
     ]);
@@ -185,7 +185,7 @@ describe('a view', () => {
     expect(checker.formatView(checker.violatingObservation)).toBe(
       'changes the view: now {id: 12, status: "new"}',
     );
-    expect(violation.story).toEqual([
+    expect(violation.details).toEqual([
       '    before    {id: 12, status: "paid"}',
       '    after     {id: 12, status: "new"}',
       '    unchanged 19 rows',

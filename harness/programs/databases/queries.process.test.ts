@@ -69,7 +69,7 @@ test('a change in Redis is checked against `next`', () => {
       next: { 'stock only falls': (before, after) => !(after.tea > before.tea) },
     },
   });
-  expect(violation.story).toEqual(['    before    {tea: "1"}', '    after     {tea: "3"}']);
+  expect(violation.details).toEqual(['    before    {tea: "1"}', '    after     {tea: "3"}']);
 });
 
 test('a view that writes is a usage error', () => {

@@ -251,17 +251,17 @@ test('a call that is repeated after a crash is refused, unless it has an idempot
   );
   const deployment = await deploymentIn(folder);
   const search = deployment.systematicSearch(1, ['crash']);
-  const stories = [];
+  const details = [];
   for (let taken = search.take(1); taken.length > 0; taken = search.take(1)) {
     const [{ config }] = taken;
     const result =
       config.calls.length === 1 || config.faults.length > 0
         ? run(deployment, config, 1, undefined)
         : undefined;
-    stories.push(...(result?.violation?.story ?? []));
+    details.push(...(result?.violation?.details ?? []));
     search.record(result && deployment.feedbackOf(result));
   }
-  expect(stories.join('\n')).toMatch(
+  expect(details.join('\n')).toMatch(
     /was killed.*pay.POST \/charge has 1 extra call.*ignore: \['POST \/paid', 'pay.POST \/charge'\]/s,
   );
 });

@@ -47,7 +47,7 @@ async function verdictOf(requests: string): Promise<string> {
   try {
     for (let seed = 1; seed <= 6; seed++) {
       const result = runSeed(deployment, seed);
-      if (result.violation) return result.violation.story.map((line) => line.trim()).join(' ');
+      if (result.violation) return result.violation.details.map((line) => line.trim()).join(' ');
       addExercised(exercised, deployment.exercised(result, {}));
     }
   } catch (error) {

@@ -186,7 +186,7 @@ export class AvailabilityChecker extends ProgramChecker {
       { host: client, step: this.steps.length, action: text },
       { failed: clause },
     );
-    violation.story = [
+    violation.details = [
       `called    at ${formatStepTime(this.steps, step)}; it is ${formatTime(now)} now`,
       ...details,
     ].map((line) => `    ${line}`);

@@ -96,7 +96,7 @@ export function checkTraces(evidence: Evidence): Record<string, number> {
       Object.assign(
         new RuntimeViolation(finalLocation(evidence), { failed: 'the traces are whole' }),
         {
-          story: [`    ${stripRoot(reason)}`],
+          details: [`    ${stripRoot(reason)}`],
         },
       );
     let report: TraceReport;
@@ -156,5 +156,5 @@ export function checkData(evidence: Evidence, { service, servers }: ServiceDirec
   const violation = new RecoveryViolation(finalLocation(evidence), {
     failed: 'the data of the servers is whole, and agrees',
   });
-  throw Object.assign(violation, { story: problems.map((line) => `    ${line}`) });
+  throw Object.assign(violation, { details: problems.map((line) => `    ${line}`) });
 }

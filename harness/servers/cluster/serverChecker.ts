@@ -323,7 +323,7 @@ export class ServerChecker extends ProgramChecker {
       program === call.client ? output.flatMap(errorIn) : [],
     );
     const error = failure ?? errors.at(-1);
-    violation.story = [
+    violation.details = [
       `called    at ${formatStepTime(this.steps, call.startStep)}; it is ${formatTime(now)} now`,
       `recovery  began at ${formatTime(this.#deadlines.disruptedUntil)}`,
       ...(error === undefined ? [] : [`error     ${error}`]),

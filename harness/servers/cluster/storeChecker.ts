@@ -157,7 +157,7 @@ export class StoreChecker extends ServerChecker {
     const violation = new Violation(this.locationOf(this.causes.at(-1) ?? 0), { failed });
     const timestamp = (step?: number) =>
       step === undefined ? 'the end' : formatStepTime(this.steps, step);
-    violation.story = lockCalls.map(
+    violation.details = lockCalls.map(
       ({ client, text, steps: [start, end] }) =>
         `    ${client}, from ${timestamp(start)} to ${timestamp(end)}: ${text}`,
     );

@@ -100,7 +100,7 @@ export class RolloutChecker extends ProgramChecker {
     if (time <= Math.max(oldest?.time ?? time, this.#faultsEndAt) + TASK_MS) return time + TASK_MS;
     const location = { host: OPERATOR, step: this.steps.length, action: oldest?.text ?? '' };
     const violation = new LivenessViolation(location, { failed: CLAUSES.task });
-    violation.story = [...this.#lastLines].map(
+    violation.details = [...this.#lastLines].map(
       ([name, line]) => `    ${name} printed last: ${line}`,
     );
     throw violation;

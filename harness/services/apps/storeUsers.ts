@@ -61,7 +61,7 @@ export function checkIsolation(application: Application, exchange: HandledReques
     { host: application.name, step: 1, action: 'handle' },
     failed,
   );
-  violation.story = [
+  violation.details = [
     '  The specification ran alone.',
     ...Object.entries({
       entries: before.entries,

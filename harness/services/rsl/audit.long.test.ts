@@ -23,10 +23,10 @@ afterEach(() => vi.restoreAllMocks());
 
 test('each audit reads at every replica, and a behaviour with a quiet phase replays', () => {
   const behaviours = rslHostCampaign.behaviours(CONFIG);
-  const outcome = behaviours.run(PLAN, { schedule: true, digest: true, story: true });
+  const outcome = behaviours.run(PLAN, { schedule: true, digest: true, transcript: true });
   expect(outcome).toMatchObject({ refusal: undefined, promise: 'kept' });
   expect(outcome.schedule.events.filter((event) => 'heal' in event)).toHaveLength(2);
-  const readers = outcome.story.filter(({ action }) => action === 'answerReads');
+  const readers = outcome.transcript.filter(({ action }) => action === 'answerReads');
   expect(new Set(readers.map(({ host }) => host)).size).toBe(3);
   expect(behaviours.replay(outcome.schedule, { digest: true }).digest).toBe(outcome.digest);
 });
@@ -46,7 +46,7 @@ test('a missing record is refused without a crash or a snapshot', () => {
   const config = { ...CONFIG, disks: { snapshotAfterBytes: 1e9 } };
   const { refusal, checked } = rslHostCampaign.behaviours(config).run(PLAN);
   expect(refusal.boundary).toBe('B5');
-  expect(`${refusal.message} ${refusal.story}`).toContain('a copy of its disk');
+  expect(`${refusal.message} ${refusal.details}`).toContain('a copy of its disk');
   expect(checked.B5).toBe(0);
 });
 

@@ -186,7 +186,7 @@ class Audit {
             .filter((item) => !(hasOrphan(index) && ORPHAN_BACKLOG.test(item)))
             .map((item) => `${this.#name(index)}'s ${item}`),
         ),
-      story: () => formatReplicas(states, healed),
+      details: () => formatReplicas(states, healed),
     });
     return {
       ...check,
@@ -201,8 +201,8 @@ class Audit {
   }
 
   #check(property: string, healed: HealedConditions, waitsFor: Check['waitsFor']): Check {
-    const story = () => formatReplicas(this.#service.states, healed);
-    return { property, bound: this.#bound(healed), observe: () => {}, waitsFor, story };
+    const details = () => formatReplicas(this.#service.states, healed);
+    return { property, bound: this.#bound(healed), observe: () => {}, waitsFor, details };
   }
 
   /** The time for an election, and for catching up. */

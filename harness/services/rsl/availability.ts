@@ -230,7 +230,7 @@ class AvailabilityRun {
     const observe: Check['observe'] = (_, action) => {
       if (action === startPhase1.name) ballots++;
     };
-    const story = () => [
+    const details = () => [
       `    voters    from ${this.#formatNames(healthy.voters)} to ${this.#formatNames(command.voters)}`,
       `    ballots   ${ballots}`,
       ...formatReplicas(this.#states, this.#healed),
@@ -240,7 +240,7 @@ class AvailabilityRun {
       property: SHORT_PAUSE,
       bound: PAUSE_MS,
       observe,
-      story,
+      details,
     });
     yield call(encodeCommand(command), this.#state(0).constants.members?.administrators[0]);
     this.#members = decidingConfigurations(this.#states)?.at(-1);
@@ -257,7 +257,7 @@ class AvailabilityRun {
       ballots <= MAX_BALLOTS,
       `it took ${ballots}`,
     );
-    yield { ...result, story };
+    yield { ...result, details };
   }
 
   /** Writes once while all links work, for at least `minMs`. Every live member must catch up. */
@@ -352,7 +352,7 @@ class AvailabilityRun {
       client,
       faults: topology,
       observe: () => {},
-      story: () => [
+      details: () => [
         ...formatTopology(topology, replicas),
         ...formatReplicas(this.#states, this.#healed),
       ],

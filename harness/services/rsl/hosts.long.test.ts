@@ -50,13 +50,13 @@ describe('simulated implementation replicas', () => {
       5,
     )) {
       const faults = { ...plan.faults, stranger: 0.3 };
-      const { schedule = EMPTY_SCHEDULE, story: steps } = run(
+      const { schedule = EMPTY_SCHEDULE, transcript: steps } = run(
         // With the client library, clients take steps of their own. An audit has its own client.
         {
           config: { ...config, clientLibrary: undefined, audit: undefined },
           plan: { ...plan, faults },
         },
-        { schedule: true, story: true },
+        { schedule: true, transcript: true },
       );
       for (const event of schedule.events) if ('from' in event) senders.add(event.from);
       const hosts = hexHostNames(config.replicas);

@@ -140,7 +140,7 @@ export function expectReply(
         replyBound(states, healed, timing, 1) + (hasFixedMembers(states) ? 0 : catchUp(healed)),
       waitsFor: () =>
         client.answeredBy.size > 0 || !required().includes(index) ? [] : [replyOf(contact)],
-      story: () => formatReplicas(states, healed),
+      details: () => formatReplicas(states, healed),
       after: beginWithAll,
     };
   };
@@ -149,7 +149,7 @@ export function expectReply(
   const beginWithAll = (healed: HealedConditions): LivenessCheck<Message> => {
     const targets = healed.live.map((index) => replicas[index] as EndPoint);
     const client = clientOf(targets);
-    const common = { client, observe: () => {}, story: () => formatReplicas(states, healed) };
+    const common = { client, observe: () => {}, details: () => formatReplicas(states, healed) };
     const bound = replyBound(states, healed, timing);
     if (parameters.compatible) {
       return {
@@ -192,7 +192,7 @@ export function expectQuiescence(
   return {
     property: 'once nobody asks for more, nothing waits anywhere and views end no more, in time',
     bound: quiescenceBound(states, healed, timing),
-    story: () => formatReplicas(states, healed),
+    details: () => formatReplicas(states, healed),
     ...(!hasFixedMembers(states)
       && waivedIf(RSL_WAIVERS.noMajority, () => membersAmong(healed.live, states).length === 0)),
     observe: () => {},

@@ -88,7 +88,7 @@ function expectJoinWithoutOne(
     faults: { isCut: (from, to) => from !== to && (from === absent || to === absent) },
     observe: () => {},
     waitsFor: () => (hasJoined() || isSuperseded() ? [] : [me]),
-    story: () => formatReplicas(states, healed),
+    details: () => formatReplicas(states, healed),
   };
 }
 
@@ -122,6 +122,6 @@ function expectRejoin(states: readonly Replica[], healed: HealedConditions): Che
     faults: { isCut: (from, to) => from !== to && !(pair.includes(from) && pair.includes(to)) },
     observe: () => {},
     waitsFor: () => (isPending() ? [`${me}, which reaches only ${source.constants.me}`] : []),
-    story: () => formatReplicas(states, healed),
+    details: () => formatReplicas(states, healed),
   };
 }

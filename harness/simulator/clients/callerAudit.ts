@@ -40,7 +40,7 @@ export function expectServedAgain(
   return {
     ...check,
     waitsFor: () => (caller.isDone ? [] : missing),
-    story: () => caller.formatPending(),
+    details: () => caller.formatPending(),
     after: () => {
       const failed = requests.flatMap((request) => {
         const error = caller.outcomeOf(request);
@@ -56,7 +56,7 @@ export function expectServedAgain(
         ...check,
         failure: `${caller.formatRequest(wrong.request)} of ${caller.name} failed with ${wrong.error}`,
         waitsFor: () => missing,
-        story: () => caller.formatEvents(),
+        details: () => caller.formatEvents(),
       };
     },
   };
@@ -79,6 +79,6 @@ export function expectLibrariesIdle(
       const busy = firstBusy();
       return busy === undefined ? [] : [`the end of ${busy.name}'s ${busy.activity}`];
     },
-    story: () => firstBusy()?.formatEvents() ?? [],
+    details: () => firstBusy()?.formatEvents() ?? [],
   };
 }

@@ -42,11 +42,11 @@ describe.each([
     for (const { behaviours, plan: generated } of cases) {
       // Clocks are also set back between two steps of a program.
       const plan = { ...generated, faults: { ...generated.faults, jump: 0.3 } };
-      const { schedule, story: steps } = behaviours.run(plan, { schedule: true, story: true });
+      const { schedule, transcript: steps } = behaviours.run(plan, { schedule: true, transcript: true });
       const parsed: Schedule = JSON.parse(JSON.stringify(schedule));
-      const replayed = behaviours.replay(parsed, { schedule: true, story: true });
+      const replayed = behaviours.replay(parsed, { schedule: true, transcript: true });
       expect(replayed.refusal).toBeUndefined();
-      expect(replayed.story).toEqual(steps);
+      expect(replayed.transcript).toEqual(steps);
       expect(replayed.schedule).toEqual(schedule);
     }
   });
@@ -86,7 +86,7 @@ test('a call that does not end is described with the last events of its connecti
     caller.act(move);
   }
   const property = expectRequestsComplete([caller], { hosts: ['a0', 'b0'], boundOf: () => 1 });
-  expect(property.begin({ live: [0, 1, 2], clocks: [] }).story()).toEqual([
+  expect(property.begin({ live: [0, 1, 2], clocks: [] }).details()).toEqual([
     '    call      {get: 7} of 01, made at 100 ms; it is 200 ms now',
     '    link      to a0: it was opened at 0 ms, a message was sent at 100 ms, it broke at 200 ms',
   ]);

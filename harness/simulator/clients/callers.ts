@@ -47,7 +47,7 @@ export function expectRequestsComplete(
       bound: 2 * boundOf({ ...healed, live: liveHosts, clocks: clocks.slice(0, hosts.length) }),
       observe: () => {},
       waitsFor: () => waiting.filter(({ isDone }) => !isDone).map(({ name }) => name),
-      story: () => waiting.find(({ isDone }) => !isDone)?.formatPending() ?? [],
+      details: () => waiting.find(({ isDone }) => !isDone)?.formatPending() ?? [],
     };
   };
   return { silent, begin };

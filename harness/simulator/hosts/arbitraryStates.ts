@@ -74,7 +74,7 @@ export function checkArbitraryStates<Impl extends Host, State, Message>(
         packet === undefined
           ? 'its deadline'
           : `${protocol.describe(checker.read(packet.bytes))} from ${packet.src}`;
-      error.story = [
+      error.details = [
         `    woken by  ${wokenBy}, at ${clock} by its clock`,
         ...formatStateChange(protocol.init(name), state, after),
       ];

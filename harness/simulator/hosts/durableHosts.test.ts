@@ -56,8 +56,8 @@ test('a host that loses state violates B5, with a short counterexample', () => {
   expect(refusal).toMatchObject({ boundary: 'B5', difference: { path: '.held' } });
   const shrunk = shrink(behaviours, schedule, refusal);
   expect(shrunk.schedule.events).toEqual([{ restart: 'a' }]);
-  const { story: steps, refusal: replayedViolation } = behaviours.replay(shrunk.schedule, {
-    story: true,
+  const { transcript: steps, refusal: replayedViolation } = behaviours.replay(shrunk.schedule, {
+    transcript: true,
   });
   expect(steps).toMatchObject([{ host: 'a', action: 'restart' }]);
   expect(replayedViolation?.message).toContain('disk      kept 0 of 0 batches of records');

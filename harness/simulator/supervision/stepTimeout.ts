@@ -129,7 +129,7 @@ export function nonTerminationViolation(level: Level, location: StepLocation): B
   const violation = new (level === 'impl' ? HostViolation : SystemViolation)(location, {
     failed: TERMINATION_CLAUSE,
   });
-  violation.story = [
+  violation.details = [
     '    It did not return. Look for a loop that never ends, in the host and in the checks that',
     '    run after its step.',
   ];

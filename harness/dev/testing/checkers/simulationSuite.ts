@@ -44,12 +44,12 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
     'every step is allowed at every boundary, and again in a replay from JSON',
     ({ config, plan }) => {
       const behaviours = campaign.behaviours(config);
-      const options = { schedule: true, story: true };
+      const options = { schedule: true, transcript: true };
       const original = behaviours.run(plan, options);
       expect(original.refusal).toBeUndefined();
       const replayed = behaviours.replay(jsonRoundTrip(original.schedule), options);
       expect(replayed.refusal).toBeUndefined();
-      expect(replayed.story).toEqual(original.story);
+      expect(replayed.transcript).toEqual(original.transcript);
       expect(replayed.schedule).toEqual(original.schedule);
       // A replay does not pause for trial recoveries where the faults ended.
       const { trialRecoveries } = replayed.seen;
