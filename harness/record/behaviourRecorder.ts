@@ -3,7 +3,7 @@
  *
  * Listens to a simulated world and builds a behaviour record, from which reports show steps, packets and faults. For a
  * host's step, the world calls `event` before it happens, `told` before it is checked, `passed` if the checks allow it,
- * and `sent` with its packets. The simulator calls `trouble` for each fault, and `passes` when virtual time advances.
+ * and `sent` with its packets. The simulator calls `fault` for each fault, and `passes` when virtual time advances.
  * Steps, packets and faults are mutable *drafts* until `finish`.
  */
 
@@ -230,7 +230,7 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
   }
 
   /** Records a fault that the simulator has injected. */
-  trouble(event: FaultEvent<P>): void {
+  fault(event: FaultEvent<P>): void {
     switch (event.type) {
       case 'packet lost':
       case 'packet cut off': {

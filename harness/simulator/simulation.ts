@@ -116,7 +116,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
       pause: (host, until) => this.#pause(host, until),
       setClock: (host, by) => {
         this.#clocks.jump(host, by);
-        world.listener?.trouble?.({ type: 'clock set', host });
+        world.listener?.fault?.({ type: 'clock set', host });
         this.#scheduleWake(host, false);
       },
       restart: (host, at, fault) => this.#restart(host, at, fault),
@@ -194,7 +194,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 
   #pause(host: number, until: number): void {
     this.#pausedUntil[host] = until;
-    this.#world.listener?.trouble?.({ type: 'host paused', host, until });
+    this.#world.listener?.fault?.({ type: 'host paused', host, until });
   }
 
   /** Heals the network and checks the service's liveness property. The plan's *silent* hosts stay down. */
@@ -381,7 +381,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 
   #lose(packet: P, type: 'packet lost' | 'packet cut off'): void {
     this.#world.inFlight?.lose(packet);
-    this.#world.listener?.trouble?.({ type, packet });
+    this.#world.listener?.fault?.({ type, packet });
   }
 
   #receive(host: number, packet: P): void {
@@ -446,7 +446,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
       this.faults['a host was started again']++;
       this.#clocks.restart(host, until);
     }
-    this.#world.listener?.trouble?.({ type: 'host crashed', host, until });
+    this.#world.listener?.fault?.({ type: 'host crashed', host, until });
     // A crashed host has no timer, so wake it explicitly.
     this.#wake(host, until);
   }

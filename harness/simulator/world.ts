@@ -63,7 +63,7 @@ export interface WorldListener<Payload, P> {
   /** Called with the packets that the latest step has sent, unless its host has crashed. */
   sent?(packets: readonly P[]): void;
   /** Called by the simulator for each fault. `passes` is called when virtual time advances. */
-  trouble?(fault: FaultEvent<P>): void;
+  fault?(fault: FaultEvent<P>): void;
   passes?(time: number): void;
 }
 

@@ -328,7 +328,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       },
       passed: (choices) => recorder?.passed(choices),
       sent: (packets) => recorder?.sent(packets),
-      trouble: (fault) => recorder?.trouble(fault),
+      fault: (fault) => recorder?.fault(fault),
       passes: (time) => recorder?.passes(time),
     };
   }

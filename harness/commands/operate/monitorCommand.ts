@@ -96,7 +96,7 @@ function exitCodeFor(report: TraceReport, live: LiveCheck, strict: boolean): num
   if (report.refusal !== undefined || isNotGreen(gapsOf(report), strict)) return 1;
   return live
     .progress()
-    .some(({ path, trouble: error }) => path !== undefined && error !== undefined)
+    .some(({ path, problem: error }) => path !== undefined && error !== undefined)
     ? 2
     : 0;
 }

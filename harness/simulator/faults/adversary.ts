@@ -139,11 +139,11 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     if (from === to) {
       this.#faults['a host was cut off']++;
       this.#network.links.cutOff(from, until, leak);
-      this.#world.listener?.trouble?.({ type: 'host cut off', host: from, until });
+      this.#world.listener?.fault?.({ type: 'host cut off', host: from, until });
     } else {
       this.#faults['a link was cut one way']++;
       this.#network.links.cut(from, to, until, leak);
-      this.#world.listener?.trouble?.({ type: 'link cut', from, to, until });
+      this.#world.listener?.fault?.({ type: 'link cut', from, to, until });
     }
   }
 

@@ -9,7 +9,7 @@ const server = (name: string, overrides: Partial<ServerProgress> = {}): ServerPr
   behindBytes: 0,
   behindMs: 40,
   waitsFor: undefined,
-  trouble: undefined,
+  problem: undefined,
   ended: false,
   ...overrides,
 });
@@ -40,7 +40,7 @@ test('a progress line shows the steps checked, the lag and any problems', () => 
     progress(
       server('a', { behindMs: 7_200 }),
       server('b', { waitsFor: 'a', behindMs: 3_000 }),
-      server('c', { trouble: 'its pipe is closed', behindMs: 90_000 }),
+      server('c', { problem: 'its pipe is closed', behindMs: 90_000 }),
     ),
   );
   expect(takeOutput()).toBe(

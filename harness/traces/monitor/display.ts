@@ -86,7 +86,7 @@ const timestamp = (): string => new Date().toTimeString().slice(0, 8);
 const maxLagSeconds = ({ servers }: MonitorProgress): number =>
   Math.max(0, ...servers.filter(isFollowed).map(({ behindMs }) => behindMs / 1_000));
 
-const isFollowed = ({ trouble: problem, ended }: ServerProgress): boolean =>
+const isFollowed = ({ problem, ended }: ServerProgress): boolean =>
   problem === undefined && !ended;
 
 function formatSummary(progress: MonitorProgress): string {
@@ -100,7 +100,7 @@ const formatLag = (seconds: number): string =>
 
 const formatWarnings = ({ servers }: MonitorProgress): readonly string[] =>
   servers.flatMap((server) => {
-    const warning = server.trouble ?? formatWait(server);
+    const warning = server.problem ?? formatWait(server);
     return warning === undefined ? [] : [`${server.name} ${warning}`];
   });
 
@@ -112,7 +112,7 @@ const formatWait = ({ waitsFor, behindMs }: ServerProgress): string | undefined 
 
 function formatTable({ servers }: MonitorProgress): readonly string[] {
   const rows = servers.map((server) => {
-    const { name, steps, behindMs, behindBytes = 0, ended, trouble: problem } = server;
+    const { name, steps, behindMs, behindBytes = 0, ended, problem } = server;
     const isLate = behindMs >= UP_TO_DATE_MS && behindBytes > 0;
     const size = isLate ? ` (${showCount(behindBytes / 1024)} KiB)` : '';
     const status = ended
@@ -131,8 +131,9 @@ const progressJson = (progress: MonitorProgress) => ({
   steps: progress.steps,
   stepsPerSecond: Math.round(progress.stepsPerSecond),
   secondsBehind: roundToTenths(maxLagSeconds(progress)),
-  servers: progress.servers.map(({ behindMs, ...server }) => ({
+  servers: progress.servers.map(({ behindMs, problem, ...server }) => ({
     ...server,
+    trouble: problem,
     secondsBehind: roundToTenths(behindMs / 1_000),
   })),
 });

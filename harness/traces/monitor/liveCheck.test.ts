@@ -112,12 +112,12 @@ describe('running servers are checked', () => {
       cluster.check();
       const { steps } = live;
       expect(steps).toBeGreaterThan(0);
-      expect(live.progress()[1]?.trouble).toContain('nothing yet');
+      expect(live.progress()[1]?.problem).toContain('nothing yet');
       copy(1);
       copy(2);
       cluster.check();
       expect(live.steps).toBeGreaterThan(steps);
-      expect(live.progress().map(({ trouble: problem }) => problem)).toEqual([
+      expect(live.progress().map(({ problem }) => problem)).toEqual([
         undefined,
         undefined,
         undefined,

@@ -33,7 +33,7 @@ export interface ServerProgress {
   /** The server whose lagging trace blocks this one. */
   readonly waitsFor: string | undefined;
   /** The reason why its trace is not being followed, if any. */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
   readonly ended: boolean;
 }
 
@@ -155,7 +155,7 @@ export class LiveCheck {
         behindBytes: trace?.lag.bytes,
         behindMs: trace?.lag.at(now) ?? 0,
         waitsFor: blocker?.name !== name && blocker?.isBehind ? blocker.name : undefined,
-        trouble: trace === undefined ? 'has recorded nothing yet' : (trace.early ?? trace.failure),
+        problem: trace === undefined ? 'has recorded nothing yet' : (trace.early ?? trace.failure),
       };
     });
   }

@@ -146,7 +146,7 @@ class ScriptRun<Impl extends Host, State, Message, Ghost, Spec> {
     if (sent === undefined) return undefined;
     for (const each of sent) {
       if (each.dst !== this.#crashed) this.#inFlight.add(each);
-      else cluster.listener?.trouble?.({ type: 'packet lost', packet: each });
+      else cluster.listener?.fault?.({ type: 'packet lost', packet: each });
     }
     const replies = sent.filter(({ dst }) => !cluster.names.includes(dst));
     return formatOutcome(
