@@ -166,7 +166,7 @@ const unshrunkFailure = (
 function shrinkFailure(
   service: AnyCampaignService,
   testCase: TestCase<unknown>,
-  { onShrink, patience: searchTimeoutMs, ...request }: BatchRequest,
+  { onShrink, stepTimeoutMs: searchTimeoutMs, ...request }: BatchRequest,
   violation: BoundaryViolation | undefined,
 ): CampaignFailure | undefined {
   const { config, plan } = testCase;
@@ -186,7 +186,7 @@ function shrinkFailure(
   const outcome = behaviours.run(plan, {
     schedule: true,
     signal: heartbeat,
-    patience: stepTimeoutMs,
+    stepTimeoutMs,
   });
   const { refusal, schedule, seen, anyState } = outcome;
   if (wasEndless && refusal === undefined) return undefined;
@@ -209,11 +209,11 @@ function shrinkFailure(
       return {
         ...inner,
         run: (plan, options) =>
-          unlessStopped(() => inner.run(plan, { ...options, signal, patience: stepTimeoutMs }))
+          unlessStopped(() => inner.run(plan, { ...options, signal, stepTimeoutMs }))
           ?? stopped,
         replay: (shorter, options) =>
           unlessStopped(() =>
-            inner.replay(shorter, { ...options, signal, patience: stepTimeoutMs }),
+            inner.replay(shorter, { ...options, signal, stepTimeoutMs }),
           ) ?? stopped,
       };
     },

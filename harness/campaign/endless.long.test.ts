@@ -79,7 +79,7 @@ test.each([
   ['protocol', 'B3 (protocol refines specification): violation at step 2, a count'],
   ['impl', 'B1 (implementation refines protocol): violation at step 2, a does not return'],
 ] as const)('a non-terminating step is reported with the steps before it: %s', (level, message) => {
-  const request = { options: { steps: 50 }, seed: 1, runs: 1, patience: STEP_TIMEOUT_MS };
+  const request = { options: { steps: 50 }, seed: 1, runs: 1, stepTimeoutMs: STEP_TIMEOUT_MS };
   const { failure } = runBatch(campaignAt(counting, level), request);
   expect(failure?.refusal.message).toContain(`${message}\n  ✗ a step ends\n`);
   expect(failure?.schedule?.events).toMatchObject([{ step: 'a' }, { step: 'a' }, { step: 'a' }]);

@@ -45,7 +45,7 @@ export interface SearchRequest {
   /** Stops the search. An unfinished behaviour is omitted. */
   readonly signal?: StopSignal | undefined;
   /** The step timeout in milliseconds. If set, a non-terminating step is reported as a violation. */
-  readonly patience?: number | undefined;
+  readonly stepTimeoutMs?: number | undefined;
 }
 
 export interface TestCaseResult {
@@ -144,7 +144,7 @@ export function unlessStopped<Result>(run: () => Result): Result | undefined {
 function runTestCase(
   service: AnyCampaignService,
   { config, plan: planned }: TestCase<unknown>,
-  { options, signal, patience: stepTimeoutMs }: SearchRequest,
+  { options, signal, stepTimeoutMs }: SearchRequest,
   coverage: StateCoverage | undefined,
   twice: boolean,
 ): TestCaseResult {
@@ -153,7 +153,7 @@ function runTestCase(
     digest: twice,
     signal,
     coverage,
-    patience: stepTimeoutMs,
+    stepTimeoutMs,
     campaign: options,
   };
   const outcome = options.wrongSteps
@@ -175,7 +175,7 @@ function runTestCase(
   if (outcome.refusal !== undefined || !twice) {
     return { ...result, repeated: false, failed: outcome.refusal !== undefined };
   }
-  const secondRun = behaviours.run(planned, { digest: true, signal, patience: stepTimeoutMs });
+  const secondRun = behaviours.run(planned, { digest: true, signal, stepTimeoutMs });
   return { ...result, repeated: true, failed: outcome.digest !== secondRun.digest };
 }
 

@@ -86,7 +86,7 @@ class HistoryRecordBuilder {
     const order =
       checkResult === 'undecided'
         ? undefined
-        : orderOf(table, model, { patience: budget, looks: budget }, evidence?.refused);
+        : orderOf(table, model, { stallBudget: budget, looks: budget }, evidence?.refused);
     const indexByRow = new Map<number, number>();
     for (const row of selectRows(table, this.remainingCapacity, evidence)) {
       const operation = op[row] as number;

@@ -234,15 +234,15 @@ export interface HistoryLimits {
   readonly sweep: SweepLimits;
 }
 
-/** Work is counted in *visits* to calls. `looks` limits their total, and `patience` those without progress. */
+/** Work is counted in *visits* to calls. `looks` limits their total, and `stallBudget` those without progress. */
 const DEFAULT_LIMITS: HistoryLimits = {
-  search: { patience: 3_000_000, looks: 2_000_000_000 },
+  search: { stallBudget: 3_000_000, looks: 2_000_000_000 },
   sweep: { configurations: 100_000, looks: 200_000_000 },
 };
 
 /** Limits for campaigns, which leave a complex history undecided and spend the time on others. */
 export const limitsOfVisits = (visits: number): HistoryLimits => ({
-  search: { patience: visits / 30, looks: visits },
+  search: { stallBudget: visits / 30, looks: visits },
   sweep: { configurations: visits / 300, looks: visits / 3 },
 });
 
@@ -545,12 +545,12 @@ export function buildViolation(
 
 /** Scales the stall budget by `share`. Caps all visits at ten times the result, plus an allowance for each call. */
 function searchLimits(
-  { patience: stallBudget, looks: visits }: SearchLimits,
+  { stallBudget, looks: visits }: SearchLimits,
   share: number,
   calls: number,
 ): SearchLimits {
   const maxVisits = 10 * stallBudget * share + VISITS_PER_CALL * calls;
-  return { patience: stallBudget * share, looks: Math.min(visits, maxVisits) };
+  return { stallBudget: stallBudget * share, looks: Math.min(visits, maxVisits) };
 }
 
 /** Checks a history of these calls. */

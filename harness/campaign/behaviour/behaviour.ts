@@ -166,7 +166,7 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
     isObserved = true,
   ): BehaviourOutcome => {
     const attempts =
-      options.patience === undefined ? undefined : new TimedAttempts(options.patience);
+      options.stepTimeoutMs === undefined ? undefined : new TimedAttempts(options.stepTimeoutMs);
     for (;;) {
       const world = resultOrViolation(() => createWorld(isObserved));
       if (world instanceof BoundaryViolation) {

@@ -119,7 +119,7 @@ export interface BehaviourRunOptions {
    * The step timeout in milliseconds. A step that exceeds it is reported as non-terminating; without a timeout it
    * hangs. A behaviour that is merely long, or runs on a busy machine, is retried with more time.
    */
-  readonly patience?: number | undefined;
+  readonly stepTimeoutMs?: number | undefined;
 }
 
 /** Drives a world event by event. */
@@ -192,7 +192,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
 
   /** Returns the violation that `run` throws, if any. Throws `AttemptTimeoutError` if the run needs more time. */
   #catchViolation(run: () => void): BoundaryViolation | undefined {
-    const { patience: stepTimeoutMs } = this.#options;
+    const { stepTimeoutMs } = this.#options;
     if (stepTimeoutMs === undefined) return catchViolation(run);
     const attempts = this.#attempts ?? new TimedAttempts(stepTimeoutMs);
     const progress = () => ({ steps: this.#eventCount, at: this.#latestEventAt });
@@ -305,7 +305,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   #listen(options: BehaviourRunOptions): void {
     const digest = this.#digest;
     const recorder = this.#recorder;
-    const isTimed = options.patience !== undefined;
+    const isTimed = options.stepTimeoutMs !== undefined;
     if (!options.schedule && recorder === undefined && digest === undefined && !isTimed) return;
     const world = this.#world;
     world.listener = {

@@ -55,9 +55,9 @@ export function rerun(
   const stepTimeoutMs = isTerminationClause(refusal.clause) ? RERUN_STEP_TIMEOUT_MS : undefined;
   const outcome =
     schedule === undefined || full || isNondeterministic
-      ? behaviours.run(plan, { record: true, patience: stepTimeoutMs })
+      ? behaviours.run(plan, { record: true, stepTimeoutMs })
       : rejectUnreadable(() =>
-          behaviours.replay(schedule, { record: true, patience: stepTimeoutMs, asWritten: true }),
+          behaviours.replay(schedule, { record: true, stepTimeoutMs, asWritten: true }),
         );
   const result = toRerun(service, runConfig, outcome);
   const differs = isNondeterministic ? findNondeterminism(behaviours, plan) : undefined;

@@ -12,7 +12,7 @@ export const runBatchInThisThread = (
   service: AnyCampaignService,
   request: BatchRequest,
 ): BatchResult =>
-  runBatch(service, { ...request, patience: STEP_TIMEOUT_MS, shrinkSignal: NEVER_ABORTED });
+  runBatch(service, { ...request, stepTimeoutMs: STEP_TIMEOUT_MS, shrinkSignal: NEVER_ABORTED });
 
 /**
  * Runs the behaviours up to the first failure, or until `isDone` accepts their tally. A model gets the same behaviours

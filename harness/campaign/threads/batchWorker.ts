@@ -13,7 +13,7 @@ import type { SharedData } from './sharedData.ts';
 export const BATCH_WORKER_URL = new URL('../../registry/batchThread.js', import.meta.url);
 
 /** A batch job, with the channels to the main thread. */
-export interface BatchWorkerJob extends BatchJob, Pick<BatchRequest, 'patience'> {
+export interface BatchWorkerJob extends BatchJob, Pick<BatchRequest, 'stepTimeoutMs'> {
   /** The shared memory of two {@link StopFlag}s. */
   readonly stop: Int32Array;
   readonly stopShrinking: Int32Array;

@@ -23,7 +23,7 @@ const MAX_MS_PER_STATE = 5;
 const MAX_EXPLORER_SECONDS = 10;
 const MAX_SHRINK_SECONDS = 10;
 const MAX_CAMPAIGN_SECONDS = 30;
-const BATCH = { seed: 1, patience: STEP_TIMEOUT_MS, shrinkSignal: { aborted: false } };
+const BATCH = { seed: 1, stepTimeoutMs: STEP_TIMEOUT_MS, shrinkSignal: { aborted: false } };
 
 export interface SearchLimits {
   /** How many states the explorer visits before the campaign, if any. */

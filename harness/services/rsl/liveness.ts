@@ -93,7 +93,7 @@ interface ReplicaTiming {
   /** The maximum number of operations in flight, if less than the window. */
   readonly window?: number;
   /** The longest back-off, in retry periods. Default: 1. */
-  readonly patience?: number;
+  readonly maxBackoff?: number;
   /** The interval between idle heartbeats, in heartbeat periods. Default: 1. */
   readonly rest?: number;
 }
@@ -101,7 +101,7 @@ interface ReplicaTiming {
 /** The implementation has one operation per client in flight, backs off, and sends fewer heartbeats when idle. */
 export const IMPL_TIMING: ReplicaTiming = {
   window: 1,
-  patience: Math.max(2 ** MAX_DOUBLINGS, PERIODS_BETWEEN_STATES),
+  maxBackoff: Math.max(2 ** MAX_DOUBLINGS, PERIODS_BETWEEN_STATES),
   rest: IDLE_HEARTBEAT_PERIODS,
 };
 
@@ -239,7 +239,7 @@ export function catchUpBound(
   healed: HealedConditions,
 ): number {
   const { latency: L, reaction: R } = healed;
-  const retryTime = 2 * replicas * (timing.patience ?? 1) * parameters.retryPeriod;
+  const retryTime = 2 * replicas * (timing.maxBackoff ?? 1) * parameters.retryPeriod;
   const round = propagationTime(parameters, healed, timing) + retryTime + 4 * (L + R);
   return replicas * round + CLIENT_PERIOD + 2 * L + R;
 }

@@ -26,7 +26,7 @@ import { prefixTimeline, shortestFailingPrefix } from './shortestFailingPrefix.t
 import { sweep } from './sweep.ts';
 import { type CallTable, Timeline } from './timeline.ts';
 
-const SEARCH_LIMITS = { patience: 1e6, looks: 1e6 };
+const SEARCH_LIMITS = { stallBudget: 1e6, looks: 1e6 };
 const SWEEP_LIMITS = { configurations: 1e4, looks: 1e6 };
 
 /** Applications whose histories have a single partition. The generated histories contain occasional wrong replies. */
@@ -143,15 +143,15 @@ describe('a search and a sweep', () => {
   });
 
   test('return `unsure` when they exceed their limits or are aborted', () => {
-    const search = (patience: number, looks: number): string =>
-      findOrder(timeline, register, { patience, looks }).verdict;
+    const search = (stallBudget: number, looks: number): string =>
+      findOrder(timeline, register, { stallBudget, looks }).verdict;
     expect([search(1e3, 1e7), search(1e7, 1e3), search(1e7, 1e7)]).toEqual([
       'unsure',
       'unsure',
       'none',
     ]);
     const isOver = (): boolean => true;
-    expect(findOrder(timeline, register, { patience: 1e7, looks: 1e7, isOver }).verdict).toBe(
+    expect(findOrder(timeline, register, { stallBudget: 1e7, looks: 1e7, isOver }).verdict).toBe(
       'unsure',
     );
     expect(sweep(timeline, register, { configurations: 1e6, looks: 1e8, isOver }).verdict).toBe(

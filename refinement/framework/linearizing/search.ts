@@ -34,7 +34,7 @@ export interface OrderSearchResult {
 /** The limits of a search, in visits to calls. Repeated visits to a call all count. */
 export interface SearchLimits {
   /** The maximum number of visits without progress. */
-  readonly patience: number;
+  readonly stallBudget: number;
   /** The maximum number of visits in total. */
   readonly looks: number;
   /** Polled periodically. Returning true aborts the search. */
@@ -91,7 +91,7 @@ class Search {
     this.#state = machine.initial;
   }
 
-  run({ patience: stallBudget, looks: maxVisits, isOver }: SearchLimits): OrderSearchResult {
+  run({ stallBudget, looks: maxVisits, isOver }: SearchLimits): OrderSearchResult {
     let visits = 0;
     let steps = 0;
     let lastProgress = 0;
