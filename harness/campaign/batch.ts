@@ -274,7 +274,7 @@ function addOutcome(
   outcome: BehaviourOutcome,
   never: readonly string[],
 ): void {
-  const { seen, promise, testimony } = outcome;
+  const { seen, promise, historyStats } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
   addOptional(tally, 'work', outcome.work);
   for (const waiver of new Set(outcome.waived?.map(formatWaiver)))
@@ -287,10 +287,10 @@ function addOutcome(
   tally.requests += outcome.requests;
   for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
   if (promise !== undefined) tally[promise]++;
-  if (testimony !== undefined) {
+  if (historyStats !== undefined) {
     tally.histories++;
-    tally.calls += testimony.calls;
-    if (testimony.undecided > 0) tally.unclear++;
+    tally.calls += historyStats.calls;
+    if (historyStats.undecided > 0) tally.unclear++;
   }
   const { faults, refused, clauses } = outcome;
   const sometimes = Object.fromEntries(

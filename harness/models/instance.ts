@@ -336,7 +336,7 @@ export class SystemInstance extends DescribedProtocol {
       },
       premises: () => premises?.counts,
       // Calls are not counted here: they are checked at B3.
-      testimony: () => first.calls && { calls: 0, undecided: Number(wasUndecided) },
+      historyStats: () => first.calls && { calls: 0, undecided: Number(wasUndecided) },
       sometimes: () => ({ ...goals.met, ...(mayViewChange && { [VIEW_CHANGES]: hasViewChanged }) }),
     };
   }

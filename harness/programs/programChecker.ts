@@ -56,7 +56,7 @@ export interface Observation extends ObservationContext {
 /** The checks that were made on a behaviour. */
 export type CheckSummary = Pick<
   BehaviourOutcome,
-  'checked' | 'sometimes' | 'promise' | 'testimony' | 'waived' | 'occasions' | 'work'
+  'checked' | 'sometimes' | 'promise' | 'historyStats' | 'waived' | 'occasions' | 'work'
 >;
 
 /** Number of a terminated program's last output lines that a violation shows. */

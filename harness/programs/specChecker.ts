@@ -117,7 +117,7 @@ export class SpecChecker extends ProgramChecker {
       checked: spec ? { B3: observations.length } : hasQueries ? { B3: this.#commits.length } : {},
       sometimes: { ...Object.fromEntries(observed), ...this.#sometimes.met },
       promise: eventually && (this.#isUndecided ? 'undecided' : 'kept'),
-      testimony: historyStats,
+      historyStats,
     };
   }
 

@@ -123,8 +123,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     });
   }
 
-  override get testimony(): HistoryCheckStats | undefined {
-    return this.#recorder?.stats ?? super.testimony;
+  override get historyStats(): HistoryCheckStats | undefined {
+    return this.#recorder?.stats ?? super.historyStats;
   }
 
   /**

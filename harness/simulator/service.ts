@@ -47,7 +47,7 @@ export interface GoalWatcher<State, Message, Ghost> {
   /** See `PremiseTracker.counts`. */
   premises?(): Record<string, number> | undefined;
   /** The result of the client history check, if the system's own invariants perform it. */
-  testimony?(): HistoryCheckStats | undefined;
+  historyStats?(): HistoryCheckStats | undefined;
 }
 
 /** Counts the useful work in one behaviour. A campaign reports it per second, because steps also count idling. */

@@ -404,8 +404,8 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
   }
 
   /** The result of the client history check, or `undefined` if no history is recorded. */
-  get testimony(): HistoryCheckStats | undefined {
-    return this.#watcher.testimony?.();
+  get historyStats(): HistoryCheckStats | undefined {
+    return this.#watcher.historyStats?.();
   }
 
   /** Returns the number of requests checked at B6, if that boundary applies. */

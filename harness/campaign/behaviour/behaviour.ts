@@ -211,7 +211,7 @@ export const emptyOutcome = (): BehaviourOutcome => ({
   faults: emptyFaultCounts(),
   sometimes: {},
   requests: 0,
-  testimony: undefined,
+  historyStats: undefined,
   refused: {},
   clauses: {},
   promise: undefined,

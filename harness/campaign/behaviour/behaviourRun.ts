@@ -67,7 +67,7 @@ export interface BehaviourOutcome {
   /** The number of requests checked against the application that the hosts run (B6). */
   readonly requests: number;
   /** The result of checking the client history, or `undefined` if there were no clients. */
-  readonly testimony: HistoryCheckStats | undefined;
+  readonly historyStats: HistoryCheckStats | undefined;
   /** How often each action was tried and found disabled. */
   readonly refused: Readonly<Record<string, number>>;
   /** How often each guard clause disabled its action. */
@@ -249,7 +249,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const checked = {
       ...world.monitor.checked,
       B6: requests,
-      B7: world.testimony?.calls,
+      B7: world.historyStats?.calls,
       liveness: isLivenessAccountedFor ? Number(promise === 'kept') : undefined,
     };
     // The history checker does not know the hosts' step count.
@@ -269,7 +269,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         world.boundaries.map((each) => [each, checked[each] ?? Number.NaN]),
       ),
       requests: requests || 0,
-      testimony: world.testimony,
+      historyStats: world.historyStats,
       refused: world.refused(),
       clauses: world.clauses(),
       promise,

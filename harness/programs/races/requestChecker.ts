@@ -172,7 +172,7 @@ export class RequestChecker extends SpecChecker {
 
   override summary(): CheckSummary {
     const calls = this.exchanges('concurrent', 'after').length;
-    return { ...super.summary(), testimony: { calls, undecided: 0 } };
+    return { ...super.summary(), historyStats: { calls, undecided: 0 } };
   }
 
   override countExercised(count: AddCount): void {

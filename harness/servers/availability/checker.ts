@@ -231,7 +231,7 @@ export class AvailabilityChecker extends ProgramChecker {
       ...this.#waived.summary(),
       sometimes: Object.fromEntries(goals),
       promise: 'kept',
-      testimony: undefined,
+      historyStats: undefined,
     };
   }
 }

@@ -394,7 +394,7 @@ export class ServerChecker extends ProgramChecker {
       checked: this.#checked,
       sometimes: this.goals.met,
       promise: 'kept',
-      testimony: this.#historyStats,
+      historyStats: this.#historyStats,
     };
   }
 }

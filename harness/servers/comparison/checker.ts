@@ -96,7 +96,7 @@ export class ComparisonChecker extends ProgramChecker {
         'loads that were late in only one of two runs': this.#excusedLoads,
       },
       promise: compared.length > 0 ? 'kept' : 'undecided',
-      testimony: undefined,
+      historyStats: undefined,
     };
   }
 }

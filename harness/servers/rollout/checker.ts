@@ -115,7 +115,7 @@ export class RolloutChecker extends ProgramChecker {
       ...this.#waived.summary(),
       sometimes: Object.fromEntries(Object.keys(GOALS).map((goal) => [goal, this.#met.has(goal)])),
       promise: 'kept',
-      testimony: undefined,
+      historyStats: undefined,
     };
   }
 }

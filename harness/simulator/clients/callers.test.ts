@@ -33,7 +33,7 @@ describe.each([
       expect(one?.refusal).toBeUndefined();
       expect(one?.promise).not.toBe('undecided');
       expect(other?.digest).toBe(one?.digest);
-      calls += one?.testimony?.calls ?? 0;
+      calls += one?.historyStats?.calls ?? 0;
     }
     expect(calls).toBeGreaterThan(10);
   });
@@ -62,7 +62,7 @@ describe.each([
     ];
     const replayed = cases[0]?.behaviours.replay({ events });
     expect(replayed?.refusal).toBeUndefined();
-    expect(replayed?.testimony?.calls).toBe(0);
+    expect(replayed?.historyStats?.calls).toBe(0);
   });
 });
 
