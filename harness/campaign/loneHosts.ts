@@ -72,7 +72,7 @@ export function loneCampaign<Config extends LoneConfig, Impl extends Host, State
     level: 'impl',
     runs: 1,
     settings: {},
-    objections: () => [],
+    optionErrors: () => [],
     remarks: () => [],
     shapes: () => fc.noBias(fc.noShrink(fc.integer())).map(testCaseOf),
     behaviours: (config) =>

@@ -114,7 +114,7 @@ interface ServiceInfo<ServiceSettings> {
   /** The settings that this service has. */
   readonly settings: SettingDefinitions;
   /** Validates the options. Returns one sentence for each reason why no configuration satisfies them. */
-  objections(options: CampaignOptions<ServiceSettings>): readonly string[];
+  optionErrors(options: CampaignOptions<ServiceSettings>): readonly string[];
   /** Returns warnings about options that are valid but probably unintended, one sentence each. */
   remarks(options: CampaignOptions<ServiceSettings>): readonly string[];
   /** The coverage goals that these options rule out. */
@@ -160,7 +160,7 @@ export const anyService = <Config, ServiceSettings extends CampaignSettings = Ca
   service: CampaignService<Config, ServiceSettings>,
 ): AnyCampaignService => ({
   ...service,
-  objections: (options) => service.objections(options as CampaignOptions<ServiceSettings>),
+  optionErrors: (options) => service.optionErrors(options as CampaignOptions<ServiceSettings>),
   remarks: (options) => service.remarks(options as CampaignOptions<ServiceSettings>),
   shapes: (options) => {
     for (const name of Object.keys(options.settings ?? {})) {

@@ -256,7 +256,7 @@ function campaignOf(system: AnyDescription, level: Level): AnyCampaignService {
     runs: DEFAULT_RUNS,
     specifiesOnlyPackets: specifiesOnlyPackets(system),
     settings: describedSettings(system),
-    objections: (options) => validateOptions(system, options),
+    optionErrors: (options) => validateOptions(system, options),
     namedGoals: (options) => namedGoalsOf(system, varied, options),
     explorerChecks: (options) => explorerChecksOf(system, options),
     configGoals: (config: Config, options) => configGoalsOf(system, varied, config, options),

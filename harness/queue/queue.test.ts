@@ -64,7 +64,7 @@ describe('the digest of a module', () => {
       matchSubject(subject, { ownProgram: subject.program, modules }, systemLoader);
     expect(match([copy, main()])).toEqual({ system: main() });
     // A path outside the worker's directory is ignored.
-    expect(match([copy])).toEqual({ objection: expect.stringContaining('--module') });
+    expect(match([copy])).toEqual({ rejection: expect.stringContaining('--module') });
   });
 
   test('excludes workers with different code, whatever their version', () => {
@@ -77,11 +77,11 @@ describe('the digest of a module', () => {
     ];
     const matches = others.map((other) => matchSubject(other, worker, systemLoader));
     expect(matches).toEqual([
-      { objection: expect.stringContaining('other code or packages') },
-      { objection: expect.stringContaining('version 9.0.0') },
+      { rejection: expect.stringContaining('other code or packages') },
+      { rejection: expect.stringContaining('version 9.0.0') },
     ]);
     expect(matchSubject({ ...subject, system: 'chess' }, worker, systemLoader)).toEqual({
-      objection: 'it has no system chess',
+      rejection: 'it has no system chess',
     });
   });
 });

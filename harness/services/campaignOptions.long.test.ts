@@ -58,7 +58,7 @@ describe('--faults', () => {
 
   test('rejects a kind of another level', async () => {
     const campaign = await campaignOf('sht', 'impl');
-    expect(campaign.objections({ settings: { faults: 'loss,dns' } })).toEqual([
+    expect(campaign.optionErrors({ settings: { faults: 'loss,dns' } })).toEqual([
       expect.stringMatching(/^unknown fault "dns"; the level impl has: loss, /),
     ]);
   });
@@ -96,7 +96,7 @@ describe('--wrong', () => {
       const campaign = await campaignOf(name, level);
       const wrong = 'votes-below-its-promise-and-keeps-it';
       expect(campaign.settings.wrong.values()).not.toContain(wrong);
-      expect(campaign.objections({ settings: { wrong } }).join()).toContain(
+      expect(campaign.optionErrors({ settings: { wrong } }).join()).toContain(
         'campaign rsl --level protocol',
       );
     },

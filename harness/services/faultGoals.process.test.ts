@@ -87,7 +87,7 @@ test('these tests have every built-in campaign that takes --faults', async () =>
   const subjects = systems.flatMap(({ name, campaigns }) =>
     campaigns
       .filter((campaign) => 'faults' in campaign.settings)
-      .filter((campaign) => campaign.objections(NO_FAULTS).length === 0)
+      .filter((campaign) => campaign.optionErrors(NO_FAULTS).length === 0)
       .map(({ level }) => `${name} ${level}`),
   );
   expect(subjects.sort()).toEqual(Object.keys({ ...HOST_RUNS, ...SERVER_RUNS }).sort());

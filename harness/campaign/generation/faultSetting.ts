@@ -74,8 +74,8 @@ export function withFaultSetting(service: AnyCampaignService): AnyCampaignServic
   return {
     ...service,
     settings: { ...service.settings, faults: { ...setting, about } },
-    objections: (options) => [
-      ...service.objections(withoutSetting(options, 'faults')),
+    optionErrors: (options) => [
+      ...service.optionErrors(withoutSetting(options, 'faults')),
       ...(chosenFaults(options) ?? [])
         .filter((kind) => !kinds.includes(kind))
         .map(

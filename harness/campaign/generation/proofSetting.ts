@@ -30,7 +30,7 @@ export function withProofSetting(
   return {
     ...service,
     settings: { ...service.settings, proofSteps: { takes: 'count', about } },
-    objections: (options) => service.objections(others(options)),
+    optionErrors: (options) => service.optionErrors(others(options)),
     shapes(options) {
       // A deliberate mistake is meant to show the invariant that refuses it, whatever the seed.
       const isSampled = service.mistakeIn?.(options) === undefined;

@@ -84,10 +84,10 @@ export function declareWrongSetting(
     ...service,
     settings: { ...service.settings, wrong: wrongSetting(catalogue, level) },
     mistakeIn: (options) => catalogue.chosenIn(options)?.name,
-    objections(options) {
+    optionErrors(options) {
       const mutation = catalogue.chosenIn(options);
       if (mutation === undefined || catalogue.at(level).includes(mutation))
-        return service.objections(options);
+        return service.optionErrors(options);
       return [
         `"${mutation.name}" changes only when an action is enabled, and the level ${level} needs a changed step; `
           + `use \`campaign ${catalogue.system} --level protocol\`, or see \`--level ${level} --wrong ${LIST}\``,

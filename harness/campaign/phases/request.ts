@@ -28,7 +28,7 @@ export function requestFor(
 ): CampaignRequest {
   const { module, runs, time, jobs, requireCoverage } = choices;
   const hasCorpus = choices.corpus !== undefined;
-  const errors = service.objections(options);
+  const errors = service.optionErrors(options);
   if (errors.length > 0) throw new UsageError(errors.join('; '));
   // The bug that `--wrong` plants, if any.
   const mistake = service.mistakeIn?.(options);

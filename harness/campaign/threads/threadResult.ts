@@ -7,7 +7,7 @@
 import { UsageError } from '../../../impl/support/usageError.ts';
 
 export interface SerialisedUsageError {
-  readonly objection: string;
+  readonly usageError: string;
 }
 
 /** Wraps a thread's task so that it returns a UsageError as data instead of throwing it. */
@@ -19,7 +19,7 @@ export const wrapTask =
     } catch (error) {
       // Compare by name, because a user's module may have imported another copy of the class.
       if (error instanceof Error && error.name === 'UsageError') {
-        return { objection: error.message } satisfies SerialisedUsageError;
+        return { usageError: error.message } satisfies SerialisedUsageError;
       }
       throw error;
     }
@@ -27,7 +27,7 @@ export const wrapTask =
 
 /** Returns the task's result, or rethrows its {@link UsageError}. */
 export function unwrapResult<Result>(result: Result | SerialisedUsageError): Result {
-  const { objection: message } = Object(result) as Partial<SerialisedUsageError>;
+  const { usageError: message } = Object(result) as Partial<SerialisedUsageError>;
   if (message !== undefined) throw new UsageError(message);
   return result as Result;
 }

@@ -134,7 +134,7 @@ export function selectedSizes(
   if (sizes.length === 0) throw new UsageError('hosts must list at least one number');
   const campaign = campaignAt(system, 'protocol');
   const [problem] = sizes.flatMap(
-    (size) => checkNumbers({ hosts: size }) ?? campaign.objections({ hosts: size }),
+    (size) => checkNumbers({ hosts: size }) ?? campaign.optionErrors({ hosts: size }),
   );
   if (problem !== undefined) throw new UsageError(problem);
   return sizes;

@@ -29,7 +29,7 @@ export const lockProtocolCampaign: CampaignService<LockConfig, LockSettings> = {
   level: 'protocol',
   runs: 10_000,
   settings: LOCK_SETTINGS,
-  objections: ({ compatible, settings }) =>
+  optionErrors: ({ compatible, settings }) =>
     compatible && settings?.durable ? [COMPATIBLE_NOT_DURABLE] : [],
   remarks: () => [],
   config: lockConfig,

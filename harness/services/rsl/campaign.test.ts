@@ -143,13 +143,13 @@ describe('campaigns on the replicated service', () => {
       'the original does not count the bytes of replies',
     ],
   ])('reject %j', (options, reason) => {
-    expect(rslProtocolCampaign.objections(options).join('; ')).toContain(reason);
+    expect(rslProtocolCampaign.optionErrors(options).join('; ')).toContain(reason);
   });
 
   test('accept valid options, and warn about an even number of replicas', () => {
-    expect(rslProtocolCampaign.objections({})).toEqual([]);
+    expect(rslProtocolCampaign.optionErrors({})).toEqual([]);
     expect(
-      rslProtocolCampaign.objections({ hosts: 4, settings: { window: 64, batch: 100 } }),
+      rslProtocolCampaign.optionErrors({ hosts: 4, settings: { window: 64, batch: 100 } }),
     ).toEqual([]);
     expect(rslProtocolCampaign.remarks({ hosts: 4 })).toHaveLength(1);
     expect(rslProtocolCampaign.remarks({ hosts: 3 })).toEqual([]);

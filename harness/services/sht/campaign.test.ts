@@ -156,12 +156,12 @@ describe('campaigns on the hash table', () => {
       'the original moves at most 61 keys at a time',
     ],
   ])('reject %j', (options, reason) => {
-    expect(shtProtocolCampaign.objections(options).join('; ')).toContain(reason);
+    expect(shtProtocolCampaign.optionErrors(options).join('; ')).toContain(reason);
   });
 
   test('accept valid options without remarks', () => {
-    expect(shtProtocolCampaign.objections({})).toEqual([]);
-    expect(shtProtocolCampaign.objections({ hosts: 26, settings: { keys: 10_000 } })).toEqual([]);
+    expect(shtProtocolCampaign.optionErrors({})).toEqual([]);
+    expect(shtProtocolCampaign.optionErrors({ hosts: 26, settings: { keys: 10_000 } })).toEqual([]);
     expect(shtProtocolCampaign.remarks({ hosts: 4 })).toEqual([]);
   });
 

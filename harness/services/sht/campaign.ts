@@ -196,7 +196,7 @@ export const shtProtocolCampaign: CampaignService<ShtConfig, ShtSettings> = {
   level: 'protocol',
   runs: 8_000,
   settings: SHT_SETTINGS,
-  objections: (options) => {
+  optionErrors: (options) => {
     const fixed = fixedByOptions(options);
     const preset = fixed.compatible ? COMPATIBLE : DEFAULT;
     const { clients = 1, keys = 1 } = options.settings ?? {};
