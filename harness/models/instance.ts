@@ -127,9 +127,9 @@ export class SystemInstance extends DescribedProtocol {
     unknown
   > {
     const faults = this.description.strangers ? [] : [...STRANGER_FAULTS, IGNORE];
-    const { lie, ...hosts } = runningHosts(this.#simulatedSystem(this.hostRefinement(), faults));
+    const { forge, ...hosts } = runningHosts(this.#simulatedSystem(this.hostRefinement(), faults));
     // Without messages there is nothing to forge: strangers send only malformed bytes.
-    return lie && Object.keys(this.description.messages).length > 0 ? { ...hosts, lie } : hosts;
+    return forge && Object.keys(this.description.messages).length > 0 ? { ...hosts, forge } : hosts;
   }
 
   #simulatedSystem(
@@ -182,7 +182,7 @@ export class SystemInstance extends DescribedProtocol {
       createHost: (me) => createHost(me),
       ...(durable && { createDurable: (me, _, storage) => createHost(me, storage) }),
       encode: (message) => encode(messages, message as never),
-      lie: (random, observed) => forgedMessage(messages, random, observed),
+      forge: (random, observed) => forgedMessage(messages, random, observed),
       clients: (random) => this.#createClients(random),
       maySend: ({ calls }, { src, msg }) =>
         calls === undefined || !this.clients.includes(src) || !isWaiting(calls, src, msg),

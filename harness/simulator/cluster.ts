@@ -353,9 +353,9 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#recorder?.asked(packet);
   }
 
-  lie(random: Random, captured: readonly FramedPacket[]): ForgedMessage<Uint8Array> {
+  forge(random: Random, captured: readonly FramedPacket[]): ForgedMessage<Uint8Array> {
     const payloads = captured.map(({ msg }) => msg);
-    const { lie: forge } = this.#service;
+    const { forge } = this.#service;
     if (forge !== undefined && random.happens(FORGE_RATE)) {
       return { msg: forge(random, payloads), fault: 'a stranger lied' };
     }

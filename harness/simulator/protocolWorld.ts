@@ -129,9 +129,9 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     this.#scheduler.beginFair(new Random(seed));
   }
 
-  lie(random: Random, captured: readonly SimPacket<Message>[]): ForgedMessage<Message> {
+  forge(random: Random, captured: readonly SimPacket<Message>[]): ForgedMessage<Message> {
     const messages = captured.map(({ msg }) => msg);
-    return { msg: this.#service.lie(random, messages), fault: 'a stranger lied' };
+    return { msg: this.#service.forge(random, messages), fault: 'a stranger lied' };
   }
 
   override stateOf(host: number): State {

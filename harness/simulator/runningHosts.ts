@@ -19,14 +19,14 @@ interface Codec<Message> {
 export function runningHosts<Impl extends Host, State, Message extends object, Ghost, Spec>(
   system: SimulatedSystem<Impl, State, Message, Ghost, Spec>,
 ): SimulatedService<Impl, State, Message, Ghost, Spec> {
-  const { encode, expect, atLimits, lie: forge, clients, ...shared } = system;
+  const { encode, expect, atLimits, forge, clients, ...shared } = system;
   // If only hosts send messages, liveness checks have no client and need no encoding.
   if (encode === undefined) return { ...shared, ...(expect && { expect: expect as never }) };
   const codec = { encode: memoise(encode), decode: system.refinement.readAsImpl };
   return {
     ...shared,
     clients: (random) => clients(random).map((client) => encodingClient(client, codec)),
-    lie: (random, captured) => {
+    forge: (random, captured) => {
       if (atLimits === undefined) return encode(forge(random, captured.map(codec.decode)));
       switch (random.below(atLimits.every)) {
         case 0:

@@ -132,7 +132,7 @@ export interface SimulatedProtocol<State, Message, Ghost, Spec>
   /** Called with the global time before each step, if hosts have wall clocks. */
   setTime?(time: number): void;
   /** Forges a message, possibly based on captured ones. */
-  lie(random: Random, captured: readonly Message[]): Message;
+  forge(random: Random, captured: readonly Message[]): Message;
   clients(random: Random): readonly SimulatedClient<Message>[];
   /** The clauses that can disable an action in this configuration. A campaign reports those that never do. */
   readonly clauses?: Clauses;
@@ -199,7 +199,7 @@ export interface SimulatedService<Impl extends Host, State, Message, Ghost, Spec
   extends SimulatedBase<State, Message, Ghost, Spec, Uint8Array>,
     ImplementationParts<Impl, State, Message, Ghost, Spec> {
   /** Forges a message, possibly based on captured ones. If absent, strangers make up only malformed bytes. */
-  lie?(random: Random, captured: readonly Uint8Array[]): Uint8Array;
+  forge?(random: Random, captured: readonly Uint8Array[]): Uint8Array;
 }
 
 /**

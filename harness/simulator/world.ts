@@ -252,7 +252,7 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
   /** Checks a packet that a client or stranger has sent. */
   protected abstract observeSent(packet: P): void;
   /** Forges a message, possibly based on captured packets. */
-  abstract lie(random: Random, captured: readonly P[]): ForgedMessage<Payload>;
+  abstract forge(random: Random, captured: readonly P[]): ForgedMessage<Payload>;
 
   /** Returns the number of packets sent from `src` to `dst` so far. */
   sentSoFar(src: EndPoint, dst: EndPoint): number {

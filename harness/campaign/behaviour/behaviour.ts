@@ -93,7 +93,7 @@ export const behavioursOf = <Impl extends Host, State, Message, Ghost, Spec>(
     'impl',
     [
       ...(service.createDurable ? [] : RESTART_FAULTS),
-      ...(service.lie === undefined ? ['a stranger lied'] : []),
+      ...(service.forge === undefined ? ['a stranger lied'] : []),
       ...(service.holds ? [] : [HELD_PACKET_FAULT]),
     ],
     (isObserved) => {

@@ -25,7 +25,7 @@ interface ParsingHosts {
     HostRefinement<unknown, unknown, unknown>,
     'read' | 'readAsImpl' | 'invalid'
   >;
-  lie?(random: Random, received: readonly Uint8Array[]): Uint8Array;
+  forge?(random: Random, received: readonly Uint8Array[]): Uint8Array;
 }
 
 /** Wraps a check as behaviours. The check receives a seed and returns the number of steps checked. */
@@ -66,7 +66,7 @@ export const messagesAlone = <Config>(
 ): TestDriver => ({
   shapes,
   behaviours: (config) => {
-    const { refinement, lie: forge } = hosts(config as Config);
+    const { refinement, forge } = hosts(config as Config);
     const parseOnly = { ...refinement, protocol: IGNORING_PROTOCOL, compare: () => undefined };
     return behavioursFromCheck((seed) => {
       const checker = new HostStepChecker<undefined, undefined, unknown>(parseOnly);

@@ -83,8 +83,8 @@ const truth = (): boolean => true;
 const pair = (count: number) => [count, ([] as Host[])[0].settings];
 
 /** Its fold is its own negation. */
-const liar = (state: boolean, length: number): boolean =>
-  Array.from({ length }).every((_, index) => !foldPrefix([length], index + 1, state, liar));
+const paradox = (state: boolean, length: number): boolean =>
+  Array.from({ length }).every((_, index) => !foldPrefix([length], index + 1, state, paradox));
 
 const IS_NATURAL = { ensures: (_: number, count: number) => count >= 0 };
 const ENDLESS = /a loop of the proof that may not end$/;
@@ -155,7 +155,7 @@ describe('a `record` cannot hide a wrong step', () => {
     ],
     [
       'by a fold that calls itself',
-      hiding(({ count }) => foldPrefix([0 - count], 1, true, liar)),
+      hiding(({ count }) => foldPrefix([0 - count], 1, true, paradox)),
       /depends on itself$/,
     ],
   ])('%s', async (_, changes, expected) => {

@@ -255,7 +255,7 @@ function simulatedSystem(config: RslConfig, level: Level): RslSystem {
     ...(isImpl && { strangers: HEX_STRANGERS }),
     // The compatible wire format cannot represent every message.
     encode: wireOf(application, false).write,
-    lie: (random) => forgedMessage({ replicas, application, ...forgeryContext }, random),
+    forge: (random) => forgedMessage({ replicas, application, ...forgeryContext }, random),
     atLimits: { every: FORGED_EVERY, grammar: wireOf(application, false).grammar },
     watch: () => watchGoals({ ...goalsOf(config), ...(isImpl && implementationGoals(config)) }),
     countWork,

@@ -39,7 +39,7 @@ describe('forged messages', () => {
     const world = new ProtocolWorld(rslProtocol(CONFIG));
     const seen = new Set<string>();
     for (let count = 0; count < 300; count++) {
-      const { msg } = world.lie(random, []);
+      const { msg } = world.forge(random, []);
       const host = random.below(3);
       world.step(host, world.send('mallory', replicasOf(3)[host] ?? '', msg), count, random);
       expect(world.lastAction === 'ignore').toBe(msg.type !== 'request');

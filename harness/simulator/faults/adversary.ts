@@ -156,7 +156,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
       this.#faults['a stranger repeated a host']++;
       this.#injector.carry(this.#world.repeat(src, dst, random.pick(captured)));
     } else {
-      const { msg, fault } = this.#world.lie(random, captured);
+      const { msg, fault } = this.#world.forge(random, captured);
       this.#faults[fault]++;
       this.#injector.carry(this.#world.send(src, dst, msg));
     }

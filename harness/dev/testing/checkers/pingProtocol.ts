@@ -173,7 +173,7 @@ export const pingService = (
   receivers: () => [receivePing, echo, echoEarlier, ignoreStale].map(({ name }) => name),
   nextDeadline: ({ pingsSent }, clock) =>
     pingsSent < 3 && 10 * pingsSent > clock ? 10 * pingsSent : Number.POSITIVE_INFINITY,
-  lie: (random) => random.below(5),
+  forge: (random) => random.below(5),
   clients: () => [],
   watch: () => {
     let steps = 0;
