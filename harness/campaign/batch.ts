@@ -122,13 +122,13 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
       if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
       continue;
     }
-    const key = violationKey(outcome.refusal);
+    const key = violationKey(outcome.violation);
     if (known?.has(key)) continue;
     request.onInterim?.(
       resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
     );
     onShrink?.(outcome.seen.steps);
-    const failure = shrinkFailure(service, testCase, request, outcome.refusal);
+    const failure = shrinkFailure(service, testCase, request, outcome.violation);
     onShrink?.(0);
     if (failure !== undefined) failures.push(failure);
     request.onInterim?.(resultWith(failures));
@@ -143,7 +143,7 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
 const unshrunkFailure = (
   { name, level, programs }: AnyCampaignService,
   { config, plan }: TestCase<unknown>,
-  { refusal, seen }: BehaviourOutcome,
+  { violation, seen }: BehaviourOutcome,
   endedEarly: boolean,
 ): CampaignFailure => ({
   version: 1,
@@ -152,8 +152,8 @@ const unshrunkFailure = (
   config,
   plan,
   ...(programs && { world: programs.world }),
-  refusal: refusal
-    ? serialiseViolation(refusal)
+  refusal: violation
+    ? serialiseViolation(violation)
     : determinismViolation('two runs were not the same'),
   length: seen.steps,
   ...(endedEarly && { endedEarly }),
@@ -188,20 +188,20 @@ function shrinkFailure(
     signal: heartbeat,
     stepTimeoutMs,
   });
-  const { refusal, schedule, seen, anyState } = outcome;
-  if (wasEndless && refusal === undefined) return undefined;
+  const { violation: found, schedule, seen, anyState } = outcome;
+  if (wasEndless && found === undefined) return undefined;
   const difference = wasEndless ? undefined : findNondeterminism(behaviours, plan, heartbeat);
-  if (difference !== undefined || refusal === undefined || schedule === undefined) {
+  if (difference !== undefined || found === undefined || schedule === undefined) {
     const nondeterminism =
       difference ?? determinismViolation('two runs were not the same, but more runs were');
     return { ...common, refusal: nondeterminism, length: seen.steps };
   }
   // The violation is a single step from an arbitrary state, so only the configuration can be simplified.
   if (anyState) {
-    return { ...common, foundIn: config, ...simplestStep(service, testCase, refusal), length: 1 };
+    return { ...common, foundIn: config, ...simplestStep(service, testCase, found), length: 1 };
   }
   // The shrinker's runs get the signal and the step timeout. An aborted run counts as having no violation.
-  const stopped = { ...outcome, refusal: undefined };
+  const stopped = { ...outcome, violation: undefined };
   const stoppable = {
     usual: defaultConfigFor(service, config),
     behaviours: (simpler: unknown): Behaviours => {
@@ -219,8 +219,8 @@ function shrinkFailure(
     },
   };
   const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
-  const shrunk = shrinkAll(stoppable, testCase, schedule, refusal, limit, onShrink);
-  const final = shrunk.outcome.refusal;
+  const shrunk = shrinkAll(stoppable, testCase, schedule, found, limit, onShrink);
+  const final = shrunk.outcome.violation;
   // A schedule cannot always reproduce the violation that the plan led to. Fall back to the plan alone.
   if (final === undefined) {
     return unshrunkFailure(service, testCase, outcome, signal?.aborted === true);
@@ -255,14 +255,14 @@ function simplestStep(
 ): Pick<CampaignFailure, 'config' | 'plan' | 'refusal'> {
   // The behaviour after that step is irrelevant.
   const onlyStep = { ...plan, steps: 0 };
-  let refusal = target;
+  let violation = target;
   const simple = simplify(config, service.usual ?? config, (simpler) => {
     const outcome = behavioursIfValid(service, simpler)?.run(onlyStep);
-    if (!outcome?.anyState || outcome.refusal?.clause !== target.clause) return false;
-    refusal = outcome.refusal;
+    if (!outcome?.anyState || outcome.violation?.clause !== target.clause) return false;
+    violation = outcome.violation;
     return true;
   });
-  return { config: simple, plan: onlyStep, refusal: serialiseViolation(refusal) };
+  return { config: simple, plan: onlyStep, refusal: serialiseViolation(violation) };
 }
 
 /**

@@ -97,7 +97,7 @@ describe('a batch', () => {
     expect(failure?.schedule?.events.length).toBeLessThanOrEqual(20);
     const config = failure?.config as LockConfig;
     const replayed = skipping.behaviours(config).replay(failure?.schedule ?? EMPTY_SCHEDULE);
-    expect(replayed.refusal?.message).toBe(failure?.refusal.message);
+    expect(replayed.violation?.message).toBe(failure?.refusal.message);
   });
 
   test('can be aborted in mid-behaviour, and omits that behaviour', () => {
@@ -140,7 +140,7 @@ describe('a batch', () => {
     const { config, foundIn, plan, refusal } = failure as CampaignFailure;
     expect(config).toMatchObject({ hosts: 2, retryPeriod: 200, hold: 0 });
     expect(foundIn).toMatchObject({ hosts: 7 });
-    expect(skipping.behaviours(foundIn).run(plan).refusal?.clause).toBe(refusal.clause);
+    expect(skipping.behaviours(foundIn).run(plan).violation?.clause).toBe(refusal.clause);
   });
 
   test('reports a nondeterministic host', () => {
@@ -204,7 +204,7 @@ describe('a schedule', () => {
         const found = behaviours.run(plan, { schedule: true, transcript: true });
         const replayed = behaviours.replay(found.schedule ?? EMPTY_SCHEDULE, { transcript: true });
         expect(replayed.transcript).toEqual(found.transcript);
-        expect(replayed.refusal).toBeUndefined();
+        expect(replayed.violation).toBeUndefined();
       }),
       { numRuns: 50 },
     );
@@ -212,7 +212,7 @@ describe('a schedule', () => {
 
   test('skips impossible events', () => {
     const behaviours = LOCK.behaviours({ ...CONFIG, hosts: 2 });
-    const { seen, refusal } = behaviours.replay({
+    const { seen, violation } = behaviours.replay({
       events: [
         { step: 'b', clock: 0, receives: { src: 'a', back: 0 } },
         { step: 'stranger', clock: 0 },
@@ -220,7 +220,7 @@ describe('a schedule', () => {
         { step: 'a', clock: 0 },
       ],
     });
-    expect(refusal).toBeUndefined();
+    expect(violation).toBeUndefined();
     expect(seen.steps).toBe(1);
   });
 });
@@ -241,9 +241,9 @@ test('a lost transfer that is never offered again shrinks to the grant that was 
   const behaviours = behavioursOf(service);
   const faults = { loss: 0.5, latency: 5 };
   const plan = { seed: 3, steps: 50, faults: { ...NO_FAULTS, ...faults } };
-  const { schedule, refusal } = behaviours.run(plan, { schedule: true });
-  expect(refusal?.boundary).toBe('liveness');
-  const shrunk = shrink(behaviours, schedule ?? EMPTY_SCHEDULE, refusal as BoundaryViolation);
+  const { schedule, violation } = behaviours.run(plan, { schedule: true });
+  expect(violation?.boundary).toBe('liveness');
+  const shrunk = shrink(behaviours, schedule ?? EMPTY_SCHEDULE, violation as BoundaryViolation);
   expect(shrunk.schedule.events).toEqual([{ step: 'a', clock: 0 }]);
 });
 
@@ -299,7 +299,7 @@ describe('the step table of a counterexample', () => {
   });
 
   test('uses the same step numbers as the violation, and ends with the violating step', () => {
-    const { transcript: steps, refusal } = failingAtEnd.replay(
+    const { transcript: steps, violation } = failingAtEnd.replay(
       {
         events: [
           { from: 'mallory', to: 'a', says: '00' },
@@ -317,14 +317,14 @@ describe('the step table of a counterexample', () => {
       [1, 'b'],
       [2, 'the system'],
     ]);
-    expect(refusal?.message).toContain('violation at step 2, the system is checked');
+    expect(violation?.message).toContain('violation at step 2, the system is checked');
     expect(formatStepTable(steps).split('\n').at(-1)).toMatch(
       /^ *2 +the system is checked +✗ violation$/,
     );
   });
 
   test('numbers a packet from a stranger if it is the violation', () => {
-    const { transcript: steps, refusal } = LOCK.behaviours(CONFIG).replay(
+    const { transcript: steps, violation } = LOCK.behaviours(CONFIG).replay(
       {
         events: [
           { step: 'a', clock: 7 },
@@ -333,7 +333,7 @@ describe('the step table of a counterexample', () => {
       },
       { transcript: true },
     );
-    expect(refusal?.message).toContain('violation at step 1, b sends');
+    expect(violation?.message).toContain('violation at step 1, b sends');
     expect(steps.map(({ step }) => step)).toEqual([0, 1]);
   });
 

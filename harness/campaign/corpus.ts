@@ -167,8 +167,8 @@ export class Corpus {
 
   /** Saves a failure. `module` is the module that exports the system, unless it is built in. */
   saveFailure(failure: CampaignFailure, module?: string): void {
-    const { service, level, refusal } = failure;
-    const name = nameFor([service, level, violationKey(refusal)], FAILURE_SUFFIX);
+    const { service, level, refusal: violation } = failure;
+    const name = nameFor([service, level, violationKey(violation)], FAILURE_SUFFIX);
     const isLong = JSON.stringify(failure).length > MAX_FILE_BYTES;
     const short = isLong ? withoutSchedule(failure) : failure;
     this.#tryWrite(() => {

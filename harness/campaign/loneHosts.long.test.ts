@@ -35,12 +35,12 @@ test('a bug in the recovery of large epochs is found, shrunk, and replayed from 
   const { failure } = runBatch(LOCK, { ...REQUEST, runs: 1_000 });
   const saved = parseFailure('failure.json', JSON.parse(JSON.stringify(failure)));
   expect(saved.length).toBeLessThanOrEqual(6);
-  const { text, refusal } = explainFailure(LOCK, saved);
-  expect(refusal.boundary).toBe('B5');
+  const { text, violation } = explainFailure(LOCK, saved);
+  expect(violation.boundary).toBe('B5');
   expect(text).toMatch(/^A lone host of lock.*\(invented peer\).*at +\.?epoch/s);
-  expect(explainFailure(LOCK, saved, true).refusal.boundary).toBe('B5');
+  expect(explainFailure(LOCK, saved, true).violation.boundary).toBe('B5');
   vi.restoreAllMocks();
-  expect(explainFailure(LOCK, saved).refusal).toBeUndefined();
+  expect(explainFailure(LOCK, saved).violation).toBeUndefined();
 });
 
 test.each([
@@ -52,11 +52,11 @@ test.each([
   const testCases = fc.sample(campaign.loneHosts.service.shapes({}), { seed: 1, numRuns: 10 });
   const taken = testCases.flatMap(({ config, plan }) => {
     const behaviours = campaign.behaviours(JSON.parse(JSON.stringify(config)));
-    const { refusal, schedule, digest, seen } = behaviours.run(plan, {
+    const { violation, schedule, digest, seen } = behaviours.run(plan, {
       schedule: true,
       digest: true,
     });
-    expect(refusal).toBeUndefined();
+    expect(violation).toBeUndefined();
     expect(behaviours.replay(schedule, { digest: true }).digest).toBe(digest);
     return Object.keys(seen.actions).filter((action) => seen.actions[action] > 0);
   });

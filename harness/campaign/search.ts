@@ -172,8 +172,8 @@ function runTestCase(
     outcome: goals ? { ...outcome, sometimes: { ...outcome.sometimes, ...goals } } : outcome,
     never,
   };
-  if (outcome.refusal !== undefined || !twice) {
-    return { ...result, repeated: false, failed: outcome.refusal !== undefined };
+  if (outcome.violation !== undefined || !twice) {
+    return { ...result, repeated: false, failed: outcome.violation !== undefined };
   }
   const secondRun = behaviours.run(planned, { digest: true, signal, stepTimeoutMs });
   return { ...result, repeated: true, failed: outcome.digest !== secondRun.digest };

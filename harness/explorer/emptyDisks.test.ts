@@ -31,6 +31,6 @@ test.each([
 ])('a store must not be admitted %s', (_, Mutant, steps) => {
   const model = new Mutant(3, 1);
   const { counterexample } = explore(model);
-  expect(model.checks).toContain(counterexample?.refusal.failed);
+  expect(model.checks).toContain(counterexample?.violation.failed);
   expect(counterexample?.behaviour.steps).toHaveLength(steps);
 });

@@ -39,8 +39,8 @@ describe.each(EXAMPLES)('$name', ({ system, wrong }) => {
   });
 
   test.each(Object.entries(wrong))('the mutant %s is killed', async (name, [clause, steps]) => {
-    const { refusal, behaviour } = (await exploreWith({ wrong: name })).found.counterexample;
-    expect(JSON.stringify(refusal)).toContain(clause);
+    const { violation, behaviour } = (await exploreWith({ wrong: name })).found.counterexample;
+    expect(JSON.stringify(violation)).toContain(clause);
     expect(behaviour.steps).toHaveLength(steps);
   });
 });

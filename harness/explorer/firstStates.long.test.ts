@@ -14,10 +14,10 @@ async function exploreFirstStates(
   const protocol = campaignAt(system, 'protocol');
   const found = firstStates(await system.exploration(), protocol, { settings });
   if (found.failure === undefined) return found;
-  const { transcript: steps, refusal: violation } = explainFailure(protocol, found.failure);
+  const { transcript: steps, violation } = explainFailure(protocol, found.failure);
   expect(violation?.clause).toBe(found.failure.refusal.clause);
   // Only the schedule reproduces the violation.
-  expect(explainFailure(protocol, found.failure, true).refusal?.clause).toBe(violation?.clause);
+  expect(explainFailure(protocol, found.failure, true).violation?.clause).toBe(violation?.clause);
   return { ...found, steps: steps.map(({ host, action, clock }) => `${host} ${action} ${clock}`) };
 }
 

@@ -190,7 +190,7 @@ function replay(
   signal: ExploreOptions['signal'],
 ): { readonly failure?: CampaignFailure; readonly isBlocked?: boolean | undefined } {
   const outcome = simulatePath(protocol.behaviours(config), path);
-  const { refusal: violation, schedule, isBlocked } = outcome ?? {};
+  const { violation, schedule, isBlocked } = outcome ?? {};
   if (violation === undefined || schedule === undefined) return { isBlocked };
   const shrunk = shrinkAll(protocol, { config }, schedule, violation, signal);
   const failure: CampaignFailure = {
@@ -200,7 +200,7 @@ function replay(
     config: shrunk.config,
     plan: NO_PLAN,
     schedule: shrunk.schedule,
-    refusal: serialiseViolation(shrunk.outcome.refusal ?? violation),
+    refusal: serialiseViolation(shrunk.outcome.violation ?? violation),
     length: shrunk.schedule.events.length,
     ...(shrunk.endedEarly && { endedEarly: true }),
   };

@@ -27,6 +27,6 @@ const STEPS: Readonly<Record<string, number>> = {
 
 test.each(Object.entries(WRONG))('the mutant is killed: %s', (name, [, model]) => {
   const { counterexample } = explore(model);
-  expect(model.checks).toContain(counterexample?.refusal.failed);
+  expect(model.checks).toContain(counterexample?.violation.failed);
   expect(counterexample?.behaviour.steps).toHaveLength(STEPS[name] ?? 0);
 });

@@ -35,8 +35,8 @@ test('every mutant is listed here', () => {
 describe.each(Object.entries(MUTANTS))('with the mutant %s', (wrong, [steps, faultyStep]) => {
   test('two values are chosen', async () => {
     const { found, model } = await exploreWith({ wrong });
-    const { refusal, behaviour } = found.counterexample;
-    expect(refusal.because[0].because).toEqual([{ failed: 'at most one value is chosen' }]);
+    const { violation, behaviour } = found.counterexample;
+    expect(violation.because[0].because).toEqual([{ failed: 'at most one value is chosen' }]);
     expect(behaviour.steps).toHaveLength(steps);
     expect(model.showState(behaviour.steps.at(-1).state)).toBe('blue and red');
   });

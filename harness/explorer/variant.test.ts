@@ -26,7 +26,7 @@ const counter = (overrides = {}) =>
 const violationOf = async (system, options) => {
   const [instance] = (await system.exploration()).instances({});
   const { counterexample } = exploreInstance(instance, options).found;
-  return counterexample && JSON.stringify(counterexample.refusal);
+  return counterexample && JSON.stringify(counterexample.violation);
 };
 const SPEC_ONLY = { invariants: false };
 

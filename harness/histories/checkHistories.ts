@@ -111,7 +111,7 @@ export function checkHistoriesOf(
 
 function involvesNilRead({ content }: CallHistory<unknown>, outcome: HistoryOutcome): boolean {
   if (outcome.verdict !== 'refused') return false;
-  const { calls, place } = outcome.refusal;
+  const { calls, place } = outcome.violation;
   const ops = content.partitions.get(place.about ?? '')?.op ?? [];
   const rows = new Set(calls?.unexplained);
   const replies = ops.filter((_, row) => rows.has(row)).map((op) => content.model.showReply(op));

@@ -72,7 +72,7 @@ export function describeReport(report: HistoryReport, strict = true): string {
     case 'refused':
       return [
         `REFUSED: what clients of ${service} saw is not linearizable`,
-        outcome.refusal.message,
+        outcome.violation.message,
         ...(report.involvesNilRead ? NIL_READ_HINT : []),
         '  If other clients took part, or calls were made before, their histories are needed, too.',
         formatStatistics(report),
@@ -127,7 +127,7 @@ export function reportJson(report: HistoryReport, strict = true): string {
     ...gapsJson(gapsOf(report), strict),
     ...rest,
     ...(outcome.verdict === 'undecided' && { undecided: outcome.partitions }),
-    ...(outcome.verdict === 'refused' && { refusal: violationJson(outcome.refusal) }),
+    ...(outcome.verdict === 'refused' && { refusal: violationJson(outcome.violation) }),
   });
 }
 
@@ -136,7 +136,7 @@ const violationJson = ({
   clause,
   place,
   message,
-}: Extract<HistoryReport['outcome'], { verdict: 'refused' }>['refusal']): unknown => ({
+}: Extract<HistoryReport['outcome'], { verdict: 'refused' }>['violation']): unknown => ({
   boundary,
   clause,
   place,

@@ -113,11 +113,11 @@ export class Induction<State, Message extends object, Ghost, Spec> {
     const from = spec(before.ghost);
     const to = spec(ghost);
     const violation = from === to ? undefined : next(from, to);
-    if (violation !== undefined) return { invariant: B3, refusal: violation };
+    if (violation !== undefined) return { invariant: B3, violation };
     if (!dependsOnHosts || !isHostStep(event)) return undefined;
     const fresh = newPackets(before.sent, event.step.sends);
     const packetViolation = forAll(fresh, (packet) => correspondence(packet, ghost));
-    return packetViolation && { invariant: B4, refusal: packetViolation };
+    return packetViolation && { invariant: B4, violation: packetViolation };
   }
 
   /**

@@ -32,7 +32,7 @@ type Check<State, Message, Ghost> = (
 /** The name of a violated invariant, and the violation. */
 export interface ViolatedInvariant {
   readonly invariant: string;
-  readonly refusal: Violation;
+  readonly violation: Violation;
 }
 
 export class InvariantTable<State, Message, Ghost, Spec> {
@@ -102,7 +102,7 @@ export class InvariantTable<State, Message, Ghost, Spec> {
   ): ViolatedInvariant | undefined {
     for (const name of this.#candidates(names, view)) {
       const violation = this.check(name, view);
-      if (violation !== undefined) return { invariant: name, refusal: violation };
+      if (violation !== undefined) return { invariant: name, violation };
     }
     return undefined;
   }
@@ -137,7 +137,7 @@ export class InvariantTable<State, Message, Ghost, Spec> {
   ): ViolatedInvariant | undefined {
     for (const name of names) {
       const violation = this.#stepInvariants[name]?.(before, after);
-      if (violation !== undefined) return { invariant: name, refusal: violation };
+      if (violation !== undefined) return { invariant: name, violation };
     }
     return undefined;
   }

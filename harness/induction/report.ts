@@ -48,7 +48,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
   models: readonly InductionModel<State, Message, Ghost, Spec>[],
   {
     model,
-    counterexample: { state, event, invariant, refusal },
+    counterexample: { state, event, invariant, violation },
   }: ModelCounterexample<State, Message>,
 ): readonly string[] {
   const { name, refinement } = models[model] as InductionModel<State, Message, Ghost, Spec>;
@@ -79,7 +79,7 @@ export function formatCounterexample<State, Message, Ghost, Spec>(
     state.sent.length === 0 ? '  nothing has been sent' : '  sent:',
     ...state.sent.map((packet) => `    ${formatPacket(packet)}`),
     `Then ${formatEvent(event)}, and ${formatBoundary(invariant)} no longer holds:`,
-    explain(refusal, '  '),
+    explain(violation, '  '),
   ];
 }
 

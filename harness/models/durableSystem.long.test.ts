@@ -19,8 +19,8 @@ test('hosts remember their votes after a power cut', () => {
   const reachedGoals = new Set<string>();
   for (let seed = 0; seed < 12; seed++) {
     const plan = { seed, steps: 400, faults: FAULTS };
-    const { refusal, checked, sometimes } = behavioursWith().run(plan);
-    expect(refusal).toBeUndefined();
+    const { violation, checked, sometimes } = behavioursWith().run(plan);
+    expect(violation).toBeUndefined();
     expect(checked?.B5).toBeGreaterThan(0);
     for (const [goal, isMet] of Object.entries(sometimes)) if (isMet) reachedGoals.add(goal);
   }
@@ -44,13 +44,13 @@ test('stores are not compared by invariants that read ghost state', () => {
 
 describe('a violation is reported for', () => {
   const violationOf = (create: Parameters<typeof election>[0]) =>
-    behavioursWith(create).run({ seed: 1, steps: 400, faults: FAULTS }).refusal;
+    behavioursWith(create).run({ seed: 1, steps: 400, faults: FAULTS }).violation;
 
   test('a field that `create` does not restore', () => {
-    const refusal = violationOf(
+    const violation = violationOf(
       (context, { votedFor: _, ...recovered } = {}) => new Voter(context, recovered),
     );
-    expect(refusal).toMatchObject({ boundary: 'B5', difference: { path: '.votedFor' } });
+    expect(violation).toMatchObject({ boundary: 'B5', difference: { path: '.votedFor' } });
   });
 
   test('a record that is written after the packets of its step were sent', () => {
@@ -68,8 +68,8 @@ describe('a violation is reported for', () => {
         return service.createDurable?.(me, flow, delayedStorage) as never;
       },
     });
-    const { refusal } = behaviours.run({ seed: 1, steps: 400, faults: FAULTS });
-    expect(refusal).toMatchObject({ boundary: 'B5', difference: { path: '.term' } });
+    const { violation } = behaviours.run({ seed: 1, steps: 400, faults: FAULTS });
+    expect(violation).toMatchObject({ boundary: 'B5', difference: { path: '.term' } });
   });
 
   test('an exception, with its location', () => {
@@ -84,12 +84,12 @@ describe('a violation is reported for', () => {
   });
 
   test('a host whose recovery throws', () => {
-    const refusal = violationOf((context, recovered) => {
+    const violation = violationOf((context, recovered) => {
       if (recovered !== undefined) throw new RangeError('too late');
       return new Voter(context);
     });
-    expect(refusal).toMatchObject({ boundary: 'B5' });
-    expect(refusal?.message).toContain('`create` throws RangeError: too late');
+    expect(violation).toMatchObject({ boundary: 'B5' });
+    expect(violation?.message).toContain('`create` throws RangeError: too late');
   });
 
   test('a field that cannot be stored', () => {

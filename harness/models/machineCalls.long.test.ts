@@ -53,7 +53,7 @@ test('shrinking terminates when calls without replies differ only in their ids',
     const times = { invoked: 2 * id, completed: 2 * id + 1 };
     history.add({ client: 'a', ...times, request: JSON.stringify({ id }), reply });
   }
-  expect(history.check()).toMatchObject({ verdict: 'refused', refusal: { place: { step: 60 } } });
+  expect(history.check()).toMatchObject({ verdict: 'refused', violation: { place: { step: 60 } } });
 });
 
 test('a reply that does not answer its request is a violation', () => {
@@ -94,5 +94,5 @@ test.each([
     const messages = { request: JSON.stringify({ id }), reply: JSON.stringify({ count }) };
     history.add({ client: `${id}`, invoked, completed: 2 * id + 1, ...messages });
   }
-  expect(history.check().refusal.calls.unexplained).toEqual(rows);
+  expect(history.check().violation.calls.unexplained).toEqual(rows);
 });

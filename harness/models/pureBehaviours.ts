@@ -8,10 +8,10 @@ export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Be
   const run: Behaviours['run'] = (plan, keep) => {
     purity.start();
     const outcome = behaviours.run(plan, keep);
-    const failed = outcome.refusal === undefined ? purity.recheck() : undefined;
+    const failed = outcome.violation === undefined ? purity.recheck() : undefined;
     if (failed === undefined) return outcome;
     const location = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
-    return { ...outcome, refusal: new SystemViolation(location, { failed }) };
+    return { ...outcome, violation: new SystemViolation(location, { failed }) };
   };
   return {
     ...behaviours,

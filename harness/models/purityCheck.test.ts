@@ -44,7 +44,7 @@ function campaignOutput(description): string {
     const campaign = campaignAt(defineSystem(description));
     const testCases = fc.sample(campaign.shapes({ steps: 60 }), { seed: 1, numRuns: 10 });
     const outcomes = testCases.map(({ config, plan }) => campaign.behaviours(config).run(plan));
-    return outcomes.find(({ refusal }) => refusal)?.refusal.message ?? 'green';
+    return outcomes.find(({ violation }) => violation)?.violation.message ?? 'green';
   } catch (error) {
     return String(error);
   }

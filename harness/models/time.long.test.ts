@@ -124,8 +124,8 @@ describe('clocks', () => {
       return exploreInstance(instance, { maxStates: 20_000 }).found.counterexample;
     };
     expect(await counterexampleWith({})).toBeUndefined();
-    const { refusal, behaviour } = await counterexampleWith({ wrong: 'drift' });
-    expect(JSON.stringify(refusal)).toContain('only the holder of the latest lease writes');
+    const { violation, behaviour } = await counterexampleWith({ wrong: 'drift' });
+    expect(JSON.stringify(violation)).toContain('only the holder of the latest lease writes');
     expect(behaviour.steps).toHaveLength(10);
   });
 });

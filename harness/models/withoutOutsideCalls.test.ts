@@ -68,7 +68,7 @@ test('campaigns and the explorer both report a forbidden call', async () => {
   expect(failure?.refusal.message).toContain('`Date.now`');
   const [instance] = (await system.exploration()).instances({});
   const { counterexample } = exploreInstance(instance).found;
-  expect(JSON.stringify(counterexample?.refusal)).toContain('`Date.now`');
+  expect(JSON.stringify(counterexample?.violation)).toContain('`Date.now`');
 });
 
 test('other code can call these functions, and they are restored afterwards', async () => {

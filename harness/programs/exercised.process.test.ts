@@ -193,12 +193,12 @@ test('a failure from another world version is retried with other seeds, and neve
   const [service] = system.campaigns;
   const { world, ...old } = batchOf(system, 50).failure;
   const plan = Array.from({ length: 20 }, (_, seed) => ({ ...old.plan, seed })).find(
-    (each) => service.behaviours(old.config).run(each).refusal === undefined,
+    (each) => service.behaviours(old.config).run(each).violation === undefined,
   );
   expect(reproduceInCurrentWorld(service, { ...old, world, plan }).note).toBeUndefined();
   const { failure, note } = reproduceInCurrentWorld(service, { ...old, plan });
   expect(note).toContain('the same violation');
-  expect(service.behaviours(failure.config).run(failure.plan).refusal.clause).toBe(
+  expect(service.behaviours(failure.config).run(failure.plan).violation.clause).toBe(
     old.refusal.clause,
   );
   const repaired = projectOf(parts, { 'a.js': IDLE });

@@ -266,7 +266,7 @@ export abstract class ProgramChecker {
       return { calls: history.calls - history.unanswered, undecided };
     }
     // The rest explains the violation: it maps the rows of the history's table back to calls and their steps.
-    const { refusal: violation } = outcome;
+    const { violation } = outcome;
     const { clients, partitions, impossible } = history.content;
     const callInvokedAt = (
       client: string | undefined,

@@ -193,7 +193,7 @@ export function withTrace(
     };
   });
   const rest = record.steps.slice(indexes.length);
-  const { refusal: violation } = record;
+  const { violation } = record;
   return {
     ...record,
     steps: [...steps, ...rest.map((step) => ({ ...step, dependsOn: reindex(step.dependsOn) }))],
@@ -211,7 +211,7 @@ export function withTrace(
       statements: withClientsOfTransactions(tracedStatements(record, traced, indexOf)),
     }),
     healed: optionalIndexOf(record.healed),
-    refusal: violation && {
+    violation: violation && {
       ...violation,
       step: optionalIndexOf(violation.step),
       dependsOn: [...reindex(violation.dependsOn), ...silentCauses(record, traced)],
@@ -221,7 +221,7 @@ export function withTrace(
 
 /** Work is often dropped by a handler that prints and sends nothing, right after one of the steps that are shown. */
 function silentCauses(
-  { refusal: violation }: BehaviourRecord,
+  { violation }: BehaviourRecord,
   traced: readonly StepWithSource[],
 ): readonly Dependency[] {
   if (violation?.boundary !== 'liveness') return [];

@@ -36,7 +36,7 @@ describe('the record of a behaviour', () => {
     for (const { config, plan } of fc.sample(service.shapes({ steps: 100 }), 3)) {
       const record = recordOfPlan(service, config, plan);
       expect(record).toMatchObject({ system: service.name, level: service.level, config });
-      expect(record.refusal).toBeUndefined();
+      expect(record.violation).toBeUndefined();
       checkOrder(record);
     }
   });
@@ -68,13 +68,13 @@ test('the record of a failure ends with the violating step and the state that th
     },
   });
   const { failure } = runBatch(failingService, { options: { hosts: 3 }, seed: 5, runs: 50 });
-  const { record, refusal } = rerun(failingService, failure as CampaignFailure);
+  const { record, violation } = rerun(failingService, failure as CampaignFailure);
   const last = record.steps.length - 1;
-  expect(record.refusal).toMatchObject({
+  expect(record.violation).toMatchObject({
     step: last,
     boundary: 'B3',
-    refusal: { failed: 'the specification allows the step' },
-    message: refusal?.message,
+    reason: { failed: 'the specification allows the step' },
+    message: violation?.message,
   });
   expect(record.steps[last]).toMatchObject({ action: 'grant', after: { held: false } });
   expect(record.steps[last]?.spec).toBeUndefined();

@@ -24,13 +24,13 @@ export interface CausalSlice {
  */
 export function dependencySlice({
   steps,
-  refusal,
+  violation,
   healed = 0,
   level,
 }: BehaviourRecord): CausalSlice {
   const isProgramLevel = level === 'program';
   const distances = new Map<number, number>();
-  const { step, dependsOn = [] } = refusal ?? {};
+  const { step, dependsOn = [] } = violation ?? {};
   const latest = dependsOn.flatMap((each) => each.steps);
   let frontier =
     step === undefined && latest.length > 0 ? latest : [step ?? steps.length - 1, ...latest];

@@ -28,11 +28,11 @@ export function causesOf(
   record: BehaviourRecord,
   refinement: AnyRefinement,
 ): readonly number[] | undefined {
-  const { steps, refusal: violation, omitted } = record;
+  const { steps, violation, omitted } = record;
   const end = violation?.step ?? steps.length - 1;
   if (violation === undefined || omitted > 0 || end >= MAX_STEPS) return undefined;
   if (violation.boundary !== 'B3' && violation.boundary !== 'B4') return undefined;
-  const violatedClause = clauseOf(violation.refusal);
+  const violatedClause = clauseOf(violation.reason);
   const verdictWithout = createEvaluator(record, refinement, violation, end);
   const stillFails = (undone: readonly number[]): boolean => {
     try {
@@ -106,7 +106,7 @@ function verdictAt(
   refinement: AnyRefinement,
   {
     boundary,
-    refusal: { failed: name },
+    reason: { failed: name },
     place: location,
     about = location?.host,
   }: RecordedViolation,

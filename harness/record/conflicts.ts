@@ -16,7 +16,7 @@ const sessionOf = ({ client, connection }: RecordedStatement): string =>
   client === undefined ? `connection ${connection}` : `client ${client}`;
 
 function scoresOf(
-  { refusal: violation, connections = [] }: BehaviourRecord,
+  { violation, connections = [] }: BehaviourRecord,
   statements: readonly RecordedStatement[],
 ): ReadonlyMap<RecordedStatement, number> {
   const accesses = statements.map((statement) => ({

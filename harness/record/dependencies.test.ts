@@ -135,10 +135,10 @@ describe('dependency analysis', () => {
     const never = everyHostTakes('never', hosts, () => 500);
     const fair = { seed: 1, clocks: [0, 0], silent: [] };
     const record = recordOf({ expect: () => never }, { ...ROUND, thenFair: fair });
-    const { refusal, steps, healed } = record;
-    expect(refusal).toMatchObject({ boundary: 'liveness', step: undefined });
+    const { violation, steps, healed } = record;
+    expect(violation).toMatchObject({ boundary: 'liveness', step: undefined });
     expect(healed).toBe(ROUND.events.length);
-    const causes = refusal?.dependsOn?.flatMap((each) => each.steps) ?? [];
+    const causes = violation?.dependsOn?.flatMap((each) => each.steps) ?? [];
     expect(new Set(causes.map((step) => steps[step]?.participant))).toEqual(new Set([0, 1]));
     expect(nearestSteps(causalSlice(record))).toEqual(expect.arrayContaining(causes));
   });
@@ -165,8 +165,8 @@ test('a violated system invariant depends on the necessary steps of other hosts'
     { step: 'c', clock: 0, receives: { src: 'b', back: 0 } },
   ];
   const behaviours = behavioursOf(service);
-  const { record, refusal } = behaviours.replay({ events }, { record: true });
-  expect(refusal?.clause).toBe('L9: no two hosts know an epoch');
+  const { record, violation } = behaviours.replay({ events }, { record: true });
+  expect(violation?.clause).toBe('L9: no two hosts know an epoch');
   const { refinement } = service;
   const { steps = [] } = record
     ? withDependencies(record, refinement.protocol, behaviours.refinement)

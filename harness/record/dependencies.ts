@@ -42,7 +42,7 @@ export function withDependencies(
   protocol: AnyProtocol,
   refinement?: AnyRefinement,
 ): BehaviourRecord {
-  const { steps, refusal: violation } = record;
+  const { steps, violation } = record;
   const analysis = new DependencyAnalysis(record, protocol, refinement);
   const { byStep, violationDependencies } = analysis;
   analysis.analyse(steps.map((_, index) => steps.length - 1 - index));
@@ -50,7 +50,7 @@ export function withDependencies(
     ...record,
     steps: steps.map((step, index) => ({ ...step, dependsOn: byStep.get(index) ?? [] })),
     ...(violation && {
-      refusal: {
+      violation: {
         ...violation,
         ...(violation.step === undefined && { dependsOn: violationDependencies }),
       },
@@ -95,7 +95,7 @@ class DependencyAnalysis {
       if (before === undefined || after === undefined) continue;
       for (const change of changesOf(before, after)) this.#writes[participant]?.add(index, change);
     }
-    const { refusal: violation } = record;
+    const { violation } = record;
     this.violationDependencies = violation ? this.#analyseViolation(violation) : [];
     const { step } = violation ?? {};
     this.analyse([...(step === undefined ? [] : [step]), ...stepsOf(this.violationDependencies)]);
@@ -112,7 +112,7 @@ class DependencyAnalysis {
       const dependencies = this.#analyseStep(index);
       byStep.set(
         index,
-        index === this.#record.refusal?.step
+        index === this.#record.violation?.step
           ? [...dependencies, ...violationDependencies]
           : dependencies,
       );
@@ -246,9 +246,9 @@ class DependencyAnalysis {
 
   /** Returns `undefined` if the step is not an action of the protocol. */
   #sameEffectCheck(index: number): SameEffectCheck | undefined {
-    const { refusal: violation } = this.#record;
+    const { violation } = this.#record;
     // Replaying this step would not terminate, so assume that it depends on everything.
-    if (index === violation?.step && isTerminationClause(violation.refusal.failed))
+    if (index === violation?.step && isTerminationClause(violation.reason.failed))
       return () => false;
     const taken = takenStepAt(this.#record, index);
     const action = this.#protocol.actions.find(({ name }) => name === taken?.action);

@@ -69,7 +69,7 @@ export function changedFields(record: BehaviourRecord, step: RecordedStep): stri
   if (before === undefined || after === undefined) return undefined;
   const showsSpecState = record.initial.text !== '';
   if (showsSpecState && step.sent.length > 0) return undefined;
-  const { step: violatingStep = -1, boundary = '' } = record.refusal ?? {};
+  const { step: violatingStep = -1, boundary = '' } = record.violation ?? {};
   if (record.steps[violatingStep] === step && IMPLEMENTATION_BOUNDARY.test(boundary))
     return undefined;
   return truncatedChanges(before, after);

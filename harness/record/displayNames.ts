@@ -78,11 +78,11 @@ export function withRenaming(
     specs.set(spec, cached);
     return cached;
   };
-  const { participants, steps, packets, refusal: violation, initial } = record;
+  const { participants, steps, packets, violation, initial } = record;
   const location = violation?.place;
   // At the deadline of a description's liveness property, the subject is the property's sentence.
   const renameSubject: Rename = (host) =>
-    host === violation?.refusal.failed ? host : rename(host);
+    host === violation?.reason.failed ? host : rename(host);
   return {
     ...record,
     initial: specOf(initial),
@@ -99,7 +99,7 @@ export function withRenaming(
       to: typeof packet.to === 'string' ? rename(packet.to) : packet.to,
     })),
     ...(violation && {
-      refusal: {
+      violation: {
         ...violation,
         message: renameInViolation(violation.message),
         ...(violation.about !== undefined && { about: rename(violation.about) }),

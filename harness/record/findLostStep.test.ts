@@ -17,9 +17,9 @@ function grantAndRestart(create: (ring: readonly string[], storage: Storage) => 
   });
   const disk = Array.from({ length: 20 }, () => ({ disk: 'a' }));
   const events = [{ step: 'a', clock: 0 }, ...disk, { restart: 'a' }];
-  const { record, refusal } = behaviours.replay({ events }, { record: true });
+  const { record, violation } = behaviours.replay({ events }, { record: true });
   const { steps = [] } = record ? withDependencies(record, protocol) : {};
-  return { message: refusal?.message, steps };
+  return { message: violation?.message, steps };
 }
 
 const newHost = (ring: readonly string[], storage: Storage): LockHost =>

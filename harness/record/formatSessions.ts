@@ -141,7 +141,7 @@ interface Row {
 
 function rowsOf(record: BehaviourRecord, { headers, rows }: SessionTable): readonly Row[] {
   const sources = sourcesOf(rows);
-  const differing = (record.refusal?.differing ?? []).flatMap(({ columns }) => columns);
+  const differing = (record.violation?.differing ?? []).flatMap(({ columns }) => columns);
   const relevant = {
     compared: comparedColumns(rows),
     differing: new Set(differing.map((each) => each.toLowerCase())),

@@ -38,7 +38,7 @@ export interface BehaviourRecord {
   /** The first step of a cycle that repeats for ever. */
   readonly cycle?: number | undefined;
   /** The violation, if any. */
-  readonly refusal?: RecordedViolation | undefined;
+  readonly violation?: RecordedViolation | undefined;
 }
 
 export interface Participant {
@@ -195,7 +195,7 @@ export interface RecordedViolation {
   /** The boundary, such as `B3`. User-defined explorer models may have none. */
   readonly boundary?: string | undefined;
   /** The failed clause, nested in its enclosing clauses. */
-  readonly refusal: Violation;
+  readonly reason: Violation;
   /** The other host or the packet that the clause refers to, if any. */
   readonly about?: string | undefined;
   readonly difference?: Difference | undefined;

@@ -138,7 +138,7 @@ export class RecordBuilder {
       omitted: this.#omitted,
       ...(this.healed !== undefined && { healed: shift(this.healed) }),
       ...(violation && {
-        refusal: { ...violation, step: violation.step && stepIndex.get(violation.step) },
+        violation: { ...violation, step: violation.step && stepIndex.get(violation.step) },
       }),
     };
   }
@@ -151,7 +151,7 @@ export function draftViolation(violation: BoundaryViolation, step?: DraftStep): 
     step,
     place: { host, action, step: number },
     boundary,
-    refusal: violation.refusal,
+    reason: violation.reason,
     ...(about !== undefined && { about }),
     ...(difference && { difference }),
     message,

@@ -31,7 +31,7 @@ export function recordHistory(
 ): HistoryRecord {
   const { content } = history;
   const { partitions, impossible } = content;
-  const violation = outcome.verdict === 'refused' ? outcome.refusal : undefined;
+  const violation = outcome.verdict === 'refused' ? outcome.violation : undefined;
   const undecided = new Set(outcome.verdict === 'undecided' ? outcome.partitions : []);
   const violatingPartition = violation?.calls && violation.place.about;
   const builder = new HistoryRecordBuilder(content);
@@ -54,7 +54,7 @@ export function historyOf(service: string, violation: unknown): HistoryRecord | 
   if (!isOfClass(violation, HistoryViolation) || violation.history === undefined) return undefined;
   const { history, message } = violation;
   const metadata = { service, unit: 'events', message } as const;
-  return recordHistory(history, { verdict: 'refused', refusal: violation }, metadata);
+  return recordHistory(history, { verdict: 'refused', violation }, metadata);
 }
 
 /** Collects the calls and partitions to show. */

@@ -151,7 +151,7 @@ function selectByConflict(
   all: readonly RankedTransaction[],
   firstCause: number,
 ): ReadonlySet<RecordedStatement> | undefined {
-  const { boundary, differing } = record.refusal ?? {};
+  const { boundary, differing } = record.violation ?? {};
   const ranks = ['violation', 'foreground', ...(differing ? ['background', 'startup'] : [])];
   const ranked = all.flatMap(({ rank, transaction }) =>
     ranks.includes(rank) ? [transaction] : [],
@@ -226,7 +226,7 @@ export function relevantStatements(
   record: BehaviourRecord,
   distances: ReadonlyMap<number, number>,
 ): StatementSelection | undefined {
-  const { statements: all = [], refusal: violation, steps } = record;
+  const { statements: all = [], violation, steps } = record;
   const causes = violation?.dependsOn?.flatMap((each) => each.steps) ?? [];
   const end = Math.max(violation?.step ?? steps.length - 1, ...causes);
   const before = all.filter(({ step }) => step <= end);

@@ -95,10 +95,10 @@ function eventRow(
 const clauseOf = ({ failed, because: [inner] = [] }: Violation, isLiveness: boolean): string =>
   inner === undefined || isLiveness ? failed : clauseOf(inner, false);
 
-function violationRow({ refusal: violation }: BehaviourRecord): readonly SessionRow[] {
+function violationRow({ violation }: BehaviourRecord): readonly SessionRow[] {
   if (violation === undefined) return [];
   const isLiveness = violation.boundary === 'liveness';
-  const text = `✗ ${isLiveness ? 'still missing' : 'violated'}: ${clauseOf(violation.refusal, isLiveness)}`;
+  const text = `✗ ${isLiveness ? 'still missing' : 'violated'}: ${clauseOf(violation.reason, isLiveness)}`;
   return [{ step: violation.step, column: undefined, kind: 'violation', text }];
 }
 

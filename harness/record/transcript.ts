@@ -34,7 +34,7 @@ export interface TranscriptStep {
 /** Returns the transcript of a record. If there is a violation, the transcript ends with it. */
 export function transcriptOf(record: BehaviourRecord): readonly TranscriptStep[] {
   const transcript = record.steps.map((step) => describeStep(record, step));
-  const { place: location, step } = record.refusal ?? {};
+  const { place: location, step } = record.violation ?? {};
   if (location === undefined) return transcript;
   const violatingStep = step === undefined ? undefined : record.steps[step];
   if (step !== undefined && (violatingStep?.action ?? location.action) === location.action) {

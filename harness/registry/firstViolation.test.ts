@@ -10,7 +10,7 @@ test.each([
 ])('%s: %s', async (system, wrong, steps, clause) => {
   const record = await firstViolation(system, { wrong }, { invariants: false });
   expect(record.steps).toHaveLength(steps);
-  expect(JSON.stringify(record.refusal.refusal)).toContain(`"${clause}"`);
+  expect(JSON.stringify(record.violation.reason)).toContain(`"${clause}"`);
 });
 
 test('an invariant kills the mutant in fewer steps', async () => {

@@ -83,7 +83,7 @@ describe('--wrong', () => {
         runs: 100,
       });
       const saved = JSON.parse(JSON.stringify(failure));
-      expect(explainFailure(campaign, saved).refusal.boundary).toBe(boundary);
+      expect(explainFailure(campaign, saved).violation.boundary).toBe(boundary);
     },
   );
 

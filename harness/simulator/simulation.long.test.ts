@@ -48,8 +48,8 @@ describe('the simulator', () => {
   });
 
   test('injects no faults unless planned, so that the lock is simply passed on', () => {
-    const { faults, seen, refusal } = run({ latency: 0 });
-    expect(refusal).toBeUndefined();
+    const { faults, seen, violation } = run({ latency: 0 });
+    expect(violation).toBeUndefined();
     expect(Object.values(faults).filter((count) => count > 0)).toEqual([]);
     expect(seen.specSteps).toBeGreaterThan(600);
     expect(seen.actions).toMatchObject({ offer: 0, answer: 0 });
@@ -71,7 +71,7 @@ describe('the simulator', () => {
     ['a stranger sent something huge', { stranger: 0.5 }],
   ])('injects a planned fault: %s', (fault, faults) => {
     const outcome = run(faults);
-    expect(outcome.refusal).toBeUndefined();
+    expect(outcome.violation).toBeUndefined();
     expect(outcome.faults[fault]).toBeGreaterThan(0);
   });
 
@@ -84,7 +84,7 @@ describe('the simulator', () => {
     const behaviours = protocolBehavioursOf(pingService());
     const plan = { seed: 1, steps: 300, faults: { ...NO_FAULTS, ...faults } };
     const outcome = behaviours.run(plan);
-    expect(outcome.refusal).toBeUndefined();
+    expect(outcome.violation).toBeUndefined();
     expect(outcome.faults[fault]).toBeGreaterThan(0);
     expect(behaviours.never).not.toContain(fault);
   });
@@ -126,15 +126,15 @@ describe('the simulator', () => {
   });
 
   test('terminates if the service becomes idle', () => {
-    const { refusal, seen } = run({}, 1, { maxEpoch: 1 });
-    expect(refusal).toBeUndefined();
+    const { violation, seen } = run({}, 1, { maxEpoch: 1 });
+    expect(violation).toBeUndefined();
     expect(seen.specSteps).toBe(0);
   });
 
   test.prop([faultPlans, fc.integer(), fc.integer({ min: 1, max: 7 })])(
     'lets every host make progress after healing, whatever happened before',
     (faults, seed, hosts) => {
-      expect(run(faults, seed, { hosts }).refusal).toBeUndefined();
+      expect(run(faults, seed, { hosts }).violation).toBeUndefined();
     },
     TIMEOUT_MS,
   );
@@ -145,7 +145,7 @@ describe('the simulator', () => {
     const liveness = everyHostTakes('accept', hosts, () => 10_000);
     const withLiveness = { ...service, expect: () => liveness };
     const plan = { seed: 1, steps: 100, faults: { ...NO_FAULTS, loss: 0.5 } };
-    const { refusal } = behavioursOf(withLiveness).run(plan);
-    expect(refusal?.boundary).toBe('liveness');
+    const { violation } = behavioursOf(withLiveness).run(plan);
+    expect(violation?.boundary).toBe('liveness');
   });
 });

@@ -17,7 +17,7 @@ import { describeReport, reportJson, verdictOf } from './report.ts';
 
 /** Returns the boundary and the clause of the report's violation. */
 function violationIn(report: TraceReport): readonly [boundary: string, clause: string] {
-  const cause = report.refusal?.cause;
+  const cause = report.violation?.cause;
   if (cause === undefined) throw new Error('no violation was found');
   return cause instanceof BoundaryViolation
     ? [cause.boundary, cause.clause]
@@ -48,7 +48,7 @@ describe('a recorded run of lock servers', () => {
   test('is legal', () => {
     withTraces((paths) => {
       const report = checkTraces(paths);
-      expect(report.refusal).toBeUndefined();
+      expect(report.violation).toBeUndefined();
       expect(report).toMatchObject({ service: 'Test', serviceType: 'IronLock' });
       expect(report.traces.map(({ host, ended }) => [host, ended])).toEqual([
         ['server1', true],
@@ -124,7 +124,7 @@ describe('a recorded run of lock servers', () => {
       lock.run(7);
       lock.close(false);
       const report = checkTraces(lock.paths);
-      expect(report.refusal).toBeUndefined();
+      expect(report.violation).toBeUndefined();
       expect(report.traces.map(({ ended }) => ended)).toEqual([false, false, false]);
       expect(describeReport(report)).toContain('was the server killed?');
     });
@@ -136,7 +136,7 @@ describe('a recorded run of lock servers', () => {
       writeFileSync(paths[0], last.subarray(0, -5));
       expect(() => checkTraces(paths)).toThrow(UsageError);
       expect(() => checkTraces(paths)).toThrow('torn');
-      expect(checkTraces(paths, true).refusal).toBeUndefined();
+      expect(checkTraces(paths, true).violation).toBeUndefined();
     });
   });
 
@@ -146,10 +146,10 @@ describe('a recorded run of lock servers', () => {
       const changed = Buffer.from(original);
       changed[1000] = (changed[1000] ?? 0) ^ 1;
       writeFileSync(paths[1], changed);
-      const { refusal } = checkTraces(paths);
-      expect(refusal?.cause).toBeInstanceOf(TraceViolation);
-      expect(refusal?.path).toBe(paths[1]);
-      expect(refusal?.line).toBe(original.subarray(0, 1000).toString().split('\n').length);
+      const { violation } = checkTraces(paths);
+      expect(violation?.cause).toBeInstanceOf(TraceViolation);
+      expect(violation?.path).toBe(paths[1]);
+      expect(violation?.line).toBe(original.subarray(0, 1000).toString().split('\n').length);
     });
   });
 });
@@ -251,13 +251,13 @@ describe('a trace that was modified and resealed', () => {
       forge(paths[1], change);
       const report = checkTraces(paths);
       expect(violationIn(report)).toEqual([boundary, clause]);
-      expect(report.refusal?.path).toBe(paths[1]);
+      expect(report.violation?.path).toBe(paths[1]);
       expect(describeReport(report)).toMatch(
-        `REFUSED: ${paths[1]}, line ${report.refusal?.line}\n`,
+        `REFUSED: ${paths[1]}, line ${report.violation?.line}\n`,
       );
       expect(JSON.parse(reportJson(report))).toMatchObject({
         verdict: 'refused',
-        refusal: { clause, line: report.refusal?.line },
+        violation: { clause, line: report.violation?.line },
       });
     });
   });
@@ -271,7 +271,7 @@ describe('a trace that was modified and resealed', () => {
         'B4',
         expect.stringMatching(/^a packet is received only after it was sent: server2>/),
       ]);
-      expect(report.refusal?.path).not.toBe(paths[1]);
+      expect(report.violation?.path).not.toBe(paths[1]);
       expect(describeReport(report)).toContain(`${paths[1]} has no last line: if its server`);
     });
   });
@@ -281,7 +281,7 @@ describe('a trace that was modified and resealed', () => {
       const { steps } = checkTraces(paths);
       forge(paths[1], (lines) => endEarly(lines, 5));
       const report = checkTraces(paths);
-      expect(report.refusal).toBeUndefined();
+      expect(report.violation).toBeUndefined();
       expect(report.steps).toBeGreaterThan(5);
       expect(report.steps).toBeLessThan(steps);
       expect(report.traces[1]).toMatchObject({ steps: 5, ended: false, early: 'no space left' });
@@ -300,7 +300,7 @@ describe('a trace that was modified and resealed', () => {
         const grant = stepOf(lines, 'grant');
         grant.io = grant.io.filter(({ op }) => op !== 'S');
       });
-      expect(checkTraces(paths).refusal?.cause).toBeInstanceOf(BoundaryViolation);
+      expect(checkTraces(paths).violation?.cause).toBeInstanceOf(BoundaryViolation);
     });
   });
 

@@ -42,7 +42,7 @@ export interface TraceReport {
   /** The membership configuration, if membership can change. */
   readonly members?: TracedMembers | undefined;
   /** The violation, if any. */
-  readonly refusal: LocatedViolation | undefined;
+  readonly violation: LocatedViolation | undefined;
   /** The behaviour record, if requested. */
   readonly record?: BehaviourRecord | undefined;
 }
@@ -112,7 +112,7 @@ export function checkTracesOf(
     if (!(error instanceof TraceViolation)) throw error;
     // A header is invalid, so nothing was checked.
     const { path, line } = error;
-    return { ...EMPTY_REPORT, refusal: { path, line, cause: error } };
+    return { ...EMPTY_REPORT, violation: { path, line, cause: error } };
   } finally {
     for (const reader of readers) reader.close();
   }
@@ -147,7 +147,7 @@ function boundariesIn(seen: MonitorStats | undefined, restarts = 0): CheckedBoun
   return { B0: messages, B1: hostSteps, B2: hostSteps, B3: steps, B4: packets, B5: restarts };
 }
 
-const EMPTY_REPORT: Omit<TraceReport, 'refusal'> = {
+const EMPTY_REPORT: Omit<TraceReport, 'violation'> = {
   service: '',
   serviceType: '',
   traces: [],
@@ -209,7 +209,7 @@ export class TraceCheck {
   }
 
   /** The violation, if any. Checking stops at the first. */
-  get refusal(): LocatedViolation | undefined {
+  get violation(): LocatedViolation | undefined {
     return this.#violation;
   }
 
@@ -273,7 +273,7 @@ export class TraceCheck {
       traces,
       ...counts,
       ...(unchecked !== undefined && { unchecked }),
-      refusal: violation,
+      violation,
       ...(record && { record }),
     };
   }
@@ -286,7 +286,7 @@ export class TraceCheck {
     const { message = '' } = cause ?? {};
     // An invalid line never reaches the checker, so its violation is added here.
     const unreadableLine = cause !== boundaryViolation && {
-      refusal: { refusal: { failed: message }, message },
+      violation: { reason: { failed: message }, message },
     };
     return withShortNames({ ...record, ...unreadableLine }, this.#header);
   }

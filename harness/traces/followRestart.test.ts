@@ -90,7 +90,7 @@ describe('a restarted server', () => {
       lock.restartWith(2, 0, hostOf(lock, 2));
       lock.run(40);
     });
-    expect(report.refusal).toBeUndefined();
+    expect(report.violation).toBeUndefined();
     expect(report.checked.B5).toBe(2);
     expect(report.traces.map(({ ended }) => ended)).toEqual([true, true, true]);
     expect(report.steps).toBe(report.traces.reduce((sum, { steps }) => sum + steps, 0));
@@ -121,8 +121,8 @@ describe('a restarted server', () => {
       const combined = join(directory, 'whole');
       writeFileSync(combined, '');
       for (const part of [`${b}.1`, `${b}.2`, b]) appendFileSync(combined, readFileSync(part));
-      const { refusal, checked, traces } = check(combined);
-      expect([refusal, checked.B5, traces[1]?.ended]).toEqual([undefined, 2, true]);
+      const { violation, checked, traces } = check(combined);
+      expect([violation, checked.B5, traces[1]?.ended]).toEqual([undefined, 2, true]);
       appendFileSync(combined, readFileSync(a));
       expect(() => check(combined)).toThrow(/another trace begins here/);
     });
@@ -132,8 +132,8 @@ describe('a restarted server', () => {
     ['without a step that did not reach the disk', 0, { held: false, epoch: 0 }],
     ['with a step that reached the disk but not the trace', 1, { held: true, epoch: 2 }],
   ])('may recover %s', (_, write, recovered) => {
-    const { refusal, actions, record } = runAndCheck(killBeforeRecording(write, recovered));
-    expect(refusal).toBeUndefined();
+    const { violation, actions, record } = runAndCheck(killBeforeRecording(write, recovered));
+    expect(violation).toBeUndefined();
     expect(actions['restart']).toBe(1);
     const { steps = [], faults = [] } = record ?? {};
     const [{ before = 0, participants } = {}] = faults;
@@ -150,7 +150,7 @@ describe('a restarted server', () => {
       lock.writers[0]?.noteWrite(1);
       lock.restartWith(0, 1, granted);
     });
-    expect(report.refusal).toBeUndefined();
+    expect(report.violation).toBeUndefined();
   });
 
   test('is not checked if it ran without recording in between', () => {
@@ -164,8 +164,8 @@ describe('a restarted server', () => {
     ['remembers what it has not written', 0, { held: true, epoch: 2 }, '.held'],
     ['recovers a state that never existed', 1, { held: true, epoch: 3 }, '.epoch'],
   ])('causes a violation if it %s', (_, write, recovered, path) => {
-    const { refusal } = runAndCheck(killBeforeRecording(write, recovered));
-    expect(refusal).toMatchObject({
+    const { violation } = runAndCheck(killBeforeRecording(write, recovered));
+    expect(violation).toMatchObject({
       path: expect.stringContaining('2.trace'),
       cause: { boundary: 'B5', place: { action: 'restart' }, difference: { path } },
     });
@@ -178,17 +178,17 @@ describe('a restarted server', () => {
       };
       for (const packet of written.packets) packet['bytes'] = '00000000000000000000000000000009';
     };
-    const { refusal } = runAndCheck(killBeforeRecording(1, { held: true, epoch: 2 }), { change });
-    expect(refusal?.cause).toMatchObject({
+    const { violation } = runAndCheck(killBeforeRecording(1, { held: true, epoch: 2 }), { change });
+    expect(violation?.cause).toMatchObject({
       boundary: 'B4',
       clause: expect.stringContaining('a packet is received only after it was sent'),
     });
   });
 
   test('causes a violation if its protocol has no restart', () => {
-    const { refusal } = runAndCheck((lock) => lock.restartWith(1, 0, hostOf(lock, 1)), {
+    const { violation } = runAndCheck((lock) => lock.restartWith(1, 0, hostOf(lock, 1)), {
       service: MEMORY_ONLY,
     });
-    expect(refusal?.cause.message).toBe('servers with these parameters cannot restart');
+    expect(violation?.cause.message).toBe('servers with these parameters cannot restart');
   });
 });

@@ -20,14 +20,14 @@ import { formatGaps, type Gap, gapsJson, isNotGreen } from './gaps.ts';
 
 /** Returns the verdict of a strict check. Traces without steps prove nothing, so they are vacuous. */
 export function verdictOf(report: TraceReport): 'legal' | 'refused' | 'vacuous' | 'incomplete' {
-  if (report.refusal !== undefined) return 'refused';
+  if (report.violation !== undefined) return 'refused';
   if (report.steps === 0) return 'vacuous';
   return gapsOf(report).length > 0 ? 'incomplete' : 'legal';
 }
 
 /** Lists what the check has left out. The trace of a killed server is no gap: all its recorded steps are checked. */
 export function gapsOf({
-  refusal: violation,
+  violation,
   steps,
   traces,
   unchecked,
@@ -66,7 +66,7 @@ export function describeReport(
   report: TraceReport,
   { isLive = false, strict = true }: ReportOptions = {},
 ): string {
-  const { refusal: violation } = report;
+  const { violation } = report;
   if (violation !== undefined) return describeViolation(violation, report, isLive);
   const gaps = gapsOf(report);
   const service = `service ${report.service} (${report.serviceType})`;
@@ -90,7 +90,7 @@ export function describeReport(
 /** The report for a terminal. It omits the counts of actions, and a refusal ends with its clause. */
 export function briefReport(report: TraceReport, options?: ReportOptions): string {
   const text = describeReport({ ...report, actions: {} }, options);
-  const cause = report.refusal?.cause;
+  const cause = report.violation?.cause;
   if (!isOfClass(cause, BoundaryViolation)) return text;
   const verdict = `REFUSED at ${formatBoundary(cause.boundary, { name: cause.between })}: step ${cause.place.step} violates "${cause.clause}"`;
   return `${text}\n\n${terminalLine(verdict)}`;
@@ -169,7 +169,7 @@ function formatStatistics({ steps, specSteps, sent, received, actions }: TraceRe
 
 /** Formats the report as one line of JSON. */
 export function reportJson(report: TraceReport, strict = true): string {
-  const { refusal: violation, record: _, ...rest } = report;
+  const { violation, record: _, ...rest } = report;
   const verdict = verdictOf(report);
   const json = JSON.stringify({
     verdict: verdict === 'incomplete' && !strict ? 'legal' : verdict,

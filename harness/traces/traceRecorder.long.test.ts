@@ -47,7 +47,7 @@ describe('the record of a trace', () => {
       ['client 1', 'client'],
     ]);
     expect(record.steps).toHaveLength(steps + 1);
-    expect([record.omitted, record.refusal]).toEqual([0, undefined]);
+    expect([record.omitted, record.violation]).toEqual([0, undefined]);
     expect(record.packets.filter(({ receivedBy }) => receivedBy.length > 0)).toHaveLength(received);
     for (const [index, { received: packet, participant, spec, io }] of record.steps.entries()) {
       expect(spec?.text).toMatch(/^history ⟨/);
@@ -66,16 +66,16 @@ describe('the record of a trace', () => {
   });
 
   test('ends with the violating step and the state that the protocol expects', () => {
-    const { record, refusal } = runAndRecord(
+    const { record, violation } = runAndRecord(
       (lock) => lock.run(30),
       (lines) => {
         const line = lines.find(({ action }) => action === 'accept');
         if (line !== undefined) line.state['epoch'] = 99;
       },
     );
-    const { step = -1, boundary, message } = record.refusal ?? {};
+    const { step = -1, boundary, message } = record.violation ?? {};
     expect([step, boundary]).toEqual([record.steps.length - 1, 'B1']);
-    expect(refusal?.cause.message).toContain('99');
+    expect(violation?.cause.message).toContain('99');
     expect(message).toContain('99');
     const violatingStep = record.steps[step];
     expect([violatingStep?.action, nameOf(record, violatingStep?.participant)]).toEqual([

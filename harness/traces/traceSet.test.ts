@@ -110,7 +110,7 @@ describe('traces of a service whose members change', () => {
     withTraces((paths) => {
       forge(paths[1], (lines) => lines.splice(20, 1));
       const before = checkTraces(paths);
-      expect(before.refusal).toBeDefined();
+      expect(before.violation).toBeDefined();
       setKnownHosts(paths, [[0], [1], [2]]);
       const report = checkTraces(paths);
       expect(report).toEqual({ ...before, members });
@@ -149,6 +149,6 @@ test('traces are legal if a server of release 0.1.0 recorded hellos as messages'
     for (const frame of encodeHello({}, 16)) lock.post(endPoint('a'), endPoint('b'), frame);
     lock.run(20);
     lock.close();
-    expect(checkTraces(lock.paths).refusal).toBe(undefined);
+    expect(checkTraces(lock.paths).violation).toBe(undefined);
   });
 });

@@ -47,8 +47,8 @@ export const answerFromCache: RoleReceiver<RequestContext> = fromAnyone('request
     ?? clause('the request is already executed', isOver(executor, client, seqno)),
   step: (r, { seqno }, client) => {
     if (isForgotten(r.executor, client, seqno)) {
-      const refusal = { type: 'forgotten', seqno: r.executor.forgotten } as const;
-      return { state: r, sends: [send(r.constants, client, refusal)] };
+      const rejection = { type: 'forgotten', seqno: r.executor.forgotten } as const;
+      return { state: r, sends: [send(r.constants, client, rejection)] };
     }
     const latest = r.executor.replyCache.get(client);
     if (latest === undefined) throw new TypeError('the guard requires a cached reply');

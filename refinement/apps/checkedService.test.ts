@@ -61,7 +61,7 @@ describe('a checked service', () => {
   test("rethrows the service's error for a state that the application also rejects", () => {
     const services = checkedService(CounterService, counter);
     expect(() => services.deserialize(new Uint8Array(7))).toThrow('8 bytes, not 7');
-    expect(services.refusal).toBeUndefined();
+    expect(services.violation).toBeUndefined();
     expect(services.initialize().handleRequest(INCREMENT)[7]).toBe(1);
   });
 
@@ -142,7 +142,7 @@ describe('a checked service', () => {
       for (let times = 0; times < 4; times++) service.handleRequest(new Uint8Array(8));
     };
     expect(violatedClause(sendRequests)).toBe(clauseName);
-    expect(services.refusal?.clause).toBe(clauseName);
+    expect(services.violation?.clause).toBe(clauseName);
   });
 
   test.each<[string, ServiceClass]>([
@@ -233,7 +233,7 @@ describe('a checked service', () => {
       () => services.initialize(),
       () => services.deserialize(INCREMENT),
     ]) {
-      expect(operation).toThrow(services.refusal);
+      expect(operation).toThrow(services.violation);
     }
   });
 });

@@ -37,7 +37,7 @@ export interface CheckedClass<S extends Service = Service>
   deserializeInSteps(state: Uint8Array): Iterator<unknown, CheckedInstance<S>>;
   restore(chunks: Iterable<Uint8Array>): CheckedInstance<S>;
   /** The first violation by any service of this class. */
-  readonly refusal: ApplicationViolation | undefined;
+  readonly violation: ApplicationViolation | undefined;
   /** How many requests were compared, by all services of the class. */
   readonly requests: number;
 }
@@ -67,7 +67,7 @@ class ServiceChecker<S extends Service> implements CheckedClass<S> {
   readonly serviceName: string;
   readonly application: Application;
   readonly every: number;
-  refusal: ApplicationViolation | undefined;
+  violation: ApplicationViolation | undefined;
   /** How many requests were compared, by all services of the class. */
   requests = 0;
   readonly #serviceClass: ServiceClass<S>;
@@ -141,7 +141,7 @@ class ServiceChecker<S extends Service> implements CheckedClass<S> {
   }
 
   throwIfViolated(): void {
-    if (this.refusal !== undefined) throw this.refusal;
+    if (this.violation !== undefined) throw this.violation;
   }
 
   /** Runs an operation, and reports a violation if it throws. */
@@ -188,10 +188,10 @@ class ServiceChecker<S extends Service> implements CheckedClass<S> {
     { difference, about }: { difference?: Difference; about?: Uint8Array | undefined } = {},
   ): ApplicationViolation {
     const location = { host: this.serviceName, step: this.requests, action };
-    this.refusal = new ApplicationViolation(location, { failed: clauseName }, difference);
-    if (about === undefined) return this.refusal;
+    this.violation = new ApplicationViolation(location, { failed: clauseName }, difference);
+    if (about === undefined) return this.violation;
     const kind = action === 'deserialize' ? 'state' : 'request';
-    return this.refusal.about(
+    return this.violation.about(
       show(decoded(this.application, kind, toBytes(about)), MAX_SHOWN_LENGTH),
     );
   }

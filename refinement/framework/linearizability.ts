@@ -172,7 +172,7 @@ export class ImpossibleReply extends Error {
 /** B7: the history is not linearizable. */
 export class HistoryViolation extends BoundaryViolation {
   readonly boundary = 'B7';
-  override readonly name = 'HistoryRefusal';
+  override readonly name = 'HistoryViolation';
   /**
    * Rows of the partition: the call with the failing reply, a minimal set of calls that cannot be linearized, and the
    * calls that wrote the values they read.
@@ -198,7 +198,7 @@ export interface ImpossibleCall {
   readonly call: HistoryCall<unknown>;
   readonly request: string;
   readonly reply: string;
-  readonly refusal: HistoryViolation;
+  readonly violation: HistoryViolation;
 }
 
 /** The calls of a history. */
@@ -214,7 +214,7 @@ export interface HistoryContent {
 /** The result of a check. */
 export type HistoryOutcome =
   | { readonly verdict: 'linearizable' }
-  | { readonly verdict: 'refused'; readonly refusal: HistoryViolation }
+  | { readonly verdict: 'refused'; readonly violation: HistoryViolation }
   /** These partitions could not be decided; all others are linearizable. */
   | { readonly verdict: 'undecided'; readonly partitions: readonly string[] };
 
@@ -345,18 +345,18 @@ export class CallHistory<Request = Bytes> {
   /** Checks all calls. Stops at the first violation, but continues past undecided partitions. */
   check(options: HistoryOptions = {}): HistoryOutcome {
     const outcome = this.#check(options);
-    if (outcome.verdict === 'refused') outcome.refusal.history = this;
+    if (outcome.verdict === 'refused') outcome.violation.history = this;
     return outcome;
   }
 
   #check(options: HistoryOptions): HistoryOutcome {
     const { progress = () => {} } = options;
     if (this.#impossible !== undefined) {
-      return { verdict: 'refused', refusal: this.#impossible.refusal };
+      return { verdict: 'refused', violation: this.#impossible.violation };
     }
     const conclusion = this.#model.conclude?.() ?? [];
     if ('clause' in conclusion) {
-      return { verdict: 'refused', refusal: this.#conflictViolation(conclusion, options) };
+      return { verdict: 'refused', violation: this.#conflictViolation(conclusion, options) };
     }
     for (const call of conclusion) this.#addTimedCall(call);
     this.#mergePartitions();
@@ -370,7 +370,7 @@ export class CallHistory<Request = Bytes> {
       for (const name of undecided) {
         const partition = this.#partitions.get(name) as Partition;
         const outcome = this.#checkPartition(name, partition, options, { share, isLast });
-        if (outcome instanceof HistoryViolation) return { verdict: 'refused', refusal: outcome };
+        if (outcome instanceof HistoryViolation) return { verdict: 'refused', violation: outcome };
         if (outcome === 'undecided') remaining.push(name);
         if (outcome === 'undecided' && !isLast) continue;
         checked += partition.op.length;
@@ -383,7 +383,7 @@ export class CallHistory<Request = Bytes> {
       const table = this.#partitions.get(orderViolation.partition) as Partition;
       return {
         verdict: 'refused',
-        refusal: this.#violation({ table, ...orderViolation }, options),
+        violation: this.#violation({ table, ...orderViolation }, options),
       };
     }
     return undecided.length === 0
@@ -425,8 +425,8 @@ export class CallHistory<Request = Bytes> {
     { request, reply, message }: ImpossibleReply,
   ): ImpossibleCall {
     const location = { host: call.client, step: this.#calls - 1, action: request };
-    const refusal = new HistoryViolation(location, { failed: message }, [`    answer    ${reply}`]);
-    return { call, request, reply, refusal };
+    const violation = new HistoryViolation(location, { failed: message }, [`    answer    ${reply}`]);
+    return { call, request, reply, violation };
   }
 
   #conflictViolation(

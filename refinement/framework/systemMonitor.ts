@@ -197,7 +197,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
       ...allViolations(action === RESTART ? restartInvariants : stepInvariants, before, step.state),
       ...allViolations(hostInvariants, step.state, this.#globalState, host),
     ].map((violation) => new SystemViolation(this.#location(), violation));
-    const first = (error.refusal.failed === ALLOWED && all[0]) || error;
+    const first = (error.reason.failed === ALLOWED && all[0]) || error;
     const others = new Set([error, ...all].map(({ clause }) => clause));
     others.delete(first.clause);
     first.others = [...others];

@@ -21,7 +21,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the implementation parses the bytes as the wire format defines' },
       { path: '.epoch', expected: 2, actual: 144115188075855870 },
     ),
-    'WireRefusal',
+    'WireViolation',
     `B0 (wire format): violation at step 3, b accept
   ✗ the implementation parses the bytes as the wire format defines
     at        .epoch
@@ -33,7 +33,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { host: 'b', step: 12, action: 'accept' },
       { failed: 'the action is enabled', because: [{ failed: 'the sender is a host' }] },
     ),
-    'HostRefusal',
+    'HostViolation',
     `B1 (implementation refines protocol): violation at step 12, b accept
   ✗ the action is enabled
     ✗ the sender is a host`,
@@ -43,7 +43,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { host: 'a', step: 0, action: 'grant' },
       { failed: 'receives first', because: [{ failed: 'this one did S R' }] },
     ),
-    'IoOrderRefusal',
+    'IoOrderViolation',
     `B2 (step atomicity): violation at step 0, a grant
   ✗ receives first
     ✗ this one did S R`,
@@ -53,7 +53,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { host: 'a', step: 5, action: 'grant', about: 'c' },
       { failed: 'L3', because: [{ failed: 'only the last holder in history holds the lock' }] },
     ),
-    'SystemRefusal',
+    'SystemViolation',
     `B3 (protocol refines specification): violation at step 5, a grant
   ✗ L3
     ✗ only the last holder in history holds the lock
@@ -64,7 +64,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { host: 'b', step: 7, action: 'accept', about: 'b>a:locked(9)' },
       { failed: 'the epoch has begun' },
     ),
-    'PacketRefusal',
+    'PacketViolation',
     `B4 (packets match specification): violation at step 7, b accept
   ✗ the epoch has begun
     about     b>a:locked(9)`,
@@ -75,7 +75,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the host keeps its epoch' },
       { path: '.epoch', expected: 2, actual: 1 },
     ),
-    'RecoveryRefusal',
+    'RecoveryViolation',
     `B5 (crash recovery): violation at step 4, a restart
   ✗ the host keeps its epoch
     at        .epoch
@@ -88,7 +88,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the reply is that of the application' },
       { path: 'the bytes', expected: Uint8Array.of(1), actual: Uint8Array.of(2) },
     ),
-    'ApplicationRefusal',
+    'ApplicationViolation',
     `B6 (application refines specification): violation at step 3, KV handleRequest
   ✗ the reply is that of the application
     at        the bytes
@@ -101,7 +101,7 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { failed: 'the history is linearizable' },
       ['    answer    nothing', '  This call cannot be explained:'],
     ),
-    'HistoryRefusal',
+    'HistoryViolation',
     `B7 (linearizability): violation at step 12, client3 get
   ✗ the history is linearizable
     about     key "x"
@@ -113,13 +113,13 @@ const EXAMPLES: readonly [BoundaryViolation, string, string][] = [
       { host: 'a, c', step: 99, action: 'wait' },
       { failed: 'every host comes to accept in time' },
     ),
-    'LivenessRefusal',
+    'LivenessViolation',
     `liveness (progress under fairness): violation at step 99, the deadline for a, c
   ✗ every host comes to accept in time`,
   ],
   [
     new RuntimeViolation({ host: 'db', step: 0, action: 'start' }, { failed: 'db does not exit' }),
-    'RuntimeRefusal',
+    'RuntimeViolation',
     `runtime (process rules): violation at step 0, db start
   ✗ db does not exit`,
   ],

@@ -61,13 +61,13 @@ export abstract class BoundaryViolation extends Error {
   /** Overrides the default name of the boundary. */
   declare between?: string;
   /** The failed clause, with its nested causes. */
-  readonly refusal: Violation;
+  readonly reason: Violation;
   readonly difference: Difference | undefined;
 
   constructor(location: StepLocation, violation: Violation, difference?: Difference) {
     super();
     this.place = location;
-    this.refusal = withoutRepetition(violation);
+    this.reason = withoutRepetition(violation);
     this.difference = difference;
   }
 
@@ -86,7 +86,7 @@ export abstract class BoundaryViolation extends Error {
   /** The path of failed clauses, from the outermost to the innermost. */
   get clause(): string {
     const names: string[] = [];
-    for (let r: Violation | undefined = this.refusal; r !== undefined; r = r.because?.[0]) {
+    for (let r: Violation | undefined = this.reason; r !== undefined; r = r.because?.[0]) {
       names.push(r.failed);
     }
     return names.join(': ');
@@ -96,10 +96,10 @@ export abstract class BoundaryViolation extends Error {
     const { host, step, action, about } = this.place;
     const isDeadline = this.boundary === 'liveness' && action === 'wait';
     // A description's liveness property waits for itself, and the next line names it.
-    const deadline = host === this.refusal.failed ? 'the deadline' : `the deadline for ${host}`;
+    const deadline = host === this.reason.failed ? 'the deadline' : `the deadline for ${host}`;
     const subject = isDeadline ? deadline : `${host} ${action}`;
     const heading = `${formatBoundary(this.boundary, { name: this.between })}: violation at step ${step}, ${subject}`;
-    const lines = [heading, explain(this.refusal, '  ')];
+    const lines = [heading, explain(this.reason, '  ')];
     if (about !== undefined) lines.push(`    about     ${about}`);
     if (this.difference !== undefined) {
       const { path } = this.difference;
@@ -115,13 +115,13 @@ export abstract class BoundaryViolation extends Error {
 /** B0: the implementation reads or writes bytes differently from the wire format. */
 export class WireViolation extends BoundaryViolation {
   readonly boundary = 'B0';
-  override readonly name = 'WireRefusal';
+  override readonly name = 'WireViolation';
 }
 
 /** B1: a running host takes a step that the protocol does not allow. */
 export class HostViolation extends BoundaryViolation {
   readonly boundary = 'B1';
-  override readonly name = 'HostRefusal';
+  override readonly name = 'HostViolation';
   /** The state of the host after the step according to the protocol, if it allows the step. */
   readonly after: unknown;
 
@@ -139,25 +139,25 @@ export class HostViolation extends BoundaryViolation {
 /** B2: the order of the operations does not make the step atomic. */
 export class IoOrderViolation extends BoundaryViolation {
   readonly boundary = 'B2';
-  override readonly name = 'IoOrderRefusal';
+  override readonly name = 'IoOrderViolation';
 }
 
 /** B3: the system takes a step that the specification does not allow, or violates an invariant. */
 export class SystemViolation extends BoundaryViolation {
   readonly boundary = 'B3';
-  override readonly name = 'SystemRefusal';
+  override readonly name = 'SystemViolation';
 }
 
 /** B4: a packet that contradicts the specification. */
 export class PacketViolation extends BoundaryViolation {
   readonly boundary = 'B4';
-  override readonly name = 'PacketRefusal';
+  override readonly name = 'PacketViolation';
 }
 
 /** B5: a host has restarted in a state that its protocol does not allow. */
 export class RecoveryViolation extends BoundaryViolation {
   readonly boundary = 'B5';
-  override readonly name = 'RecoveryRefusal';
+  override readonly name = 'RecoveryViolation';
   /** The action whose effect was lost, if known. */
   forgotten: string | undefined;
 }
@@ -165,17 +165,17 @@ export class RecoveryViolation extends BoundaryViolation {
 /** B6: a running application deviates from its specification. */
 export class ApplicationViolation extends BoundaryViolation {
   readonly boundary = 'B6';
-  override readonly name = 'ApplicationRefusal';
+  override readonly name = 'ApplicationViolation';
 }
 
 /** Liveness: something did not happen in time. */
 export class LivenessViolation extends BoundaryViolation {
   readonly boundary = 'liveness';
-  override readonly name = 'LivenessRefusal';
+  override readonly name = 'LivenessViolation';
 }
 
 /** Runtime: a simulated program exits, hangs, or does something that cannot be simulated. */
 export class RuntimeViolation extends BoundaryViolation {
   readonly boundary = 'runtime';
-  override readonly name = 'RuntimeRefusal';
+  override readonly name = 'RuntimeViolation';
 }

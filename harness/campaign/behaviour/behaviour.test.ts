@@ -29,7 +29,7 @@ test('a wrong update of a collection is reported at the step that makes it', () 
         });
       },
     });
-    return behaviours.run(testCase.plan, runOptions).refusal?.message;
+    return behaviours.run(testCase.plan, runOptions).violation?.message;
   };
   for (const steps of [20, 21, 22, 23]) {
     const message = violationAfter(steps, {});

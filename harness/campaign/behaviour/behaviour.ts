@@ -194,10 +194,10 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
         level === 'protocol' || options.schedule || options.record || options.transcript,
       );
       const outcome = perform(options, simulate, isObserved);
-      if (isObserved || outcome.refusal === undefined) return outcome;
+      if (isObserved || outcome.violation === undefined) return outcome;
       // That run skipped some comparisons, so the first wrong step may be an earlier one.
       const exactOutcome = perform({ ...options, coverage: undefined }, simulate);
-      return exactOutcome.refusal === undefined ? outcome : exactOutcome;
+      return exactOutcome.violation === undefined ? outcome : exactOutcome;
     },
     replay: (schedule, options = {}) => perform(options, (run) => run.replay(schedule)),
     drive: (driver, options = {}) => perform(options, (run) => run.drive(driver)),
@@ -215,7 +215,7 @@ export const emptyOutcome = (): BehaviourOutcome => ({
   refused: {},
   clauses: {},
   promise: undefined,
-  refusal: undefined,
+  violation: undefined,
   anyState: false,
   digest: '',
   schedule: undefined,
@@ -224,12 +224,12 @@ export const emptyOutcome = (): BehaviourOutcome => ({
 
 /** The outcome of a violation in the initial state. */
 const initialViolationOutcome = (
-  refusal: BoundaryViolation,
+  violation: BoundaryViolation,
   options: BehaviourRunOptions,
   record: () => BehaviourRecord,
 ): BehaviourOutcome => ({
   ...emptyOutcome(),
-  refusal,
+  violation,
   schedule: options.schedule ? { events: [] } : undefined,
   transcript: options.transcript ? transcriptOf(record()) : [],
   ...(options.record && { record: record() }),

@@ -74,7 +74,7 @@ export interface BehaviourOutcome {
   readonly clauses: Readonly<Record<string, number>>;
   /** The result of the liveness check, if there was one. `kept` means that it passed. */
   readonly promise: 'kept' | 'undecided' | undefined;
-  readonly refusal: BoundaryViolation | undefined;
+  readonly violation: BoundaryViolation | undefined;
   /**
    * The step count at which the behaviour was cut short for reaching no more rare states; see
    * {@link BehaviourRunOptions}.
@@ -161,33 +161,33 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const simulation = new Simulation(this.#world, plan, signal, hasStalled);
     simulation.onHeal = (fairness) => this.#recordHeal(fairness);
     simulation.onResume = (now) => this.#recorder?.onFaultsResumed(now);
-    const refusal = this.#catchViolation(() => {
+    const violation = this.#catchViolation(() => {
       this.#checkArbitraryStates(plan);
       this.#hasStarted = true;
       simulation.run();
     });
     const { faults, promise, endedAfter } = simulation;
     const ruledOut = simulation.traffic.ruledOut().filter((fault) => faults[fault] === 0);
-    return { ...this.#outcome(refusal, faults, promise, endedAfter), ruledOut };
+    return { ...this.#outcome(violation, faults, promise, endedAfter), ruledOut };
   }
 
   replay(schedule: Schedule): BehaviourOutcome {
     this.#hasStarted = true;
     this.#sent = this.#events && [];
     let promise: BehaviourOutcome['promise'];
-    const refusal = this.#catchViolation(() => {
+    const violation = this.#catchViolation(() => {
       const onHeal = (fairness: HealPlan) => this.#recordHeal(fairness);
       const onSent = ({ src, dst }: P) => this.#sent?.at(-1)?.push(linkOf(src, dst));
       const { signal, asWritten } = this.#options;
       promise = replaySchedule(this.#world, schedule, { onHeal, onSent, signal, asWritten });
     });
-    return this.#outcome(refusal, emptyFaultCounts(), promise);
+    return this.#outcome(violation, emptyFaultCounts(), promise);
   }
 
   drive(driver: Driver): BehaviourOutcome {
     this.#hasStarted = true;
-    const refusal = this.#catchViolation(() => driver(this.#world));
-    return this.#outcome(refusal, emptyFaultCounts(), undefined);
+    const violation = this.#catchViolation(() => driver(this.#world));
+    return this.#outcome(violation, emptyFaultCounts(), undefined);
   }
 
   /** Returns the violation that `run` throws, if any. Throws `AttemptTimeoutError` if the run needs more time. */
@@ -235,7 +235,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   }
 
   #outcome(
-    refusal: BoundaryViolation | undefined,
+    violation: BoundaryViolation | undefined,
     faults: FaultCounts,
     promise: BehaviourOutcome['promise'],
     endedAfter?: number,
@@ -245,7 +245,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const { premises } = world;
     // A run that failed or was cut short may lack a liveness check. In any other, that means a missing checker (NaN).
     const isLivenessAccountedFor =
-      promise !== undefined || refusal !== undefined || endedAfter !== undefined;
+      promise !== undefined || violation !== undefined || endedAfter !== undefined;
     const checked = {
       ...world.monitor.checked,
       B6: requests,
@@ -253,10 +253,10 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       liveness: isLivenessAccountedFor ? Number(promise === 'kept') : undefined,
     };
     // The history checker does not know the hosts' step count.
-    if (refusal instanceof HistoryViolation) {
-      refusal.place = { ...refusal.place, step: world.seen.steps };
+    if (violation instanceof HistoryViolation) {
+      violation.place = { ...violation.place, step: world.seen.steps };
     }
-    const record = this.#recorder?.finish(refusal);
+    const record = this.#recorder?.finish(violation);
     return {
       seen: world.seen,
       anyStateSteps: this.#anyStateSteps,
@@ -273,13 +273,13 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       refused: world.refused(),
       clauses: world.clauses(),
       promise,
-      refusal,
+      violation,
       endedAfter,
       anyState: !this.#hasStarted,
       digest: this.#digest?.value ?? '',
       // Events after healing are determined by those before, so they are omitted.
       schedule:
-        refusal?.boundary === 'liveness'
+        violation?.boundary === 'liveness'
           ? this.#scheduleAtHeal
           : this.#events && { events: this.#events },
       ...(this.#sent && { sent: this.#sent }),

@@ -71,11 +71,11 @@ const REPEATED_CLAUSE = /^(.+): \1(?:, .*)?(?=: not within )/;
  * many ways.
  */
 export const violationKey = (
-  refusal: Pick<CampaignFailure['refusal'], 'boundary' | 'clause'> | undefined,
+  violation: Pick<CampaignFailure['refusal'], 'boundary' | 'clause'> | undefined,
 ): string =>
-  refusal === undefined || refusal.boundary === 'determinism'
+  violation === undefined || violation.boundary === 'determinism'
     ? 'determinism'
-    : `${refusal.boundary}: ${refusal.clause.replace(REPEATED_CLAUSE, '$1')}`;
+    : `${violation.boundary}: ${violation.clause.replace(REPEATED_CLAUSE, '$1')}`;
 
 export const serialiseViolation = ({
   boundary,

@@ -112,7 +112,7 @@ describe('a shrunk schedule stays a possible behaviour:', () => {
     });
     const behaviours = campaignAt(bells).behaviours({ hosts: 1, settings: {} });
     const events = [{ step: 'a', action: 'hour', choice: [], clock: 240, time: 200 }];
-    expect(behaviours.replay({ events }).refusal).toBeUndefined();
-    expect(behaviours.replay({ events }, { asWritten: true }).refusal?.boundary).toBe('B3');
+    expect(behaviours.replay({ events }).violation).toBeUndefined();
+    expect(behaviours.replay({ events }, { asWritten: true }).violation?.boundary).toBe('B3');
   });
 });

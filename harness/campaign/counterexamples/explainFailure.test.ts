@@ -29,8 +29,8 @@ test('reports a violation that does not recur, with possible causes', () => {
   limit = 40;
   const flaky = markIfFlaky(campaign, failure);
   expect(flaky.repeats).toBe(false);
-  const { text, refusal } = explainFailure(campaign, flaky);
-  expect(refusal).toBeUndefined();
+  const { text, violation } = explainFailure(campaign, flaky);
+  expect(violation).toBeUndefined();
   expect(text).toContain('did not recur when it was rerun');
   expect(text).toContain('✗ few tickets are given');
   expect(text).toContain('state that outlives a behaviour');

@@ -29,7 +29,7 @@ const CLAUSE_PREFIX = 'clause: ';
 /** A formatted behaviour, and its verdict with the current code. */
 interface FailureExplanation {
   readonly text: string;
-  readonly refusal: CampaignFailure['refusal'] | undefined;
+  readonly violation: CampaignFailure['refusal'] | undefined;
   readonly transcript: readonly TranscriptStep[];
   readonly record: BehaviourRecord;
   /** The source location of the violated clause as `file:line`, if found. */
@@ -42,7 +42,7 @@ export function markIfFlaky(
   failure: CampaignFailure,
 ): CampaignFailure {
   if (failure.refusal.boundary === 'determinism') return failure;
-  const isReproduced = rerun(service, failure).refusal !== undefined;
+  const isReproduced = rerun(service, failure).violation !== undefined;
   return isReproduced ? failure : { ...failure, repeats: false };
 }
 
@@ -58,22 +58,22 @@ export function explainFailure(
 ): FailureExplanation {
   const { config, foundIn = config } = saved;
   const failure = full ? { ...saved, config: foundIn } : saved;
-  const { record, refusal, differs, roles } = rerun(service, saved, { full, why });
+  const { record, violation, differs, roles } = rerun(service, saved, { full, why });
   if (saved.refusal.boundary === 'determinism') {
     const outcome =
       differs?.message ?? `All runs of it are the same now. Before:\n${saved.refusal.message}`;
     const text = `${headline(failure, defaultConfigFor(service, config), service.programs)}\n\n${outcome}`;
-    return { text, refusal: differs, transcript: [], record, place: undefined };
+    return { text, violation: differs, transcript: [], record, place: undefined };
   }
   const rows = transcriptOf(record);
-  if (saved.repeats === false && refusal === undefined) {
+  if (saved.repeats === false && violation === undefined) {
     const { clause, message } = saved.refusal;
     const location = locateText(clause, saved.service);
     const text = formatFlaky(
       saved,
       location === undefined ? [message] : [message, `  ${CLAUSE_PREFIX}${location}`],
     );
-    return { text, refusal, transcript: rows, record, place: location };
+    return { text, violation, transcript: rows, record, place: location };
   }
   const shown = withDisplayNames(record);
   const rename = displayNamesIn(record);
@@ -84,7 +84,7 @@ export function explainFailure(
   const names = legend(table, new Map([...roles].map(([name, role]) => [rename(name), role])));
   // A program's steps are not named actions, so only the clause has a source location.
   const source = (
-    refusal === undefined ? [] : formatSourceLocations(refusal, failure.service)
+    violation === undefined ? [] : formatSourceLocations(violation, failure.service)
   ).filter((line) => record.level !== 'program' || line.startsWith(CLAUSE_PREFIX));
   const text = [
     headline(failure, defaultConfigFor(service, config), service.programs),
@@ -93,13 +93,13 @@ export function explainFailure(
     '',
     table,
     '',
-    refusal ? displayViolation(refusal.message, rename) : 'Every step is allowed now.',
+    violation ? displayViolation(violation.message, rename) : 'Every step is allowed now.',
     ...source.map((line) => `  ${line}`),
   ].join('\n');
   const location = source
     .find((line) => line.startsWith(CLAUSE_PREFIX))
     ?.slice(CLAUSE_PREFIX.length);
-  return { text, refusal, transcript: rows, record, place: location };
+  return { text, violation, transcript: rows, record, place: location };
 }
 
 /** Keeps the last steps. For a liveness violation it also keeps the first, which explain the lack of progress. */
@@ -107,8 +107,8 @@ function shorten(
   rows: readonly TranscriptStep[],
   record: BehaviourRecord,
 ): readonly TranscriptLine[] {
-  const { healed = 0, omitted, refusal } = record;
-  const isLiveness = refusal?.boundary === 'liveness';
+  const { healed = 0, omitted, violation } = record;
+  const isLiveness = violation?.boundary === 'liveness';
   const shown = isLiveness
     ? foldTranscript(withLosses(rows, record), healed, LINES_PER_SECTION)
     : rows.slice(-MAX_STEPS_SHOWN);

@@ -26,7 +26,7 @@ import type { AnyCampaignService } from '../services.ts';
 /** The record and verdict of a behaviour that was rerun. */
 export interface Rerun {
   readonly record: BehaviourRecord;
-  readonly refusal: BoundaryViolation | undefined;
+  readonly violation: BoundaryViolation | undefined;
   /** For a determinism violation, how the runs differ. */
   readonly differs?: CampaignFailure['refusal'] | undefined;
   /** The role of each participant, by name. */
@@ -46,13 +46,13 @@ export function rerun(
   failure: CampaignFailure,
   { full: wantsFull = false, why = false }: RerunOptions = {},
 ): Rerun {
-  const { plan, schedule, config, foundIn = config, refusal } = failure;
+  const { plan, schedule, config, foundIn = config, refusal: violation } = failure;
   // A counterexample from the explorer is already complete, and has no plan.
   const full = wantsFull && isPlanned(failure);
   const runConfig = full ? foundIn : config;
   const behaviours = behavioursOf(service, runConfig);
-  const isNondeterministic = refusal.boundary === 'determinism';
-  const stepTimeoutMs = isTerminationClause(refusal.clause) ? RERUN_STEP_TIMEOUT_MS : undefined;
+  const isNondeterministic = violation.boundary === 'determinism';
+  const stepTimeoutMs = isTerminationClause(violation.clause) ? RERUN_STEP_TIMEOUT_MS : undefined;
   const outcome =
     schedule === undefined || full || isNondeterministic
       ? behaviours.run(plan, { record: true, stepTimeoutMs })
@@ -67,7 +67,7 @@ export function rerun(
     return { ...result, record: withDependencies(result.record, protocol, refinement) };
   }
   const { boundary, clause, message } = differs;
-  const record = { ...result.record, refusal: { boundary, refusal: { failed: clause }, message } };
+  const record = { ...result.record, violation: { boundary, reason: { failed: clause }, message } };
   return { ...result, record, differs };
 }
 
@@ -84,10 +84,10 @@ export function recordOfPlan(
 function toRerun(
   { name: system }: AnyCampaignService,
   config: unknown,
-  { record, refusal, roles = new Map() }: BehaviourOutcome,
+  { record, violation, roles = new Map() }: BehaviourOutcome,
 ): Rerun {
   if (record === undefined) throw new Error(`no record was made of a behaviour of ${system}`);
-  return { record: { ...record, system, config }, refusal, roles };
+  return { record: { ...record, system, config }, violation, roles };
 }
 
 /** Reports an unreadable message in the schedule as a UsageError. */

@@ -39,7 +39,7 @@ function fakeService(
         (event) => 'clock' in event && (possible === undefined || possible.includes(event.clock)),
       ),
     };
-    return { ...emptyOutcome(), refusal: check(clocksOf(replayed)), schedule: replayed };
+    return { ...emptyOutcome(), violation: check(clocksOf(replayed)), schedule: replayed };
   };
   const behaviours: Behaviours = { never: [], run: () => outcome(scheduleOf([])), replay: outcome };
   return { behaviours, eventsReplayed: () => events };
@@ -107,7 +107,7 @@ describe('shrinking', () => {
     });
     const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), VIOLATION);
     expect(clocksOf(schedule)).toEqual([5]);
-    expect(outcome.refusal?.clause).toBe('R5: no host cheats');
+    expect(outcome.violation?.clause).toBe('R5: no host cheats');
   });
 
   test('targets the actual violation if it differs from the expected one', () => {
@@ -115,7 +115,7 @@ describe('shrinking', () => {
     const wanted = violationOf('R6', 'no host lies');
     const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(20)), wanted);
     expect(clocksOf(schedule)).toEqual([3]);
-    expect(outcome.refusal).toBe(VIOLATION);
+    expect(outcome.violation).toBe(VIOLATION);
   });
 
   test('returns a passing schedule unchanged', () => {
@@ -123,7 +123,7 @@ describe('shrinking', () => {
     const schedule = scheduleOf(upTo(9));
     expect(shrink(behaviours, schedule, VIOLATION)).toMatchObject({
       schedule,
-      outcome: { refusal: undefined },
+      outcome: { violation: undefined },
     });
   });
 
@@ -136,7 +136,7 @@ describe('shrinking', () => {
     });
     const { schedule, outcome } = shrink(behaviours, scheduleOf(upTo(60)), violationIn('vote'));
     expect(clocksOf(schedule)).toEqual([5, 6]);
-    expect(outcome.refusal?.place.action).toBe('vote');
+    expect(outcome.violation?.place.action).toBe('vote');
   });
 
   test('terminates even if nearly every event is needed', () => {
@@ -161,10 +161,10 @@ describe('shrinking', () => {
     const refinement = { ...service.refinement, systemInvariants };
     const behaviours = protocolBehavioursOf({ ...service, refinement });
     const plan = { seed: 1, steps: 600, faults: { ...NO_FAULTS, duplication: 0.9, latency: 300 } };
-    const { refusal, schedule } = behaviours.run(plan, { schedule: true });
-    if (refusal === undefined || schedule === undefined) throw new Error('expected a violation');
+    const { violation, schedule } = behaviours.run(plan, { schedule: true });
+    if (violation === undefined || schedule === undefined) throw new Error('expected a violation');
     const sizes: number[] = [];
-    shrink(behaviours, schedule, refusal, undefined, (events) => sizes.push(events));
+    shrink(behaviours, schedule, violation, undefined, (events) => sizes.push(events));
     expect(sizes[0]).toBeGreaterThan(30);
     // The lock is granted and accepted eight times.
     expect(sizes[1]).toBe(16);

@@ -92,9 +92,9 @@ export function shrinkAll(
 ): ShrinkResult & { readonly config: unknown } {
   onProgress?.(schedule.events.length);
   const shrinker = new Shrinker(service.behaviours(config), schedule, signal, onProgress);
-  const { refusal } = shrinker.best.outcome;
-  if (refusal === undefined) return { ...shrinker.best, config };
-  const wanted = refusal.clause === target.clause ? target : refusal;
+  const { violation } = shrinker.best.outcome;
+  if (violation === undefined) return { ...shrinker.best, config };
+  const wanted = violation.clause === target.clause ? target : violation;
   const isLiveness = wanted.boundary === 'liveness';
   let simple = config;
   let round = 0;
@@ -399,7 +399,7 @@ class Shrinker {
     // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
     if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
     const outcome = this.#replay(schedule);
-    const { refusal: found } = outcome;
+    const { violation: found } = outcome;
     if (!isAccepted(found)) {
       this.#rejected.set(
         key,

@@ -10,8 +10,8 @@ import { HostViolation, LivenessViolation } from '../../../refinement/framework/
 import { serviceNamed } from '../../dev/testing/builtIn.ts';
 import { formatSourceLocations, loadedSources } from './sourceLocation.ts';
 
-const violationAt = (action, refusal = { failed: 'a clause that no module has' }) =>
-  new HostViolation({ host: 'a', step: 0, action }, refusal);
+const violationAt = (action, violation = { failed: 'a clause that no module has' }) =>
+  new HostViolation({ host: 'a', step: 0, action }, violation);
 
 test.each(['lock', 'rsl', 'sht'])('finds every action of %s', (name) => {
   const service = serviceNamed(name, 'protocol');
@@ -31,9 +31,9 @@ test.each(['lock', 'rsl', 'sht'])('finds every action of %s', (name) => {
 });
 
 test('finds a clause where it is checked, not where its name is listed', () => {
-  const refusal = { failed: 'the promise is for the current ballot of the proposer' };
+  const violation = { failed: 'the promise is for the current ballot of the proposer' };
   serviceNamed('rsl');
-  expect(formatSourceLocations(violationAt('collectPromise', refusal), 'rsl').at(-1)).toMatch(
+  expect(formatSourceLocations(violationAt('collectPromise', violation), 'rsl').at(-1)).toMatch(
     /^clause: protocol\/rsl\/proposer.ts:/,
   );
 });
@@ -83,11 +83,11 @@ test('finds a user-defined liveness property, and an action or invariant written
   const awaited = 'all are pinged, soon, client1 gets an answer';
   const because = [{ failed: `${awaited}: not within 10 ms of virtual time` }];
   const location = { host: awaited, step: 3, action: 'wait' };
-  const refusal = new LivenessViolation(location, {
+  const violation = new LivenessViolation(location, {
     failed: 'what should come about does so',
     because,
   });
-  expect(formatSourceLocations(refusal, 'late')).toEqual(['clause: late.js:4']);
+  expect(formatSourceLocations(violation, 'late')).toEqual(['clause: late.js:4']);
   expect(formatSourceLocations(violationAt('ping', { failed: 'polite' }), 'late')).toContain(
     'clause: late.js:6',
   );

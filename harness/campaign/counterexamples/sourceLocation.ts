@@ -42,14 +42,14 @@ export function formatSourceLocations(
   service: string,
   sources = loadedSources(service),
 ): readonly string[] {
-  const { boundary, place: step, refusal } = violation;
+  const { boundary, place: step, reason } = violation;
   const forgotten = isOfClass(violation, RecoveryViolation) ? violation.forgotten : undefined;
   const action = forgotten ?? step.action;
   const isHostViolation = boundary === 'B1' || forgotten !== undefined;
   const locations = [
     [`${action} in the protocol`, findAction(sources, action)],
     [`${action} in the host`, isHostViolation ? findHostAction(sources, action) : undefined],
-    ['clause', findClause(sources, refusal, boundary === 'liveness' ? step.host : undefined)],
+    ['clause', findClause(sources, reason, boundary === 'liveness' ? step.host : undefined)],
   ] as const;
   return locations.flatMap(([label, found]) =>
     found === undefined ? [] : [`${label}: ${formatLocation(found)}`],
@@ -101,11 +101,11 @@ function findText(sources: readonly Source[], text: string): SourceLine | undefi
  */
 export const findClause = (
   sources: readonly Source[],
-  refusal: Violation,
+  reason: Violation,
   awaited?: string,
 ): SourceLine | undefined =>
   (awaited === undefined ? undefined : findLivenessProperty(sources, awaited))
-  ?? clausesOf(refusal)
+  ?? clausesOf(reason)
     // The termination clause has no source; only the step's location is useful.
     .map((clause) => (isTerminationClause(clause) ? undefined : findClauseText(sources, clause)))
     .find((found) => found !== undefined);

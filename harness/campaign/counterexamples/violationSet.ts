@@ -25,8 +25,8 @@ export class ViolationSet {
 
   /** Adds the failures whose violations are new, and returns them. */
   add(result: Pick<BatchResult, 'failure' | 'others'>): readonly CampaignFailure[] {
-    const added = failuresIn(result).filter(({ refusal }) => {
-      const key = violationKey(refusal);
+    const added = failuresIn(result).filter(({ refusal: violation }) => {
+      const key = violationKey(violation);
       return !this.#keys.has(key) && this.#keys.add(key);
     });
     this.failures.push(...added);

@@ -37,8 +37,8 @@ export function reproduceInCurrentWorld(
 ): Reproduction {
   if (!hasOtherWorldVersion(service, failure)) return { failure, isReproduced: true };
   const targetKey = violationKey(failure.refusal);
-  const { refusal, differs } = rerun(service, failure, { full });
-  const violation = differs ?? refusal;
+  const { violation: found, differs } = rerun(service, failure, { full });
+  const violation = differs ?? found;
   if (violation && violationKey(violation) === targetKey) return { failure, isReproduced: true };
   const origin =
     'This file was written by another version of the simulated world, in which its seed led to another order of events.';
@@ -51,7 +51,7 @@ export function reproduceInCurrentWorld(
     const outcome = unlessStopped(() => service.behaviours(config).run(plan, { signal }));
     if (outcome === undefined) break;
     seedsTried++;
-    if (outcome.refusal === undefined || violationKey(outcome.refusal) !== targetKey) continue;
+    if (outcome.violation === undefined || violationKey(outcome.violation) !== targetKey) continue;
     return {
       failure: { ...failure, config, foundIn: config, plan, world: service.programs?.world },
       isReproduced: true,

@@ -64,5 +64,5 @@ test('a false condition is shrunk and replayed', () => {
   expect(failure.refusal.clause).toMatch(/^a host never reuses the sequence numbers/);
   expect(failure.length).toBeLessThan(15);
   const stored = JSON.parse(JSON.stringify(failure));
-  expect(rerun(campaign, stored).refusal?.clause).toBe(failure.refusal.clause);
+  expect(rerun(campaign, stored).violation?.clause).toBe(failure.refusal.clause);
 });

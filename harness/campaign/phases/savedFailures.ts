@@ -42,7 +42,7 @@ function stillFailing(saved: SavedFailure, service: AnyCampaignService): SavedFa
   try {
     const { failure, isReproduced, note } = reproduceInCurrentWorld(service, saved.failure);
     if (!isReproduced) log(`NOTE - ${path}: ${note}`);
-    return explainFailure(service, failure).refusal === undefined
+    return explainFailure(service, failure).violation === undefined
       ? undefined
       : { ...saved, failure };
   } catch (error) {

@@ -125,12 +125,12 @@ async function runPlan(
   // The verdict describes the rerun whose steps are printed. A saved failure may have failed at another step.
   const shown = {
     ...result,
-    failure: failure && { ...failure, refusal: replayed?.refusal ?? failure.refusal },
+    failure: failure && { ...failure, refusal: replayed?.violation ?? failure.refusal },
   };
   const explored = exploredViolation && formatExploredViolation(exploredViolation, nameOrPath);
   const text = [explored, replayed?.text].filter(Boolean).join('\n\n');
   const counterexample: FormattedFailure | undefined =
-    text === '' ? undefined : { refusal: undefined, place: undefined, ...replayed, text };
+    text === '' ? undefined : { violation: undefined, place: undefined, ...replayed, text };
   return { request, result, shown, counterexample };
 }
 
@@ -179,7 +179,7 @@ function fileWriters(
     }),
     () => {
       if (options.report === undefined) return;
-      const history = historyOf(name, counterexample?.refusal);
+      const history = historyOf(name, counterexample?.violation);
       const campaign = { request, result };
       // A failure that does not reproduce has no behaviour to show.
       const behaviour = result.failure?.repeats === false ? undefined : counterexample?.record;

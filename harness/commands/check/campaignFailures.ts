@@ -63,7 +63,7 @@ export function saveFailure(
 }
 
 type ReplayedFailure = ReturnType<typeof explainFailure>;
-export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'refusal' | 'place'> &
+export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'violation' | 'place'> &
   Partial<ReplayedFailure>;
 
 /** Formats a failure with its steps or, after a signal, with only the message of its violation. */
@@ -85,5 +85,5 @@ export async function showFailure(
     '',
     'Its steps are not shown, because the campaign was interrupted.',
   ].join('\n');
-  return { text, refusal: failure.refusal, place: undefined };
+  return { text, violation: failure.refusal, place: undefined };
 }

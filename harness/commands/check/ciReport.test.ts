@@ -48,7 +48,7 @@ const failure: CampaignFailure = {
 };
 const COUNTEREXAMPLE = {
   text: 'step 1 & the "end"\u0007',
-  refusal: failure.refusal,
+  violation: failure.refusal,
   place: 'ring.ts:7',
 };
 

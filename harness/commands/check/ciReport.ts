@@ -27,7 +27,7 @@ interface Check {
 /** A counterexample: its formatted steps, its violation, and the source location (`file:line`) of the clause. */
 export interface CounterexampleReport {
   readonly text: string;
-  readonly refusal: Pick<CampaignFailure['refusal'], 'message'> | undefined;
+  readonly violation: Pick<CampaignFailure['refusal'], 'message'> | undefined;
   readonly place: string | undefined;
 }
 
@@ -37,7 +37,7 @@ const summaryOf = (
   result: CampaignResult,
   counterexample: CounterexampleReport | undefined,
 ): string =>
-  [conclusion(request, result), counterexample?.refusal?.message].filter(Boolean).join('\n');
+  [conclusion(request, result), counterexample?.violation?.message].filter(Boolean).join('\n');
 
 /** Returns one check for "every step is allowed", one for each coverage goal, and one for each gap in coverage. */
 function checksOf(

@@ -246,8 +246,8 @@ async function runWithProgress(
 }
 
 function findingAsJson(finding: Finding, module: string) {
-  const { check, events, refusal } = finding;
-  const { boundary, clause, message } = refusal;
+  const { check, events, violation } = finding;
+  const { boundary, clause, message } = violation;
   return {
     check,
     boundary,

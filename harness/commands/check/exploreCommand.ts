@@ -267,7 +267,7 @@ function formatSummary(
   return [
     ...(unlisted > 0 ? [`and ${plural(unlisted, 'more instance')}`] : []),
     ...firstItems(notes, MAX_BRIEF_NOTES),
-    formatBriefRefusal(results, options) ?? text,
+    formatBriefViolation(results, options) ?? text,
   ].join('\n');
 }
 
@@ -291,7 +291,7 @@ function printInstance(
 }
 
 /** Shows the first counterexample, and repeats its verdict. */
-function formatBriefRefusal(
+function formatBriefViolation(
   results: readonly InstanceFindings[],
   options: ExploreCommandOptions,
 ): string | undefined {

@@ -51,8 +51,8 @@ export async function monitor(
       json ? reportJson(report, strict) : describeReport(report, { isLive: true, strict }),
     );
     return writeResults(exitCodeFor(report, live, strict), () => {
-      const { serviceType, record, refusal } = report;
-      if (record === undefined || refusal === undefined) return;
+      const { serviceType, record, violation } = report;
+      if (record === undefined || violation === undefined) return;
       const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};
       writeViews({ ...record, system: name ?? record.system }, views);
     });
@@ -93,7 +93,7 @@ export function memoryWarning(
 }
 
 function exitCodeFor(report: TraceReport, live: LiveCheck, strict: boolean): number {
-  if (report.refusal !== undefined || isNotGreen(gapsOf(report), strict)) return 1;
+  if (report.violation !== undefined || isNotGreen(gapsOf(report), strict)) return 1;
   return live
     .progress()
     .some(({ path, problem: error }) => path !== undefined && error !== undefined)

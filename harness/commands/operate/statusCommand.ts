@@ -96,7 +96,7 @@ function describeProblems(hello: ServerHealth['told']): string {
 }
 
 /** What other servers have against a server's data. */
-function refusalsOf({ friendlyName }: ServerHealth['server'], servers: readonly ServerHealth[]) {
+function rejectionsOf({ friendlyName }: ServerHealth['server'], servers: readonly ServerHealth[]) {
   return servers.flatMap(({ server, trouble: error, told: hello }) => {
     const reasons = new Map(Object.entries((error === undefined && hello?.refused) || {}));
     const reason = reasons.get(friendlyName);
@@ -104,9 +104,9 @@ function refusalsOf({ friendlyName }: ServerHealth['server'], servers: readonly 
   });
 }
 
-function describeRefusals(servers: readonly ServerHealth[]): readonly string[] {
+function describeRejections(servers: readonly ServerHealth[]): readonly string[] {
   const lines = servers.flatMap(({ server }) =>
-    refusalsOf(server, servers).map(({ by, reason }) =>
+    rejectionsOf(server, servers).map(({ by, reason }) =>
       terminalLine(`${by} has refused ${server.friendlyName}: it ${reason}`),
     ),
   );
@@ -142,7 +142,7 @@ export function describeStatus(
   return [
     `${terminalLine(friendlyName)} (${serviceType}): ${count}`,
     ...rows.map((row) => `  ${row}`.trimEnd()),
-    ...describeRefusals(servers),
+    ...describeRejections(servers),
   ].join('\n');
 }
 
@@ -159,7 +159,7 @@ export const statusJson = (
       ...(error === undefined
         ? { release: hello?.version, ...hello?.health, unreachable: hello?.unreachable }
         : { error }),
-      ...(refusalsOf(server, servers).length > 0 && { refusals: refusalsOf(server, servers) }),
+      ...(rejectionsOf(server, servers).length > 0 && { refusals: rejectionsOf(server, servers) }),
     })),
   });
 

@@ -74,9 +74,9 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   }
   const format = isBrief(options) ? briefReport : describeReport;
   printReport(json ? reportJson(report, strict) : format(report, { strict }));
-  if (isBrief(options) && report.refusal && 'boundary' in report.refusal.cause)
+  if (isBrief(options) && report.violation && 'boundary' in report.violation.cause)
     printReport(repeatHint(options));
-  return writeResults(checkExitCode(report.refusal !== undefined, gapsOf(report), strict), () => {
+  return writeResults(checkExitCode(report.violation !== undefined, gapsOf(report), strict), () => {
     const { serviceType, record } = report;
     if (record === undefined) return;
     const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};

@@ -76,12 +76,12 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   const writesViews = options.report !== undefined || options.export !== undefined;
   const {
     text,
-    refusal,
+    violation,
     transcript: steps,
     record,
   } = explainFailure(service, failure, options.full, writesViews);
   // No seed led to the saved violation, and this run has no other. That does not show that the bug is fixed.
-  if (!isReproduced && refusal === undefined) {
+  if (!isReproduced && violation === undefined) {
     const { json, strict } = options;
     printReport(
       json
@@ -91,9 +91,9 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
     return checkExitCode(false, UNREPEATABLE, strict);
   }
   const divergence = isTrace ? findDivergence(path, content, record) : undefined;
-  const isAllowed = refusal === undefined && divergence === undefined;
+  const isAllowed = violation === undefined && divergence === undefined;
   if (options.json) {
-    const { boundary, clause, message } = refusal ?? {};
+    const { boundary, clause, message } = violation ?? {};
     const verdict = isAllowed ? 'allowed' : 'refused';
     printJson(system, {
       verdict,
@@ -109,7 +109,7 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
     if (isTrace)
       printReport(`\n${divergence ? formatDivergence(divergence) : 'This matches the trace.'}`);
   }
-  const history = historyOf(service.name, refusal);
+  const history = historyOf(service.name, violation);
   const exitCode = writeResults(isAllowed ? 0 : 1, () =>
     writeViews(record, options, failureToEmbed(failure, system, options), history),
   );
@@ -203,19 +203,19 @@ export async function replayModel(
   }
   const {
     record,
-    refusal,
+    violation,
     parting: divergence,
     compared,
     others: unmatched,
     gaps: uncompared,
   } = followTrace(campaignOf(await loadSystem(system), level), path, content);
   const steps = transcriptOf(record);
-  const matchesTrace = refusal === undefined && divergence === undefined;
+  const matchesTrace = violation === undefined && divergence === undefined;
   const gaps = matchesTrace ? uncompared : [];
   if (json) {
     const passed = isNotGreen(gaps, strict) ? 'incomplete' : 'allowed';
     const verdict = matchesTrace ? passed : 'refused';
-    const { boundary, clause, message } = refusal ?? {};
+    const { boundary, clause, message } = violation ?? {};
     printJson(system, {
       verdict,
       boundary,
@@ -236,7 +236,7 @@ export async function replayModel(
           ...transcriptOf(shown).slice(skipped),
         ]),
         '',
-        (shown.refusal ?? refusal)?.message
+        (shown.violation ?? violation)?.message
           ?? (divergence ? formatDivergence(divergence) : 'The system matches the trace.'),
         `Compared: ${compared.join(', ')}.`
           + (unmatched.length === 0 ? '' : ` The system does not have: ${unmatched.join(', ')}.`),

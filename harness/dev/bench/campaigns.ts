@@ -54,7 +54,7 @@ export async function warmCampaign(
         numRuns: 1,
         unbiased: true,
       })) {
-        const { seen, refusal: violation } = campaign
+        const { seen, violation } = campaign
           .behaviours(config)
           .run({ ...plan, faults: faults ?? plan.faults });
         if (violation !== undefined) throw violation;
@@ -115,7 +115,7 @@ function measureWork(campaign: AnyCampaignService, seed: number, runs: number) {
   const totals: Record<string, number> = {};
   const startedAt = processorTime();
   for (const { outcome } of search(campaign, { options: {}, seed, runs })) {
-    const { seen, work, refusal: violation } = outcome;
+    const { seen, work, violation } = outcome;
     if (violation !== undefined) throw violation;
     addCounts(totals, { ...work, steps: seen.steps, behaviours: 1 });
   }

@@ -13,7 +13,7 @@ function measureMonitor(paths: readonly string[], { measuredMs }: LoadTimes) {
   const startedAt = performance.now();
   live.advance(measuredMs);
   const seconds = (performance.now() - startedAt) / 1000;
-  const { refusal: violation, actions } = live.end() ?? {};
+  const { violation, actions } = live.end() ?? {};
   live.close();
   if (violation !== undefined) throw violation.cause;
   return (actions?.['receiveRequest'] ?? 0) / seconds;

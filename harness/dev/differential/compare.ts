@@ -190,7 +190,7 @@ function compareCampaign(
     ([feature, name]) => generated.features.has(feature) && name.test(verdict),
   );
   for (const { config, plan } of testCases) {
-    const { refusal: violation } = campaign.behaviours(config).run(plan);
+    const { violation } = campaign.behaviours(config).run(plan);
     if (violation === undefined) continue;
     const isLiveness = violation.boundary === 'liveness';
     // In a campaign no time passes while a host has something to do, so it misses the deadline.

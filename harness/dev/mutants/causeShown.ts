@@ -54,7 +54,7 @@ function conformsTo(record: BehaviourRecord, index: number, protocol: AnyProtoco
 }
 
 function violatingOrStuckSteps(
-  { participants, steps, refusal: violation }: BehaviourRecord,
+  { participants, steps, violation }: BehaviourRecord,
   protocol: AnyProtocol,
 ): readonly number[] {
   if (violation?.step !== undefined) return [violation.step];

@@ -73,7 +73,7 @@ export async function runJob({
   if (trial === undefined) return measureCoverage(run, testCases.length);
   const violation = tryToKill(run, trial, sample.maxSteps);
   // Corrupt shared state would make all later mutants appear killed. Throwing makes them run in a new thread.
-  if (run(trial.control).refusal !== undefined) {
+  if (run(trial.control).violation !== undefined) {
     throw new Error('the mutant has changed a value that all behaviours share');
   }
   return violation;
@@ -86,7 +86,7 @@ function measureCoverage(run: Run, count: number): MutantCoverage {
   const runs = Array.from({ length: count }, (_, index) => {
     let steps = 0;
     const mutants = mutantsReachedBy(() => {
-      const { seen, refusal: violation } = run(index);
+      const { seen, violation } = run(index);
       if (violation) throw new Error(`a behaviour fails without a mutant: ${violation.message}`);
       steps = seen.steps;
     });
@@ -115,7 +115,7 @@ function tryToKill(
     let steps = 0;
     for (const { index, calls } of behaviours) {
       if (steps >= maxSteps) break;
-      const { refusal: violation, seen } = withMutant(mutant, () => run(index), calls);
+      const { violation, seen } = withMutant(mutant, () => run(index), calls);
       const text = violation && `${violation.boundary}, ${violation.clause}`;
       if (text !== undefined && kills(text)) return text;
       steps += seen.steps;

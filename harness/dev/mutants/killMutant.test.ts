@@ -41,11 +41,11 @@ function service(
 describe('killMutant', () => {
   test('returns the first violation and the length of the shrunk counterexample', () => {
     const result = killMutant(
-      service((outcome) => ({ ...outcome, refusal: violation })),
+      service((outcome) => ({ ...outcome, violation })),
       OPTIONS,
     );
     expect(result).toMatchObject({
-      refusal: { boundary: 'B3', clause: 'R1: all is well' },
+      violation: { boundary: 'B3', clause: 'R1: all is well' },
       length: 5,
     });
     expect(result.steps).toBeGreaterThanOrEqual(40);
@@ -53,7 +53,7 @@ describe('killMutant', () => {
 
   test('returns no violation when time runs out', () => {
     const {
-      refusal: violation,
+      violation,
       steps,
       seconds,
     } = killMutant(
@@ -69,7 +69,7 @@ describe('killMutant', () => {
     const seeds = [];
     const failsLate = service((outcome, seed) => {
       if (!seeds.includes(seed)) seeds.push(seed);
-      return seed === seeds[23] ? { ...outcome, refusal: violation } : outcome;
+      return seed === seeds[23] ? { ...outcome, violation } : outcome;
     });
     const options = { ...OPTIONS, limit: Number.POSITIVE_INFINITY, shrinking: 0 };
     const { behaviour, steps } = killMutant(failsLate, options);
@@ -83,8 +83,8 @@ describe('killMutant', () => {
     const missing = service((outcome) => ({ ...outcome, sometimes: { 'it happened': false } }));
     const result = killMutant(missing, { ...OPTIONS, limit: Number.POSITIVE_INFINITY, runs: 5 });
     expect(result.steps).toBeGreaterThan(0);
-    expect(result.refusal).toBeUndefined();
-    expect(runVacuityCheck(missing, OPTIONS).refusal).toBeUndefined();
+    expect(result.violation).toBeUndefined();
+    expect(runVacuityCheck(missing, OPTIONS).violation).toBeUndefined();
   });
 
   test('detects nondeterminism', () => {
@@ -93,7 +93,7 @@ describe('killMutant', () => {
       service((outcome) => ({ ...outcome, digest: String(times++) })),
       OPTIONS,
     );
-    expect(result.refusal?.boundary).toBe('determinism');
+    expect(result.violation?.boundary).toBe('determinism');
   });
 
   test('propagates errors that are not violations', () => {
@@ -105,7 +105,7 @@ describe('killMutant', () => {
 
   test('does not shrink if the time limit for shrinking is 0', () => {
     const result = killMutant(
-      service((outcome) => ({ ...outcome, refusal: violation })),
+      service((outcome) => ({ ...outcome, violation })),
       { ...OPTIONS, shrinking: 0 },
     );
     expect(result.length).toBeUndefined();

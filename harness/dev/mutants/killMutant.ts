@@ -33,7 +33,7 @@ export interface KillOptions {
 
 export interface KillResult {
   /** The violation that killed the mutant, or `undefined` if it survived. */
-  readonly refusal: KillReason | undefined;
+  readonly violation: KillReason | undefined;
   /** The index of the killing behaviour in the seed's sequence. */
   readonly behaviour?: number;
   /** Steps that were checked, and how long that took. */
@@ -67,13 +67,13 @@ export function killMutant(service: TestDriver, request: KillOptions): KillResul
     );
     if (result === undefined) break;
     steps += result.steps;
-    const { refusal: violation, anyState } = result;
+    const { violation, anyState } = result;
     if (violation === undefined) continue;
     const elapsed = nowSeconds() - startedAt;
     const length = anyState ? 1 : shrunkLength(service, testCase, request);
-    return { refusal: violation, behaviour, steps, seconds: elapsed, length };
+    return { violation, behaviour, steps, seconds: elapsed, length };
   }
-  return { refusal: undefined, steps, seconds: nowSeconds() - startedAt, length: undefined };
+  return { violation: undefined, steps, seconds: nowSeconds() - startedAt, length: undefined };
 }
 
 /** Yields the seed's infinite sequence of test cases, with their indices. */
@@ -105,18 +105,18 @@ function runTestCase(
 ) {
   const twice = (plan.seed >>> 0) % DETERMINISM_CHECK_PERIOD === 0;
   const {
-    refusal: violation,
+    violation,
     seen,
     digest,
     anyState,
   } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;
-  if (violation !== undefined) return { steps, refusal: reasonOf(violation), anyState };
+  if (violation !== undefined) return { steps, violation: reasonOf(violation), anyState };
   if (!twice || behaviours.run(plan, { digest: true }).digest === digest) {
-    return { steps, refusal: undefined, anyState };
+    return { steps, violation: undefined, anyState };
   }
   const clause = 'the same seed leads to the same behaviour';
-  return { steps, refusal: { boundary: 'determinism' as const, clause }, anyState };
+  return { steps, violation: { boundary: 'determinism' as const, clause }, anyState };
 }
 
 /** Prefers the specification's clause, which mutants name, even if an invariant is reported first. */
@@ -133,7 +133,7 @@ function shrunkLength(
 ): number | undefined {
   if (shrinking === 0) return undefined;
   const { config, plan } = testCase;
-  const { refusal: violation, schedule } = service.behaviours(config).run(plan, { schedule: true });
+  const { violation, schedule } = service.behaviours(config).run(plan, { schedule: true });
   if (violation === undefined || schedule === undefined) return undefined;
   const shrunk = shrinkAll(service, testCase, schedule, violation, timeLimit(shrinking));
   onShrunk?.(shrunk);

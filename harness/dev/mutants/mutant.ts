@@ -88,7 +88,7 @@ export interface SystemMutants {
    * Returns the length of the explorer's shortest counterexample at B3 or B4, if any, for the protocol with `change`.
    * It is the baseline for how well campaigns shrink.
    */
-  shortestRefusal?(change?: AnyProtocolChange): number | undefined;
+  shortestCounterexample?(change?: AnyProtocolChange): number | undefined;
 }
 
 /** Turns protocol mutations into protocol-level mutants. */

@@ -22,7 +22,7 @@ test('a patched mutant does not affect later mutants in the same thread', async 
   const first = await runner.run(mutant, TRIAL);
   expect(first.complaint).toBeUndefined();
   expect(await runner.run(harmless, { ...TRIAL, limit: 0.5 })).toMatchObject({
-    refusal: undefined,
+    violation: undefined,
     complaint: 'survives',
   });
   const rerun = await runner.run(mutant, TRIAL);
@@ -41,7 +41,7 @@ test('a protocol mutation stays active during shrinking, and does not affect lat
   const { change: _, ...original } = mutant;
   const unchanged = { ...original, patches: [], name: 'has no bug' };
   expect(await runner.run(unchanged, { ...TRIAL, limit: 0.5 })).toMatchObject({
-    refusal: undefined,
+    violation: undefined,
     complaint: 'survives',
   });
 });

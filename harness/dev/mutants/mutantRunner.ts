@@ -27,9 +27,9 @@ export class MutantRunner {
   async run(mutant: Mutant, options: TrialOptions): Promise<MutantResult> {
     try {
       const outcome = await this.#runInThread(mutant, options);
-      return { ...outcome, mutant, complaint: checkOutcome(mutant, outcome.refusal) };
+      return { ...outcome, mutant, complaint: checkOutcome(mutant, outcome.violation) };
     } catch (error) {
-      const empty = { refusal: undefined, steps: 0, seconds: 0, length: undefined };
+      const empty = { violation: undefined, steps: 0, seconds: 0, length: undefined };
       return { ...empty, shortest: undefined, mutant, complaint: `cannot run: ${error}` };
     }
   }

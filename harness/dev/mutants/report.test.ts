@@ -8,7 +8,7 @@ const result = (
   changes: Partial<MutantResult> = {},
 ): MutantResult => ({
   mutant: { service: 'rsl', name, refusedBy: 'B3', clauses: ['R7'], patches: [] },
-  refusal: { boundary: 'B3', clause: 'R7: it was proposed' },
+  violation: { boundary: 'B3', clause: 'R7: it was proposed' },
   steps: 1_234,
   seconds,
   length: 9,
@@ -22,14 +22,14 @@ const SURVIVOR = result('does no harm', 60, {
     ...result('does no harm', 0).mutant,
     survives: { class: 'equivalent', reason: 'no visible effect' },
   },
-  refusal: undefined,
+  violation: undefined,
   length: undefined,
 });
 
 const RESULTS: readonly MutantResult[] = [
   result('quick', 1),
   result('slow', 8),
-  result('slower', 10, { refusal: { boundary: 'B4', clause: 'it was requested' } }),
+  result('slower', 10, { violation: { boundary: 'B4', clause: 'it was requested' } }),
   result('slowest', 20, { complaint: 'is killed by B3, not B4' }),
   SURVIVOR,
 ];

@@ -41,7 +41,7 @@ function formatTable(results: readonly MutantResult[]): string {
 }
 
 const rowOf = (result: MutantResult): string[] => {
-  const { mutant, refusal: violation, steps, seconds, length, shortest, complaint } = result;
+  const { mutant, violation, steps, seconds, length, shortest, complaint } = result;
   return [
     complaint === undefined ? '' : '✗',
     mutant.name,
@@ -124,8 +124,8 @@ export const summaries = (results: readonly MutantResult[]): readonly MutantSumm
 
 function summaryOf(service: string, results: readonly MutantResult[]): MutantSummary {
   const killed: Record<string, number> = {};
-  const kills = results.filter(({ refusal: violation }) => violation !== undefined);
-  for (const { refusal: violation } of kills) {
+  const kills = results.filter(({ violation }) => violation !== undefined);
+  for (const { violation } of kills) {
     const boundary = violation?.boundary ?? '';
     killed[boundary] = (killed[boundary] ?? 0) + 1;
   }
@@ -134,7 +134,7 @@ function summaryOf(service: string, results: readonly MutantResult[]): MutantSum
     service,
     mutants: results.length,
     killed,
-    survivors: results.flatMap(({ mutant, refusal: violation }) =>
+    survivors: results.flatMap(({ mutant, violation }) =>
       violation === undefined && mutant.survives
         ? [`${mutant.name} (${mutant.survives.class})`]
         : [],

@@ -37,8 +37,8 @@ describe('test drivers', () => {
   test.each(allDrivers)('"%s" of %s finds no violation in correct code', (driver, _, loaded) => {
     const testDriver = driverFor(driver, loaded);
     for (const { config, plan } of fc.sample(testDriver.shapes({}), { seed: 1, numRuns: 4 })) {
-      const { refusal, seen } = testDriver.behaviours(config).run(plan);
-      expect(refusal).toBeUndefined();
+      const { violation, seen } = testDriver.behaviours(config).run(plan);
+      expect(violation).toBeUndefined();
       expect(seen.steps).toBeGreaterThan(10);
     }
   });
@@ -50,7 +50,7 @@ describe('test drivers', () => {
       return step.call(this, io, wake);
     };
     try {
-      const { refusal: violation, length } = killMutant(driverFor('arbitrary states'), OPTIONS);
+      const { violation, length } = killMutant(driverFor('arbitrary states'), OPTIONS);
       expect(violation?.boundary).toBe('B1');
       expect(length).toBe(1);
     } finally {
@@ -65,7 +65,7 @@ describe('test drivers', () => {
       return step.call(this, io, wake);
     };
     try {
-      const { refusal: violation, length } = killMutant(
+      const { violation, length } = killMutant(
         driverFor('arbitrary states', sht),
         OPTIONS,
       );
@@ -89,7 +89,7 @@ describe('test drivers', () => {
       return handleRequest.call(this, request);
     };
     try {
-      expect(killMutant(driverFor('applications alone'), OPTIONS).refusal?.boundary).toBe('B6');
+      expect(killMutant(driverFor('applications alone'), OPTIONS).violation?.boundary).toBe('B6');
     } finally {
       CounterService.prototype.handleRequest = handleRequest;
     }

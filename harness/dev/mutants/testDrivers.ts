@@ -114,7 +114,7 @@ function outcomeOf(check: () => number): BehaviourOutcome {
     ...empty,
     seen: { ...empty.seen, steps },
     anyStateSteps: steps,
-    refusal: violation,
+    violation,
     anyState: true,
   };
 }

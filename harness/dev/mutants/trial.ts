@@ -70,7 +70,7 @@ export async function runJob({ mutant, unpatched, ...job }: MutantJob): Promise<
     result.length !== undefined && (patches?.some(({ file }) => EXPLORED.test(file)) ?? true);
   return {
     ...result,
-    shortest: isCompared ? registry?.shortestRefusal?.(change) : undefined,
+    shortest: isCompared ? registry?.shortestCounterexample?.(change) : undefined,
     led: cause,
   };
 }

@@ -140,7 +140,7 @@ const SLOW_TIMEOUT_MS = 600_000;
 
 const build = new PatchedBuild(PROOF_TRIAL);
 
-async function expectRefusal({ service, patches, refusedBy }: WrongProof): Promise<void> {
+async function expectUnproved({ service, patches, refusedBy }: WrongProof): Promise<void> {
   const job = { service, subject: undefined, solver: 'z3' };
   const { detail } = await build.with(patches, (main: URL) => proveInThread(main, job));
   expect(detail).toContain(refusedBy);
@@ -172,7 +172,7 @@ test('a proof that repairs the protocol while it loads is refused', async () => 
 
 const titleOf = ({ service, name }: WrongProof): string => `✗ ${service}: ${name}`;
 
-for (const mutant of CHEAP) test(titleOf(mutant), () => expectRefusal(mutant));
+for (const mutant of CHEAP) test(titleOf(mutant), () => expectUnproved(mutant));
 
 for (const mutant of SLOW)
-  test(titleOf(mutant), { tags: 'deep', timeout: SLOW_TIMEOUT_MS }, () => expectRefusal(mutant));
+  test(titleOf(mutant), { tags: 'deep', timeout: SLOW_TIMEOUT_MS }, () => expectUnproved(mutant));

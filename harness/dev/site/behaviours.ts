@@ -66,7 +66,7 @@ export async function renderInvariantViolation(
 ): Promise<string | undefined> {
   const wrong = toSlug(name);
   const record = await firstViolation(service, { wrong }, { maxStates: MAX_STATES_PER_INVARIANT });
-  if (!record?.refusal || !clausesOf(record.refusal.refusal).includes(number)) return undefined;
+  if (!record?.violation || !clausesOf(record.violation.reason).includes(number)) return undefined;
   return `<details>
 <summary>Show a counterexample for the mutant “${name}”</summary>
 

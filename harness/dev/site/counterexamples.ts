@@ -28,7 +28,7 @@ It is explained in [${titleOf(page)}](${posix.relative(posix.dirname(path), page
 In a clone, \`npx ironfleet explore ${exploreArgs}\` finds it.
 
 \`\`\`text
-${withDisplayNames(record).refusal?.message}
+${withDisplayNames(record).violation?.message}
 \`\`\`
 
 ${formatSteps(withDisplayNames(record))}

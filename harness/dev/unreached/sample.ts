@@ -80,9 +80,9 @@ export async function runSample({
       numRuns: runs,
     })) {
       runBlocking(beginBehaviour(EMPTY_WORLD, undefined));
-      const { refusal } = service.behaviours(config).run(plan);
-      if (refusal)
-        throw new Error(`${system}, behaviour with seed ${plan.seed}: ${refusal.message}`);
+      const { violation } = service.behaviours(config).run(plan);
+      if (violation)
+        throw new Error(`${system}, behaviour with seed ${plan.seed}: ${violation.message}`);
       entered.push(...enteredInWorld(), ...(await enteredInThisThread()));
     }
   }

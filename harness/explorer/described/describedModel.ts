@@ -318,7 +318,7 @@ export class DescribedModel
     for (const move of moves) {
       if (!areAllInFlight(move.needs, this.#expanded)) continue;
       const last = enabled.at(-1);
-      if (last === undefined || !areEquivalentMoves(last, move) || move.refusal) enabled.push(move);
+      if (last === undefined || !areEquivalentMoves(last, move) || move.violation) enabled.push(move);
     }
     return enabled;
   }
@@ -346,7 +346,7 @@ export class DescribedModel
       packets ??= s.inFlight.all.slice();
       enqueue(packets, packet);
     }
-    this.#violation = checks.violation ?? move.refusal;
+    this.#violation = checks.violation ?? move.violation;
     const isSame = hosts === s.hosts && packets === undefined && memory === s.memory;
     const next = isSame
       ? s

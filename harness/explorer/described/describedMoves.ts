@@ -91,7 +91,7 @@ export interface DescribedMove {
   /** True if the handler has chosen to defer its message or to miss a quorum. Nothing happens then. */
   readonly isBlocked: boolean;
   /** A violation if the move depends on the order of elements. */
-  readonly refusal: Verdict;
+  readonly violation: Verdict;
 }
 
 export interface MovesOptions {
@@ -313,7 +313,7 @@ export class DescribedMoves {
       observedHi: sends[0]?.hi ?? 0,
       observedLo: sends[0]?.lo ?? 0,
       isBlocked: false,
-      refusal: undefined,
+      violation: undefined,
     };
   }
 
@@ -372,7 +372,7 @@ export class DescribedMoves {
     this.readsOrder = true;
     const { step, instead } = dependence;
     const violation = orderViolation(step.action, instead && [resultOf(step), resultOf(instead)]);
-    moves.push({ ...step, refusal: violation });
+    moves.push({ ...step, violation });
   }
 
   /** Computes the moves from copies of the host and the packet, given the packets in `sent`. */
@@ -451,7 +451,7 @@ export class DescribedMoves {
       observedHi,
       observedLo,
       isBlocked: step.isBlocked === true,
-      refusal: undefined,
+      violation: undefined,
     };
   }
 }

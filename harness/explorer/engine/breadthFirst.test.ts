@@ -15,7 +15,7 @@ const count = (model: Model<never, never>, options?: ExploreOptions) => {
     generated: result.transitions + 1,
     levels: result.depth + 1,
     complete: result.complete,
-    refusal: result.counterexample?.refusal,
+    violation: result.counterexample?.violation,
   };
 };
 
@@ -32,7 +32,7 @@ describe('the explorer reproduces published counts', () => {
     if (generated !== undefined) expect(counted.generated).toBe(generated);
     if (levels !== undefined) expect(counted.levels).toBe(levels);
     expect(counted.complete).toBe(true);
-    expect(counted.refusal).toBeUndefined();
+    expect(counted.violation).toBeUndefined();
   });
 });
 
@@ -46,7 +46,7 @@ const wants4: Model<Jugs> = {
 describe('a counterexample', () => {
   test('is a shortest one: six steps to four gallons', () => {
     const { counterexample, complete, bounds } = explore(wants4);
-    expect(counterexample?.refusal).toEqual({
+    expect(counterexample?.violation).toEqual({
       failed: 'not 4',
       because: [{ failed: 'the big jug does not hold 4 gallons' }],
     });
@@ -69,7 +69,7 @@ describe('a counterexample', () => {
       checkStep: (s, action) =>
         clause('no full jug is emptied', !(action === 'empty the big jug' && s.big === 5)),
     });
-    expect(counterexample?.refusal.failed).toBe('no full jug is emptied');
+    expect(counterexample?.violation.failed).toBe('no full jug is emptied');
     expect(counterexample?.behaviour.steps.map(({ action }) => action)).toEqual([
       'fill the big jug',
       'empty the big jug',
@@ -98,7 +98,7 @@ describe('a counterexample', () => {
     };
     expect(explore(counting)).toMatchObject({ deadlocks: 1, complete: true, distinctStates: 4 });
     const { counterexample } = explore(counting, { refuseDeadlocks: true });
-    expect(counterexample?.refusal.failed).toBe('some step is possible');
+    expect(counterexample?.violation.failed).toBe('some step is possible');
     expect(counterexample?.behaviour.steps).toHaveLength(3);
   });
 
@@ -146,7 +146,7 @@ describe('the explorer reports the limit that it reached', () => {
     expect(result.complete).toBe(false);
     expect(result.bounds).toEqual([{ bound: 'constraint', unexpanded: expect.any(Number) }]);
     expect(explore({ ...wants4, constraint: ({ big }: Jugs) => big !== 4 })).toMatchObject({
-      counterexample: { refusal: { failed: 'not 4' } },
+      counterexample: { violation: { failed: 'not 4' } },
     });
   });
 

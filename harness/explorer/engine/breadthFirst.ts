@@ -206,7 +206,7 @@ class BreadthFirstSearch<State, Label> {
     this.#hasStep = false;
     this.#model.successors(state, this.#visit);
     const dependent = this.#mergeChecker.findOrderDependence(state, this.#transitions);
-    if (dependent !== undefined) this.#recordViolation(dependent.refusal, stateId, dependent.step);
+    if (dependent !== undefined) this.#recordViolation(dependent.violation, stateId, dependent.step);
     if (this.#hasStep) return;
     this.#deadlocks++;
     if (this.#model.hasPendingWork?.(state)) this.#stuck ??= stateId;
@@ -308,7 +308,7 @@ class BreadthFirstSearch<State, Label> {
       statesPerSecond: distinctStates / Math.max(seconds, 1e-9),
       collisionProbability: collisionProbability(distinctStates),
       counterexample: finding && {
-        refusal: finding.violation,
+        violation: finding.violation,
         behaviour: this.#behaviour(finding),
       },
     };

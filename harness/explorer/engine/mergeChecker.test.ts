@@ -38,8 +38,8 @@ describe('merged states', () => {
   ])('cause a violation if a step picks the %s element that it reads', (_, winnerOf) => {
     const { counterexample, complete } = explore(election(winnerOf));
     expect(complete).toBe(false);
-    expect(counterexample?.refusal.failed).toMatch(DEPENDS);
-    expect(counterexample?.refusal.because?.[0]?.failed).toMatch(
+    expect(counterexample?.violation.failed).toMatch(DEPENDS);
+    expect(counterexample?.violation.because?.[0]?.failed).toMatch(
       /it leads to the same \.winner, not to \d here and \d there$/,
     );
     const actions = counterexample?.behaviour.steps.map(({ action }) => action);
@@ -61,7 +61,7 @@ describe('merged states', () => {
   };
 
   test('cause a violation if a step picks the middle element of a nested record', () => {
-    expect(explore(three).counterexample?.refusal.failed).toMatch(DEPENDS);
+    expect(explore(three).counterexample?.violation.failed).toMatch(DEPENDS);
   });
 
   test('pass if a custom fingerprint includes the order', () => {
@@ -94,7 +94,7 @@ describe('merged states', () => {
       return true;
     };
     for (const leave of [([first]: readonly number[]) => first === 1, throwing]) {
-      expect(explore(only(leave)).counterexample?.refusal).toMatchObject({
+      expect(explore(only(leave)).counterexample?.violation).toMatchObject({
         failed: expect.stringMatching(DEPENDS),
         because: [{ failed: expect.stringMatching(/it can be taken as well$/) }, {}],
       });
@@ -114,7 +114,7 @@ describe('merged states', () => {
     };
     expect(explore(walk).complete).toBe(true);
     const { counterexample } = explore({ ...walk, fingerprint: ({ x, y }) => fingerprint(x + y) });
-    expect(counterexample?.refusal.failed).toBe(DIFFER);
+    expect(counterexample?.violation.failed).toBe(DIFFER);
     const blind = { ...walk, fingerprint: () => fingerprint(0), isSame: () => true };
     expect(explore(blind).counterexample).toBeUndefined();
   });
@@ -201,7 +201,7 @@ describe('merged host states', () => {
   test('cause a violation if a step depends on the order of a set', () => {
     for (const model of [ghostModel(last), new SystemModel(trivialRefinement(friendship(last)))]) {
       const { counterexample } = explore(model as Model<unknown, unknown>);
-      expect(counterexample?.refusal.failed).toMatch(DEPENDS);
+      expect(counterexample?.violation.failed).toMatch(DEPENDS);
       expect(counterexample?.behaviour.steps.at(-1)?.action).toBe('befriend');
     }
   });
@@ -232,13 +232,13 @@ describe('merged host states', () => {
 
   test('cause a violation if a step distinguishes hosts that the symmetry swaps', () => {
     const { counterexample } = explore(ghostModel(prefersB, { symmetry: swapped }));
-    expect(counterexample?.refusal.failed).toBe(ASYMMETRIC);
+    expect(counterexample?.violation.failed).toBe(ASYMMETRIC);
   });
 
   test('cause a violation if the symmetry misses a name', () => {
     const incomplete: Symmetry<string> = { ...swapped, packet: (_, packet) => packet };
     const { counterexample } = explore(ghostModel(smallest, { symmetry: incomplete }));
-    expect(counterexample?.refusal.failed).toBe(ASYMMETRIC);
+    expect(counterexample?.violation.failed).toBe(ASYMMETRIC);
   });
 
   test('pass if all steps are symmetric', () => {

@@ -19,7 +19,7 @@ import {
 import { actionOf, type BehaviourStep, type Model } from './model.ts';
 
 interface StepViolation<State, Label> {
-  readonly refusal: Violation;
+  readonly violation: Violation;
   readonly step: BehaviourStep<State, Label>;
 }
 
@@ -57,7 +57,7 @@ export class MergeChecker<State, Label> {
     const dependence = findOrderDependence(steps, stepsFrom, haveSameResult);
     if (dependence === undefined) return undefined;
     const { step, instead } = dependence;
-    return { refusal: orderViolation(step.action, instead && [step.state, instead.state]), step };
+    return { violation: orderViolation(step.action, instead && [step.state, instead.state]), step };
   }
 
   /** Given two states with the same fingerprint, finds a step that only one of them has. */

@@ -100,7 +100,7 @@ export interface Behaviour<State, Label> {
 
 /** A violation, and a shortest behaviour that leads to it. */
 export interface Counterexample<State, Label> {
-  readonly refusal: Violation;
+  readonly violation: Violation;
   readonly behaviour: Behaviour<State, Label>;
 }
 

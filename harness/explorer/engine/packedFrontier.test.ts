@@ -70,7 +70,7 @@ const wide: Model<number> = {
 function resultOf<State, Label>(model: Model<State, Label>, options: ExploreOptions) {
   const { seconds: _, statesPerSecond: __, counterexample, ...rest } = explore(model, options);
   const labels = counterexample?.behaviour.steps.map(({ label }) => model.showLabel?.(label));
-  return { ...rest, refusal: counterexample?.refusal, labels };
+  return { ...rest, violation: counterexample?.violation, labels };
 }
 
 describe('an exploration with a memory limit', () => {

@@ -69,7 +69,7 @@ describe('a model whose ghost follows from the packets sent', () => {
     const expected = explore(lockModel(instance, { refinement })).counterexample;
     const actual = explore(packetGhostModel(instance, refinement)).counterexample;
     expect(actual?.behaviour.steps.length).toBe(expected?.behaviour.steps.length);
-    expect(actual?.refusal.failed).toBe(expected?.refusal.failed);
+    expect(actual?.violation.failed).toBe(expected?.violation.failed);
   });
 
   test('formats its steps', () => {

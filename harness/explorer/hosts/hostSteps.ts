@@ -187,7 +187,7 @@ export class HostSteps<State, Message, Ghost> {
       step: { state: this.#outside.value, sends: [packet] },
       parts,
       act: undefined,
-      refusal: undefined,
+      violation: undefined,
     };
   }
 
@@ -267,7 +267,7 @@ export class HostSteps<State, Message, Ghost> {
       step: { state: after.value, sends },
       parts,
       act: undefined,
-      refusal: skipsChecks ? undefined : this.#checkStep(action, before.value, next),
+      violation: skipsChecks ? undefined : this.#checkStep(action, before.value, next),
     };
   }
 
@@ -291,7 +291,7 @@ interface HostStep {
   readonly before: { readonly id: number };
   readonly after: { readonly id: number; readonly value: unknown };
   readonly sends: readonly { readonly value: unknown }[];
-  readonly refusal: Verdict;
+  readonly violation: Verdict;
 }
 
 /**
@@ -323,7 +323,7 @@ export function stepsWithOrderCheck<Step extends HostStep>(
   if (dependence === undefined) return steps;
   const { step, instead } = dependence;
   const results = instead && ([resultOf(step), resultOf(instead)] as const);
-  return [...steps, { ...step, refusal: orderViolation(step.action, results) }];
+  return [...steps, { ...step, violation: orderViolation(step.action, results) }];
 }
 
 /** Whether a step changes its host or sends anything. */

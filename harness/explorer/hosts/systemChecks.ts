@@ -81,7 +81,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     const spec = refinement.spec(ghost);
     const to = ghost === from.value ? from : this.ghostPart(ghost);
     const moved = this.#kind === 'state' ? to !== from : spec !== before;
-    const violation = checkSpecStep(refinement, before, spec) ?? move.refusal;
+    const violation = checkSpecStep(refinement, before, spec) ?? move.violation;
     if (violation !== undefined || fresh.length === 0)
       transition.setResult(from, to, violation, moved);
     else {
@@ -103,7 +103,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
   #evaluateByPackets(transition: Transition<State, Message, Ghost>, from: GhostPart<Ghost>): void {
     const { move, fresh, sent } = transition;
     if (fresh.length === 0) {
-      transition.setResult(from, from, move.refusal, false);
+      transition.setResult(from, from, move.violation, false);
       return;
     }
     const refinement = this.#refinement;
@@ -114,7 +114,7 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     const before = refinement.spec(from.value);
     const spec = refinement.spec(sent.ghost.value);
     const moved = before !== spec && !equal(before, spec);
-    const violation = move.refusal ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
+    const violation = move.violation ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
     transition.setResult(from, sent.ghost, violation, moved);
   }
 

@@ -109,8 +109,8 @@ describe('the system of a protocol', () => {
       const refinement = mutation(instanceRefinement(instance));
       const fast = explore(lockModel(instance, { refinement })).counterexample;
       const slow = explore(textbookModel(refinement, forgedPackets(instance))).counterexample;
-      expect(summarise(fast?.refusal)).toBe(violation);
-      expect(summarise(slow?.refusal)).toBe(violation);
+      expect(summarise(fast?.violation)).toBe(violation);
+      expect(summarise(slow?.violation)).toBe(violation);
       expect(fast?.behaviour.steps.length).toBe(slow?.behaviour.steps.length);
     },
   );

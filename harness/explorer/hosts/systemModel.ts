@@ -274,7 +274,7 @@ export class SystemModel<State, Message, Ghost, Spec>
   ): Verdict {
     this.#last = transition;
     this.#lastFrom = s;
-    return s.ghost === undefined ? transition.move.refusal : transition.refusal;
+    return s.ghost === undefined ? transition.move.violation : transition.violation;
   }
 
   checkState(s: SystemState<State, Message, Ghost>): Verdict {
@@ -421,7 +421,7 @@ export class SystemModel<State, Message, Ghost, Spec>
   ): boolean {
     for (const transition of row.idle) {
       if (transition.from !== s.ghost) this.#checks.evaluate(transition, s);
-      if (transition.to !== s.ghost || transition.refusal !== undefined) return false;
+      if (transition.to !== s.ghost || transition.violation !== undefined) return false;
     }
     row.idleFor = s.ghost;
     return true;

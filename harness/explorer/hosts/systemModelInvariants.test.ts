@@ -29,10 +29,10 @@ const clausePath = ({ failed, because = [] }: Violation): readonly string[] => [
 function violationOf(refinement: LockInstanceRefinement) {
   const fast = explore(lockModel(INSTANCE, { refinement })).counterexample;
   const slow = explore(textbookModel(refinement, forgedPackets(INSTANCE))).counterexample;
-  expect(fast && clausePath(fast.refusal)).toEqual(slow && clausePath(slow.refusal));
+  expect(fast && clausePath(fast.violation)).toEqual(slow && clausePath(slow.violation));
   expect(fast?.behaviour.steps.length).toBe(slow?.behaviour.steps.length);
   return (
-    fast && [clausePath(fast.refusal).at(-1), fast.behaviour.steps.map(({ action }) => action)]
+    fast && [clausePath(fast.violation).at(-1), fast.behaviour.steps.map(({ action }) => action)]
   );
 }
 
@@ -59,7 +59,7 @@ describe('an invariant that reads other hosts', () => {
     // The invariant holds without restarts, and therefore when the packet is first seen.
     const withoutRestarts = { ...refinement, protocol: REFINEMENT.protocol };
     expect(explore(lockModel(INSTANCE, { refinement: withoutRestarts })).counterexample).toBeUndefined();
-    const { refusal: violation, behaviour } =
+    const { violation, behaviour } =
       explore(lockModel(INSTANCE, { refinement })).counterexample ?? {};
     expect(violation && clausePath(violation).at(-1)).toBe('b sends locked while a offers');
     expect(behaviour?.steps.map(({ action }) => action)).toEqual(['grant', 'restart', 'accept']);

@@ -52,7 +52,7 @@ export interface HostMove<State, Message, Ghost> {
   /** The step as passed to the ghost; created lazily. */
   act: SystemStep<State, Message> | undefined;
   /** A violation of a step invariant, or a dependence on the order of elements. */
-  readonly refusal: Verdict;
+  readonly violation: Verdict;
 }
 
 export class Transition<State, Message, Ghost> {
@@ -68,7 +68,7 @@ export class Transition<State, Message, Ghost> {
   /** The last evaluation: the ghost `from` led to `to`. `from` is undefined if the result must not be reused. */
   from: GhostPart<Ghost> | undefined = undefined;
   to: GhostPart<Ghost> | undefined = undefined;
-  refusal: Verdict;
+  violation: Verdict;
   /** True if the specification's state changed, or anything else that the invariants of all hosts may read. */
   moved = false;
   /** True if, given that ghost, all invariants hold after the transition in any state. */
@@ -85,7 +85,7 @@ export class Transition<State, Message, Ghost> {
     this.sent = sent;
     this.fresh = fresh;
     this.times = times;
-    this.refusal = move.refusal;
+    this.violation = move.violation;
     this.hi =
       (fingerprintDelta(move.before, move.after, 0) + fingerprintDelta(before, sent, 0)) | 0;
     this.lo =
@@ -114,7 +114,7 @@ export class Transition<State, Message, Ghost> {
   ): void {
     this.from = from;
     this.to = to;
-    this.refusal = violation;
+    this.violation = violation;
     this.moved = moved;
     this.holds = false;
   }

@@ -107,6 +107,6 @@ const areEquivalent = <State, Message, Ghost>(
   b: HostMove<State, Message, Ghost>,
 ): boolean =>
   a.action === b.action
-  && a.refusal === b.refusal
+  && a.violation === b.violation
   && a.parts.length === b.parts.length
   && a.sends.every((packet, index) => packet === b.sends[index]);

@@ -24,10 +24,10 @@ describe('the record of a counterexample', () => {
     const record = recordOf(await onlyInstance(ring));
     expect(record.participants.map(({ name }) => name)).toEqual(['a', 'b']);
     expect(actionsIn(record)).toEqual(['pass', 'token', 'pass', 'token', 'pass', 'thanks']);
-    expect(record.refusal).toMatchObject({
+    expect(record.violation).toMatchObject({
       step: 5,
       boundary: 'B3',
-      refusal: { failed: 'the specification allows the step' },
+      reason: { failed: 'the specification allows the step' },
     });
     const { received = -1, before, after, spec, dependsOn } = record.steps[5] ?? { dependsOn: [] };
     expect(record.packets[received]).toMatchObject({ text: 'thanks(round 2)', sentBy: 1 });
@@ -56,8 +56,8 @@ describe('the record of a counterexample', () => {
       eventually: { 'a lamp breaks': ({ hosts }) => hosts.some(({ state }) => state.isBroken) },
     });
     const record = recordOf(await onlyInstance(lamps));
-    const { cycle = -1, steps, refusal: violation } = record;
-    expect(violation).toMatchObject({ boundary: 'liveness', refusal: { failed: 'a lamp breaks' } });
+    const { cycle = -1, steps, violation } = record;
+    expect(violation).toMatchObject({ boundary: 'liveness', reason: { failed: 'a lamp breaks' } });
     expect(violation?.step).toBeUndefined();
     // After the cycle all hosts are as they were before it.
     for (const hostIndex of [0, 1]) {
@@ -83,8 +83,8 @@ describe('the record of a counterexample', () => {
     });
     expect(record.participants).toEqual([{ name: 'counting', kind: 'host', initial: 0 }]);
     expect(record.steps.map(({ after }) => after)).toEqual([1, 2, 3]);
-    expect(record.refusal).toMatchObject({ step: 2, refusal: { failed: 'it stays below 3' } });
-    expect(record.refusal?.boundary).toBeUndefined();
+    expect(record.violation).toMatchObject({ step: 2, reason: { failed: 'it stays below 3' } });
+    expect(record.violation?.boundary).toBeUndefined();
   });
 
   test('has the participants that a model names, and each step’s changes to them', async () => {

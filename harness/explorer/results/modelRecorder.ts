@@ -21,7 +21,7 @@ import { showLabel, showState } from './report.ts';
 interface ModelBehaviour<State, Label> extends Behaviour<State, Label> {
   /** Steps that follow and are repeated for ever. */
   readonly cycle?: readonly BehaviourStep<State, Label>[];
-  readonly refusal?: Violation | undefined;
+  readonly violation?: Violation | undefined;
   /** A description of the violation; by default its clauses. */
   readonly message?: string;
 }
@@ -34,17 +34,17 @@ export function recordOfExplored(
   const { model, found, liveness, livenessModel } = explored;
   const { counterexample } = found;
   if (counterexample !== undefined) {
-    const { behaviour, refusal } = counterexample;
-    return recordOfBehaviour(system, model, { ...behaviour, refusal });
+    const { behaviour, violation } = counterexample;
+    return recordOfBehaviour(system, model, { ...behaviour, violation });
   }
   if (liveness?.lasso === undefined) return undefined;
   const { property, lasso } = liveness;
-  const refusal = { failed: formatBoundary('liveness'), because: [{ failed: property }] };
+  const violation = { failed: formatBoundary('liveness'), because: [{ failed: property }] };
   const message = `A fair behaviour violates this liveness property: ${property}`;
   return recordOfBehaviour(system, livenessModel, {
     ...lasso.stem,
     cycle: lasso.cycle,
-    refusal,
+    violation,
     message,
   });
 }
@@ -96,14 +96,14 @@ class ModelRecorder<State, Label> {
   }
 
   record(system: string, behaviour: ModelBehaviour<State, Label>): BehaviourRecord {
-    const { steps, cycle, refusal: outer } = behaviour;
+    const { steps, cycle, violation: outer } = behaviour;
     const builder = this.#builder;
     for (const modelStep of steps) this.#add(modelStep);
     const start = builder.count;
     for (const modelStep of cycle ?? []) this.#add(modelStep);
     const head = { system, level: 'protocol', source: 'explorer' } as const;
     if (outer === undefined) return builder.finish(head);
-    const { boundary, violation: refusal } = splitBoundary(outer);
+    const { boundary, violation: reason } = splitBoundary(outer);
     const named = boundary === undefined ? outer : { ...outer, failed: formatBoundary(boundary) };
     const { message = explain(named) } = behaviour;
     const step = cycle === undefined ? builder.steps.at(-1) : undefined;
@@ -113,7 +113,7 @@ class ModelRecorder<State, Label> {
       delete step.spec;
     }
     if (cycle !== undefined) loseUnreceived(builder);
-    const record = builder.finish(head, { step, boundary, refusal, message });
+    const record = builder.finish(head, { step, boundary, reason, message });
     return builder.count === start ? record : { ...record, cycle: start };
   }
 

@@ -35,7 +35,7 @@ export function violationReport<State, Label>(
   { counterexample }: Exploration<State, Label>,
 ): string[] {
   if (counterexample === undefined) return [];
-  const { boundary, violation } = splitBoundary(counterexample.refusal);
+  const { boundary, violation } = splitBoundary(counterexample.violation);
   const { length } = counterexample.behaviour.steps;
   const subject = length === 0 ? 'the initial state' : `step ${length}`;
   return [
@@ -187,7 +187,7 @@ export function reportJson<State, Label>(
   return {
     ...statistics,
     counterexample: counterexample && {
-      refusal: clausePath(counterexample.refusal),
+      refusal: clausePath(counterexample.violation),
       initial: showState(model, counterexample.behaviour.initial),
       steps: stepsToJson(counterexample.behaviour.steps),
     },

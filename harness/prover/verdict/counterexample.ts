@@ -213,9 +213,9 @@ export function recordOf(
       sentBy: index < earlier.length ? undefined : 0,
       receivedBy: index === recorded?.received ? [0] : [],
     })),
-    refusal: {
+    violation: {
       step: recorded?.number,
-      refusal: violation,
+      reason: violation,
       message: [heading, explain(violation, '  '), ...note, ...formatEnvironment(state)].join('\n'),
     },
   };

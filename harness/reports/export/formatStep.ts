@@ -21,8 +21,8 @@ export function formatStep(record: BehaviourRecord, index: number): string {
 }
 
 /** Returns the violated clause, or the new state of the specification, or '' if there is neither. */
-export function formatOutcome({ steps, initial, refusal }: BehaviourRecord, index: number): string {
-  if (refusal?.step === index) return `✗ violation: ${innermostClause(refusal.refusal)}`;
+export function formatOutcome({ steps, initial, violation }: BehaviourRecord, index: number): string {
+  if (violation?.step === index) return `✗ violation: ${innermostClause(violation.reason)}`;
   const before = index === 0 ? initial : steps[index - 1]?.spec;
   const after = steps[index]?.spec;
   return after === undefined || after.text === before?.text ? '' : `→ ${after.text}`;

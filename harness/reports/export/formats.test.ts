@@ -57,7 +57,7 @@ const ADVERSARIAL: BehaviourRecord = {
   initial: { state: 0, text: '' },
   omitted: 0,
   cycle: 1,
-  refusal: { step: 1, refusal: { failed: 'all is well' }, message: 'It is not.' },
+  violation: { step: 1, reason: { failed: 'all is well' }, message: 'It is not.' },
 };
 
 const ALL = [...RECORDS, ADVERSARIAL];
@@ -209,7 +209,7 @@ test('Mermaid can read the diagram', () => {
   if (step === undefined || last === undefined) return expect.fail();
   const causes = { ...last, dependsOn: [{ steps: [3] }] };
   const long = { ...ADVERSARIAL, steps: [...Array.from({ length: 99 }, () => step), causes] };
-  const notes = [...toMermaid({ ...long, refusal: undefined })].filter((each) => /… \d/.test(each));
+  const notes = [...toMermaid({ ...long, violation: undefined })].filter((each) => /… \d/.test(each));
   expect(notes).toEqual([
     '  Note over p0,p1: … 3 other steps …',
     '  Note over p0,p1: … 95 other steps …',

@@ -42,7 +42,7 @@ export function* linesOfItf({ states, ...head }: ItfTrace): Iterable<string> {
 
 /** `replay` is the failure that produced the record, if any. */
 export function toItf(record: BehaviourRecord, replay?: CampaignFailure): ItfTrace {
-  const { system, steps, refusal, cycle } = record;
+  const { system, steps, violation, cycle } = record;
   // A step changes little of the global state, so conversions are cached.
   const cache = new WeakMap<object, ItfValue>();
   const convert = (state: unknown): ItfValue => {
@@ -69,7 +69,7 @@ export function toItf(record: BehaviourRecord, replay?: CampaignFailure): ItfTra
     '#meta': {
       format: 'ITF',
       'format-description': 'https://apalache-mc.org/docs/adr/015adr-trace.html',
-      description: refusal?.message ?? `a behaviour of ${system}`,
+      description: violation?.message ?? `a behaviour of ${system}`,
       ...(replay && { ironfleet: replay }),
     },
     vars: ['hosts', 'spec', ACTION, PICKS],

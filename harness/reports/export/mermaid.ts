@@ -62,7 +62,7 @@ function stepsToShow(record: BehaviourRecord): readonly number[] {
   const all = [...record.steps.keys()];
   if (all.length <= MAX_STEPS) return all;
   const causes = nearestSteps(causalSlice(record));
-  const end = record.refusal?.step ?? all.length - 1;
+  const end = record.violation?.step ?? all.length - 1;
   const areCausesKnown = causes.length > 1;
   return (areCausesKnown ? [...causes.filter((step) => step < end), end] : all).slice(-MAX_STEPS);
 }

@@ -82,8 +82,8 @@ const follow = (trace: readonly CommitState[], level: 'impl' | 'protocol' = 'imp
 
 describe('the trace of a model', () => {
   test('is followed by the implementation', () => {
-    const { parting, refusal, compared, others } = follow(transaction(true));
-    expect({ parting, refusal }).toEqual({ parting: undefined, refusal: undefined });
+    const { parting, violation, compared, others } = follow(transaction(true));
+    expect({ parting, violation }).toEqual({ parting: undefined, violation: undefined });
     expect(compared).toEqual(['txn', 'outcome', 'vote']);
     expect(others).toEqual(['sent']);
   });

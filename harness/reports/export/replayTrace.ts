@@ -26,7 +26,7 @@ import type { TraceSnapshot } from './snapshot.ts';
 
 interface FollowResult {
   readonly record: BehaviourRecord;
-  readonly refusal: BoundaryViolation | undefined;
+  readonly violation: BoundaryViolation | undefined;
   /** The first divergence from the trace, if any. */
   readonly parting: TraceDivergence | undefined;
   /** The variables of the trace that were compared, and those that the system does not have. */
@@ -65,7 +65,7 @@ export function followTrace(
   const others = Object.keys(variables).filter((name) => !compared.has(name));
   return {
     record: { ...outcome.record, config },
-    refusal: outcome.refusal,
+    violation: outcome.violation,
     parting: divergence,
     compared: [...compared],
     others,

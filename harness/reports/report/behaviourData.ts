@@ -40,7 +40,7 @@ export function behaviourData(
 ): PageBehaviour {
   const record = withConnectionLanes(withDisplayNames(original));
   const { connections, statements } = record;
-  const { system, level, source, faults, omitted, healed, cycle, initial, refusal } = record;
+  const { system, level, source, faults, omitted, healed, cycle, initial, violation } = record;
   const steps = stepsOf(record);
   const { distances, near } = causalSlice(original);
   const packets = record.packets.map(({ message, ...packet }) => ({
@@ -63,7 +63,7 @@ export function behaviourData(
       ...(state !== undefined && { initial: toPageValue(state) }),
     })),
     initial: { state: toPageValue(initial.state), text: initial.text },
-    refusal: refusal && violationData(refusal, level, sources),
+    violation: violation && violationData(violation, level, sources),
     led: { distances: [...distances], near },
     notes: notesOf(sources, steps, new Set(packets.flatMap(({ type }) => type ?? []))),
   };
@@ -104,19 +104,19 @@ function stepsOf(record: BehaviourRecord): readonly PageStep[] {
 }
 
 function violationData(
-  { step, boundary, place: location, refusal, message }: RecordedViolation,
+  { step, boundary, place: location, reason, message }: RecordedViolation,
   level: string,
   sources: readonly Source[],
 ): PageViolation {
   // For a liveness violation, `host` names the properties that were awaited, so their source can be found.
   const awaited = boundary === 'liveness' ? location?.host : undefined;
-  const clause = findClause(sources, refusal, awaited);
+  const clause = findClause(sources, reason, awaited);
   return {
     step,
     boundary,
     between: describeBoundary(boundary as Boundary, level),
     boundaryLabel: boundary && formatBoundary(boundary, { level }),
-    clauses: clausesOf(withoutRepetition(refusal)).toReversed(),
+    clauses: clausesOf(withoutRepetition(reason)).toReversed(),
     // The printed violation, without its headline and its clauses (marked ✗), which the page shows separately.
     facts: message
       .split('\n')

@@ -47,10 +47,10 @@ function tokenPassing(count: number): BehaviourRecord {
     steps,
     packets,
     initial: { state: 0, text: 'nothing' },
-    refusal: {
+    violation: {
       step: count - 1,
       boundary: 'B3',
-      refusal: { failed: 'rounds are short' },
+      reason: { failed: 'rounds are short' },
       message: 'B3: violation\n  ✗ rounds are short',
     },
   };

@@ -157,10 +157,10 @@ const SOURCES = {
 } as const;
 
 function headingOfBehaviour(behaviour: PageBehaviour): Heading {
-  const { system, level, source, steps, omitted, refusal, participants } = behaviour;
+  const { system, level, source, steps, omitted, violation, participants } = behaviour;
   const subtitle = `${system}, ${level}: ${SOURCES[source]} in ${plural(steps.length + omitted, 'step')}`;
-  if (refusal === undefined) return createHeading(system, subtitle, 'Every step is allowed');
-  const { step, boundaryLabel, clauses } = refusal;
+  if (violation === undefined) return createHeading(system, subtitle, 'Every step is allowed');
+  const { step, boundaryLabel, clauses } = violation;
   const { number = step, participant = -1, action = '' } = steps[step ?? -1] ?? {};
   const subject =
     step === undefined

@@ -50,7 +50,7 @@ export interface PageBehaviour
   readonly packets: readonly PagePacket[];
   /** The specification before the first step. */
   readonly initial: { readonly state: PageValue; readonly text: string };
-  readonly refusal?: PageViolation | undefined;
+  readonly violation?: PageViolation | undefined;
   /**
    * The causes of the violation, each with its causal distance. Causes up to the distance `near` are shown by default.
    */

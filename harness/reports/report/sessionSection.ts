@@ -39,5 +39,5 @@ export function sessionSection(record: BehaviourRecord): Markup | undefined {
   return html`<table><thead><tr><th class="number">step</th><th class="number">ms</th>${headers.map((head) => html`<th class="session">${head}</th>`)}<th class="line">sent by</th></tr></thead>
 <tbody>${rows}</tbody></table>
 <p class="quiet">${note}</p>
-${record.refusal && html`<pre>${record.refusal.message}</pre>`}`;
+${record.violation && html`<pre>${record.violation.message}</pre>`}`;
 }

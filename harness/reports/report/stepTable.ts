@@ -20,7 +20,7 @@ export function stepTable(original: BehaviourRecord): Markup {
     return html`<tr><td>${step}</td><td>${host} ${action}${source && ` at ${source}`}</td>${hasClock ? html`<td>${clock}</td>` : undefined}<td>${formatStepDetails(row)}</td><td>${after}</td></tr>
 `;
   });
-  return html`<pre>${record.refusal?.message ?? 'Every step is allowed.'}</pre>
+  return html`<pre>${record.violation?.message ?? 'Every step is allowed.'}</pre>
 ${omitted > 0 ? html`<p>${omitted} earlier steps are left out.</p>` : undefined}
 <table><thead><tr><th>step</th><th>action</th>${hasClock ? html`<th>clock</th>` : undefined}<th>${effectsHeading(lastSteps)}</th><th>specification</th></tr></thead>
 <tbody>${rows}</tbody></table>`;

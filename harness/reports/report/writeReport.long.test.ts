@@ -43,10 +43,10 @@ const BEHAVIOUR: BehaviourRecord = {
   faults: [],
   initial: { state: [], text: 'nothing was sent' },
   omitted: 0,
-  refusal: {
+  violation: {
     step: 1,
     boundary: 'B3',
-    refusal: { failed: 'pings are valid' },
+    reason: { failed: 'pings are valid' },
     message: 'B3: violation at step 1, b receive\n  ✗ pings are valid',
   },
 };

@@ -54,8 +54,8 @@ const THREE_REGIONS = {
 };
 
 const goalsMetIn = (behaviour): string[] => {
-  const { refusal, sometimes } = behavioursOf(availabilityPrograms(), behaviour).run({ seed: 1 });
-  expect(refusal?.message).toBeUndefined();
+  const { violation, sometimes } = behavioursOf(availabilityPrograms(), behaviour).run({ seed: 1 });
+  expect(violation?.message).toBeUndefined();
   return Object.keys(GOALS).filter((name) => sometimes[GOALS[name].text]);
 };
 

@@ -39,17 +39,17 @@ function outcomeOf({ calls = WRITES, faults = [fault('stop', 600, 50)], rareResu
 
 test('a server and its clients tolerate every rare result', () => {
   const rareResults = Object.fromEntries(Object.keys(RARE_RESULTS).map((kind) => [kind, 0.5]));
-  const { refusal, faults } = outcomeOf({ rareResults });
-  expect(refusal).toBeUndefined();
+  const { violation, faults } = outcomeOf({ rareResults });
+  expect(violation).toBeUndefined();
   for (const { counterName } of Object.values(RARE_RESULTS))
     expect(faults[counterName]).toBeGreaterThan(0);
 });
 
 test.for(FILE_CALLS)('a server starts again after %s has failed', { tags: 'deep' }, (call) => {
-  const { refusal, faults } = outcomeOf({
+  const { violation, faults } = outcomeOf({
     faults: [failing('fullDisk', call), fault('stop', 600, 50)],
   });
-  expect(refusal).toBeUndefined();
+  expect(violation).toBeUndefined();
   expect(faults[`${call} returned an error`]).toBeGreaterThan(0);
 });
 
@@ -98,7 +98,7 @@ test.for([
     expected: /B5.*restart/,
   },
 ])('detects the bug: $bug', { tags: 'deep' }, async ({ behaviour, expected, ...patch }) => {
-  expect(outcomeOf(behaviour).refusal).toBeUndefined();
-  const { refusal } = await withPatchedServers([patch], (modules) => outcomeOf(behaviour, modules));
-  expect(refusal?.message).toMatch(expected);
+  expect(outcomeOf(behaviour).violation).toBeUndefined();
+  const { violation } = await withPatchedServers([patch], (modules) => outcomeOf(behaviour, modules));
+  expect(violation?.message).toMatch(expected);
 });

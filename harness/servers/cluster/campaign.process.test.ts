@@ -411,7 +411,7 @@ test('a behaviour with a new signature and an export is the same in each run', {
   });
   const behaviours = behavioursOf(serverPrograms('store', CHECKERS), config);
   const [first, second] = [1, 2].map(() => behaviours.run({ seed: 1 }, { digest: true }));
-  expect(first.refusal).toBeUndefined();
+  expect(first.violation).toBeUndefined();
   expect(first.sometimes['a server is replaced']).toBeTruthy();
   expect(second.digest).toBe(first.digest);
 });
@@ -439,7 +439,7 @@ test('no state survives a crash: a behaviour is the same if each process evaluat
   const [first, again, separate] = [programs, programs, unshared].map((each) =>
     behavioursOf(each, config).run({ seed: 1 }, { digest: true }),
   );
-  expect(first.refusal).toBeUndefined();
+  expect(first.violation).toBeUndefined();
   expect(first.sometimes['a server recovers its data']).toBe(true);
   expect([again.digest, separate.digest]).toEqual([first.digest, first.digest]);
 });

@@ -108,7 +108,7 @@ export function checkTraces(evidence: Evidence): Record<string, number> {
     } catch (error) {
       throw error instanceof UsageError ? unreadable(error.message) : error;
     }
-    const { refusal: violation, checked } = report;
+    const { violation, checked } = report;
     if (violation === undefined)
       return Object.fromEntries(Object.entries(checked).filter(([, count]) => count > 0));
     const { path, line, cause } = violation;

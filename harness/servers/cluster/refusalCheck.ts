@@ -19,7 +19,7 @@ const OTHER_REASONS = /could not be recorded|upgrade the earlier one/;
 export const IS_REFUSED =
   /server is outdated|remembers (?:that this server|other data)|has an older copy|has another store/;
 
-export class RefusalCheck {
+export class RejectionCheck {
   /** The server that runs on each machine with stale data. */
   readonly #stale = new Map<string, string>();
   /** The machines whose server has been refused since its last exit. */

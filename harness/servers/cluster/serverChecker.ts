@@ -61,7 +61,7 @@ import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
 import { mayDelayExpiry } from './limits.ts';
 import { CALM_FROM_MS, pauseBound } from './pauseCheck.ts';
-import { RefusalCheck } from './refusalCheck.ts';
+import { RejectionCheck } from './rejectionCheck.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScriptRequest } from './scripts/script.ts';
 import { SERVER_ROLES } from './serverRoles.ts';
@@ -90,7 +90,7 @@ export class ServerChecker extends ProgramChecker {
   readonly #faults: Fault[] = [];
   readonly #success: SuccessCheck;
   readonly #expiry = new ExpiryCheck();
-  readonly #refusals = new RefusalCheck();
+  readonly #rejections = new RejectionCheck();
   readonly #agreement = new AgreementCheck();
   /** How often each server has become the leader since it started. */
   readonly #terms = new Map<string, number>();
@@ -147,7 +147,7 @@ export class ServerChecker extends ProgramChecker {
     const { program, time } = step;
     const text = 'text' in output ? `${program} ${output.text}` : '';
     this.goals.evaluate(text);
-    if (this.#refusals.isAboutHealthyServer(program, output))
+    if (this.#rejections.isAboutHealthyServer(program, output))
       throw this.runtimeViolation('a healthy server is never refused', [text]);
     if (output.type === 'exit') this.#onExit(step, output);
     // A copy has a history of its own.
@@ -157,7 +157,7 @@ export class ServerChecker extends ProgramChecker {
     if (text.endsWith(LEADER_LINE)) this.#onElection(program);
     if (output.type === 'line') this.#checkTracing(text);
     if (text.includes(' watches from revision '))
-      this.waivesIf('forgottenChanges', this.#forgetsChanges || this.#refusals.hasReverted);
+      this.waivesIf('forgottenChanges', this.#forgetsChanges || this.#rejections.hasReverted);
     if (/cannot watch: .*(?:it keeps only|were put back)/.test(text)) this.#onLostWatch(text);
     countOccasion(this.#waived, output);
     // The audit may wait for `RECOVERY_MS` without a call. Count that wait as one, so that no program is overdue.
@@ -181,7 +181,7 @@ export class ServerChecker extends ProgramChecker {
     this.#deadlines.runningClients.delete(program);
     if (program === OPERATOR) this.#hasOperatorExited = true;
     const runsServer = SERVER_ROLES.isServer(program) || isCopy(program) || program === CLONE;
-    if (!runsServer || this.#refusals.explainsExit(program, exit)) return;
+    if (!runsServer || this.#rejections.explainsExit(program, exit)) return;
     const faults = this.#faults.filter((fault) => fault.program === program);
     const fail = (clause: string): never => {
       const isSignal = (step: ProgramStep) => step.program === program && step.action === 'signal';
@@ -228,7 +228,7 @@ export class ServerChecker extends ProgramChecker {
 
   #onLostWatch(error: string): void {
     const isExcused = error.includes('were put back')
-      ? this.#refusals.hasReverted
+      ? this.#rejections.hasReverted
       : this.#forgetsChanges;
     if (!isExcused)
       throw this.runtimeViolation('a watch goes on until its client is closed', [error]);

@@ -16,8 +16,8 @@ test('a behaviour does not depend on those that used its modules before', () => 
   const digestOf = (seed) => {
     const scenario = (seed > 2 ? randomSessionScenario : randomLockScenario)(new Random(seed));
     if (seed === 2) Object.assign(scenario.setup, { data: true });
-    const { refusal, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
-    expect(refusal).toBeUndefined();
+    const { violation, digest } = behavioursOf(programs, scenario).run({ seed }, { digest: true });
+    expect(violation).toBeUndefined();
     return digest;
   };
   const seeds = [1, 2, 3, 4];

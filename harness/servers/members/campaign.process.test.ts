@@ -118,10 +118,10 @@ const scenarioOf = ({ tasks, setup, faults = [], healsAt = 400 }) =>
 
 describe.for(Object.entries(BUGS))('%s', ([name, { file, find, replace, ...bug }]) => {
   test('the servers do not have this bug', () => {
-    const { refusal, sometimes } = behavioursOf(membersPrograms(), scenarioOf(bug)).run({
+    const { violation, sometimes } = behavioursOf(membersPrograms(), scenarioOf(bug)).run({
       seed: 1,
     });
-    expect(refusal).toBeUndefined();
+    expect(violation).toBeUndefined();
     expect(sometimes[bug.goal]).toBe(true);
   });
 

@@ -17,8 +17,8 @@ const scenarioOf = (episodes, peak = { clients: 4, costMs: 20, timeoutMs: 1000 }
 
 test('a service survives a deployment with downtime, one after a crash, a rollback and a peak', () => {
   const behaviour = scenarioOf(['downtime', 'crash', 'rollback', 'newRequest', 'peak']);
-  const { refusal, sometimes } = behavioursOf(rolloutPrograms(), behaviour).run({ seed: 1 });
-  expect(refusal?.message).toBeUndefined();
+  const { violation, sometimes } = behavioursOf(rolloutPrograms(), behaviour).run({ seed: 1 });
+  expect(violation?.message).toBeUndefined();
   expect(sometimes).toMatchObject({
     'new code continues from a saved state': true,
     'the operator returns to the previous code': true,
@@ -29,8 +29,8 @@ test('a service survives a deployment with downtime, one after a crash, a rollba
 
 test('a service survives a late server, one that is down, and a client whose calls throw', () => {
   const behaviour = scenarioOf(['late', 'serverDown', 'throwing']);
-  const { refusal } = behavioursOf(rolloutPrograms(), behaviour).run({ seed: 1 });
-  expect(refusal?.message).toBeUndefined();
+  const { violation } = behavioursOf(rolloutPrograms(), behaviour).run({ seed: 1 });
+  expect(violation?.message).toBeUndefined();
 });
 
 const DIVERGED = 'no server reports that replicas have diverged';
@@ -50,7 +50,7 @@ const BUGS = {
   ],
   'a snapshot forgets the switch to the undo': [
     'rolling',
-    [CLAUSES.noEffect, DIVERGED, CLAUSES.exit, CLAUSES.refusal],
+    [CLAUSES.noEffect, DIVERGED, CLAUSES.exit, CLAUSES.noRejection],
     ['impl/server/undoingService.ts', 'return withFirst(SWITCH_BYTES, rest)', 'return rest'],
   ],
   'a client whose calls throw is not paced': [
@@ -65,7 +65,7 @@ const BUGS = {
   ],
   'a server gives up on a late one': [
     'late',
-    [CLAUSES.refusal],
+    [CLAUSES.noRejection],
     ['impl/main/rsl/codeChange.ts', '&& this.#missing.length === 0', ''],
   ],
   'a deployment needs every server': [
@@ -113,7 +113,7 @@ const BUGS = {
   ],
   'a server takes a snapshot of the higher version although it need not': [
     'rollback',
-    [CLAUSES.refusal],
+    [CLAUSES.noRejection],
     ['impl/rsl/retry.ts', '[earlier, supplier,', '[supplier,'],
   ],
   'a lower version starts on data with new requests': [

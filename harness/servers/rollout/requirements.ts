@@ -10,7 +10,7 @@ export const CLAUSES = {
   isolation: 'beside a client whose calls throw, the others keep half their rate',
   majority: 'a deployment needs no server that had stopped before it',
   exit: 'a server ends only after SIGTERM, or with a refusal that advises a way out',
-  refusal: 'a deployment without a crash is not refused',
+  noRejection: 'a deployment without a crash is not refused',
   wayOut: 'the advice of a refusal leads to a running service',
   task: 'each step of a deployment ends, and the service serves again',
   recovers: 'calls succeed again two timeouts after a peak',

@@ -15,13 +15,13 @@ test('campaigns on the lock include the default server options', () => {
 test.prop([lockProtocolCampaign.shapes({ steps: 100 })], { numRuns: 5 })(
   'the protocol of the lock refines its specification',
   ({ config, plan }) => {
-    expect(lockProtocolCampaign.behaviours(config).run(plan).refusal).toBeUndefined();
+    expect(lockProtocolCampaign.behaviours(config).run(plan).violation).toBeUndefined();
   },
 );
 
 test.prop([lockHostCampaign.shapes({ steps: 100 })], { numRuns: 5 })(
   'the hosts of the lock refine its protocol',
   ({ config, plan }) => {
-    expect(lockHostCampaign.behaviours(config).run(plan).refusal).toBeUndefined();
+    expect(lockHostCampaign.behaviours(config).run(plan).violation).toBeUndefined();
   },
 );

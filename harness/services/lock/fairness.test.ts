@@ -14,8 +14,8 @@ const holdingFor = (hold: number) => ({
 
 test('a host may wait on purpose, and the check changes no step', () => {
   const service = holdingFor(CONFIG.hold);
-  const { refusal, seen } = behavioursOf(service).run(PLAN);
-  expect(refusal).toBeUndefined();
+  const { violation, seen } = behavioursOf(service).run(PLAN);
+  expect(violation).toBeUndefined();
   expect(seen).toEqual(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).seen);
 });
 
@@ -23,10 +23,10 @@ test('only fairness refuses a host that waits twice as long, and the violation s
   const service = holdingFor(2 * CONFIG.hold);
   expect(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).promise).toBe('kept');
   const behaviours = behavioursOf(service);
-  const { refusal, schedule } = behaviours.run(PLAN, { schedule: true });
-  expect(refusal?.clause).toMatch(
+  const { violation, schedule } = behaviours.run(PLAN, { schedule: true });
+  expect(violation?.clause).toMatch(
     /^a holder grants the lock: [abc]: grant is enabled and not taken from \d+ to \d+ ms after healing; the bound is 150 ms$/,
   );
-  expect.assert(refusal !== undefined && schedule !== undefined);
-  expectShrinks({ behaviours, schedule, refusal }, 2);
+  expect.assert(violation !== undefined && schedule !== undefined);
+  expectShrinks({ behaviours, schedule, violation }, 2);
 });

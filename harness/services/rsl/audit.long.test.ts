@@ -24,7 +24,7 @@ afterEach(() => vi.restoreAllMocks());
 test('each audit reads at every replica, and a behaviour with a quiet phase replays', () => {
   const behaviours = rslHostCampaign.behaviours(CONFIG);
   const outcome = behaviours.run(PLAN, { schedule: true, digest: true, transcript: true });
-  expect(outcome).toMatchObject({ refusal: undefined, promise: 'kept' });
+  expect(outcome).toMatchObject({ violation: undefined, promise: 'kept' });
   expect(outcome.schedule.events.filter((event) => 'heal' in event)).toHaveLength(2);
   const readers = outcome.transcript.filter(({ action }) => action === 'answerReads');
   expect(new Set(readers.map(({ host }) => host)).size).toBe(3);
@@ -34,19 +34,19 @@ test('each audit reads at every replica, and a behaviour with a quiet phase repl
 test('a leak is refused in the quiet phase, and its schedule reproduces that', () => {
   vi.spyOn(BackPressure.prototype, 'onRemoved').mockImplementation(() => {});
   const behaviours = rslHostCampaign.behaviours({ ...CONFIG, replicas: 1 });
-  const { refusal, schedule } = behaviours.run(PLAN, { schedule: true });
-  expect(refusal.clause).toContain(IDLE);
-  expect(refusal.message).toMatch(/a0's [\d,]+ pending bytes/);
+  const { violation, schedule } = behaviours.run(PLAN, { schedule: true });
+  expect(violation.clause).toContain(IDLE);
+  expect(violation.message).toMatch(/a0's [\d,]+ pending bytes/);
   expect(schedule.events.some((event) => 'heal' in event)).toBe(false);
-  expect(behaviours.replay(schedule).refusal.clause).toBe(refusal.clause);
+  expect(behaviours.replay(schedule).violation.clause).toBe(violation.clause);
 });
 
 test('a missing record is refused without a crash or a snapshot', () => {
   vi.spyOn(Journal.prototype, 'write').mockImplementation(() => {});
   const config = { ...CONFIG, disks: { snapshotAfterBytes: 1e9 } };
-  const { refusal, checked } = rslHostCampaign.behaviours(config).run(PLAN);
-  expect(refusal.boundary).toBe('B5');
-  expect(`${refusal.message} ${refusal.details}`).toContain('a copy of its disk');
+  const { violation, checked } = rslHostCampaign.behaviours(config).run(PLAN);
+  expect(violation.boundary).toBe('B5');
+  expect(`${violation.message} ${violation.details}`).toContain('a copy of its disk');
   expect(checked.B5).toBe(0);
 });
 
@@ -74,7 +74,7 @@ describe('a leader without the state, whose successor has been removed', () => {
   const run = () => rslHostCampaign.behaviours(config).run({ seed: 159, steps: 1_000, faults });
 
   test('fetches the state', () => {
-    expect(run()).toMatchObject({ refusal: undefined, promise: 'kept' });
+    expect(run()).toMatchObject({ violation: undefined, promise: 'kept' });
   });
 
   test('is refused if it keeps handing over', { tags: 'deep' }, () => {
@@ -83,7 +83,7 @@ describe('a leader without the state, whose successor has been removed', () => {
       this.yieldedAt = undefined;
       return step.apply(this, args);
     });
-    expect(run().refusal.message).toContain('the view has changed over 200 times');
+    expect(run().violation.message).toContain('the view has changed over 200 times');
   });
 });
 

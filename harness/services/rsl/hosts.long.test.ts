@@ -80,7 +80,7 @@ test('a buggy replica causes the same violation after shrinking', () => {
     };
     return behavioursOf({ ...service, arbitraryStates: () => undefined, createHost });
   });
-  expect(failure.refusal.boundary).toBe('B1');
+  expect(failure.violation.boundary).toBe('B1');
   expectShrinks(failure, 25);
 });
 

@@ -100,8 +100,8 @@ test('the conditions hold for snapshots that were read from bytes, in another or
   const { config, plan } =
     fc.sample(rslHostCampaign.shapes({}), { seed: 3, numRuns: 28 })[27] ?? {};
   const behaviours = rslHostCampaign.behaviours({ ...(config as RslConfig), proofSteps: STEPS });
-  const { refusal, seen } = behaviours.run(plan as NonNullable<typeof plan>);
-  expect(refusal).toBeUndefined();
+  const { violation, seen } = behaviours.run(plan as NonNullable<typeof plan>);
+  expect(violation).toBeUndefined();
   expect(config?.application).toBe('kv');
   expect(seen.proofSteps).toBe(STEPS);
   expect(seen.actions['adoptState']).toBeGreaterThan(0);

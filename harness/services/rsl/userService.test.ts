@@ -58,8 +58,8 @@ test('traces are checked against the given application, or else the class itself
     replicas.close();
     const check = (system = userService(Diary)) =>
       checkTracesOf(system.traces ?? {}, replicas.paths);
-    expect(check()).toMatchObject({ refusal: undefined, specSteps: 5 });
-    expect(check(userService(Diary, forgetful)).refusal?.cause).toMatchObject({ boundary: 'B6' });
+    expect(check()).toMatchObject({ violation: undefined, specSteps: 5 });
+    expect(check(userService(Diary, forgetful)).violation?.cause).toMatchObject({ boundary: 'B6' });
   });
 });
 
@@ -81,7 +81,7 @@ test('in a trace, a failed call keeps its changes only before the switch', () =>
     });
   const undoing = withUndo(jsonService({ handle }));
   expect(verdictOf(undoing, '"fail"', UNDO_SWITCH, '"fail"', '"add"')).toMatchObject({
-    refusal: undefined,
+    violation: undefined,
     specSteps: 4,
   });
   const keeping = {
@@ -93,7 +93,7 @@ test('in a trace, a failed call keeps its changes only before the switch', () =>
       return { serialize: () => app.serialize(), handleRequest };
     },
   };
-  expect(verdictOf(keeping, UNDO_SWITCH, '"fail"', '"add"').refusal).toBeDefined();
+  expect(verdictOf(keeping, UNDO_SWITCH, '"fail"', '"add"').violation).toBeDefined();
 });
 
 const throwAfterRestart: JsonOptions['handle'] = (state) => state.items.push('a');
@@ -112,9 +112,9 @@ test.each<[string, JsonOptions, RegExp]>([
       replicas.advance(40);
     }
     replicas.close();
-    const { refusal } = checkTracesOf(userService(service).traces ?? {}, replicas.paths);
-    expect(refusal?.cause).toMatchObject({ boundary: 'B6', clause: RULES.trace.clause });
-    expect(refusal?.cause.message).toMatch(detail);
+    const { violation } = checkTracesOf(userService(service).traces ?? {}, replicas.paths);
+    expect(violation?.cause).toMatchObject({ boundary: 'B6', clause: RULES.trace.clause });
+    expect(violation?.cause.message).toMatch(detail);
   });
 });
 

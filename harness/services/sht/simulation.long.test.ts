@@ -34,10 +34,10 @@ describe('a mutated protocol of the hash table', () => {
     const failure = firstCounterexample(shtProtocolCampaign, OPTIONS, (config) =>
       mutated(config, withoutResend),
     );
-    expect(failure.refusal.boundary).toBe('liveness');
-    expect(failure.refusal.clause).toContain('all that hosts hand on lands in time');
-    const replayed = failure.behaviours.replay(failure.schedule).refusal;
-    expect(replayed?.message).toBe(failure.refusal.message);
+    expect(failure.violation.boundary).toBe('liveness');
+    expect(failure.violation.clause).toContain('all that hosts hand on lands in time');
+    const replayed = failure.behaviours.replay(failure.schedule).violation;
+    expect(replayed?.message).toBe(failure.violation.message);
   });
 
   test.each([

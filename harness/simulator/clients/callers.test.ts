@@ -30,7 +30,7 @@ describe.each([
     let calls = 0;
     for (const { behaviours, plan } of cases) {
       const [one, other] = [0, 1].map(() => behaviours.run(plan, { digest: true }));
-      expect(one?.refusal).toBeUndefined();
+      expect(one?.violation).toBeUndefined();
       expect(one?.promise).not.toBe('undecided');
       expect(other?.digest).toBe(one?.digest);
       calls += one?.historyStats?.calls ?? 0;
@@ -45,7 +45,7 @@ describe.each([
       const { schedule, transcript: steps } = behaviours.run(plan, { schedule: true, transcript: true });
       const parsed: Schedule = JSON.parse(JSON.stringify(schedule));
       const replayed = behaviours.replay(parsed, { schedule: true, transcript: true });
-      expect(replayed.refusal).toBeUndefined();
+      expect(replayed.violation).toBeUndefined();
       expect(replayed.transcript).toEqual(steps);
       expect(replayed.schedule).toEqual(schedule);
     }
@@ -61,7 +61,7 @@ describe.each([
       { step: '01', clock: 0, receives: { src: 'a0', back: 0 } },
     ];
     const replayed = cases[0]?.behaviours.replay({ events });
-    expect(replayed?.refusal).toBeUndefined();
+    expect(replayed?.violation).toBeUndefined();
     expect(replayed?.historyStats?.calls).toBe(0);
   });
 });

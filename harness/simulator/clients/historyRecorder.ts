@@ -45,7 +45,7 @@ export abstract class HistoryRecorder {
     this.reported.addTo(history);
     this.addTo(history);
     const outcome = history.check({ limits: LIMITS });
-    if (outcome.verdict === 'refused') throw outcome.refusal;
+    if (outcome.verdict === 'refused') throw outcome.violation;
     const undecided = this.stats.undecided + (outcome.verdict === 'undecided' ? 1 : 0);
     this.stats = { calls: history.calls, undecided };
   }

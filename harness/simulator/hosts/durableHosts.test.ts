@@ -22,8 +22,8 @@ const PLAN = { seed: 3, steps: 600, faults: { ...NO_FAULTS, loss: 0.1, restart: 
 
 test('power cuts and restarts are deterministic and can be replayed', () => {
   const run = () => behavioursOf(lockHosts(CONFIG)).run(PLAN, { digest: true, schedule: true });
-  const { refusal, seen, faults, promise, digest, checked, schedule } = run();
-  expect([refusal, promise]).toEqual([undefined, 'kept']);
+  const { violation, seen, faults, promise, digest, checked, schedule } = run();
+  expect([violation, promise]).toEqual([undefined, 'kept']);
   expect(seen.actions['restart']).toBeGreaterThan(10);
   expect(faults['a host was started again']).toBeGreaterThan(10);
   expect(checked?.B5).toBe(seen.actions['restart']);
@@ -31,7 +31,7 @@ test('power cuts and restarts are deterministic and can be replayed', () => {
   const parsed = fileFormat.parse(JSON.parse(JSON.stringify(schedule)));
   expect(parsed).toEqual(schedule);
   const replayed = behavioursOf(lockHosts(CONFIG)).replay(parsed);
-  expect([replayed.refusal, replayed.seen.actions]).toEqual([undefined, seen.actions]);
+  expect([replayed.violation, replayed.seen.actions]).toEqual([undefined, seen.actions]);
 });
 
 /** Forgets on restart that it holds the lock. */
@@ -51,12 +51,12 @@ test('a host that loses state violates B5, with a short counterexample', () => {
     ...service,
     createDurable: (me, _, storage) => new ForgetfulHost(me, ring, options, () => {}, storage),
   });
-  const { refusal, schedule } = behaviours.run(PLAN, { schedule: true });
-  if (refusal === undefined || schedule === undefined) throw new Error('expected a violation');
-  expect(refusal).toMatchObject({ boundary: 'B5', difference: { path: '.held' } });
-  const shrunk = shrink(behaviours, schedule, refusal);
+  const { violation, schedule } = behaviours.run(PLAN, { schedule: true });
+  if (violation === undefined || schedule === undefined) throw new Error('expected a violation');
+  expect(violation).toMatchObject({ boundary: 'B5', difference: { path: '.held' } });
+  const shrunk = shrink(behaviours, schedule, violation);
   expect(shrunk.schedule.events).toEqual([{ restart: 'a' }]);
-  const { transcript: steps, refusal: replayedViolation } = behaviours.replay(shrunk.schedule, {
+  const { transcript: steps, violation: replayedViolation } = behaviours.replay(shrunk.schedule, {
     transcript: true,
   });
   expect(steps).toMatchObject([{ host: 'a', action: 'restart' }]);

@@ -16,7 +16,7 @@ export interface RoundResult {
   readonly steps: number;
   readonly restarts: number;
   /** The message of the first check that failed, if any. */
-  readonly refusal: string | undefined;
+  readonly violation: string | undefined;
   /** What the checks have left out. */
   readonly gaps: readonly Gap[];
 }
@@ -46,7 +46,7 @@ export async function checkRound(
     calls: Number(historyCheck?.report['calls'] ?? 0),
     steps: Number(traceCheck.report['steps'] ?? 0),
     restarts: Number(Object(traceCheck.report['checked'])['B5'] ?? 0),
-    refusal: historyCheck?.violation ?? traceCheck.violation ?? dataCheck.violation,
+    violation: historyCheck?.violation ?? traceCheck.violation ?? dataCheck.violation,
     gaps: [...(historyCheck?.gaps ?? []), ...traceCheck.gaps],
   };
 }

@@ -115,7 +115,7 @@ export async function runCrashes(
 
 async function failureOf(check: () => Promise<RoundResult>): Promise<string | undefined> {
   try {
-    return (await check()).refusal;
+    return (await check()).violation;
   } catch (error) {
     if (!(error instanceof ProcessFailure)) throw error;
     return [error.message, ...error.lastLines.map((line) => `    ${line}`)].join('\n');

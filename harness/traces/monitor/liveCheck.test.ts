@@ -88,7 +88,7 @@ describe('running servers are checked', () => {
         const recorded = cluster.lock.paths.reduce((sum, path) => sum + lineCount(path) - 1, 0);
         expect(live.steps).toBe(recorded);
       }
-      expect([live.isOver, live.refusal]).toEqual([false, undefined]);
+      expect([live.isOver, live.violation]).toEqual([false, undefined]);
       cluster.lock.close();
       cluster.check();
       expect(live.isOver).toBe(true);
@@ -135,7 +135,7 @@ describe('running servers are checked', () => {
       cluster.check();
       cluster.lock.restartWith(1, 0, state);
       cluster.run(5);
-      expect(live.refusal).toBe(undefined);
+      expect(live.violation).toBe(undefined);
       expect(cluster.events).toEqual(['server2 has started again']);
     }, 0);
   });
@@ -159,7 +159,7 @@ test('follows a server into a new file after its trace is rotated', () => {
       expect.stringMatching(/^server2 its file was moved, and its server goes on/),
       'server2 has started again',
     ]);
-    expect([live.refusal, live.isOver]).toEqual([undefined, true]);
+    expect([live.violation, live.isOver]).toEqual([undefined, true]);
   }, 0);
 });
 
@@ -176,10 +176,10 @@ describe('reports a violation while servers run', () => {
         if (index === 7) line.state['epoch'] = 1_000;
         appendFileSync(forged, `${chain.seal(JSON.stringify(line).slice(0, -1))}\n`);
         cluster.check();
-        expect(live.refusal?.line).toBe(index < 7 ? undefined : 8);
+        expect(live.violation?.line).toBe(index < 7 ? undefined : 8);
       }
       expect(live.isOver).toBe(true);
-      expect(live.end()?.refusal?.path).toBe(forged);
+      expect(live.end()?.violation?.path).toBe(forged);
     });
   });
 
@@ -195,11 +195,11 @@ describe('reports a violation while servers run', () => {
       appendFileSync(c, `${chain?.seal(step)}\n`);
       // server1's trace might just be delayed, so the violation is reported only after it has kept growing for a while.
       for (let times = 0; times < 7; times++) {
-        expect(live.refusal).toBe(undefined);
+        expect(live.violation).toBe(undefined);
         cluster.lock.runHost(0);
         cluster.check();
       }
-      expect(live.refusal?.cause.message).toContain('received only after it was sent');
+      expect(live.violation?.cause.message).toContain('received only after it was sent');
     });
   });
 });
@@ -226,7 +226,7 @@ describe.skipIf(LACKS.replacingOpenFiles)(
         expect(cluster.events).toEqual([expect.stringMatching(expectedEvent)]);
         cluster.run(5);
         expect(live.steps).toBeGreaterThanOrEqual(steps);
-        expect(live.refusal).toBe(undefined);
+        expect(live.violation).toBe(undefined);
       });
     });
 
@@ -252,7 +252,7 @@ describe.skipIf(LACKS.replacingOpenFiles)(
         appendFileSync(cluster.lock.paths[0] ?? '', 'no line\n');
         cluster.run(40);
         expect(live.isOver).toBe(true);
-        expect(live.end()?.refusal).toBe(undefined);
+        expect(live.end()?.violation).toBe(undefined);
       });
     });
   },
@@ -290,7 +290,7 @@ test.skipIf(LACKS.specialFiles)(
       expect(live.isOver).toBe(true);
       closeSync(writer);
       expect(live.end()).toMatchObject({
-        refusal: undefined,
+        violation: undefined,
         steps: checkTracesOf({ IronLock: DURABLE }, [a, b, c]).steps,
       });
     });

@@ -80,8 +80,8 @@ export class LiveCheck {
     return this.#check?.steps ?? 0;
   }
 
-  get refusal(): LocatedViolation | undefined {
-    return this.#check?.refusal;
+  get violation(): LocatedViolation | undefined {
+    return this.#check?.violation;
   }
 
   /**
@@ -119,7 +119,7 @@ export class LiveCheck {
   /** True after a violation, or when every server has stopped or can no longer be followed. */
   get isOver(): boolean {
     if (this.#check === undefined) return false;
-    if (this.refusal !== undefined || this.#hasEnded) return true;
+    if (this.violation !== undefined || this.#hasEnded) return true;
     return this.#servers.every((server, host) => {
       const blocker = this.#check?.waitsFor(host) ?? host;
       return (blocker === host ? server : this.#servers[blocker])?.isOver;

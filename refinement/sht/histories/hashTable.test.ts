@@ -179,7 +179,7 @@ describe('a hash table history is a violation', () => {
   ])('%s', (_, message, ...rows) => {
     const outcome = check(rows);
     if (outcome.verdict !== 'refused') throw new Error(`the history is ${outcome.verdict}`);
-    expect(outcome.refusal.message).toContain(message);
+    expect(outcome.violation.message).toContain(message);
   });
 });
 

@@ -103,7 +103,7 @@ export const testDrivers: SystemMutants['testDrivers'] = { 'stores alone': store
 /** Large enough to expose every mutant, small enough to explore quickly. */
 const INSTANCE = { hosts: 3, epochs: 8, compatible: false };
 
-export function shortestRefusal(
+export function shortestCounterexample(
   change: ProtocolChange<Host, Message> = (protocol) => protocol,
 ): number | undefined {
   const refinement = instanceRefinement(INSTANCE);

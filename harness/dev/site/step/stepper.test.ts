@@ -30,14 +30,14 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
       expect([name, stepper.violation !== undefined, stepper.isDeadEnd]).toEqual([
         ...[name, !breaksLiveness, breaksLiveness],
       ]);
-      const { steps: shown, refusal, notes } = stepper.behaviour();
+      const { steps: shown, violation, notes } = stepper.behaviour();
       const mutatedStep = shown.find(({ note }) => note === 'against the rule');
       const [rule] = notes.actions[mutatedStep?.action ?? ''] ?? [];
       expect([name, rule?.text !== undefined]).toEqual([name, !breaksLiveness]);
       if (breaksLiveness) continue;
       expect(stepper.choices()).toEqual([]);
-      expect([shown.length, refusal?.step]).toEqual([steps.length, steps.length - 1]);
-      expect(refusal?.note).toBeDefined();
+      expect([shown.length, violation?.step]).toEqual([steps.length, steps.length - 1]);
+      expect(violation?.note).toBeDefined();
     }
   });
 

@@ -285,7 +285,7 @@ export class Stepper {
     const record = recordOfBehaviour(name, this.#modelOfTakenSteps(), {
       initial: this.#initial,
       steps,
-      refusal: violation,
+      violation,
     });
     const { protocol } = (this.#rule === NO_MUTATION ? this.#model : model(NO_MUTATION)).hosts;
     const page = annotateSteps(behaviourData(record, sources), record, protocol, this.#system);

@@ -32,5 +32,5 @@ export const check = (model: CallModel, rows: readonly HistoryRow[]): HistoryOut
 export function violationMessage(model: CallModel, rows: readonly HistoryRow[]): string {
   const outcome = check(model, rows);
   if (outcome.verdict !== 'refused') throw new Error(`the history is ${outcome.verdict}`);
-  return outcome.refusal.message;
+  return outcome.violation.message;
 }

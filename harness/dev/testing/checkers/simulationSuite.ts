@@ -46,9 +46,9 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
       const behaviours = campaign.behaviours(config);
       const options = { schedule: true, transcript: true };
       const original = behaviours.run(plan, options);
-      expect(original.refusal).toBeUndefined();
+      expect(original.violation).toBeUndefined();
       const replayed = behaviours.replay(jsonRoundTrip(original.schedule), options);
-      expect(replayed.refusal).toBeUndefined();
+      expect(replayed.violation).toBeUndefined();
       expect(replayed.transcript).toEqual(original.transcript);
       expect(replayed.schedule).toEqual(original.schedule);
       // A replay does not pause for trial recoveries where the faults ended.
@@ -62,8 +62,8 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
       `makes progress once the network heals (compatible: ${compatible})`,
       ({ config, plan }) => {
         fc.pre(expectsProgress(config));
-        const { refusal, promise } = campaign.behaviours(config).run(plan);
-        expect({ refusal, promise }).toEqual({ refusal: undefined, promise: 'kept' });
+        const { violation, promise } = campaign.behaviours(config).run(plan);
+        expect({ violation, promise }).toEqual({ violation: undefined, promise: 'kept' });
       },
     );
   }
@@ -75,7 +75,7 @@ const jsonRoundTrip = (schedule: Schedule | undefined): Schedule =>
 interface Counterexample {
   readonly behaviours: Behaviours;
   readonly schedule: Schedule;
-  readonly refusal: BoundaryViolation;
+  readonly violation: BoundaryViolation;
 }
 
 /** Returns the first behaviour in which the mutated hosts cause a violation. */
@@ -87,21 +87,21 @@ export function firstCounterexample<Config, ServiceSettings extends CampaignSett
 ): Counterexample {
   for (const { config, plan } of fc.sample(campaign.shapes(options), { seed, numRuns: 300 })) {
     const behaviours = mutate(config);
-    const { refusal: violation, schedule } = behaviours?.run(plan, { schedule: true }) ?? {};
-    if (behaviours && violation && schedule) return { behaviours, schedule, refusal: violation };
+    const { violation, schedule } = behaviours?.run(plan, { schedule: true }) ?? {};
+    if (behaviours && violation && schedule) return { behaviours, schedule, violation };
   }
   throw new Error('no violation was found');
 }
 
 /** Expects a counterexample to shrink to fewer than `eventLimit` events that violate the same invariant. */
 export function expectShrinks(
-  { behaviours, schedule, refusal: violation }: Counterexample,
+  { behaviours, schedule, violation }: Counterexample,
   eventLimit: number,
 ): void {
   const shrunk = shrink(behaviours, schedule, violation);
   const invariantOf = (each: BoundaryViolation | undefined) => each?.clause.split(': ')[0];
-  expect(invariantOf(shrunk.outcome.refusal)).toBe(invariantOf(violation));
+  expect(invariantOf(shrunk.outcome.violation)).toBe(invariantOf(violation));
   expect(shrunk.schedule.events.length).toBeLessThan(eventLimit);
-  const replayed = behaviours.replay(jsonRoundTrip(shrunk.schedule)).refusal;
-  expect(replayed?.message).toBe(shrunk.outcome.refusal?.message);
+  const replayed = behaviours.replay(jsonRoundTrip(shrunk.schedule)).violation;
+  expect(replayed?.message).toBe(shrunk.outcome.violation?.message);
 }

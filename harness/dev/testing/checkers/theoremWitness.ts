@@ -45,7 +45,7 @@ export function recordSteps<T extends Types, Impl extends Host, Ghost, Spec>(
   // By step. Observers of a healed phase see each step before `watch` does.
   const worlds = new Map<unknown, World<unknown>>();
   let states = protocol.hosts.map((host) => protocol.init(host));
-  const { refusal } = behavioursOf({
+  const { violation } = behavioursOf({
     ...service,
     observeHealed: (phase, hosts) => {
       const world = worldOf(setting, protocol.hosts, phase.live);
@@ -62,7 +62,7 @@ export function recordSteps<T extends Types, Impl extends Host, Ghost, Spec>(
       },
     }),
   }).run(plan);
-  if (refusal !== undefined) throw refusal;
+  if (violation !== undefined) throw violation;
   return steps;
 }
 

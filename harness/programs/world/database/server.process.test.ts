@@ -49,7 +49,7 @@ function execute(kind: DatabaseKind, statements: readonly string[], host = 'db')
     programs: { db: { database: { kind } }, a: { run: 'client.js', args, exit: 'done' } },
   });
   const clientLines = lines.filter((line) => line.startsWith('a: '));
-  return { results: clientLines.map((line) => JSON.parse(line.slice(3))), refusal: violation };
+  return { results: clientLines.map((line) => JSON.parse(line.slice(3))), violation };
 }
 
 /** Generates statements for three sessions, configured to fail instead of waiting for a lock. */
@@ -139,7 +139,7 @@ test('a server sees the machine address of a program that connects to `localhost
 });
 
 test('the violation names a host outside the simulation that a program tried to reach', () => {
-  expect(execute('postgres', ['0 select 1'], 'db.example.invalid').refusal?.message).toContain(
+  expect(execute('postgres', ['0 select 1'], 'db.example.invalid').violation?.message).toContain(
     'It tried to reach db.example.invalid, which is not in the simulation',
   );
 });
@@ -149,9 +149,9 @@ const INFINITE_LOOP = 'do $$ begin loop end loop; end $$';
 test('a statement that never finishes is a violation, and the next behaviour still runs', {
   tags: 'deep',
 }, () => {
-  const { refusal } = execute('postgres', [`0 ${INFINITE_LOOP}`]);
-  expect(refusal?.clause).toBe('db finishes what it executes');
-  expect(refusal?.message).toContain(`It was executing: ${INFINITE_LOOP}`);
+  const { violation } = execute('postgres', [`0 ${INFINITE_LOOP}`]);
+  expect(violation?.clause).toBe('db finishes what it executes');
+  expect(violation?.message).toContain(`It was executing: ${INFINITE_LOOP}`);
   expect(execute('postgres', ['0 select 1 as one']).results).toEqual([[{ one: 1 }]]);
 });
 

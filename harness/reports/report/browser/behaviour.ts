@@ -51,12 +51,12 @@ export class BehaviourView {
 
   /** Renders into `app`, which must be attached to the document. */
   constructor(behaviour: PageBehaviour, app: HTMLElement, options: ViewOptions) {
-    const { steps, refusal, led } = behaviour;
+    const { steps, violation, led } = behaviour;
     this.#behaviour = behaviour;
     this.#options = options;
-    this.#finalStep = refusal?.step ?? steps.length - 1;
+    this.#finalStep = violation?.step ?? steps.length - 1;
     this.#causes = new Map(led.distances);
-    this.#onlyCauses = options.hasFilters && refusal !== undefined && this.#causes.size > 1;
+    this.#onlyCauses = options.hasFilters && violation !== undefined && this.#causes.size > 1;
     this.#selected = options.chosen ?? this.#finalStep;
     this.#depth = element('input', {
       type: 'range',

@@ -45,7 +45,7 @@ export function detailsOf(
   // Models without hosts record no dependencies.
   const areDependenciesKnown = behaviour.steps.some(({ dependsOn = [] }) => dependsOn.length > 0);
   const isViolationHere =
-    behaviour.refusal?.step === stepIndex && isHostBoundary(behaviour.refusal.boundary);
+    behaviour.violation?.step === stepIndex && isHostBoundary(behaviour.violation.boundary);
   const statements = statementsAt(behaviour, stepIndex).map((statement) =>
     statementDetails(behaviour, statement, (to) => stepLink(behaviour, to, select)),
   );
@@ -194,10 +194,10 @@ function protocolSection(
   const step = behaviour.steps[stepIndex];
   if (step === undefined) return [];
   const { participant, changes, choice, action, isOpen = false } = step;
-  const { refusal, notes } = behaviour;
-  const isViolationHere = refusal?.step === stepIndex && isHostBoundary(refusal.boundary);
+  const { violation, notes } = behaviour;
+  const isViolationHere = violation?.step === stepIndex && isHostBoundary(violation.boundary);
   return [
-    isViolationHere && violationBox(refusal),
+    isViolationHere && violationBox(violation),
     ...groupSentPackets(behaviour, step).map((group) =>
       packetLine(behaviour, 'sent', group, stepIndex, select),
     ),
@@ -208,7 +208,7 @@ function protocolSection(
       && action !== undefined
       && mutedText(describeUnchanged(isViolationHere, isOpen)),
     note
-      && sourceExcerpt(note, refusal?.step === stepIndex && !isWithinExcerpt(refusal.note, note)),
+      && sourceExcerpt(note, violation?.step === stepIndex && !isWithinExcerpt(violation.note, note)),
     action !== undefined
       && lazyDetails(
         `The state of ${nameOf(behaviour, participant)} ${isOpen ? 'before' : 'after'} the step`,
@@ -244,15 +244,15 @@ function describeUnchanged(isViolation: boolean, isOpen: boolean): string {
 }
 
 function specificationSection(behaviour: PageBehaviour, stepIndex: number): readonly Part[] {
-  const { refusal, notes, steps } = behaviour;
+  const { violation, notes, steps } = behaviour;
   // A liveness violation has no step of its own, so it is shown at the last step.
-  const isViolation = refusal !== undefined && (refusal.step ?? steps.length - 1) === stepIndex;
+  const isViolation = violation !== undefined && (violation.step ?? steps.length - 1) === stepIndex;
   const { specChanges = [] } = steps[stepIndex] ?? {};
   return [
     isViolation
-      && (isHostBoundary(refusal.boundary) && behaviour.level !== 'program'
+      && (isHostBoundary(violation.boundary) && behaviour.level !== 'program'
         ? mutedText('Not checked, because the step violates the protocol.')
-        : violationBox(refusal)),
+        : violationBox(violation)),
     specChanges.length > 0 && changesOf(specChanges, notes),
     specChanges.length === 0 && !isViolation && mutedText('Its state is unchanged.'),
     lazyDetails(`The specification ${isViolation ? 'before' : 'after'} the step`, () =>

@@ -240,7 +240,7 @@ export class Diagram {
   #markOf(index: number): SVGElement {
     const { participant = 0, action, changes = [] } = this.#behaviour.steps[index] ?? {};
     const kind = (): StepMark => {
-      if (index === this.#behaviour.refusal?.step) return 'refused';
+      if (index === this.#behaviour.violation?.step) return 'refused';
       if (action === undefined) {
         return this.#behaviour.participants[participant]?.kind === 'stranger'
           ? 'stranger'
@@ -274,11 +274,11 @@ export class Diagram {
   }
 
   #drawStep(index: number): HTMLElement {
-    const { steps, refusal, level } = this.#behaviour;
+    const { steps, violation, level } = this.#behaviour;
     const step = steps[index];
     if (step === undefined) return element('div');
     const { chosen, used, shown } = this.#view;
-    const isViolation = refusal?.step === index;
+    const isViolation = violation?.step === index;
     const summary = summariseStep(this.#behaviour, step);
     const source = sourceOf(this.#behaviour, index);
     const spec = this.#specs[index] ?? '';

@@ -5,7 +5,7 @@ import { type ServerView, viewsOf } from '../audit/serverView.ts';
 import { operationOf } from '../audit/states.ts';
 import { refuseIfAny } from '../audit/verdicts.ts';
 import { CLONE, copyOf, dataFolder, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
-import { IS_REFUSED, staleNote } from '../refusalCheck.ts';
+import { IS_REFUSED, staleNote } from '../rejectionCheck.ts';
 import { ScriptedClient } from './client.ts';
 import type { Server } from './cluster.ts';
 import { keyOption, pick, randomBelow, shuffled, sleepUntil } from './script.ts';
@@ -157,7 +157,7 @@ export async function reinstall(runner: TaskRunner): Promise<void> {
   const client = new ScriptedClient(script, shell, 'library');
   const reads = runner.task('read all keys', () => client.readAll(KEYS));
   await runner.task('see reinstalled servers exit', () =>
-    Promise.all(victims.map(([machine]) => awaitRefusal(runner, machine))),
+    Promise.all(victims.map(([machine]) => awaitRejection(runner, machine))),
   );
   for (const [machine, disk] of disks) shell.restoreSnapshot(machine, disk);
   await Promise.all(victims.map(([name, server]) => runner.restartServer('restart', name, server)));
@@ -165,7 +165,7 @@ export async function reinstall(runner: TaskRunner): Promise<void> {
   client.close();
 }
 
-async function awaitRefusal({ shell }: TaskRunner, machine: string): Promise<void> {
+async function awaitRejection({ shell }: TaskRunner, machine: string): Promise<void> {
   await shell.waitForLine(machine, IS_REFUSED);
   await shell.waitForExit(machine);
   await shell.stop(machine);

@@ -29,7 +29,7 @@ export class Deployer {
   /** The release that all servers run between two episodes. */
   release: Release = { fee: 0, points: 0, version: 1, build: 1 };
   /** By server, the refusal since the operator has last started it. */
-  readonly #refusals = new Map<string, string>();
+  readonly #rejections = new Map<string, string>();
   /** The number of faults before the current episode. */
   #earlierFaults = 0;
 
@@ -40,7 +40,7 @@ export class Deployer {
     this.servers = serverNames(script.setup.servers);
     for (const server of this.servers)
       shell.inspect(server).readers.add((line) => {
-        if (line.startsWith('ERROR - ')) this.#refusals.set(server, line);
+        if (line.startsWith('ERROR - ')) this.#rejections.set(server, line);
       });
   }
 
@@ -76,7 +76,7 @@ export class Deployer {
   ): Promise<void> {
     const { script, shell, cluster } = this.runner;
     await this.#inAnyOrder(servers, (server) => {
-      this.#refusals.delete(server);
+      this.#rejections.delete(server);
       shell.mark(STEP);
       const args = [JSON.stringify(release), ...cluster.argumentsOf(server), ...options];
       cluster.launch(server, { cli: script.cli, args });
@@ -130,10 +130,10 @@ export class Deployer {
   async accept(release: Release): Promise<void> {
     for (let round = 1; (await this.awaitOutcome(this.servers)).length > 0; round++) {
       this.#requireCause(Math.ceil(round / this.servers.length));
-      for (const [server, refusal] of [...this.#refusals]) {
+      for (const [server, rejection] of [...this.#rejections]) {
         this.note(ACCEPTS);
         await this.stop([server]);
-        await this.start([server], release, ADVICE.acceptance.exec(refusal) ?? []);
+        await this.start([server], release, ADVICE.acceptance.exec(rejection) ?? []);
       }
     }
   }
@@ -145,7 +145,7 @@ export class Deployer {
       do {
         await sleep(POLL_MS);
         unready = await unreadyOf(servers);
-      } while (unready.length > 0 && !unready.some((server) => this.#refusals.has(server)));
+      } while (unready.length > 0 && !unready.some((server) => this.#rejections.has(server)));
     });
     return unready;
   }
@@ -165,14 +165,14 @@ export class Deployer {
     return this.#faults.slice(this.#earlierFaults);
   }
 
-  reportRefusals(clause: string): void {
-    const refusals = [...this.#refusals].map(([server, line]) => `${server}: ${line}`);
-    refuseIfAny(this.runner.shell, clause, refusals);
+  reportRejections(clause: string): void {
+    const rejections = [...this.#rejections].map(([server, line]) => `${server}: ${line}`);
+    refuseIfAny(this.runner.shell, clause, rejections);
   }
 
   #requireCause(round: number): void {
     const crashes = this.episodeFaults.filter(({ kind }) => FAULTS[kind].mayKill);
-    if (round > crashes.length) this.reportRefusals(round === 1 ? CLAUSES.refusal : CLAUSES.wayOut);
+    if (round > crashes.length) this.reportRejections(round === 1 ? CLAUSES.noRejection : CLAUSES.wayOut);
   }
 
   async #inAnyOrder(servers: readonly string[], step: (server: string) => unknown): Promise<void> {

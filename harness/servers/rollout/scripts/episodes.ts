@@ -151,7 +151,7 @@ async function rollback(deployer: Deployer, { setup }: RolloutScenario): Promise
     // The server has stored a snapshot of the higher version: a periodic one, or one from another upgraded server.
     const isExcused = deployer.episodeFaults.length > 0 || 'longLogBytes' in setup.limits;
     if (!waivesIf(deployer.runner.shell, 'laterSnapshot', isExcused))
-      deployer.reportRefusals(CLAUSES.refusal);
+      deployer.reportRejections(CLAUSES.noRejection);
     return rollForward(deployer, server, next);
   }
   waivesIf(deployer.runner.shell, 'laterSnapshot', false);

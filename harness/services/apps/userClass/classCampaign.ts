@@ -132,7 +132,7 @@ export class ClassCampaign {
     if (events === undefined || more) return undefined;
     const [subject] = this.#subjects;
     subject.step = events.length;
-    return { refusal: subject.violation({ ...RULES.cachedRead, method: 'handleRequest' }), events };
+    return { violation: subject.violation({ ...RULES.cachedRead, method: 'handleRequest' }), events };
   }
 
   get deployments(): readonly Deployment[] {
@@ -253,7 +253,7 @@ export class ClassCampaign {
     this.#try('class', this.#checkClass, oldEvents);
     if (this.#ownFinding) return;
     this.#try('previous', checkPrevious, oldEvents);
-    const mistake = this.#findings.get('previous')?.refusal;
+    const mistake = this.#findings.get('previous')?.violation;
     // A sequence on which the previous version fails cannot be compared. After a hang, none is tried: it is too slow.
     if (mistake?.clause === RULES.hangs.clause) return;
     if (mistake && attempt(this.#subjects, checkPrevious, oldEvents)) return;
@@ -264,7 +264,7 @@ export class ClassCampaign {
     if (this.ambiguousRequest) return;
     const found = attempt(this.#subjects, this.#findAmbiguousRequest, newEvents);
     // The previous version may throw on new requests. Only a hang is a finding, which also ends the comparisons.
-    if (found?.refusal.clause === RULES.hangs.clause)
+    if (found?.violation.clause === RULES.hangs.clause)
       this.#findings.set('previous', { ...found, check: 'previous' });
   }
 
@@ -290,7 +290,7 @@ export class ClassCampaign {
       return attempt([subject], check, sorted[index] ?? []) ?? [];
     });
     return found
-      .map(({ refusal, events }) => ({ refusal, events: events.slice(0, refusal.place.step) }))
+      .map(({ violation, events }) => ({ violation, events: events.slice(0, violation.place.step) }))
       .sort((a, b) => a.events.length - b.events.length)[0];
   }
 }

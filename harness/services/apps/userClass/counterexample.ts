@@ -15,7 +15,7 @@ import { RULES } from './rules.ts';
 import type { ClassEvent, Sequence } from './transcript.ts';
 
 export interface Counterexample<Event = ClassEvent> {
-  readonly refusal: ApplicationViolation;
+  readonly violation: ApplicationViolation;
   readonly events: readonly Event[];
 }
 
@@ -81,11 +81,11 @@ export function attempt(
     } catch (error) {
       // Terminated code and specifications are not checked for pollution.
       for (const subject of subjects) subject.restoreBuiltIns();
-      if (error instanceof ApplicationViolation) return { refusal: error, events };
+      if (error instanceof ApplicationViolation) return { violation: error, events };
       if (!(error instanceof AttemptTimeoutError)) throw error;
       const subject = running();
       if (subject !== undefined && error instanceof NonTerminationError)
-        return { refusal: subject.violation(RULES.hangs), events: events.slice(0, subject.step) };
+        return { violation: subject.violation(RULES.hangs), events: events.slice(0, subject.step) };
     }
   }
 }
@@ -97,12 +97,12 @@ export function shrunk<Event>(
 ): Counterexample<Event> | undefined {
   let shortest = check(sequence);
   // Each further attempt would take as long as the timeout.
-  if (shortest?.refusal.clause === RULES.hangs.clause) return shortest;
+  if (shortest?.violation.clause === RULES.hangs.clause) return shortest;
   for (const size of [32, 8, 1, 1]) {
     for (let end = shortest?.events.length ?? 0; shortest !== undefined && end > 0; end -= size) {
       const from = Math.max(0, end - size);
       const shorter = check(shortest.events.toSpliced(from, end - from));
-      if (shorter?.refusal.clause === shortest.refusal.clause) shortest = shorter;
+      if (shorter?.violation.clause === shortest.violation.clause) shortest = shorter;
     }
   }
   return shortest;

@@ -20,14 +20,14 @@ export function showRequest(request: Uint8Array): string {
   return isOneLine && value.length <= MAX_SHOWN_LENGTH ? value : show(value, MAX_SHOWN_LENGTH);
 }
 
-const callSiteOf = ({ refusal }: Finding): string | undefined =>
-  refusal instanceof ClassViolation ? refusal.evidence.source : undefined;
+const callSiteOf = ({ violation }: Finding): string | undefined =>
+  violation instanceof ClassViolation ? violation.evidence.source : undefined;
 
 /** The `file:line` of the call or the throw, or else of the method, if the module defines it exactly once. */
 export function locate(finding: Finding, module: string): string | undefined {
   // `module` is the current version, so it cannot locate a method of the previous one.
   if (callSiteOf(finding) || finding.check === 'previous') return callSiteOf(finding);
-  const definition = new RegExp(`^[\\w\\s]*\\*?\\b${finding.refusal.place.action}(?:\\(| =|:)`);
+  const definition = new RegExp(`^[\\w\\s]*\\*?\\b${finding.violation.place.action}(?:\\(| =|:)`);
   const lines = readFileSync(module, 'utf8')
     .split('\n')
     .flatMap((line, index) => (definition.test(line) ? [index + 1] : []));
@@ -43,7 +43,7 @@ const CHANGES: Readonly<Record<string, string>> = {
 };
 
 export function formatFinding(finding: Finding, module: string, isFull = false): string {
-  const { check, events, refusal } = finding;
+  const { check, events, violation } = finding;
   const firstRestore = events.findIndex(({ type }) => type === 'restore');
   const describe = (event: ClassEvent, index: number): string =>
     event.type === 'ask'
@@ -55,7 +55,7 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
   // A sequence that changes module state for good fails only once, so it cannot be shrunk. Its steps after the
   // violation are hidden instead.
   const end =
-    !isFull && refusal.clause === RULES.deterministic.clause ? refusal.place.step : rows.length;
+    !isFull && violation.clause === RULES.deterministic.clause ? violation.place.step : rows.length;
   const start = isFull ? 0 : Math.max(0, end - MAX_SHOWN_EVENTS);
   const omitted = (count: number) =>
     count > 0 ? [`    …  ${plural(count, 'step')}, which replay --full shows`] : [];
@@ -66,8 +66,8 @@ export function formatFinding(finding: Finding, module: string, isFull = false):
     ...omitted(start),
     ...rows.slice(start, end),
     ...omitted(rows.length - end),
-    refusal.message,
-    ...(method ? [`    ${refusal.place.action}: ${method}`] : []),
+    violation.message,
+    ...(method ? [`    ${violation.place.action}: ${method}`] : []),
   ].join('\n');
 }
 
@@ -109,8 +109,8 @@ export function formatDeployments({ deployments, findings, previous }: ClassCamp
     ...findings
       .filter(({ check }) => because.some((each) => each === check))
       .map(
-        ({ check, refusal }) =>
-          `${indent}✗ ${check === 'previous' ? 'previous version: ' : ''}${refusal.clause}`,
+        ({ check, violation }) =>
+          `${indent}✗ ${check === 'previous' ? 'previous version: ' : ''}${violation.clause}`,
       ),
     ...(verdict === 'BLOCKED'
       ? [
@@ -124,9 +124,9 @@ export function formatDeployments({ deployments, findings, previous }: ClassCamp
   return rows.join('\n');
 }
 
-export function formatRefusal({ findings, deployments, current }: ClassCampaign): string {
+export function formatViolations({ findings, deployments, current }: ClassCampaign): string {
   const name = current.service.serviceName;
-  if (deployments.length === 0) return `REFUSED: ${name} violates "${findings[0]?.refusal.clause}"`;
+  if (deployments.length === 0) return `REFUSED: ${name} violates "${findings[0]?.violation.clause}"`;
   // The first three deployments are the upgrades: after clean stops, after a crash, and rolling.
   const [clean, crash, rolling] = deployments.map((each) => each.verdict);
   if (clean === 'UNKNOWN') return `REFUSED: no upgrade of ${name} is known to be safe.`;

@@ -10,7 +10,7 @@ import { STRICT_OFF } from '../../../campaign/report.ts';
 import { type CampaignVerdict, decideVerdict } from '../../../campaign/verdict.ts';
 import type { ClassCampaign } from './classCampaign.ts';
 import { formatRead, type Read } from './environment.ts';
-import { formatRefusal, showRequest } from './report.ts';
+import { formatViolations, showRequest } from './report.ts';
 
 interface Caveat extends CoverageGap {
   /** Its name in `ignore`. A caveat that a longer campaign removes has none. */
@@ -68,7 +68,7 @@ export function assessClass(
     : caveatsOf(campaign).filter(({ name }) => name === undefined || !ignore.includes(name));
   const verdict = decideVerdict({ hasViolation: hasFailed, isInterrupted, unchecked, strict });
   const caveats = unchecked.map(({ text }) => text);
-  if (hasFailed) return { verdict, caveats, conclusion: formatRefusal(campaign) };
+  if (hasFailed) return { verdict, caveats, conclusion: formatViolations(campaign) };
   if (isInterrupted)
     return { verdict, caveats, conclusion: 'NOT GREEN: the campaign was interrupted.' };
   const names = unchecked.flatMap(({ name }) => name ?? []);

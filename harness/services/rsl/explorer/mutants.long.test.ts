@@ -30,9 +30,9 @@ function findViolation(
   const model = rslModel(part, size, { refinement });
   const { counterexample, complete } = explore(model);
   if (counterexample === undefined) return { complete, path: undefined, steps: [] };
-  const { refusal, behaviour } = counterexample;
+  const { violation, behaviour } = counterexample;
   const steps = behaviour.steps.map(({ label }) => model.showLabel(label));
-  return { complete, path: path(refusal), steps };
+  return { complete, path: path(violation), steps };
 }
 
 const mutateProtocol =

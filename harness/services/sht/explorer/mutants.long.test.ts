@@ -33,10 +33,10 @@ function findViolationIn(name: string, change: RefinementChange) {
   const model = shtModel(instance, { refinement: change(refinementOf(instance)) });
   const { counterexample, complete } = explore(model, { maxStates: 20_000 });
   if (counterexample === undefined) return { complete, path: undefined, steps: [] };
-  const { refusal, behaviour } = counterexample;
+  const { violation, behaviour } = counterexample;
   return {
     complete,
-    path: path(refusal),
+    path: path(violation),
     steps: behaviour.steps.map(({ label }) => model.showLabel(label)),
   };
 }
