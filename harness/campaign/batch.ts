@@ -292,11 +292,11 @@ function addOutcome(
     tally.calls += historyStats.calls;
     if (historyStats.undecided > 0) tally.unclear++;
   }
-  const { faults, refused, clauses } = outcome;
+  const { faults, disabled, clauses } = outcome;
   const sometimes = Object.fromEntries(
     Object.entries(outcome.sometimes).map(([name, happened]) => [name, happened ? 1 : 0]),
   );
-  addCoverage(tally, { actions: seen.actions, refused, clauses, faults, sometimes }, never);
+  addCoverage(tally, { actions: seen.actions, disabled, clauses, faults, sometimes }, never);
 }
 
 function addOptional(

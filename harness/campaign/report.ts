@@ -334,8 +334,8 @@ function loneHostRows({ loneHosts, loneSteps, loneRestarts }: CampaignTally): re
 }
 
 /** Lists how often each action was taken and, if known, how often it was disabled. */
-function actions({ actions: taken, refused, clauses }: CampaignTally): readonly string[] {
-  if (Object.keys(refused).length === 0) {
+function actions({ actions: taken, disabled, clauses }: CampaignTally): readonly string[] {
+  if (Object.keys(disabled).length === 0) {
     return [
       'Actions taken:',
       table(Object.entries(taken).map(([name, n]) => [name, showCount(n)])),
@@ -346,7 +346,7 @@ function actions({ actions: taken, refused, clauses }: CampaignTally): readonly 
       [
         name,
         showCount(count),
-        name in refused ? `disabled ${showCount(refused[name] ?? 0)}` : '',
+        name in disabled ? `disabled ${showCount(disabled[name] ?? 0)}` : '',
       ] as const,
   );
   const counts = Object.values(clauses);

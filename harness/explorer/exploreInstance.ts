@@ -76,7 +76,7 @@ export function exploreInstance<State, Label>(
       ...(instance.notChecked ?? []),
       ...(model.notChecked ?? []),
       ...(gap === undefined ? [] : [gap]),
-      ...(options.refuseDeadlocks && instance.simulated?.timesOf ? [DEADLOCKS_IN_TIME] : []),
+      ...(options.checkDeadlock && instance.simulated?.timesOf ? [DEADLOCKS_IN_TIME] : []),
       ...(invariants ? [] : ['invariants (--no-invariants)']),
     ],
   };

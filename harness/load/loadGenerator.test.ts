@@ -64,7 +64,7 @@ describe('a load generator', () => {
   });
 
   test('counts rejected requests as answered too', async () => {
-    const rejected: LoadCall = { ...call, isRefused: () => true };
+    const rejected: LoadCall = { ...call, isRejected: () => true };
     const calls = [call, rejected, rejected];
     const { load, drive, pass: advance } = setUp({ workload: { next: () => calls.pop() ?? call } });
     drive();

@@ -20,7 +20,7 @@ export interface LoadCall {
   /** Returns why the reply is wrong, or `undefined` if it is correct. */
   judge(reply: Uint8Array): string | undefined;
   /** True if the reply reports that the store is full. */
-  isRefused?(reply: Uint8Array): boolean;
+  isRejected?(reply: Uint8Array): boolean;
 }
 
 export interface Workload {
@@ -197,7 +197,7 @@ export class LoadGenerator {
       this.#checkReply(call, reply);
       if (this.#stopped) return true;
       this.#recordReply(now, now - due);
-      if (call.isRefused?.(reply)) this.rejected++;
+      if (call.isRejected?.(reply)) this.rejected++;
       observer?.answered?.(driven.thread, ++thread.count, now - due, call, reply);
       return true;
     } catch (error) {

@@ -48,7 +48,7 @@ test.each([
 });
 
 test('the verdict reports that clocks hide deadlocks', async () => {
-  const { verdict } = await exploreDescription(door({ clocks: {} }), { refuseDeadlocks: true });
+  const { verdict } = await exploreDescription(door({ clocks: {} }), { checkDeadlock: true });
   expect(verdict).toContain('deadlocks, because with `clocks`');
 });
 

@@ -53,7 +53,7 @@ function timesOf(script: string): Record<string, number> {
   for (let time = 0; time < UNTIL_MS; ) {
     const reply = runBlocking(callWorld({ until: UNTIL_MS }, world, undefined));
     for (const output of reply.steps.flatMap((step) => step.output)) {
-      expect(output).not.toMatchObject({ type: 'refused' });
+      expect(output).not.toMatchObject({ type: 'violation' });
       const [name, ms] = output.type === 'line' ? output.text.split(' ') : [];
       if (name) times[name] = Number(ms);
     }

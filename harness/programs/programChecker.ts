@@ -133,7 +133,7 @@ export abstract class ProgramChecker {
     const number = this.steps.push(step) - 1;
     const { program: client } = step;
     for (const output of step.output) {
-      if (output.type === 'refused') throw this.runtimeViolation(output.clause, output.detail);
+      if (output.type === 'violation') throw this.runtimeViolation(output.clause, output.detail);
       if (output.type === 'call')
         this.calls.set(`${client} ${output.call}`, {
           client,
@@ -290,7 +290,7 @@ export abstract class ProgramChecker {
         ?? callHistory.calls.findLast(endsWithRow)?.original
       );
     };
-    const { refused: violatingRow = -1, unexplained = [], writers = [] } = violation.calls ?? {};
+    const { violating: violatingRow = -1, unexplained = [], writers = [] } = violation.calls ?? {};
     const culprit =
       callInRow(violatingRow) ?? callInvokedAt(impossible?.call.client, impossible?.call.invoked);
     const { length = 0 } = table?.op ?? {}; // The number of rows.

@@ -193,7 +193,7 @@ function lastStep(
   time: number,
 ): ProgramStep {
   const { name = '', group = '' } = machines[machine] ?? {};
-  const violation = { type: 'refused', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
+  const violation = { type: 'violation', clause: `${group} ${CLAUSES[kind]}`, detail } as const;
   const action = kind === 'hang' ? 'hang' : 'abort';
   return { program: name, time, action, cause: undefined, sent: [], output: [violation] };
 }

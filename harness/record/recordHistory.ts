@@ -86,7 +86,7 @@ class HistoryRecordBuilder {
     const order =
       checkResult === 'undecided'
         ? undefined
-        : orderOf(table, model, { stallBudget: budget, looks: budget }, evidence?.refused);
+        : orderOf(table, model, { stallBudget: budget, looks: budget }, evidence?.violating);
     const indexByRow = new Map<number, number>();
     for (const row of selectRows(table, this.remainingCapacity, evidence)) {
       const operation = op[row] as number;
@@ -151,8 +151,8 @@ function selectRows(
   if (rows.length <= capacity) return rows;
   rows.sort((a, b) => (invoked[a] as number) - (invoked[b] as number));
   if (evidence === undefined) return rows.slice(0, capacity);
-  const needed = new Set([...evidence.unexplained, ...evidence.writers, evidence.refused]);
-  const end = completed[evidence.refused] as number;
+  const needed = new Set([...evidence.unexplained, ...evidence.writers, evidence.violating]);
+  const end = completed[evidence.violating] as number;
   const before = rows.filter((row) => (invoked[row] as number) <= end && !needed.has(row));
   const remaining = capacity - needed.size;
   return [...needed, ...(remaining > 0 ? before.slice(-remaining) : [])];

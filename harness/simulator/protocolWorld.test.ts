@@ -75,7 +75,7 @@ describe('a protocol host', () => {
     world.step(1, packet, 0, undefined);
     world.step(0, undefined, 5, undefined);
     const disabled = { sendPing: 1, receivePing: 0, echo: 1, echoEarlier: 1, ignoreStale: 1 };
-    expect(world.refused()).toEqual(disabled);
+    expect(world.disabled()).toEqual(disabled);
     const clauses = Object.entries(world.clauses());
     const sums = ['sendPing', 'receivePing', 'echo', 'ignoreStale'].map((action) => {
       const ofAction = clauses.filter(([clause]) => clause.startsWith(`${action} is not allowed`));

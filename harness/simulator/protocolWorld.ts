@@ -160,8 +160,8 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     return { ...super.sometimes(), ...Object.fromEntries(persisted) };
   }
 
-  override refused(): Readonly<Record<string, number>> {
-    return this.#scheduler.refused();
+  override disabled(): Readonly<Record<string, number>> {
+    return this.#scheduler.disabled();
   }
 
   override clauses(): Readonly<Record<string, number>> {

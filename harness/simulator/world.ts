@@ -414,7 +414,7 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
   }
 
   /** Returns how often each action was tried and found disabled; empty if that is not counted. */
-  refused(): Readonly<Record<string, number>> {
+  disabled(): Readonly<Record<string, number>> {
     return {};
   }
 

@@ -179,7 +179,7 @@ export class HistoryViolation extends BoundaryViolation {
    */
   calls:
     | {
-        readonly refused: number;
+        readonly violating: number;
         readonly unexplained: readonly number[];
         readonly writers: readonly number[];
       }
@@ -539,7 +539,7 @@ export function buildViolation(
       ...formatCalls(machine, failure, writers),
     ],
   );
-  violation.calls = { refused: row, unexplained: rows.length > 0 ? rows : [row], writers };
+  violation.calls = { violating: row, unexplained: rows.length > 0 ? rows : [row], writers };
   return violation;
 }
 
@@ -617,7 +617,7 @@ export function earliestViolation(
   const hasNoOrder = (part: CallTable, budget: WorkBudget): boolean =>
     typeof directCheck(part, budget) === 'object';
   const cause =
-    findContradiction(table, timeline, machine, position, { isRefused: hasNoOrder })
+    findContradiction(table, timeline, machine, position, { hasNoOrder })
     ?? (reported.rows.length === 0
       ? findConflictingReply(table, timeline, machine, position)
       : undefined);

@@ -74,8 +74,8 @@ test('mutants are killed at the first step that violates an invariant', () => {
   // Try three hosts with extensions first: that kills the majority of mutants soonest.
   const services = new Set([SERVICES[2], ...SERVICES]);
   const killed = MUTATIONS.filter(
-    ({ change, refusedBy }) =>
-      refusedBy !== 'liveness'
+    ({ change, caughtBy }) =>
+      caughtBy !== 'liveness'
       && [...services].some((config) => findsViolation(config, change, 1, STEPS)),
   );
   expect(killed.length).toBeGreaterThan(80);

@@ -212,7 +212,7 @@ export const emptyOutcome = (): BehaviourOutcome => ({
   sometimes: {},
   requests: 0,
   historyStats: undefined,
-  refused: {},
+  disabled: {},
   clauses: {},
   promise: undefined,
   violation: undefined,

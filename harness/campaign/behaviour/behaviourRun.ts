@@ -69,7 +69,7 @@ export interface BehaviourOutcome {
   /** The result of checking the client history, or `undefined` if there were no clients. */
   readonly historyStats: HistoryCheckStats | undefined;
   /** How often each action was tried and found disabled. */
-  readonly refused: Readonly<Record<string, number>>;
+  readonly disabled: Readonly<Record<string, number>>;
   /** How often each guard clause disabled its action. */
   readonly clauses: Readonly<Record<string, number>>;
   /** The result of the liveness check, if there was one. `kept` means that it passed. */
@@ -270,7 +270,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       ),
       requests: requests || 0,
       historyStats: world.historyStats,
-      refused: world.refused(),
+      disabled: world.disabled(),
       clauses: world.clauses(),
       promise,
       violation,

@@ -15,7 +15,7 @@ const COLD = disabledByClauseKey('sing', 'it is warm');
 
 const COVERAGE: Coverage = {
   actions: { dance: 2, sing: 0 },
-  refused: { dance: 0, sing: 5 },
+  disabled: { dance: 0, sing: 5 },
   clauses: { [COLD]: 0, [disabledByClauseKey('sing', 'it is day')]: 5 },
   faults: { 'it rained': 1, 'it snowed': 0 },
   sometimes: { 'all were happy': 0 },
@@ -30,7 +30,7 @@ const covered = (...never: readonly string[]): Coverage => {
 
 describe('campaign coverage', () => {
   test('sums counts and lists the items that never happened', () => {
-    expect(covered()).toMatchObject({ actions: { dance: 4, sing: 0 }, refused: { sing: 10 } });
+    expect(covered()).toMatchObject({ actions: { dance: 4, sing: 0 }, disabled: { sing: 10 } });
     expect(neverHappened(covered())).toEqual([
       'a host takes sing',
       'dance is not allowed',

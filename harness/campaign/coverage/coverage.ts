@@ -15,7 +15,7 @@ import { seldomApplied, type WaivableChecks } from './waivableChecks.ts';
 export interface Coverage {
   readonly actions: Record<string, number>;
   /** How often each action was disabled. Unknown for hosts that choose their own actions. */
-  readonly refused: Record<string, number>;
+  readonly disabled: Record<string, number>;
   /**
    * How often each guard clause disabled its action, by `disabledByClauseKey`. The count is 0 for a clause that
    * could be false but never was.
@@ -74,7 +74,7 @@ export type AimCounts = Record<string, Record<string, number>>;
 
 export const emptyCoverage = (): Coverage => ({
   actions: {},
-  refused: {},
+  disabled: {},
   clauses: {},
   faults: {},
   sometimes: {},
@@ -108,7 +108,7 @@ export function addCoverage(into: Coverage, from: Coverage, never: readonly stri
   };
   const identity = (name: string): string => name;
   add('actions', identity);
-  add('refused', disabledKey);
+  add('disabled', disabledKey);
   add('clauses', identity);
   add('faults', identity);
   add('sometimes', identity);
@@ -116,7 +116,7 @@ export function addCoverage(into: Coverage, from: Coverage, never: readonly stri
 
 /** Returns the coverage items whose count is 0. The campaign proves little about them. */
 export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable'>): string[] {
-  const { actions, refused, clauses, faults, sometimes } = coverage;
+  const { actions, disabled, clauses, faults, sometimes } = coverage;
   const missed = (
     counts: Readonly<Record<string, number>>,
     format: (name: string) => string,
@@ -124,7 +124,7 @@ export function neverHappened(coverage: Coverage & Pick<CampaignTally, 'waivable
     Object.entries(counts).flatMap(([name, count]) => (count === 0 ? [format(name)] : []));
   return [
     ...missed(actions, takenKey),
-    ...missed(refused, disabledKey),
+    ...missed(disabled, disabledKey),
     ...missed(clauses, (name) => name),
     ...missed(faults, (name) => name),
     ...missed(sometimes, (name) => name),

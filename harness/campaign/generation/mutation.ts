@@ -21,7 +21,7 @@ export interface Mutation<State, Message> {
   readonly name: string;
   readonly change: ProtocolChange<State, Message>;
   /** The boundary that must kill the mutant. If absent, any boundary with one of the clauses may. */
-  readonly refusedBy?: Boundary;
+  readonly caughtBy?: Boundary;
   /**
    * One of these clauses must fail. Each is identified by its own name or that of an enclosing clause, such as an
    * invariant's number. There are several if the first to fail depends on the behaviour.

@@ -33,7 +33,7 @@ export const checksOf = ({
 }: ExploreCommandOptions) => ({
   liveness,
   invariants,
-  refuseDeadlocks: checkDeadlock,
+  checkDeadlock,
   keepOrder: checkOrder,
   maxLivenessStates,
 });

@@ -41,7 +41,7 @@ export const disabledChecks = (
   Object.entries(boundaries).map(([boundary, patches]) => ({
     level,
     name: `${level}: nothing is checked at ${boundary}`,
-    refusedBy: 'coverage',
+    caughtBy: 'coverage',
     clauses: [`nothing was checked at ${formatBoundary(boundary)}`],
     options,
     patches,

@@ -47,7 +47,7 @@ const SERVICES = [
 ];
 
 const MUTANTS = (await allMutants()).filter(
-  ({ level, refusedBy }) => level === 'protocol' && refusedBy === 'liveness',
+  ({ level, caughtBy }) => level === 'protocol' && caughtBy === 'liveness',
 );
 
 /** A false obligation uses up the solver's limit. A counterexample shows that no effort would prove it. */

@@ -69,11 +69,11 @@ Or runs the prover on the bugs and refactorings in planted/. No bug may be prove
 `;
 
 /** False for expected survivors, and for mutants that only the coverage check kills. */
-const isKilledByBehaviours = ({ survives, refusedBy }: Mutant): boolean =>
-  survives === undefined && refusedBy !== 'coverage';
+const isKilledByBehaviours = ({ survives, caughtBy }: Mutant): boolean =>
+  survives === undefined && caughtBy !== 'coverage';
 
-const kindOf = ({ service, level, refusedBy }: Mutant): string =>
-  `${service} ${level} ${refusedBy}`;
+const kindOf = ({ service, level, caughtBy }: Mutant): string =>
+  `${service} ${level} ${caughtBy}`;
 
 const isFirstOfKind = (mutant: Mutant, mutants: readonly Mutant[]): boolean =>
   mutant

@@ -56,7 +56,7 @@ export interface Mutant {
   readonly change?: AnyProtocolChange;
   readonly patches?: readonly Patch[];
   /** The check that must kill it. If absent, any check with one of `clauses` may. */
-  readonly refusedBy?: KillingCheck | undefined;
+  readonly caughtBy?: KillingCheck | undefined;
   /**
    * One of these clauses must fail. Each is named directly or by an enclosing clause, such as an invariant's number.
    * List several if any of them may fail first. An empty list accepts any clause.
@@ -72,7 +72,7 @@ export interface Mutant {
 export const withDefaultCampaign = ({
   driver,
   options: _options,
-  refusedBy: _refusedBy,
+  caughtBy: _caughtBy,
   ...mutant
 }: Mutant): Mutant => ({ ...mutant, clauses: [], ...(driver === 'lone hosts' && { driver }) });
 
@@ -172,14 +172,14 @@ export function checkOutcome(
   mutant: Mutant,
   violation: KillReason | undefined,
 ): string | undefined {
-  const { refusedBy, clauses, survives } = mutant;
+  const { caughtBy, clauses, survives } = mutant;
   if (survives !== undefined) {
     return violation && `should survive, but ${violation.boundary} kills it: ${violation.clause}`;
   }
   if (violation === undefined) return 'survives';
   const { boundary, clause } = violation;
-  if (refusedBy !== undefined && boundary !== refusedBy) {
-    return `is killed by ${boundary}, not ${refusedBy}, because of "${clause}"`;
+  if (caughtBy !== undefined && boundary !== caughtBy) {
+    return `is killed by ${boundary}, not ${caughtBy}, because of "${clause}"`;
   }
   return clauses.length === 0 || clauses.some((name) => isWithin(clause, name))
     ? undefined

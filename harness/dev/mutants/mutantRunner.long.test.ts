@@ -15,7 +15,7 @@ const runner = new MutantRunner();
 afterAll(() => runner.close());
 
 test('a patched mutant does not affect later mutants in the same thread', async () => {
-  const mutant = lockMutants.find(({ patches, refusedBy }) => patches && refusedBy === 'B2');
+  const mutant = lockMutants.find(({ patches, caughtBy }) => patches && caughtBy === 'B2');
   const [{ file, find }] = mutant.patches;
   const harmless = { ...mutant, patches: [patch(file, find, `${find} `)] };
 

@@ -100,7 +100,7 @@ describe('a mutant has the expected outcome', () => {
   const mutant: Mutant = {
     service: 'rsl',
     name: 'votes twice',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R1', 'R7'],
     patches: [],
   };

@@ -7,7 +7,7 @@ const result = (
   seconds: number,
   changes: Partial<MutantResult> = {},
 ): MutantResult => ({
-  mutant: { service: 'rsl', name, refusedBy: 'B3', clauses: ['R7'], patches: [] },
+  mutant: { service: 'rsl', name, caughtBy: 'B3', clauses: ['R7'], patches: [] },
   violation: { boundary: 'B3', clause: 'R7: it was proposed' },
   steps: 1_234,
   seconds,

@@ -43,7 +43,7 @@ const RECOVERY = 'impl/storage/recovery.ts';
 const STORE = 'impl/storage/durableStore.ts';
 
 /** Recovery loses a record, changes one, or rejects undamaged files; or the store stalls after a flush. */
-const { lost, changed, refused, stalled } = CLAUSES;
+const { lost, changed, opens, stalled } = CLAUSES;
 
 const MUTANTS: readonly ServiceMutant[] = [
   ...bugsIn(ENTRIES, killedBy(changed), {
@@ -64,7 +64,7 @@ const MUTANTS: readonly ServiceMutant[] = [
       'if (entry === undefined) return;\n    if (entry.number !== expected) throw',
     ],
   }),
-  ...bugsIn(STORE, killedBy([lost, refused]), {
+  ...bugsIn(STORE, killedBy([lost, opens]), {
     'a failed flush is ignored': [
       `      if (error !== undefined) this.#fail(error);
       if (this.#failure !== undefined) return;
@@ -100,7 +100,7 @@ const MUTANTS: readonly ServiceMutant[] = [
       'if (this.#lastBatch >= 0) return;',
     ],
   }),
-  ...bugsIn(NODE_DISK, killedBy([lost, refused]), {
+  ...bugsIn(NODE_DISK, killedBy([lost, opens]), {
     'the real disk does not wait until the system has flushed': [
       '    this.#calls.fdatasync(this.#file, (error) => {\n',
       '    done(undefined);\n    this.#calls.fdatasync(this.#file, (error) => {\n      if (!error) return;\n',
@@ -125,28 +125,28 @@ const MUTANTS: readonly ServiceMutant[] = [
       'file.flush(() => {});\n        setImmediate(done, undefined);',
     ],
   }),
-  ...bugsIn(STORE, killedBy(refused), {
+  ...bugsIn(STORE, killedBy(opens), {
     'a snapshot takes effect before it is flushed': [
       'this.#file.flush((error) => {',
       '((onFlushed: (error?: Error) => void) => onFlushed())((error) => {',
     ],
   }),
-  ...bugsIn(DISK, killedBy([refused, lost]), {
+  ...bugsIn(DISK, killedBy([opens, lost]), {
     'older files are removed before the new manifest is on disk': [
       '  disk.rename(tempName, name);\n  yield disk.names;\n',
       '  disk.rename(tempName, name);\n',
     ],
   }),
-  ...bugsIn(DISK, killedBy(refused), {
+  ...bugsIn(DISK, killedBy(opens), {
     'the names of new files are not flushed before the manifest has them': [
       'before the rename.\n  yield disk.names;\n',
       'before the rename.\n',
     ],
   }),
-  ...bugsIn(STORE, killedBy(refused), {
+  ...bugsIn(STORE, killedBy(opens), {
     'files are removed for a manifest that may not last': ['    disk.names.flushNow();\n', ''],
   }),
-  ...bugsIn(RECOVERY, killedBy([lost, refused]), {
+  ...bugsIn(RECOVERY, killedBy([lost, opens]), {
     'batches that are missing are taken for ones that were never flushed': [
       'this.last < this.flushed || ',
       '',
@@ -156,10 +156,10 @@ const MUTANTS: readonly ServiceMutant[] = [
       'filter(() => false)',
     ],
   }),
-  ...bugsIn(LOG, killedBy([lost, refused]), {
+  ...bugsIn(LOG, killedBy([lost, opens]), {
     'a log is written to one file only': ['this.#active = this.#active === 0 ? 1 : 0;', ''],
   }),
-  ...bugsIn(QUEUE, killedBy([lost, changed, refused]), {
+  ...bugsIn(QUEUE, killedBy([lost, changed, opens]), {
     'the storage is called quiet while written packets wait': [
       '      for (const { packet } of batch) this.#written.push(packet);\n',
       `      for (const { packet } of batch) this.#written.push(packet);
@@ -187,6 +187,6 @@ const MUTANTS: readonly ServiceMutant[] = [
 
 export const storage: readonly Omit<Mutant, 'service'>[] = MUTANTS.map((mutant) => ({
   ...mutant,
-  refusedBy: 'B5',
+  caughtBy: 'B5',
   driver: 'stores alone',
 }));

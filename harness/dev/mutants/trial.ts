@@ -41,7 +41,7 @@ export async function runJob({ mutant, unpatched, ...job }: MutantJob): Promise<
   const change = registry?.mutants.find(
     (each) => each.name === mutant.name && each.level === level,
   )?.change;
-  if (mutant.refusedBy === 'coverage') {
+  if (mutant.caughtBy === 'coverage') {
     const result = runVacuityCheck(campaignAt(system, level), {
       options: options[0] ?? {},
       ...job,

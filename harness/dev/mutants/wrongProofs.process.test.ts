@@ -13,7 +13,7 @@ interface WrongProof {
   readonly service: 'lock' | 'sht';
   readonly patches: readonly Patch[];
   /** Words of the sentence of the statement that is not proved. */
-  readonly refusedBy: string;
+  readonly caughtBy: string;
 }
 
 const inLock = (...edit: Edit): Patch => patch('protocol/lock/host.ts', ...edit);
@@ -39,7 +39,7 @@ const CHEAP: readonly WrongProof[] = [
       ),
       inLockProof('byNumber(theorems,', 'byNumber([],'),
     ],
-    refusedBy: 'at most one host holds',
+    caughtBy: 'at most one host holds',
   },
 ];
 
@@ -48,7 +48,7 @@ const SLOW: readonly WrongProof[] = [
     name: 'a host announces the next epoch, and no invariant restricts `locked`',
     service: 'lock',
     patches: ANNOUNCES_NEXT_EPOCH,
-    refusedBy: '`correspondence`',
+    caughtBy: '`correspondence`',
   },
   {
     name: 'a host announces the next epoch, and the abstraction has no hosts',
@@ -57,7 +57,7 @@ const SLOW: readonly WrongProof[] = [
       ...ANNOUNCES_NEXT_EPOCH,
       inLockProof('stateOf: specOf', 'stateOf: ({ history }) => ({ history, hosts: new Set() })'),
     ],
-    refusedBy: '`init`',
+    caughtBy: '`init`',
   },
   {
     name: 'a host announces the next epoch, and the abstraction loses its hosts',
@@ -69,7 +69,7 @@ const SLOW: readonly WrongProof[] = [
         'stateOf: ({ history, hosts }) => ({ history, hosts: history.length > 1 ? new Set() : hosts })',
       ),
     ],
-    refusedBy: '`next`',
+    caughtBy: '`next`',
   },
   {
     name: 'a request is executed again after a restart, and the rules allow it',
@@ -79,7 +79,7 @@ const SLOW: readonly WrongProof[] = [
       inShtProof('execution', 'const isSamePair = ', 'const isSamePair = false && '),
       inShtProof('link', 'server === host.constants.me', 'false'),
     ],
-    refusedBy: '`next`',
+    caughtBy: '`next`',
   },
   {
     name: 'a set of key 1000 is lost, and the rules allow it',
@@ -97,7 +97,7 @@ const SLOW: readonly WrongProof[] = [
       ),
       inShtProof('abstraction', 'h.table, map)', 'h.table.without(1000n), map.without(1000n))'),
     ],
-    refusedBy: '`next`',
+    caughtBy: '`next`',
   },
   {
     name: 'a host executes a delete that no client sent, and `record` invents the request',
@@ -118,7 +118,7 @@ const SLOW: readonly WrongProof[] = [
       inShtProof('execution', 'requestWasSent(row, next.received)', 'undefined'),
       inShtProof('execution', 'requestWasSent(row, h.received)', 'undefined'),
     ],
-    refusedBy: '`correspondence`',
+    caughtBy: '`correspondence`',
   },
   {
     name: 'a restart drops unacknowledged delegations, and the invariants rely on the network',
@@ -132,7 +132,7 @@ const SLOW: readonly WrongProof[] = [
       inShtProof('link', ' && peer.acked <= accepted', ''),
       inShtProof('theorems', '=> isRetained(h, hosts, key)', '=> true'),
     ],
-    refusedBy: 'every key survives',
+    caughtBy: 'every key survives',
   },
 ];
 
@@ -140,10 +140,10 @@ const SLOW_TIMEOUT_MS = 600_000;
 
 const build = new PatchedBuild(PROOF_TRIAL);
 
-async function expectUnproved({ service, patches, refusedBy }: WrongProof): Promise<void> {
+async function expectUnproved({ service, patches, caughtBy }: WrongProof): Promise<void> {
   const job = { service, subject: undefined, solver: 'z3' };
   const { detail } = await build.with(patches, (main: URL) => proveInThread(main, job));
-  expect(detail).toContain(refusedBy);
+  expect(detail).toContain(caughtBy);
   expect(detail).toContain('and the statement');
 }
 

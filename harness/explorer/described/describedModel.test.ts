@@ -144,7 +144,7 @@ describe('a deadlock', () => {
   test('without pending messages is a violation only with --check-deadlock', async () => {
     const description = mutualWait({ on: { request() {} } });
     expect((await exploreDescription(description)).report).toContain('--check-deadlock');
-    const { found } = await exploreDescription(description, { refuseDeadlocks: true });
+    const { found } = await exploreDescription(description, { checkDeadlock: true });
     expect(found.counterexample?.behaviour.steps).toHaveLength(4);
   });
 });

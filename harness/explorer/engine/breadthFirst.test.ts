@@ -97,7 +97,7 @@ describe('a counterexample', () => {
       },
     };
     expect(explore(counting)).toMatchObject({ deadlocks: 1, complete: true, distinctStates: 4 });
-    const { counterexample } = explore(counting, { refuseDeadlocks: true });
+    const { counterexample } = explore(counting, { checkDeadlock: true });
     expect(counterexample?.violation.failed).toBe('some step is possible');
     expect(counterexample?.behaviour.steps).toHaveLength(3);
   });

@@ -28,7 +28,7 @@ export interface ExploreOptions {
   /** Stop when this is aborted. It is polled before each state, which also serves as a heartbeat. */
   readonly signal?: Pick<AbortSignal, 'aborted'>;
   /** Whether a deadlock is a violation. */
-  readonly refuseDeadlocks?: boolean;
+  readonly checkDeadlock?: boolean;
   readonly onProgress?: (progress: ExplorerProgress) => void;
   /** Seconds between two reports of progress. */
   readonly progressEvery?: number;
@@ -210,7 +210,7 @@ class BreadthFirstSearch<State, Label> {
     if (this.#hasStep) return;
     this.#deadlocks++;
     if (this.#model.hasPendingWork?.(state)) this.#stuck ??= stateId;
-    if (this.#options.refuseDeadlocks)
+    if (this.#options.checkDeadlock)
       this.#recordViolation({ failed: 'some step is possible' }, stateId);
   }
 

@@ -30,7 +30,7 @@ export interface InstanceFindings {
   readonly brief: BriefInstanceReport;
   readonly json: object;
   /** The record of the counterexample, encoded by {@link toCloneable}. */
-  readonly refused: unknown;
+  readonly record: unknown;
 }
 
 export function findingsOf(system: string, explored: InstanceResult): InstanceFindings {
@@ -67,13 +67,13 @@ export function findingsOf(system: string, explored: InstanceResult): InstanceFi
     shortReport: instanceReport(explored, true),
     brief: briefInstanceReport(explored),
     json: instanceJson(explored),
-    refused: toCloneable(recordOfExplored(system, explored)),
+    record: toCloneable(recordOfExplored(system, explored)),
   };
 }
 
 /** Returns the record of the counterexample, or `undefined` if there is none. */
-export const counterexampleRecord = ({ refused }: InstanceFindings): BehaviourRecord | undefined =>
-  fromCloneable(refused) as BehaviourRecord | undefined;
+export const counterexampleRecord = ({ record }: InstanceFindings): BehaviourRecord | undefined =>
+  fromCloneable(record) as BehaviourRecord | undefined;
 
 // `postMessage` copies primitives, arrays, records, maps, sets and bytes, but reduces other classes to their fields. So
 // logs and ordered maps are sent as tagged records.

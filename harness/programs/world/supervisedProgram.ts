@@ -283,7 +283,7 @@ export class SupervisedProgram implements SimProgram {
   }
 
   reportViolation(clause: string, detail: readonly string[]): void {
-    this.#finish({ type: 'refused', clause: `${this.machine.config.group} ${clause}`, detail });
+    this.#finish({ type: 'violation', clause: `${this.machine.config.group} ${clause}`, detail });
   }
 
   rejectCall(clause: string, ...detail: readonly string[]): never {

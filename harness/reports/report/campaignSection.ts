@@ -77,13 +77,13 @@ function countTable(
 /** Shows how often each action was taken, and how often each clause of its guard disabled it. */
 function actionTable({
   actions: taken,
-  refused,
+  disabled,
   clauses,
 }: CampaignResult['tally']): Markup | undefined {
   return countTable('Actions taken', taken, (action) => {
     const prefix = disabledByClauseKey(action, '');
     const guard = Object.entries(clauses).filter(([name]) => name.startsWith(prefix));
-    const count = refused[action];
+    const count = disabled[action];
     if (count === undefined) return undefined;
     const missed = guard.filter(([, times]) => times === 0).length;
     return html`<details><summary>disabled ${showCount(count)} times${missed > 0 ? html`, <strong>${missed} clauses never false</strong>` : undefined}</summary>

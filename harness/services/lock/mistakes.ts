@@ -112,7 +112,7 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
   },
   {
     name: 'says locked for the host to which it grants',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['the sender of locked held the lock in that epoch'],
     options: { hosts: 3 },
     change: editsStep('grant', ({ state, sends }, h) => ({
@@ -122,7 +122,7 @@ const grantMutations: readonly Mutation<Host, Message>[] = [
   },
   {
     name: 'says locked for no epoch when it grants',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['epochs count from one'],
     change: editsStep('grant', ({ state, sends }, h) => ({
       state,
@@ -165,19 +165,19 @@ const acceptMutations: readonly Mutation<Host, Message>[] = [
   },
   {
     name: 'says locked for the next epoch',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['the epoch has begun'],
     change: sendsLocked('accept', 1),
   },
   {
     name: 'says locked for the epoch before its own',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['the sender of locked held the lock in that epoch'],
     change: sendsLocked('answer', -1),
   },
   {
     name: 'says locked to all hosts for any epoch that a stranger names',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: [
       'the epoch has begun',
       'epochs count from one',
@@ -248,13 +248,13 @@ const ACCEPTS_IN_TIME = 'once the network delivers, every host comes to accept i
 const livenessMutations: readonly Mutation<Host, Message>[] = [
   {
     name: 'never grants',
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: [ACCEPTS_IN_TIME],
     change: disables('grant'),
   },
   {
     name: 'never offers again',
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: [ACCEPTS_IN_TIME],
     change: disables('offer'),
   },
@@ -264,7 +264,7 @@ const livenessMutations: readonly Mutation<Host, Message>[] = [
       [ACCEPTS_IN_TIME],
       editsRestart(() => ({ offeredAt: undefined })),
     ),
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
   },
 ];
 

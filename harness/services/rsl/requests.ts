@@ -256,15 +256,15 @@ export const clientProtocolFor = (
 });
 
 /** Strangers can raise the forgotten number to the highest that there is. Clients do not follow beyond this one. */
-const MAX_REFUSED_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 40;
+const MAX_REJECTED_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 40;
 
 /** The same requests with tracked sequence numbers. */
 const trackedFormat = (format: RequestFormat<Message>): RequestFormat<Message> => ({
   ask: (seqno, random) =>
     ({ ...format.ask(seqno, random), seqno: FIRST_TRACKED_SEQNO + seqno }) as Message,
   answered: (msg) => (msg.type === 'reply' ? msg.seqno - FIRST_TRACKED_SEQNO : undefined),
-  refused: (msg) =>
-    msg.type === 'forgotten' && msg.seqno <= MAX_REFUSED_SEQNO
+  rejectedUpTo: (msg) =>
+    msg.type === 'forgotten' && msg.seqno <= MAX_REJECTED_SEQNO
       ? msg.seqno - FIRST_TRACKED_SEQNO
       : undefined,
 });

@@ -21,7 +21,7 @@ export interface RequestFormat<Payload> {
   /** Returns the sequence number that a reply answers, or `undefined` if the message is not a reply. */
   answered(msg: Payload): number | undefined;
   /** Returns the sequence number up to which a message refuses all requests, if it does. */
-  refused?(msg: Payload): number | undefined;
+  rejectedUpTo?(msg: Payload): number | undefined;
 }
 
 /** The probability, per turn, that a client resends an answered request. */
@@ -107,10 +107,10 @@ export class RequestClient<Payload> implements SimulatedClient<Payload> {
   }
 
   hear({ src, msg }: Packet<Payload>, now: number): void {
-    const refused = this.#format.refused?.(msg);
-    if (refused !== undefined) {
-      this.#inFlight = this.#inFlight.filter((each) => each.seqno > refused);
-      this.#seqno = Math.max(this.#seqno, refused);
+    const rejected = this.#format.rejectedUpTo?.(msg);
+    if (rejected !== undefined) {
+      this.#inFlight = this.#inFlight.filter((each) => each.seqno > rejected);
+      this.#seqno = Math.max(this.#seqno, rejected);
     }
     const seqno = this.#format.answered(msg);
     const request = this.#inFlight.find((each) => each.seqno === seqno);

@@ -21,7 +21,7 @@ function reportsOf(duty: Assumption<Types>, peers: string, rules: Partial<DutyRu
       states: [],
       settlingMs: 1,
       waived,
-      refuse: (_host, _sentence, details) => reports.push(details),
+      violate: (_host, _sentence, details) => reports.push(details),
     },
     {
       theorems: { theorem: { given: {}, assumes: { duty }, goal: {} } },

@@ -95,7 +95,7 @@ export class FairGroups<State, Message> implements PhaseObserver<State, Message>
     if (time - since <= group.boundMs) return;
     const wait = `enabled and not taken from ${since} to ${time} ms after healing`;
     const details = `${group.actions.join(' or ')} is ${wait}; the bound is ${group.boundMs} ms`;
-    this.#phase.refuse(index, group.sentence, details);
+    this.#phase.violate(index, group.sentence, details);
   }
 
   #boundOf({ actions }: FairGroup<State>): number {

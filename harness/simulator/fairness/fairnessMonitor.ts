@@ -68,7 +68,7 @@ export class FairnessMonitor<State, Message> {
       states: monitor.states,
       settlingMs: Math.max(0, this.#slowFlushMs, ...setBackMs),
       waived,
-      refuse: (host, sentence, details) => this.#refuse(host, sentence, details),
+      violate: (host, sentence, details) => this.#violate(host, sentence, details),
     });
   }
 
@@ -95,7 +95,7 @@ export class FairnessMonitor<State, Message> {
     for (const observer of this.#observers) observer.step(step, this.#world.time - this.#beganAt);
   }
 
-  #refuse(host: number, sentence: string, details: string): void {
+  #violate(host: number, sentence: string, details: string): void {
     const { names, seen } = this.#world;
     this.#violation ??= new LivenessViolation(
       { host: names[host] as EndPoint, step: seen.steps, action: 'wait' },

@@ -12,7 +12,7 @@ export interface HealedPhase<State> extends HealedConditions {
   readonly settlingMs: number;
   readonly waived: WaiverLog;
   /** Reports that a host violates the condition with this sentence. */
-  refuse(host: number, sentence: string, details: string): void;
+  violate(host: number, sentence: string, details: string): void;
 }
 
 /** Times are in milliseconds since the phase began. */

@@ -37,7 +37,7 @@ interface ActionSlot<State, Message> {
   readonly action: Action<State, Message>;
   /** The action's index, which is its position in the round-robin order. */
   readonly place: number;
-  refused: number;
+  disabled: number;
   /** The clauses that have disabled it. There are few, so a linear search is fast. */
   readonly clauses: ClauseCount[];
 }
@@ -74,7 +74,7 @@ export class ActionScheduler<State, Message> {
     this.#slots = actions.map((action, index) => ({
       action,
       place: index,
-      refused: 0,
+      disabled: 0,
       clauses: [],
     }));
     this.local = this.#slots.filter(({ action }) => action.takes === 'nothing');
@@ -93,8 +93,8 @@ export class ActionScheduler<State, Message> {
   }
 
   /** Returns how often each action was tried and found disabled. */
-  refused(): Readonly<Record<string, number>> {
-    return Object.fromEntries(this.#slots.map(({ action, refused }) => [action.name, refused]));
+  disabled(): Readonly<Record<string, number>> {
+    return Object.fromEntries(this.#slots.map(({ action, disabled }) => [action.name, disabled]));
   }
 
   /**
@@ -197,7 +197,7 @@ export class ActionScheduler<State, Message> {
       if (verdict === undefined) {
         this.#addEnabled(slot, undefined);
       } else {
-        slot.refused++;
+        slot.disabled++;
         countClause(slot.clauses, verdict.failed);
       }
       return;
@@ -209,7 +209,7 @@ export class ActionScheduler<State, Message> {
       else if (choices === undefined) choices = [choice];
       else choices.push(choice);
     }
-    if (choices === undefined) slot.refused++;
+    if (choices === undefined) slot.disabled++;
     else this.#addEnabled(slot, choices);
   }
 

@@ -30,19 +30,19 @@ export interface KeySizes {
   /** The sizes that clients have read. */
   readonly seen: readonly SizeObservation[];
   /** The size that it would have had after each rejected set. */
-  readonly refused: readonly SizeObservation[];
+  readonly rejected: readonly SizeObservation[];
 }
 
 /** A rejected set that no budget explains: the index of its key, and its index among that key's rejected sets. */
 export interface UnexplainedRejection {
   readonly key: number;
-  readonly refused: number;
+  readonly rejection: number;
 }
 
 export function findUnexplained(keys: readonly KeySizes[]): UnexplainedRejection | undefined {
-  if (keys.every(({ refused }) => refused.length === 0)) return undefined;
+  if (keys.every(({ rejected }) => rejected.length === 0)) return undefined;
   const timePoints = new TimePoints(
-    keys.flatMap((key) => [...key.changes, ...key.seen, ...key.refused]),
+    keys.flatMap((key) => [...key.changes, ...key.seen, ...key.rejected]),
   );
   const sizes = keys.map(({ changes }) => possibleSizes(changes, timePoints));
   const lowerBound = new StoreSize(
@@ -57,9 +57,9 @@ export function findUnexplained(keys: readonly KeySizes[]): UnexplainedRejection
   for (const [key, { seen }] of keys.entries()) {
     for (const each of seen) budget = Math.max(budget, lowerBound.smallestWith(key, each, budget));
   }
-  for (const [key, { refused }] of keys.entries()) {
-    const unexplained = refused.findIndex((each) => !upperBound.everExceeds(budget, key, each));
-    if (unexplained !== -1) return { key, refused: unexplained };
+  for (const [key, { rejected }] of keys.entries()) {
+    const unexplained = rejected.findIndex((each) => !upperBound.everExceeds(budget, key, each));
+    if (unexplained !== -1) return { key, rejection: unexplained };
   }
   return undefined;
 }

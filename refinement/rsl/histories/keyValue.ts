@@ -201,7 +201,7 @@ export class KeyValueCalls implements CallModel {
     if (unexplained === undefined) return undefined;
     const [partition, table] = [...partitions][unexplained.key] as [string, CallTable];
     const failed = [...table.op.keys()].filter((row) => kindOf(table.op[row]) === SET_FAILED);
-    const row = failed[unexplained.refused] as number;
+    const row = failed[unexplained.rejection] as number;
     return {
       partition,
       row,
@@ -225,7 +225,7 @@ export class KeyValueCalls implements CallModel {
       if (kind === SET || kind === GET_FOUND) seen.push(observation);
       if (kind === SET_FAILED) rejected.push(observation);
     }
-    return { changes, seen, refused: rejected };
+    return { changes, seen, rejected };
   }
 
   showRequest(op: number): string {

@@ -26,9 +26,9 @@ const MONITOR = 'refinement/framework/monitor.ts';
 const SYSTEM = 'refinement/framework/systemMonitor.ts';
 
 const killedAt = (
-  refusedBy: Mutant['refusedBy'],
+  caughtBy: Mutant['caughtBy'],
   mutants: readonly ServiceMutant[],
-): SystemMutants['mutants'] => mutants.map((mutant) => ({ refusedBy, ...mutant }));
+): SystemMutants['mutants'] => mutants.map((mutant) => ({ caughtBy, ...mutant }));
 
 export const mutants: SystemMutants['mutants'] = [
   ...killedAt('B0', wire),
@@ -47,7 +47,7 @@ export const mutants: SystemMutants['mutants'] = [
   ...killedAt('determinism', determinism),
   {
     name: 'nothing is checked at B3',
-    refusedBy: 'coverage',
+    caughtBy: 'coverage',
     clauses: ['the specification never took a step'],
     patches: [patch(SYSTEM, 'this.#refinement.spec(this.#globalState.ghost);', 'this.#spec;')],
   },

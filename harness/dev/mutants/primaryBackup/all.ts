@@ -17,7 +17,7 @@ const PARSES_WIRE_FORMAT = 'the implementation parses the bytes as the wire form
 export const mutants: SystemMutants['mutants'] = [
   {
     name: 'hosts write and read numbers little-endian',
-    refusedBy: 'B0',
+    caughtBy: 'B0',
     clauses: [PARSES_WIRE_FORMAT],
     patches: [
       patch(IMPL_CODEC, 'scratch.setFloat64(0, value);', 'scratch.setFloat64(0, value, true);'),
@@ -26,7 +26,7 @@ export const mutants: SystemMutants['mutants'] = [
   },
   {
     name: 'hosts number the messages in another order',
-    refusedBy: 'B0',
+    caughtBy: 'B0',
     clauses: [PARSES_WIRE_FORMAT],
     patches: [
       patch(
@@ -40,7 +40,7 @@ export const mutants: SystemMutants['mutants'] = [
   },
   {
     name: 'the checker drops the first character of a text',
-    refusedBy: 'B0',
+    caughtBy: 'B0',
     clauses: [PARSES_WIRE_FORMAT],
     patches: [
       patch(
@@ -52,13 +52,13 @@ export const mutants: SystemMutants['mutants'] = [
   },
   {
     name: 'the running primary answers before the backup has the request',
-    refusedBy: 'B1',
+    caughtBy: 'B1',
     clauses: ['the host sends the packets that the protocol sends'],
     patches: [patch(HOST, '    if (this.isAlone) {\n', '    if (!this.isAlone) {\n')],
   },
   {
     name: 'the running backup forgets what it executed last',
-    refusedBy: 'B1',
+    caughtBy: 'B1',
     clauses: ['the host reaches the state that the protocol reaches'],
     patches: [patch(HOST, '    this.last = last;\n', '')],
   },

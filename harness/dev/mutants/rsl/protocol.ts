@@ -19,7 +19,7 @@ const members = { compatible: false, settings: { members: true } };
 export const protocol: readonly ServiceMutant[] = [
   {
     name: 'configuration: a quorum is one too small',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R1'],
     patches: [
       patch(
@@ -31,7 +31,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'compares ballots by their numbers alone',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R28', 'R8', 'R9', 'R13'],
     patches: [
       patch(
@@ -43,7 +43,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'members: a leader proposes an operation whose voters are unknown',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R5', 'R15', 'R35'],
     options: {
       compatible: false,
@@ -59,7 +59,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'members: a replica becomes a voter without being a learner',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R22'],
     options: { compatible: false, settings: { ...members.settings, window: 1, clients: 1 } },
     patches: [
@@ -72,26 +72,26 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'members: a command for an outdated configuration is accepted',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R22'],
     options: members,
     patches: [patch(MEMBERSHIP, '  if (command.after !== last.number) return OUTDATED;\n', '')],
   },
   {
     name: 'abstraction: a request that is settled takes effect again',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['the specification allows the step'],
     patches: [patch(FOLD, 'last.seqno >= seqno', 'last.seqno < 0')],
   },
   {
     name: 'abstraction: the client that was served first is forgotten',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R22'],
     patches: [patch(FOLD, '  latest.delete(client);\n', '')],
   },
   {
     name: 'abstraction: one fewer than a majority choose',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R1'],
     patches: [
       patch(
@@ -103,7 +103,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'abstraction: votes count whatever their ballots',
-    refusedBy: 'B3',
+    caughtBy: 'B3',
     clauses: ['R4', 'R7', 'R12', 'R23', 'R24'],
     patches: [
       patch(
@@ -115,7 +115,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'broadcasts under the name of the first replica',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['a host sends under its own name'],
     patches: [
       patch(
@@ -127,7 +127,7 @@ export const protocol: readonly ServiceMutant[] = [
   },
   {
     name: 'network: packets reach other recipients',
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: ['a packet is received by its destination'],
     patches: [
       patch(

@@ -41,9 +41,9 @@ const HOSTS = 'harness/services/sht/hosts.ts';
 
 const killedAt = (
   level: Level,
-  refusedBy: Mutant['refusedBy'],
+  caughtBy: Mutant['caughtBy'],
   ...mutants: readonly (readonly ServiceMutant[])[]
-): SystemMutants['mutants'] => mutants.flat().map((mutant) => ({ level, refusedBy, ...mutant }));
+): SystemMutants['mutants'] => mutants.flat().map((mutant) => ({ level, caughtBy, ...mutant }));
 
 /** Protocol mutations that B1 does not reliably detect against the correct implementation. */
 const NOT_AT_B1: readonly string[] = [

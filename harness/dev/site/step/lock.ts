@@ -24,10 +24,10 @@ const SELECTABLE_MUTATIONS = mutationsNamed(MUTATIONS, [
 
 export const lock: SteppedSystem = {
   name: 'lock',
-  mutations: SELECTABLE_MUTATIONS.map(({ name, refusedBy }) => [
+  mutations: SELECTABLE_MUTATIONS.map(({ name, caughtBy }) => [
     name,
     `a host ${name}`,
-    refusedBy === 'liveness',
+    caughtBy === 'liveness',
   ]),
   model(rule) {
     const mutation = SELECTABLE_MUTATIONS.find(({ name }) => name === rule);

@@ -21,7 +21,7 @@ export const IDENTITY = { service: 'IronLedger', host: 'server1', parameters: { 
 export const CLAUSES = {
   lost: 'all that the host was based on is recovered',
   changed: 'records are recovered as they were written, in their order',
-  refused: 'an undamaged store can be opened',
+  opens: 'an undamaged store can be opened',
   stalled: 'the store goes on when a flush ends',
 };
 
@@ -94,7 +94,7 @@ export class StoreRun {
     try {
       [this.store, this.#queue] = this.#open();
     } catch (error) {
-      if (error instanceof UsageError) throw this.#violation(CLAUSES.refused);
+      if (error instanceof UsageError) throw this.#violation(CLAUSES.opens);
       if (this.#filesAfterPowerCut === undefined) throw error;
       this.restart('after a power cut'); // The power was cut again during recovery.
       return;

@@ -38,6 +38,6 @@ export class Reporter {
 
   /** Ends the behaviour. */
   violate(clause: keyof typeof CLAUSES, detail: string): void {
-    this.#shell.addOutput({ type: 'refused', clause: CLAUSES[clause], detail: [detail] });
+    this.#shell.addOutput({ type: 'violation', clause: CLAUSES[clause], detail: [detail] });
   }
 }

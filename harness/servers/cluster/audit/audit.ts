@@ -27,7 +27,7 @@ import {
   laggingReplicas,
   unfinishedMoves,
 } from './states.ts';
-import { refuseIfAny, waivesIf } from './verdicts.ts';
+import { failIfAny, waivesIf } from './verdicts.ts';
 
 /** The operator's note before each condition. It restarts the checker's deadline. */
 export const AUDIT_NOTE = 'audits that ';
@@ -203,7 +203,7 @@ export class Audit {
       problems = await findProblems();
     }
     if (problems.length === 0) return;
-    refuseIfAny(this.#shell, clause, [
+    failIfAny(this.#shell, clause, [
       ...problems,
       `The audit has waited for ${RECOVERY_MS / 1_000} s. The hosts' most frequent recent actions:`,
       ...this.#views.map(formatActions),

@@ -18,7 +18,7 @@ import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 import { type ServerView, unobserved, viewOf, viewsOf } from './serverView.ts';
 import { boundsOf, formatOwners, operationOf, ownersOf, unfinishedMoves } from './states.ts';
-import { refuseIfAny, waivesIf } from './verdicts.ts';
+import { failIfAny, waivesIf } from './verdicts.ts';
 
 export const TRUE_REPORT = 'what a command reports is true when it reports it';
 
@@ -49,7 +49,7 @@ export async function checkReport<Result>(
     const hasLostState = views.length < servers.length || views.some(hasRestarted);
     waivesIf(shell, 'restartedServer', hasLostState);
     if (problems.length === 0) shell.addOutput({ type: 'note', text: `confirms "${line}"` });
-    else if (!hasLostState) refuseIfAny(shell, TRUE_REPORT, [`It prints "${line}".`, ...problems]);
+    else if (!hasLostState) failIfAny(shell, TRUE_REPORT, [`It prints "${line}".`, ...problems]);
   };
   const before = viewsOf(shell, servers);
   const hasRestarted = (view: ServerView): boolean =>
@@ -178,7 +178,7 @@ export async function checkBackup<Result>(
     },
   };
   const result = await checkReport(shell, claim, run);
-  refuseIfAny(
+  failIfAny(
     shell,
     TRUE_REPORT,
     unobserved(shell, () => (source ? [...differencesOfBackup(source)] : [])),

@@ -10,6 +10,6 @@ export function waivesIf(shell: Shell, name: WaiverName, isWaived: boolean): boo
 }
 
 /** Reports a violation of `clause` if there are problems. */
-export function refuseIfAny(shell: Shell, clause: string, problems: readonly string[]): void {
-  if (problems.length > 0) shell.addOutput({ type: 'refused', clause, detail: problems });
+export function failIfAny(shell: Shell, clause: string, problems: readonly string[]): void {
+  if (problems.length > 0) shell.addOutput({ type: 'violation', clause, detail: problems });
 }

@@ -9,7 +9,7 @@ import type { SubmitOptions } from '../../../../impl/client/caller.ts';
 import { RequestError } from '../../../../impl/client/errors.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { pauseForAudit } from '../audit/openClients.ts';
-import { refuseIfAny } from '../audit/verdicts.ts';
+import { failIfAny } from '../audit/verdicts.ts';
 import { BULK_PREFIX, bulkKeys, SERVICES, serviceFile } from '../deployments.ts';
 import { connectLibrary, type KeyRequest, type ScriptConnection } from './library.ts';
 import { connectRedis } from './redis.ts';
@@ -222,7 +222,7 @@ class BulkClient {
   #check(key: string, found: Value): void {
     const expected = [this.#acknowledged.get(key), ...(this.#unknown.get(key) ?? [])];
     if (expected.includes(found)) return;
-    refuseIfAny(this.#shell, 'a key with one writer has the value of its latest write', [
+    failIfAny(this.#shell, 'a key with one writer has the value of its latest write', [
       `${key} has ${show(found)}; it should have ${expected.map(show).join(' or ')}.`,
     ]);
   }

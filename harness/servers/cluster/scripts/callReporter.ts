@@ -66,6 +66,6 @@ export class CallReporter {
 
   /** Reports a violation of `clause` unless it holds. */
   require(holds: boolean, clause: string, ...detail: readonly string[]): void {
-    if (!holds) this.#shell.addOutput({ type: 'refused', clause, detail });
+    if (!holds) this.#shell.addOutput({ type: 'violation', clause, detail });
   }
 }

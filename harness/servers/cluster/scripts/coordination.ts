@@ -76,7 +76,7 @@ export class Coordination {
         if (!(closed.aborted || error instanceof ServersOutdatedError || isForgotten(error))) {
           const clause = 'a watch goes on until its client is closed';
           const detail = [`${error}`];
-          this.#shell.addOutput({ type: 'refused', clause, detail });
+          this.#shell.addOutput({ type: 'violation', clause, detail });
         }
         this.#log(`cannot watch: ${Object(error).message}`);
       }

@@ -28,7 +28,7 @@ export async function checkDurable(
   const clause = 'the files of a command that has succeeded survive a power cut';
   shell.addOutput(
     detail.length > 0
-      ? { type: 'refused', clause, detail }
+      ? { type: 'violation', clause, detail }
       : { type: 'note', text: `finds the files of ${command} after a power cut` },
   );
 }
@@ -110,7 +110,7 @@ export class BackupFolder {
         .map((file) => `${file} is still there after --keep ${keep}.`),
     ];
     const clause = 'backup --keep deletes exactly the backups before the latest good ones';
-    if (detail.length > 0) this.#shell.addOutput({ type: 'refused', clause, detail });
+    if (detail.length > 0) this.#shell.addOutput({ type: 'violation', clause, detail });
     if (!hasSucceeded) throw new Error(`exit code ${code}: ${stderr.join(' ')}`);
   }
 }

@@ -187,7 +187,7 @@ export class LibraryUser {
       else if (Object(error).failure === 'denied') observe(shell, { type: 'denied', watch });
       else if (!(error instanceof ClientRefusedError)) {
         const clause = 'a watch goes on until its client is closed';
-        shell.addOutput({ type: 'refused', clause, detail: [`${error}`] });
+        shell.addOutput({ type: 'violation', clause, detail: [`${error}`] });
       }
     }
     this.#watches.delete(state);

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HOME, type SavedFiles } from '../../../programs/worldMessages.ts';
 import { type ServerView, viewsOf } from '../audit/serverView.ts';
 import { operationOf } from '../audit/states.ts';
-import { refuseIfAny } from '../audit/verdicts.ts';
+import { failIfAny } from '../audit/verdicts.ts';
 import { CLONE, copyOf, dataFolder, FOREVER_MS, KEYS, OPERATOR } from '../deployments.ts';
-import { IS_REFUSED, staleNote } from '../rejectionCheck.ts';
+import { IS_REJECTED, staleNote } from '../rejectionCheck.ts';
 import { ScriptedClient } from './client.ts';
 import type { Server } from './cluster.ts';
 import { keyOption, pick, randomBelow, shuffled, sleepUntil } from './script.ts';
@@ -166,7 +166,7 @@ export async function reinstall(runner: TaskRunner): Promise<void> {
 }
 
 async function awaitRejection({ shell }: TaskRunner, machine: string): Promise<void> {
-  await shell.waitForLine(machine, IS_REFUSED);
+  await shell.waitForLine(machine, IS_REJECTED);
   await shell.waitForExit(machine);
   await shell.stop(machine);
 }
@@ -228,7 +228,7 @@ async function runStale(runner: TaskRunner, stale: StaleServer): Promise<void> {
   const { shell, cluster } = runner;
   const { kind, original, machine, checkpoint } = stale;
   const checkPeers = (): void =>
-    refuseIfAny(
+    failIfAny(
       shell,
       'no peer accepts a message from a clone or a reverted server',
       peersOf(runner, original)
@@ -247,7 +247,7 @@ async function runStale(runner: TaskRunner, stale: StaleServer): Promise<void> {
       await shell.inject({ kind: 'crash', program: machine, for: 0, by: 0 });
     }
     for (let count = randomBelow(4); count >= 0; count--) {
-      await shell.waitForLine(machine, IS_REFUSED);
+      await shell.waitForLine(machine, IS_REJECTED);
       await shell.waitForExit(machine);
     }
     await shell.stop(machine);

@@ -4,7 +4,7 @@ import { HOME } from '../../../programs/worldMessages.ts';
 import { type Claim, leads, moved, rebalanced, replaced } from '../audit/reports.ts';
 import { viewsOf } from '../audit/serverView.ts';
 import { ownersOf } from '../audit/states.ts';
-import { refuseIfAny, waivesIf } from '../audit/verdicts.ts';
+import { failIfAny, waivesIf } from '../audit/verdicts.ts';
 import {
   bulkKeys,
   CLIENTS,
@@ -226,7 +226,7 @@ async function replaceMember(
     const args = ['rsl-admin', 'replace', cluster.serviceFile, old, ...options];
     await runner.runChecked(args, replaced(shell, members, old)).catch((error: Error) => {
       if (mustSucceed)
-        refuseIfAny(shell, 'a replacement does not need the old machine', [error.message]);
+        failIfAny(shell, 'a replacement does not need the old machine', [error.message]);
       throw error;
     });
     await runner.checkDurable('rsl-admin replace');

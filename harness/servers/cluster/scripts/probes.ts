@@ -29,7 +29,7 @@ import { TICK_SUBMITTED } from '../../../../impl/store/timekeeper.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import type { SmallLimits } from '../../../simulator/smallLimits.ts';
 import { ServerView } from '../audit/serverView.ts';
-import { refuseIfAny } from '../audit/verdicts.ts';
+import { failIfAny } from '../audit/verdicts.ts';
 import { FULL_OUTBOX, NEW_FILE, READINESS, STATE_TRANSFER } from '../deployments.ts';
 import { TICK } from '../tickCheck.ts';
 import { reportStates } from '../twins/agreement.ts';
@@ -95,7 +95,7 @@ class Listener implements ProbeListener {
     this.#on(DIVERGENCE_FOUND, (replicas, warning) => {
       const planted = this.view.plantedDivergence;
       if (planted?.replica === replicas.join()) planted.isReported = true;
-      else refuseIfAny(shell, 'no server reports that replicas have diverged', [warning]);
+      else failIfAny(shell, 'no server reports that replicas have diverged', [warning]);
     });
     const runsLastRelease =
       lastRelease !== undefined && shell.inspect(shell.name).program?.command.file === lastRelease;

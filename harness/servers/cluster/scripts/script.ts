@@ -184,7 +184,7 @@ export async function recordCall(
     if (isBug(error)) {
       const detail = [`${text}: ${error}`];
       shell.addOutput({
-        type: 'refused',
+        type: 'violation',
         clause: 'a command or a library fails only as its manual says',
         detail,
       });

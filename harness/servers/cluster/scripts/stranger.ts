@@ -11,7 +11,7 @@ import { Transport } from '../../../../impl/network/transport.ts';
 import { HELD_BYTES } from '../../../../impl/network/transportLimits.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
 import { hasClientKeys } from '../access.ts';
-import { refuseIfAny } from '../audit/verdicts.ts';
+import { failIfAny } from '../audit/verdicts.ts';
 import {
   PREFIX,
   SERVICES,
@@ -53,7 +53,7 @@ export async function intrude(
       Promise.resolve(read).catch(() => false),
     ),
   );
-  refuseIfAny(shell, 'a stranger is not served', [
+  failIfAny(shell, 'a stranger is not served', [
     ...(viaLibrary ? ['it has read a key at the port of the service'] : []),
     ...(viaRedis ? ['it has read a key at the Redis port'] : []),
   ]);

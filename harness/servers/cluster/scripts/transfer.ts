@@ -12,7 +12,7 @@ import type { StoreEntry } from '../../../../impl/store/machine/storeMessages.ts
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
 import { TRUE_REPORT } from '../audit/reports.ts';
-import { refuseIfAny } from '../audit/verdicts.ts';
+import { failIfAny } from '../audit/verdicts.ts';
 import { bulkKeys, type DeployedServiceName, serviceFile } from '../deployments.ts';
 import type { ExportReply } from '../histories.ts';
 import { printable } from '../twins/hostTwin.ts';
@@ -351,7 +351,7 @@ export class Transfer {
   }
 
   #require(clause: string, problems: readonly string[]): void {
-    refuseIfAny(this.#shell, clause, problems);
+    failIfAny(this.#shell, clause, problems);
   }
 
   #note(text: string): void {

@@ -75,7 +75,7 @@ export function attachTwin<Host extends DurableHost>(
     round = undefined;
     pause = PAUSE_GROWTH * ++rounds;
     const detail = unobserved(() => checkRound(host, part, ended));
-    if (detail) report({ type: 'refused', clause: CLAUSE, detail });
+    if (detail) report({ type: 'violation', clause: CLAUSE, detail });
     else if (rounds === 1) report({ type: 'note', text: 'sends the same as its rebuilt host' });
   };
 

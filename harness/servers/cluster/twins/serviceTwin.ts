@@ -46,7 +46,7 @@ export class Twin {
     if (round?.original === original) {
       if (round.calls.push([Buffer.from(request), Buffer.from(reply)]) < REQUESTS_PER_ROUND) return;
       const detail = differencesOf(round);
-      if (detail.length > 0) this.#report({ type: 'refused', clause: CLAUSE, detail });
+      if (detail.length > 0) this.#report({ type: 'violation', clause: CLAUSE, detail });
       else if (this.#rounds === 2)
         this.#report({ type: 'note', text: 'agrees with its rebuilt copy' });
     }

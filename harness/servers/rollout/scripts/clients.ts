@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RslClient } from '../../../../impl/rsl/client/client.ts';
 import type { Shell } from '../../../programs/world/shell.ts';
-import { refuseIfAny } from '../../cluster/audit/verdicts.ts';
+import { failIfAny } from '../../cluster/audit/verdicts.ts';
 import { pick, randomBelow, recordCall } from '../../cluster/scripts/script.ts';
 import { THROWN } from '../checker.ts';
 import { decode, encode, isRead, type LedgerReply, type LedgerRequest } from '../ledger.ts';
@@ -99,7 +99,7 @@ export class Clients {
     ] as const;
     for (const [clause, calls, needed] of phases) {
       const count = await successes(calls);
-      refuseIfAny(
+      failIfAny(
         this.#shell,
         clause,
         count < needed ? [`${count} of ${calls.length} have succeeded.`] : [],
@@ -129,7 +129,7 @@ export class Clients {
     isFailing = false;
     await Promise.all([...failures, deposit(0)]);
     const problem = `${beside} calls have succeeded beside it, and ${alone} without it.`;
-    refuseIfAny(this.#shell, CLAUSES.isolation, 2 * beside < alone ? [problem] : []);
+    failIfAny(this.#shell, CLAUSES.isolation, 2 * beside < alone ? [problem] : []);
   }
 
   async #offer(costMs: number, load: number, durationMs: number): Promise<Promise<boolean>[]> {

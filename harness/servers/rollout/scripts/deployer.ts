@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FAULTS, type Fault } from '../../../programs/scenario.ts';
 import type { ProgramWorld, SimProgram } from '../../../programs/world/core/simProgram.ts';
-import { refuseIfAny } from '../../cluster/audit/verdicts.ts';
+import { failIfAny } from '../../cluster/audit/verdicts.ts';
 import { SERVICES, serverNames } from '../../cluster/deployments.ts';
 import { httpGet, pick, randomBelow, shuffled } from '../../cluster/scripts/script.ts';
 import type { TaskRunner } from '../../cluster/scripts/taskRunner.ts';
@@ -167,7 +167,7 @@ export class Deployer {
 
   reportRejections(clause: string): void {
     const rejections = [...this.#rejections].map(([server, line]) => `${server}: ${line}`);
-    refuseIfAny(this.runner.shell, clause, rejections);
+    failIfAny(this.runner.shell, clause, rejections);
   }
 
   #requireCause(round: number): void {

@@ -1,6 +1,6 @@
 /** # The ways to deploy that `harness/docs/develop/change-service.md` describes. Clients keep calling, unless it says otherwise. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { refuseIfAny, waivesIf } from '../../cluster/audit/verdicts.ts';
+import { failIfAny, waivesIf } from '../../cluster/audit/verdicts.ts';
 import { randomBelow, shuffled } from '../../cluster/scripts/script.ts';
 import type { Release } from '../ledger.ts';
 import { CLAUSES } from '../requirements.ts';
@@ -80,7 +80,7 @@ async function serverDown(deployer: Deployer): Promise<Release> {
   const unready = await deployer.awaitReadiness(others, LATE_MS);
   if (deployer.episodeFaults.length === 0) {
     const problems = unready.map((server) => `${server} is not ready without ${down}.`);
-    refuseIfAny(deployer.runner.shell, CLAUSES.majority, problems);
+    failIfAny(deployer.runner.shell, CLAUSES.majority, problems);
   }
   await deployer.start([down], next);
   await deployer.follow(deployer.servers, next, deployer.release);
@@ -167,7 +167,7 @@ async function lateRollback(deployer: Deployer): Promise<Release> {
   await deployer.runner.audit?.checkConvergence();
   const [server = ''] = shuffled(servers);
   if (await tryLowerVersion(deployer, server, release))
-    refuseIfAny(deployer.runner.shell, CLAUSES.staysTrue, [
+    failIfAny(deployer.runner.shell, CLAUSES.staysTrue, [
       `${server} is ready with a lower version.`,
     ]);
   return rollForward(deployer, server, next);
@@ -185,8 +185,8 @@ async function tryLowerVersion(
 }
 
 /** The way out of that refusal: start the newer code, and then deploy the old rules with the higher version. */
-async function rollForward(deployer: Deployer, refused: string, newer: Release): Promise<Release> {
-  await restartInTurn(deployer, [refused], newer);
+async function rollForward(deployer: Deployer, rejected: string, newer: Release): Promise<Release> {
+  await restartInTurn(deployer, [rejected], newer);
   await restartInTurn(deployer, shuffled(deployer.servers), rebuilt(newer));
   return rebuilt(newer);
 }

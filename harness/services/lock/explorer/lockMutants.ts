@@ -24,13 +24,13 @@ export const LOCK_MUTANTS: readonly (readonly [
   mutation: RefinementMutation,
   violation: string,
 ])[] = [
-  ...MUTATIONS.filter(({ refusedBy }) => refusedBy !== 'liveness').map((mutation) => {
-    const { name, refusedBy = 'B3', clauses, change } = mutation;
+  ...MUTATIONS.filter(({ caughtBy }) => caughtBy !== 'liveness').map((mutation) => {
+    const { name, caughtBy = 'B3', clauses, change } = mutation;
     const mayRestart = RESTART_MUTATIONS.includes(mutation);
     return [
       `a host that ${name}`,
       mutateProtocol((protocol) => change(mayRestart ? { ...protocol, restart } : protocol)),
-      `${refusedBy} ${clauses[0]?.split(': ').at(-1)}`,
+      `${caughtBy} ${clauses[0]?.split(': ').at(-1)}`,
     ] as const;
   }),
   [

@@ -51,7 +51,7 @@ describe('the lock protocol', () => {
     ...INSTANCES,
     ...INSTANCES.map((instance) => ({ ...instance, compatible: true, durable: false })),
   ])('satisfies every invariant in every state and step: %o', (instance) => {
-    const result = explore(lockModel(instance), { refuseDeadlocks: true });
+    const result = explore(lockModel(instance), { checkDeadlock: true });
     expect(result.counterexample).toBeUndefined();
     expect(result.complete).toBe(true);
     expect(result.coverage['accept']).toBeGreaterThan(0);

@@ -8,7 +8,7 @@ import {
 import { clausesOfGuards } from '../../../simulator/goals/guardClauses.ts';
 
 const STUCK = {
-  refusedBy: 'liveness',
+  caughtBy: 'liveness',
   clauses: ['once the network delivers, every host comes to accept in time'],
 } as const;
 
@@ -19,7 +19,7 @@ const NEEDED_FOR: Readonly<Record<string, Omit<Mutation<Host, Message>, 'name' |
   'the sender is a host': { clauses: ['L3', 'L4'] },
   'the epoch is later than its own': { clauses: ['L3', 'L4', 'L6'] },
   'the epoch is its own': {
-    refusedBy: 'B4',
+    caughtBy: 'B4',
     clauses: [
       'epochs count from one',
       'the epoch has begun',

@@ -58,10 +58,10 @@ export const PROGRESS: readonly string[] = [
 ];
 
 /** The violation of a protocol that makes no progress. */
-export const STUCK = { refusedBy: 'liveness', clauses: [...PROGRESS, QUIESCENT] } as const;
+export const STUCK = { caughtBy: 'liveness', clauses: [...PROGRESS, QUIESCENT] } as const;
 
 export const WRONG_REPLY = {
-  refusedBy: 'B4',
+  caughtBy: 'B4',
   clauses: ['what a server replies was executed'],
 } as const;
 

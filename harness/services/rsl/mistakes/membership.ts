@@ -72,7 +72,7 @@ const mutateConfiguration = (
 
 export const membership = [
   ...mutationGroup(
-    { refusedBy: 'liveness', clauses: [REJOINS], options: CHANGING_MEMBERS },
+    { caughtBy: 'liveness', clauses: [REJOINS], options: CHANGING_MEMBERS },
     {
       'members: ignores the replicas that joined while it was away': editsGuard(
         'onHeartbeat adoptState receiveDecisions',

@@ -48,7 +48,7 @@ const path = ({ failed, because = [] }: Violation): string[] => [
 
 describe('a mutated protocol is killed', () => {
   const killable = MUTATIONS.filter(
-    ({ name, refusedBy }) => refusedBy !== 'liveness' && !NEED_LARGER_INSTANCE.includes(name),
+    ({ name, caughtBy }) => caughtBy !== 'liveness' && !NEED_LARGER_INSTANCE.includes(name),
   );
 
   test.each(killable)('if it $name', ({ name, change }) => {

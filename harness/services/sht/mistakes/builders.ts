@@ -63,7 +63,7 @@ export const killedBy = (
 /** Builds mutations that share an expected violation. */
 export const mutationGroup = mutations<Host, Message>;
 
-export const WRONG_REPLY = { refusedBy: 'B4', clauses: [EXECUTED] } as const;
+export const WRONG_REPLY = { caughtBy: 'B4', clauses: [EXECUTED] } as const;
 
 /** The violation of a protocol that makes no progress. */
-export const STUCK = { refusedBy: 'liveness', clauses: PROGRESS } as const;
+export const STUCK = { caughtBy: 'liveness', clauses: PROGRESS } as const;

@@ -109,7 +109,7 @@ const replyMutations: readonly ShtMutation[] = [
     },
   ),
   ...mutationGroup(
-    { refusedBy: 'B4', clauses: ['a host sends under its own name'] },
+    { caughtBy: 'B4', clauses: ['a host sends under its own name'] },
     {
       'answers under the name of the first host': editsStep(
         ANSWER_ACTIONS,

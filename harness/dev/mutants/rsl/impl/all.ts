@@ -12,9 +12,9 @@ import { unfair } from './unfair.ts';
 import { chunking, decoding, encoding, wrongContents } from './wire.ts';
 
 const killedAt = (
-  refusedBy: Mutant['refusedBy'],
+  caughtBy: Mutant['caughtBy'],
   ...mutants: readonly (readonly ServiceMutant[])[]
-): readonly ServiceMutant[] => mutants.flat().map((mutant) => ({ refusedBy, ...mutant }));
+): readonly ServiceMutant[] => mutants.flat().map((mutant) => ({ caughtBy, ...mutant }));
 
 export const replicaMutants: readonly ServiceMutant[] = [
   ...killedAt('B0', decoding, encoding, chunking, membershipDecoding),

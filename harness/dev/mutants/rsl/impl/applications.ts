@@ -25,7 +25,7 @@ const FULL = {
   settings: { application: 'kv', storeBytes: 304, cachedReplies: 255, clients: 6 },
 } as const;
 
-type AppMutant = ServiceMutant & Partial<Pick<ServiceMutant, 'refusedBy'>>;
+type AppMutant = ServiceMutant & Partial<Pick<ServiceMutant, 'caughtBy'>>;
 
 const counter: readonly AppMutant[] = [
   ...bugsIn(COUNTER, killedBy(REPLY), {
@@ -163,7 +163,7 @@ const forApplication = (
   mutants: readonly AppMutant[],
 ): readonly ServiceMutant[] =>
   mutants.map((mutant) => ({
-    refusedBy: 'B6',
+    caughtBy: 'B6',
     options: { settings: { application } },
     ...mutant,
   }));
@@ -304,7 +304,7 @@ export const store: readonly ServiceMutant[] = [
       '',
     ],
   }),
-].map((mutant) => ({ refusedBy: 'B6', ...mutant }));
+].map((mutant) => ({ caughtBy: 'B6', ...mutant }));
 
 export const applications: readonly ServiceMutant[] = [
   ...forApplication('counter', counter),
@@ -312,7 +312,7 @@ export const applications: readonly ServiceMutant[] = [
   ...store,
   ...forApplication('kv', sharedWithSpec).map((mutant) => ({
     ...mutant,
-    refusedBy: 'B7' as const,
+    caughtBy: 'B7' as const,
     options: FULL,
   })),
 ];

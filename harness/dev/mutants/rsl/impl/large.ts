@@ -5,9 +5,9 @@ import { BALLOT } from './sourcePaths.ts';
 
 const IN_A_STEP = {
   ...killedBy([ENABLED, SENDS, STATE], {}, 'lone hosts'),
-  refusedBy: 'B1',
+  caughtBy: 'B1',
 } as const;
-const IN_RECOVERY = { ...killedBy(RECOVERS, {}, 'lone hosts'), refusedBy: 'B5' } as const;
+const IN_RECOVERY = { ...killedBy(RECOVERS, {}, 'lone hosts'), caughtBy: 'B5' } as const;
 
 export const large: readonly ServiceMutant[] = [
   ...bugsIn(BALLOT, IN_A_STEP, {

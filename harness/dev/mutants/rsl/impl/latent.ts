@@ -14,7 +14,7 @@ export const latent: readonly ServiceMutant[] = [
   {
     name: 'saves its own older snapshot after it has adopted one',
     patches: [patch(JOURNAL, 'this.captured?.return?.();\n    this.captured = undefined;', '')],
-    refusedBy: 'B5',
+    caughtBy: 'B5',
     clauses: [CAN_RECOVER, RECOVERS],
   },
   {
@@ -26,7 +26,7 @@ export const latent: readonly ServiceMutant[] = [
         'for (const name of unlisted) disk.remove(name);\n    disk.names.flushNow();',
       ),
     ],
-    refusedBy: 'B5',
+    caughtBy: 'B5',
     clauses: [CAN_RECOVER],
   },
   {
@@ -39,7 +39,7 @@ export const latent: readonly ServiceMutant[] = [
         '((r.executor.readReplies ??= {})[request.join()] ??= applyRequest(r, client, request))',
       ),
     ],
-    refusedBy: 'B1',
+    caughtBy: 'B1',
     clauses: [SENDS],
   },
   {
@@ -53,7 +53,7 @@ export const latent: readonly ServiceMutant[] = [
       ),
       patch('protocol/rsl/catchUp.ts', 'Math.max(1, count)', 'count'),
     ],
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: STAYS_BEHIND,
   },
   {
@@ -65,19 +65,19 @@ export const latent: readonly ServiceMutant[] = [
         'return isWaiting(r) && (r.learner.tallies.size > 0 || !r.election.waiting.isEmpty) ?',
       ),
     ],
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: STAYS_BEHIND,
   },
   {
     name: 'keeps charging a client for reads that it has given up',
     patches: [patch(READS, 'this.#forget(waiting);', '')],
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: [IDLE],
   },
   {
     name: 'takes a checkpoint only after many operations',
     patches: [patch(HEARTBEAT, '= checkpoint < executor.operationsComplete;', '= false;')],
-    refusedBy: 'liveness',
+    caughtBy: 'liveness',
     clauses: [IDLE, CATCHES_UP, 'a durable replica takes checkpoints'],
   },
 ];

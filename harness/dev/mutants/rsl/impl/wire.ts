@@ -260,7 +260,7 @@ export const wrongContents: readonly ServiceMutant[] = [
     'impl/framework/allocate.ts',
     {
       ...killedBy([PARSES_CORRECTLY, SENDS_VALID_MESSAGES, CHUNKED_IS_STABLE, SENDS, STATE]),
-      refusedBy: undefined,
+      caughtBy: undefined,
     },
     {
       'writes the next messages over the last ones': [

@@ -48,7 +48,7 @@ const MATCHING_ANSWER = [...LINEARIZABLE, 'a set is answered with the value set'
 /** A stuck session shows in a pending call, in an abandoned request, or in the next call. */
 export const STUCK = [REQUESTS_COMPLETE, LIBRARY_IDLE, SERVED_AGAIN];
 
-const STALLS = { ...killedBy(STUCK, CONTENDED), refusedBy: 'liveness' } as const;
+const STALLS = { ...killedBy(STUCK, CONTENDED), caughtBy: 'liveness' } as const;
 
 const HOSTS_RESEND = {
   class: 'out of scope',
@@ -59,7 +59,7 @@ export const library: readonly ServiceMutant[] = [
   {
     name: 'client library: sends a request again under a new number',
     // B7 or liveness.
-    refusedBy: undefined,
+    caughtBy: undefined,
     clauses: [...LINEARIZABLE, ...STUCK],
     options: CONTENDED,
     patches: [

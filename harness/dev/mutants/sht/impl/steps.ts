@@ -75,7 +75,7 @@ export const steps: readonly ServiceMutant[] = [
   {
     name: 'table: joins blocks and forgets the second one',
     // Recovery joins blocks too.
-    refusedBy: undefined,
+    caughtBy: undefined,
     clauses: [STATE, SENDS, RECOVERS],
     options: MANY_KEYS,
     patches: [patch(TABLE, '      writable.values.push(valueAt(right, index));\n', ';\n')],

@@ -73,8 +73,8 @@ export class Evaluation {
       holds: (_: unknown, c: Constants) => holds(behaviour, c),
     }));
     // As in `fairCycle.ts`, a packet that no action takes counts as received.
-    const refused = behaviour.cycle['every packet'].filter((t) => !t.mayTake());
-    const repeated = [...behaviour.cycle['its own steps'], ...refused];
+    const disabled = behaviour.cycle['every packet'].filter((t) => !t.mayTake());
+    const repeated = [...behaviour.cycle['its own steps'], ...disabled];
     const recurs = (each: Scope['event']): boolean =>
       each === undefined || this.#isSatisfiable([each.isHost, each.occurs, ...sameFacts], repeated);
     return this.#isSatisfiable(facts, [behaviour]) && recurs(event) && recurs(delivery);
