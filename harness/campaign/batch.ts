@@ -209,12 +209,10 @@ function shrinkFailure(
       return {
         ...inner,
         run: (plan, options) =>
-          unlessStopped(() => inner.run(plan, { ...options, signal, stepTimeoutMs }))
-          ?? stopped,
+          unlessStopped(() => inner.run(plan, { ...options, signal, stepTimeoutMs })) ?? stopped,
         replay: (shorter, options) =>
-          unlessStopped(() =>
-            inner.replay(shorter, { ...options, signal, stepTimeoutMs }),
-          ) ?? stopped,
+          unlessStopped(() => inner.replay(shorter, { ...options, signal, stepTimeoutMs }))
+          ?? stopped,
       };
     },
   };

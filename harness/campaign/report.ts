@@ -472,8 +472,8 @@ function formatEarlyStop(
 }
 
 export function reportJson(request: CampaignRequest, result: CampaignResult): string {
-  const { exercised, aimed, ...counts } = result.tally;
-  const tally = { ...counts, aimed: aimed && summariseAims(aimed) };
+  const { exercised, aimed, disabled, ...counts } = result.tally;
+  const tally = { ...counts, refused: disabled, aimed: aimed && summariseAims(aimed) };
   const gaps = exercised && {
     failedRequests: exercised.transcripts && [...transcriptsIn(exercised).values()],
     uncompared: exercised.uncompared && uncomparedIn(exercised),

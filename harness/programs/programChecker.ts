@@ -182,9 +182,11 @@ export abstract class ProgramChecker {
       failed: clause,
     });
     const lines = this.lastLines(violation.place.host, LAST_LINES).map((line) => `  ${line}`);
-    violation.details = [...detail, ...(lines.length > 0 ? ['It printed last:'] : []), ...lines].map(
-      (line) => `    ${line}`,
-    );
+    violation.details = [
+      ...detail,
+      ...(lines.length > 0 ? ['It printed last:'] : []),
+      ...lines,
+    ].map((line) => `    ${line}`);
     const { program: client = '', time = 0, received } = this.steps.at(-1) ?? {};
     // A client that fails on a packet may be reporting its server's mistake.
     if (received !== undefined && !this.roles?.isServer(client))

@@ -81,8 +81,7 @@ export function withRenaming(
   const { participants, steps, packets, violation, initial } = record;
   const location = violation?.place;
   // At the deadline of a description's liveness property, the subject is the property's sentence.
-  const renameSubject: Rename = (host) =>
-    host === violation?.reason.failed ? host : rename(host);
+  const renameSubject: Rename = (host) => (host === violation?.reason.failed ? host : rename(host));
   return {
     ...record,
     initial: specOf(initial),

@@ -257,7 +257,7 @@ describe('a trace that was modified and resealed', () => {
       );
       expect(JSON.parse(reportJson(report))).toMatchObject({
         verdict: 'refused',
-        violation: { clause, line: report.violation?.line },
+        refusal: { clause, line: report.violation?.line },
       });
     });
   });

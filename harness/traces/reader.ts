@@ -109,7 +109,7 @@ export const endSchema = z.object({
 
 /** A line of a trace is inconsistent or cannot be parsed. */
 export class TraceViolation extends Error {
-  override readonly name = 'TraceRefusal';
+  override readonly name = 'TraceViolation';
   readonly path: string;
   /** Counted from 1. */
   readonly line: number;

@@ -26,12 +26,7 @@ export function verdictOf(report: TraceReport): 'legal' | 'refused' | 'vacuous' 
 }
 
 /** Lists what the check has left out. The trace of a killed server is no gap: all its recorded steps are checked. */
-export function gapsOf({
-  violation,
-  steps,
-  traces,
-  unchecked,
-}: TraceReport): readonly Gap[] {
+export function gapsOf({ violation, steps, traces, unchecked }: TraceReport): readonly Gap[] {
   if (violation !== undefined) return [];
   return [
     ...(steps === 0 ? [NO_STEPS] : []),
@@ -87,7 +82,7 @@ export function describeReport(
     .join('\n');
 }
 
-/** The report for a terminal. It omits the counts of actions, and a refusal ends with its clause. */
+/** The report for a terminal. It omits the counts of actions, and a violation ends with its clause. */
 export function briefReport(report: TraceReport, options?: ReportOptions): string {
   const text = describeReport({ ...report, actions: {} }, options);
   const cause = report.violation?.cause;

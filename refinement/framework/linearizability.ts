@@ -425,7 +425,9 @@ export class CallHistory<Request = Bytes> {
     { request, reply, message }: ImpossibleReply,
   ): ImpossibleCall {
     const location = { host: call.client, step: this.#calls - 1, action: request };
-    const violation = new HistoryViolation(location, { failed: message }, [`    answer    ${reply}`]);
+    const violation = new HistoryViolation(location, { failed: message }, [
+      `    answer    ${reply}`,
+    ]);
     return { call, request, reply, violation };
   }
 
@@ -622,5 +624,10 @@ export function earliestViolation(
       ? findConflictingReply(table, timeline, machine, position)
       : undefined);
   // The evidence is a minimal contradiction, or else the model's own rows, or else an earlier reply that conflicts.
-  return { clause: first.clause, row: timeline.rowOfReply(position), rows: reported.rows, ...cause };
+  return {
+    clause: first.clause,
+    row: timeline.rowOfReply(position),
+    rows: reported.rows,
+    ...cause,
+  };
 }

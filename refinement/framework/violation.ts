@@ -106,9 +106,11 @@ export abstract class BoundaryViolation extends Error {
       const [expected, actual] = showBoth(this.difference.expected, this.difference.actual);
       lines.push(`    at        ${path}`, `    expected  ${expected}`, `    actual    ${actual}`);
     }
-    return [...lines, ...this.details, ...this.others.map((other) => `    also ✗    ${other}`)].join(
-      '\n',
-    );
+    return [
+      ...lines,
+      ...this.details,
+      ...this.others.map((other) => `    also ✗    ${other}`),
+    ].join('\n');
   }
 }
 

@@ -351,7 +351,7 @@ const answered: Theorem<RslLiveness> = {
         || countKeys(state.executor.replyCache) < c.setting.parameters.maxCachedReplies
         || isCached(state.executor, c),
     },
-    // A forgotten request ends the wait for all earlier ones of its client, but its refusal answers only tracked ones.
+    // A forgotten request ends the wait for all earlier ones of its client, but its rejection answers only tracked ones.
     'unless the request is tracked, no tracked request of its client is decided': {
       always: true,
       step: ({ action, before }, c) =>

@@ -2,7 +2,7 @@
  * # One run of a behaviour: its schedule, its digest, its record and its outcome
  *
  * The events come from a random plan (`simulate`), a recorded schedule (`replay`) or a callback (`drive`). Each of
- * these methods returns a violation as the outcome's `refusal`, instead of throwing it.
+ * these methods returns a violation as the outcome's `violation`, instead of throwing it.
  */
 
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
@@ -150,7 +150,8 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     this.#options = options;
     this.#digest = options.digest ? new Digest() : undefined;
     this.#events = options.schedule ? [] : undefined;
-    this.#recorder = options.record || options.transcript ? new BehaviourRecorder(world) : undefined;
+    this.#recorder =
+      options.record || options.transcript ? new BehaviourRecorder(world) : undefined;
     this.#listen(options);
   }
 

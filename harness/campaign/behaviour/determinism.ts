@@ -67,7 +67,8 @@ const runAndFormat = (
   behaviours: Behaviours,
   plan: Plan,
   signal: Pick<AbortSignal, 'aborted'> | undefined,
-): readonly string[] => behaviours.run(plan, { transcript: true, signal }).transcript.map(formatStep);
+): readonly string[] =>
+  behaviours.run(plan, { transcript: true, signal }).transcript.map(formatStep);
 
 const formatStep = ({ host, action, clock, received, sent, spec }: TranscriptStep): string =>
   [

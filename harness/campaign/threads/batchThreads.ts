@@ -108,7 +108,12 @@ export class BatchThreads implements BatchRunner {
     // If time is up, run only as far as the behaviour that hung.
     const runs = this.#stop.search.aborted ? counts.behaviours + 1 : job.runs;
     counts.clear();
-    const timedJob = { ...job, runs, stop: new StopFlag().shared, stepTimeoutMs: this.#timeouts.step };
+    const timedJob = {
+      ...job,
+      runs,
+      stop: new StopFlag().shared,
+      stepTimeoutMs: this.#timeouts.step,
+    };
     const result = await this.#attempt(timedJob, counts, true, onInterim);
     this.#stepTimeoutMs = Math.min(RERUN_STEP_TIMEOUT_MS, this.#timeouts.step);
     return result;

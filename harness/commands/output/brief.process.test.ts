@@ -41,7 +41,7 @@ test.each([
   expect(onTerminal(`${command} --verbose`).stdout).toMatch(expected);
 });
 
-test("the README's refusal fits on a screen, and ends with its clause", () => {
+test("the README's counterexample fits on a screen, and ends with its clause", () => {
   const { status, stdout, lines, rows } = onTerminal(
     'campaign rsl --wrong proposes-when-one-fewer-than-a-quorum-has-promised --seed 10 --jobs 1',
   );
@@ -53,14 +53,14 @@ test("the README's refusal fits on a screen, and ends with its clause", () => {
   expect(lines.at(-1)).toMatch(/ironfleet replay rsl\.failure\.json$/);
 });
 
-test('a refusal shows the vote that a promise hides', { tags: 'deep' }, () => {
+test('a violation shows the vote that a promise hides', { tags: 'deep' }, () => {
   const { stdout } = onTerminal(
     'campaign rsl --wrong promises-and-tells-no-votes --seed 10 --jobs 1',
   );
   expect(stdout).toMatch(/vote for operation 0\n +expected +\{ballot: .*\n +actual +nothing\n/);
 });
 
-test('a refusal of the explorer or of a trace ends with its clause and a command', () => {
+test('a violation of the explorer or of a trace ends with its clause and a command', () => {
   const lock = new RecordedLock(folder);
   lock.run(4);
   lock.close();

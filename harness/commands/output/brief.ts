@@ -11,7 +11,7 @@ export const VERBOSE_OPTION = ['--verbose', 'print the full report, also on a te
 export const isBrief = ({ verbose, json }: OutputOptions): boolean =>
   process.stdout.isTTY === true && !verbose && !json;
 
-/** The last line of a refusal that has no failure file, because the command repeats it. */
+/** The last line of a violation that has no failure file, because the command repeats it. */
 export function repeatHint({ report }: OutputOptions): string {
   const args = [...process.argv.slice(2), ...(report === undefined ? ['--report', 'report'] : [])];
   return `See it again, with a diagram: ${formatCommand(...args)}`;

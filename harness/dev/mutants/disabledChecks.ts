@@ -25,7 +25,8 @@ export function runVacuityCheck(
   const { tally, failure } = runBatch(service, { options, seed, runs: RUNS });
   const clause = vacuityOf(tally);
   return {
-    violation: failure?.refusal ?? (clause === undefined ? clause : { boundary: 'coverage', clause }),
+    violation:
+      failure?.refusal ?? (clause === undefined ? clause : { boundary: 'coverage', clause }),
     steps: tally.steps,
     seconds: (performance.now() - startedAt) / 1_000,
     length: undefined,

@@ -1,14 +1,14 @@
 /**
  * # A cache of the behaviours that killed mutants
  *
- * Some mutants are killed by only one behaviour in thousands. `refusedIn.json` stores that behaviour's index for seed
+ * Some mutants are killed by only one behaviour in thousands. `killedIn.json` stores that behaviour's index for seed
  * 1, so that it can be tried first. A stale entry costs one extra behaviour before the normal search.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Mutant } from './mutant.ts';
 import type { MutantResult } from './mutantRunner.ts';
 
-const FILE = new URL('../../../../harness/dev/mutants/refusedIn.json', import.meta.url);
+const FILE = new URL('../../../../harness/dev/mutants/killedIn.json', import.meta.url);
 
 /** Earlier behaviours are soon reached anyway. */
 const MIN_CACHED_INDEX = 3;

@@ -52,11 +52,7 @@ describe('killMutant', () => {
   });
 
   test('returns no violation when time runs out', () => {
-    const {
-      violation,
-      steps,
-      seconds,
-    } = killMutant(
+    const { violation, steps, seconds } = killMutant(
       service((outcome) => outcome),
       { ...OPTIONS, limit: 0.2 },
     );

@@ -104,12 +104,7 @@ function runTestCase(
   signal: BehaviourRunOptions['signal'],
 ) {
   const twice = (plan.seed >>> 0) % DETERMINISM_CHECK_PERIOD === 0;
-  const {
-    violation,
-    seen,
-    digest,
-    anyState,
-  } = behaviours.run(plan, { digest: twice, signal });
+  const { violation, seen, digest, anyState } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;
   if (violation !== undefined) return { steps, violation: reasonOf(violation), anyState };
   if (!twice || behaviours.run(plan, { digest: true }).digest === digest) {

@@ -81,7 +81,7 @@ describe.each(SERVICES)('$service', { timeout: 600_000 }, ({ service, subject, s
       });
     const first = await prove(LOW_EFFORT);
     const outcome = first.verdict === 'undecided' ? await prove(1) : first;
-    // Code that the prover cannot read would not count as a refusal.
+    // Code that the prover cannot read would not count as a violation.
     expect('cause' in outcome ? outcome.cause : outcome.verdict).toMatch(
       /^(counterexample|unproved)$/,
     );

@@ -72,8 +72,7 @@ Or runs the prover on the bugs and refactorings in planted/. No bug may be prove
 const isKilledByBehaviours = ({ survives, caughtBy }: Mutant): boolean =>
   survives === undefined && caughtBy !== 'coverage';
 
-const kindOf = ({ service, level, caughtBy }: Mutant): string =>
-  `${service} ${level} ${caughtBy}`;
+const kindOf = ({ service, level, caughtBy }: Mutant): string => `${service} ${level} ${caughtBy}`;
 
 const isFirstOfKind = (mutant: Mutant, mutants: readonly Mutant[]): boolean =>
   mutant

@@ -65,10 +65,7 @@ describe('test drivers', () => {
       return step.call(this, io, wake);
     };
     try {
-      const { violation, length } = killMutant(
-        driverFor('arbitrary states', sht),
-        OPTIONS,
-      );
+      const { violation, length } = killMutant(driverFor('arbitrary states', sht), OPTIONS);
       expect(violation?.boundary).toBe('B1');
       expect(length).toBe(1);
     } finally {

@@ -318,7 +318,8 @@ export class DescribedModel
     for (const move of moves) {
       if (!areAllInFlight(move.needs, this.#expanded)) continue;
       const last = enabled.at(-1);
-      if (last === undefined || !areEquivalentMoves(last, move) || move.violation) enabled.push(move);
+      if (last === undefined || !areEquivalentMoves(last, move) || move.violation)
+        enabled.push(move);
     }
     return enabled;
   }

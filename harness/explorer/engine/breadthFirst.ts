@@ -206,7 +206,8 @@ class BreadthFirstSearch<State, Label> {
     this.#hasStep = false;
     this.#model.successors(state, this.#visit);
     const dependent = this.#mergeChecker.findOrderDependence(state, this.#transitions);
-    if (dependent !== undefined) this.#recordViolation(dependent.violation, stateId, dependent.step);
+    if (dependent !== undefined)
+      this.#recordViolation(dependent.violation, stateId, dependent.step);
     if (this.#hasStep) return;
     this.#deadlocks++;
     if (this.#model.hasPendingWork?.(state)) this.#stuck ??= stateId;

@@ -65,7 +65,9 @@ export function compareRenamed(original: ExpandedState, renamed: ExpandedState):
   const unmatched = original.steps.find(isNotIn(renamed)) ?? renamed.steps.find(isNotIn(original));
   return (
     unmatched
-    && symmetryViolation(`"${unmatched.describe()}" leads to the same as a step of the renamed state`)
+    && symmetryViolation(
+      `"${unmatched.describe()}" leads to the same as a step of the renamed state`,
+    )
   );
 }
 

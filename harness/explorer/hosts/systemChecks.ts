@@ -114,7 +114,8 @@ export class SystemChecks<State, Message, Ghost, Spec> {
     const before = refinement.spec(from.value);
     const spec = refinement.spec(sent.ghost.value);
     const moved = before !== spec && !equal(before, spec);
-    const violation = move.violation ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
+    const violation =
+      move.violation ?? (moved ? checkSpecStep(refinement, before, spec) : undefined);
     transition.setResult(from, sent.ghost, violation, moved);
   }
 

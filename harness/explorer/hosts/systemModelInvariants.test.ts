@@ -58,7 +58,9 @@ describe('an invariant that reads other hosts', () => {
     };
     // The invariant holds without restarts, and therefore when the packet is first seen.
     const withoutRestarts = { ...refinement, protocol: REFINEMENT.protocol };
-    expect(explore(lockModel(INSTANCE, { refinement: withoutRestarts })).counterexample).toBeUndefined();
+    expect(
+      explore(lockModel(INSTANCE, { refinement: withoutRestarts })).counterexample,
+    ).toBeUndefined();
     const { violation, behaviour } =
       explore(lockModel(INSTANCE, { refinement })).counterexample ?? {};
     expect(violation && clausePath(violation).at(-1)).toBe('b sends locked while a offers');

@@ -14,8 +14,8 @@ afterAll(clearHeap);
 const random = new Random(1);
 const INPUTS = range(1, 40).map(() => sample(INPUT, random));
 
-/** A row is `BODY` or `SETUP ¦ BODY`. Node runs the setup, in sloppy mode. Returns the reason of a refusal. */
-function refusalOf(row: string): string | undefined {
+/** A row is `BODY` or `SETUP ¦ BODY`. Node runs the setup, in sloppy mode. Returns the reason of a rejection. */
+function rejectionOf(row: string): string | undefined {
   const [body, setup = ''] = row.split('¦').reverse();
   const run = runInThisContext(`(Log, clause) => { ${setup}; return ({ a, b, ...x }) => ${body} }`)(
     Log,
@@ -109,7 +109,7 @@ test.each(
   { const m = new Map(); for (const [k, v] of x.map) if (v > (m.get(k) ?? 0)) m.set(k, v); return m; }
 `),
 )('agrees with Node: %s', (row) => {
-  expect(refusalOf(row)).toBeUndefined();
+  expect(rejectionOf(row)).toBeUndefined();
 });
 
 test.each(
@@ -224,12 +224,12 @@ test.each(
   const box = {}; with ({ c: 1 }) box.f = () => c ¦ box.f() → with
 `).map((row) => row.split(' → ') as [string, string]),
 )('refuses %s', (row, reason) => {
-  expect(refusalOf(row)).toContain(reason);
+  expect(rejectionOf(row)).toContain(reason);
 });
 
 test('refuses a global variable, to which any module can assign', () => {
   try {
-    expect(refusalOf('globalThis.limit = 1 ¦ limit')).toContain('limit');
+    expect(rejectionOf('globalThis.limit = 1 ¦ limit')).toContain('limit');
   } finally {
     Reflect.deleteProperty(globalThis, 'limit');
   }

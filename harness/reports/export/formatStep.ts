@@ -21,7 +21,10 @@ export function formatStep(record: BehaviourRecord, index: number): string {
 }
 
 /** Returns the violated clause, or the new state of the specification, or '' if there is neither. */
-export function formatOutcome({ steps, initial, violation }: BehaviourRecord, index: number): string {
+export function formatOutcome(
+  { steps, initial, violation }: BehaviourRecord,
+  index: number,
+): string {
   if (violation?.step === index) return `✗ violation: ${innermostClause(violation.reason)}`;
   const before = index === 0 ? initial : steps[index - 1]?.spec;
   const after = steps[index]?.spec;

@@ -209,7 +209,9 @@ test('Mermaid can read the diagram', () => {
   if (step === undefined || last === undefined) return expect.fail();
   const causes = { ...last, dependsOn: [{ steps: [3] }] };
   const long = { ...ADVERSARIAL, steps: [...Array.from({ length: 99 }, () => step), causes] };
-  const notes = [...toMermaid({ ...long, violation: undefined })].filter((each) => /… \d/.test(each));
+  const notes = [...toMermaid({ ...long, violation: undefined })].filter((each) =>
+    /… \d/.test(each),
+  );
   expect(notes).toEqual([
     '  Note over p0,p1: … 3 other steps …',
     '  Note over p0,p1: … 95 other steps …',

@@ -32,7 +32,7 @@ const MAX_FUNCTIONS = 200;
 
 const warning = (heading: string, items: readonly string[]): Markup | undefined =>
   items.length > 0
-    ? html`<div class="refusal"><strong>${heading}</strong><ul>${items.map((each) => html`<li>${each}</li>`)}</ul></div>`
+    ? html`<div class="violation-box"><strong>${heading}</strong><ul>${items.map((each) => html`<li>${each}</li>`)}</ul></div>`
     : undefined;
 
 export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
@@ -47,7 +47,7 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
     ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,
   );
   return html`<p class="quiet">${formatSummary(request, result)}</p>
-${violation && html`<div class="refusal"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
+${violation && html`<div class="violation-box"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
 <div class="levels">
 ${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
 ${countTable('Coverage goals, and in how many behaviours each was met', tally.sometimes)}

@@ -99,6 +99,8 @@ test.for([
   },
 ])('detects the bug: $bug', { tags: 'deep' }, async ({ behaviour, expected, ...patch }) => {
   expect(outcomeOf(behaviour).violation).toBeUndefined();
-  const { violation } = await withPatchedServers([patch], (modules) => outcomeOf(behaviour, modules));
+  const { violation } = await withPatchedServers([patch], (modules) =>
+    outcomeOf(behaviour, modules),
+  );
   expect(violation?.message).toMatch(expected);
 });

@@ -130,7 +130,7 @@ export const SERVER_WAIVERS = {
     check: 'that a rollout can be rolled back before it is complete',
     when: 'a server may have stored a snapshot of the higher version',
     reason:
-      'That takes a long log, or a fault that hides the servers with the previous code. The way out of the refusal must work.',
+      'That takes a long log, or a fault that hides the servers with the previous code. The way out of the rejection must work.',
     options: ['episodes'],
   },
 } as const satisfies Readonly<Record<string, Waiver>>;

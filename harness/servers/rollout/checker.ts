@@ -1,4 +1,4 @@
-/** # The checks of a rollout campaign. The operator's script checks refusals and peaks, and the audit the servers' memory. */
+/** # The checks of a rollout campaign. The operator's script checks rejections and peaks, and the audit the servers' memory. */
 import { LivenessViolation } from '../../../refinement/framework/violation.ts';
 import { formatStepTime } from '../../programs/causes.ts';
 import { type CheckSummary, ProgramChecker } from '../../programs/programChecker.ts';

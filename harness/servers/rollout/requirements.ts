@@ -17,7 +17,7 @@ export const CLAUSES = {
   goodput: 'during a peak, the calls that succeed use half of the capacity',
 } as const;
 
-/** The refusals that the operator understands, by their advice. */
+/** The rejections that the operator understands, by their advice. */
 export const ADVICE = {
   previousCode: /^ERROR - .*start the previous code/i,
   newerCode: /^ERROR - .*Start the newer code/,

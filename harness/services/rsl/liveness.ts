@@ -135,7 +135,8 @@ export function expectReply(
     return {
       client,
       observe: () => {},
-      property: 'once a quorum lives and the network delivers, any live replica has a request answered in time',
+      property:
+        'once a quorum lives and the network delivers, any live replica has a request answered in time',
       bound:
         replyBound(states, healed, timing, 1) + (hasFixedMembers(states) ? 0 : catchUp(healed)),
       waitsFor: () =>

@@ -42,7 +42,10 @@ describe.each([
     for (const { behaviours, plan: generated } of cases) {
       // Clocks are also set back between two steps of a program.
       const plan = { ...generated, faults: { ...generated.faults, jump: 0.3 } };
-      const { schedule, transcript: steps } = behaviours.run(plan, { schedule: true, transcript: true });
+      const { schedule, transcript: steps } = behaviours.run(plan, {
+        schedule: true,
+        transcript: true,
+      });
       const parsed: Schedule = JSON.parse(JSON.stringify(schedule));
       const replayed = behaviours.replay(parsed, { schedule: true, transcript: true });
       expect(replayed.violation).toBeUndefined();

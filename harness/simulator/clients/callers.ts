@@ -42,7 +42,8 @@ export function expectRequestsComplete(
     const waiting = callers.filter((_, index) => live.includes(hosts.length + index));
     const liveHosts = live.filter((index) => index < hosts.length);
     return {
-      property: 'once the network delivers, every request that a client library was given ends in time',
+      property:
+        'once the network delivers, every request that a client library was given ends in time',
       // The final request starts only after the pending ones complete.
       bound: 2 * boundOf({ ...healed, live: liveHosts, clocks: clocks.slice(0, hosts.length) }),
       observe: () => {},

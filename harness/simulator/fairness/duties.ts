@@ -76,7 +76,8 @@ export class Duties<T extends Types> implements PhaseObserver<T['host'], T['mess
     const isExcused = exceptions.some(
       ({ holds, actions = [step.action] }) => actions.includes(step.action) && holds(step),
     );
-    if (!isExcused) this.#phase.violate(step.host, sentence, `it ${deed}, ${time} ms after healing`);
+    if (!isExcused)
+      this.#phase.violate(step.host, sentence, `it ${deed}, ${time} ms after healing`);
   }
 
   #countTurn(sentence: string, turns: Turns<T>, step: Step<T>, time: number): void {

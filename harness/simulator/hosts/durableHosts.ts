@@ -343,7 +343,8 @@ export class DurableHosts<Impl extends DurableHost> implements Machines {
       const note = `${CRASH_DESCRIPTIONS[stoppedBy]}${meanwhile}; ${formatDisk(result)}`;
       this.#monitor.observeRestart(host, machine.host, { stoppedBy, kept, savedUpTo, note });
     } catch (error) {
-      if (error instanceof RecoveryViolation) error.details = [`    disk      ${formatDisk(result)}`];
+      if (error instanceof RecoveryViolation)
+        error.details = [`    disk      ${formatDisk(result)}`];
       throw error;
     }
   }

@@ -86,8 +86,7 @@ const timestamp = (): string => new Date().toTimeString().slice(0, 8);
 const maxLagSeconds = ({ servers }: MonitorProgress): number =>
   Math.max(0, ...servers.filter(isFollowed).map(({ behindMs }) => behindMs / 1_000));
 
-const isFollowed = ({ problem, ended }: ServerProgress): boolean =>
-  problem === undefined && !ended;
+const isFollowed = ({ problem, ended }: ServerProgress): boolean => problem === undefined && !ended;
 
 function formatSummary(progress: MonitorProgress): string {
   const { steps, stepsPerSecond } = progress;

@@ -54,7 +54,10 @@ export function checkArrivalOrder(calls: readonly TimedLockCall[]): Conflict | u
     joins.set(waiter, join);
     const later = latestArrivals[indexOfFirst(holders, ({ token }) => token > revision) - 1]?.call;
     return later !== undefined && later.invoked > join.completed
-      ? { clause: 'a lock is given in order of arrival', calls: [...new Set([join, later, evidence])] }
+      ? {
+          clause: 'a lock is given in order of arrival',
+          calls: [...new Set([join, later, evidence])],
+        }
       : undefined;
   }
 

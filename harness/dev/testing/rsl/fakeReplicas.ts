@@ -106,8 +106,8 @@ export class FakeReplicas extends TimedConnections {
   }
 
   /** Makes all replicas reject the client from now on. */
-  rejectClient(refusal: string): void {
-    for (const server of this.names.keys()) this.deliverHello(server, { refusal });
+  rejectClient(reason: string): void {
+    for (const server of this.names.keys()) this.deliverHello(server, { refusal: reason });
   }
 
   /** Restarts a replica, which loses its queued requests and its position in the log. */

@@ -351,7 +351,7 @@ export class Tcp extends JSStream {
         && this.#state === 'connecting'
         && !world.faults.findActive(['refuse'], to, machine);
       if (isAccepted) listener.#accept(this, direct === undefined);
-      // For the note on a refusal: where the machine listens instead. A Unix domain socket counts as port 0.
+      // For the note on a refused connection: where the machine listens instead. A Unix domain socket counts as port 0.
       const ports = [...to.ports].filter((port) => port > 0 && port !== key);
       const otherPorts = hasProxy && ports.length > 0 ? `port ${ports.join(' and ')}` : undefined;
       const elsewhere = candidates[0] ? candidates[0].#local.address : otherPorts;

@@ -208,7 +208,10 @@ function protocolSection(
       && action !== undefined
       && mutedText(describeUnchanged(isViolationHere, isOpen)),
     note
-      && sourceExcerpt(note, violation?.step === stepIndex && !isWithinExcerpt(violation.note, note)),
+      && sourceExcerpt(
+        note,
+        violation?.step === stepIndex && !isWithinExcerpt(violation.note, note),
+      ),
     action !== undefined
       && lazyDetails(
         `The state of ${nameOf(behaviour, participant)} ${isOpen ? 'before' : 'after'} the step`,
@@ -286,7 +289,7 @@ function violationBox({
   ];
   return element(
     'div',
-    { class: 'refusal' },
+    { class: 'violation-box' },
     element('p', {}, element('strong', {}, '✗ Violated: '), clauses.at(-1) ?? ''),
     isSystemSource && note?.text !== undefined && showProse(note.text),
     facts !== '' && element('pre', {}, facts),

@@ -2,7 +2,7 @@
  * # Starting and stopping releases of the ledger
  *
  * A supervisor restarts a server that has crashed or was refused. The operator sees what a real one would: the servers'
- * messages and `/readyz`. It follows the advice of a refusal to the letter.
+ * messages and `/readyz`. It follows the advice of a rejection to the letter.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FAULTS, type Fault } from '../../../programs/scenario.ts';
@@ -28,7 +28,7 @@ export class Deployer {
   readonly servers: readonly string[];
   /** The release that all servers run between two episodes. */
   release: Release = { fee: 0, points: 0, version: 1, build: 1 };
-  /** By server, the refusal since the operator has last started it. */
+  /** By server, the rejection since the operator has last started it. */
   readonly #rejections = new Map<string, string>();
   /** The number of faults before the current episode. */
   #earlierFaults = 0;
@@ -106,7 +106,7 @@ export class Deployer {
     await this.follow(servers, release, previous);
   }
 
-  /** Follows the advice of refusals until the servers are ready. Each crash may cost one more round. */
+  /** Follows the advice of rejections until the servers are ready. Each crash may cost one more round. */
   async follow(servers: readonly string[], release: Release, previous: Release): Promise<void> {
     for (let round = 1; ; round++) {
       const unready = await this.awaitOutcome(servers);
@@ -172,7 +172,8 @@ export class Deployer {
 
   #requireCause(round: number): void {
     const crashes = this.episodeFaults.filter(({ kind }) => FAULTS[kind].mayKill);
-    if (round > crashes.length) this.reportRejections(round === 1 ? CLAUSES.noRejection : CLAUSES.wayOut);
+    if (round > crashes.length)
+      this.reportRejections(round === 1 ? CLAUSES.noRejection : CLAUSES.wayOut);
   }
 
   async #inAnyOrder(servers: readonly string[], step: (server: string) => unknown): Promise<void> {

@@ -184,7 +184,7 @@ async function tryLowerVersion(
   return (await deployer.awaitOutcome([server])).length === 0;
 }
 
-/** The way out of that refusal: start the newer code, and then deploy the old rules with the higher version. */
+/** The way out of that rejection: start the newer code, and then deploy the old rules with the higher version. */
 async function rollForward(deployer: Deployer, rejected: string, newer: Release): Promise<Release> {
   await restartInTurn(deployer, [rejected], newer);
   await restartInTurn(deployer, shuffled(deployer.servers), rebuilt(newer));

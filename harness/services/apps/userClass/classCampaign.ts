@@ -132,7 +132,10 @@ export class ClassCampaign {
     if (events === undefined || more) return undefined;
     const [subject] = this.#subjects;
     subject.step = events.length;
-    return { violation: subject.violation({ ...RULES.cachedRead, method: 'handleRequest' }), events };
+    return {
+      violation: subject.violation({ ...RULES.cachedRead, method: 'handleRequest' }),
+      events,
+    };
   }
 
   get deployments(): readonly Deployment[] {
@@ -290,7 +293,10 @@ export class ClassCampaign {
       return attempt([subject], check, sorted[index] ?? []) ?? [];
     });
     return found
-      .map(({ violation, events }) => ({ violation, events: events.slice(0, violation.place.step) }))
+      .map(({ violation, events }) => ({
+        violation,
+        events: events.slice(0, violation.place.step),
+      }))
       .sort((a, b) => a.events.length - b.events.length)[0];
   }
 }

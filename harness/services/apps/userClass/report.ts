@@ -126,7 +126,8 @@ export function formatDeployments({ deployments, findings, previous }: ClassCamp
 
 export function formatViolations({ findings, deployments, current }: ClassCampaign): string {
   const name = current.service.serviceName;
-  if (deployments.length === 0) return `REFUSED: ${name} violates "${findings[0]?.violation.clause}"`;
+  if (deployments.length === 0)
+    return `REFUSED: ${name} violates "${findings[0]?.violation.clause}"`;
   // The first three deployments are the upgrades: after clean stops, after a crash, and rolling.
   const [clean, crash, rolling] = deployments.map((each) => each.verdict);
   if (clean === 'UNKNOWN') return `REFUSED: no upgrade of ${name} is known to be safe.`;

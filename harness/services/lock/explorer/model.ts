@@ -122,7 +122,10 @@ const unmutated: SystemExploration = {
     if (compatible && durable) throw new UsageError(COMPATIBLE_NOT_DURABLE);
     const instance: LockInstance = { hosts, epochs, compatible, durable };
     const modelOf = (separate: boolean, variant?: Variant) =>
-      lockModel(instance, { separate, refinement: variantOf(instanceRefinement(instance), variant) });
+      lockModel(instance, {
+        separate,
+        refinement: variantOf(instanceRefinement(instance), variant),
+      });
     return [
       fullInstance(nameOf(instance), instance, modelOf, (model) => [
         model,

@@ -18,7 +18,8 @@ function claimNever(predicate: (r: Replica) => boolean) {
         states.some(predicate) ? { failed: 'no replica satisfies the predicate' } : undefined,
     },
   };
-  return explore(rslModel(part, size, { refinement })).counterexample?.violation.because?.[0]?.failed;
+  return explore(rslModel(part, size, { refinement })).counterexample?.violation.because?.[0]
+    ?.failed;
 }
 
 const clients = ({ executor }: Replica): string => [...executor.replyCache.keys()].join();

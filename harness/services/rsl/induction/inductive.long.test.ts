@@ -84,7 +84,9 @@ describe('a counterexample', () => {
     const shrunk = shrink(induction, found.counterexample);
     expect(shrunk.state.sent.length).toBeLessThan(2);
     expect(induction.distance(shrunk.state)).toBe(0);
-    expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.invariant).toBe('R24');
+    expect(induction.violationAfter(induction.view(shrunk.state), shrunk.event)?.invariant).toBe(
+      'R24',
+    );
     const report = formatCounterexample(MODELS, { ...found, counterexample: shrunk }).join('\n');
     expect(report).toMatch(/is in its initial state[\s\S]* takes .*, and R24 no longer holds:/);
   });
