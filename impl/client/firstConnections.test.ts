@@ -24,7 +24,7 @@ test.for([
   async ([ms, expected]) => {
     vi.useFakeTimers();
     const errors = [undefined, 'refused'];
-    const network = { names: ['a', 'b'], trouble: (server) => errors[server] };
+    const network = { names: ['a', 'b'], connectionError: (server) => errors[server] };
     const first = new FirstConnections(timers);
     const outcome = first.wait('Main', network, 10_000, undefined).then(
       () => 'connected',

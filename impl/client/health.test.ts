@@ -15,7 +15,7 @@ test('a poll waits for a new hello from each connected member, until its timeout
       .poll(500)
       .then((all) => [
         performance.now() - startedAt,
-        ...all.map(({ trouble, told }) => trouble ?? told?.version),
+        ...all.map(({ connectionError, hello }) => connectionError ?? hello?.version),
       ]);
     await vi.advanceTimersByTimeAsync(1_000);
     return result;
@@ -38,6 +38,6 @@ test.each([
   const watch = await HealthWatch.connect({ ...SERVICE, useSsl: false });
   const result = watch.poll(500);
   await vi.advanceTimersByTimeAsync(1_000);
-  expect((await result)[1]?.trouble).toBe(error);
+  expect((await result)[1]?.connectionError).toBe(error);
   watch.close();
 });

@@ -14,9 +14,9 @@ import { ServerLinks } from './serverLinks.ts';
 export interface ServerHealth {
   readonly server: ServerIdentity;
   /** Why the server is disconnected, or `undefined` if it is connected. */
-  readonly trouble: string | undefined;
+  readonly connectionError: string | undefined;
   /** The release and health from the server's hello. `undefined` for the original IronFleet's servers. */
-  readonly told:
+  readonly hello:
     | Pick<Hello, 'version' | 'health' | 'unreachable' | 'refused' | 'refusal'>
     | undefined;
 }
@@ -53,9 +53,9 @@ export class HealthWatch {
     const links = this.#links;
     for (const server of this.#members) links.requestHello(server);
     const isPending = (server: number): boolean => {
-      const connectionError = links.trouble(server);
+      const connectionError = links.connectionError(server);
       if (connectionError !== undefined) return connectionError === STILL_CONNECTING;
-      const hello = links.greeting(server);
+      const hello = links.helloOf(server);
       return hello === undefined ? this.#expectsHellos : hello === this.#lastHellos.get(server);
     };
     const deadline = systemTimers.now() + timeout;
@@ -63,13 +63,13 @@ export class HealthWatch {
       await new Promise<void>((resolve) => void systemTimers.after(POLL_INTERVAL_MS, resolve));
     }
     return this.#members.map((server) => {
-      const hello = links.greeting(server);
+      const hello = links.helloOf(server);
       this.#lastHellos.set(server, hello);
       const isSilent = hello === undefined && this.#expectsHellos;
       return {
         server: links.servers[server] as ServerIdentity,
-        trouble: links.trouble(server) ?? (isSilent ? NO_HELLO : undefined),
-        told: hello,
+        connectionError: links.connectionError(server) ?? (isSilent ? NO_HELLO : undefined),
+        hello,
       };
     });
   }
@@ -81,7 +81,7 @@ export class HealthWatch {
   /** False if servers may be the original's, which send no hello. */
   get #expectsHellos(): boolean {
     return this.#members.some((server) => {
-      const parameters = this.#links.greeting(server)?.parameters;
+      const parameters = this.#links.helloOf(server)?.parameters;
       return parameters !== undefined && parameters['compatible'] !== true;
     });
   }

@@ -10,7 +10,7 @@ function fixture() {
   const noting = (...names) =>
     Object.fromEntries(names.map((name) => [name, () => events.push(name) < 0]));
   const transport = { terms: {}, join: vi.fn(() => noting('send', 'close')) };
-  const listener = noting('greeted', 'connected', 'disconnected', 'received', 'drained');
+  const listener = noting('onHello', 'connected', 'disconnected', 'received', 'drained');
   const link = new InProcessLink(transport, 'me', 0, systemTimers, listener);
   const after = (ms) => vi.advanceTimersByTime(ms) && events.splice(0).join(' ');
   return { link, after, server: transport.join.mock.calls[0][1] };
@@ -21,15 +21,15 @@ test.for([
   ['refused', 5_000],
 ])('when %s, the link drops messages and reconnects after %d ms', ([event, ms]) => {
   const { link, after, server } = fixture();
-  expect([link.hasFailed, after(0), link.greeting]).toEqual([false, 'greeted connected', {}]);
+  expect([link.hasFailed, after(0), link.hello]).toEqual([false, 'onHello connected', {}]);
   server[event]('why');
   server[event]('again');
   server.received();
-  expect([link.send(), link.greet(), link.hasFailed]).toEqual([true, false, true]);
-  expect(after(ms)).toBe('disconnected greeted connected');
+  expect([link.send(), link.sendHello(), link.hasFailed]).toEqual([true, false, true]);
+  expect(after(ms)).toBe('disconnected onHello connected');
   server.received();
   server.drained();
-  expect([link.send(), link.greet(), link.hasFailed, after(0)]).toEqual([
+  expect([link.send(), link.sendHello(), link.hasFailed, after(0)]).toEqual([
     false,
     true,
     false,
@@ -40,7 +40,7 @@ test.for([
 test('a closed link does not connect', () => {
   const { link, after } = fixture();
   link.close();
-  expect([after(10), link.trouble]).toEqual(['close', 'the client is closed']);
+  expect([after(10), link.connectionError]).toEqual(['close', 'the client is closed']);
 });
 
 test('the link passes on the backpressure of the inbox', () => {

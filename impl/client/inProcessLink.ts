@@ -16,7 +16,7 @@ const REJECTED_RETRY_MS = 5000;
 
 export class InProcessLink implements ClientLink {
   /** Why the link is down, or `undefined` while it is connected. */
-  trouble: string | undefined = 'still connecting';
+  connectionError: string | undefined = 'still connecting';
   hasFailed = false;
   readonly #index: number;
   readonly #timers: Timers;
@@ -42,13 +42,13 @@ export class InProcessLink implements ClientLink {
     this.#transport = transport;
     this.#client = transport.join(client, {
       received: (message) => {
-        if (this.trouble === undefined) listener.received(index, message);
+        if (this.connectionError === undefined) listener.received(index, message);
       },
       receivedMembers: (file) => {
         if (!this.#isClosed) onServiceFile?.(file);
       },
-      greeted: () => {
-        if (this.trouble === undefined) listener.greeted?.(index);
+      onHello: () => {
+        if (this.connectionError === undefined) listener.onHello?.(index);
       },
       drained: () => listener.drained(index),
       busy: () => {
@@ -61,10 +61,10 @@ export class InProcessLink implements ClientLink {
   }
 
   send(message: Uint8Array): boolean {
-    return this.trouble !== undefined || this.#client.send(message);
+    return this.connectionError !== undefined || this.#client.send(message);
   }
 
-  get greeting(): ClientLink['greeting'] {
+  get hello(): ClientLink['hello'] {
     return this.#transport.terms;
   }
 
@@ -77,8 +77,8 @@ export class InProcessLink implements ClientLink {
   }
 
   /** Sends no hello, because the server's is available locally. */
-  greet(): boolean {
-    return this.trouble === undefined;
+  sendHello(): boolean {
+    return this.connectionError === undefined;
   }
 
   /** An in-process link cannot stall, so it never needs redialling. */
@@ -89,20 +89,20 @@ export class InProcessLink implements ClientLink {
   close(): void {
     this.#isClosed = true;
     this.#cancelConnect();
-    this.trouble = 'the client is closed';
+    this.connectionError = 'the client is closed';
     this.#client.close();
   }
 
   #connect(): void {
-    this.trouble = undefined;
+    this.connectionError = undefined;
     this.hasFailed = false;
-    this.#listener.greeted?.(this.#index);
+    this.#listener.onHello?.(this.#index);
     this.#listener.connected(this.#index);
   }
 
   #disconnect(reason: string, retryMs: number): void {
-    if (this.trouble !== undefined) return;
-    this.trouble = reason;
+    if (this.connectionError !== undefined) return;
+    this.connectionError = reason;
     this.hasFailed = true;
     this.#listener.disconnected(this.#index);
     this.#cancelConnect = this.#timers.after(retryMs, () => this.#connect());

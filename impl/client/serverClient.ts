@@ -74,8 +74,8 @@ export class ServerClient {
       connected: onChange,
       failed: onChange,
       drained() {},
-      greeted: (server) => {
-        if (this.#network.greeting(server)?.refusal === undefined) accepting.add(server);
+      onHello: (server) => {
+        if (this.#network.helloOf(server)?.refusal === undefined) accepting.add(server);
       },
       disconnected(server) {
         accepting.delete(server);
@@ -212,13 +212,13 @@ export class ServerClient {
     const { names } = this.#network;
     return names
       .map((_, offset) => (this.#server + offset) % names.length)
-      .find((server) => this.#network.trouble(server) === undefined);
+      .find((server) => this.#network.connectionError(server) === undefined);
   }
 
   /** Returns an error if waiting would not help. */
   #fatalError({ request }: PendingRequest, server = this.#server): Error | undefined {
     if (this.#network.isRefused) return new ClientRefusedError(connectionErrors(this.#network));
-    const limit = this.#network.greeting(server)?.longestRequest ?? Infinity;
+    const limit = this.#network.helloOf(server)?.longestRequest ?? Infinity;
     return request.length > limit ? new RequestTooLongError(request.length, limit) : undefined;
   }
 

@@ -22,13 +22,13 @@ const helloBytes = (hello) => Buffer.concat(encodeHello(hello).map((frame) => en
 function fixture() {
   const [events, lines] = [[], []];
   const note = (name) => () => void events.push(name);
-  const names = ['connected', 'disconnected', 'drained', 'greeted', 'received'];
+  const names = ['connected', 'disconnected', 'drained', 'onHello', 'received'];
   const link = new ServerLink(SERVER, 0, {
     handshake: { dial: () => note('dial')() ?? { fail: note('cancel') } },
     listener: Object.fromEntries(names.map((name) => [name, note(name)])),
     timers: systemTimers,
     log: { line: (line) => lines.push(line) },
-    greeting: {},
+    hello: {},
     failed: note('failed'),
     told: (file) => events.push(file),
     hearsStrangers: true,
@@ -62,7 +62,7 @@ function fixture() {
 test('backs off up to a limit, and logs an unreachable server once', async () => {
   const { link, lines, after, expectAfter, fail } = fixture();
   expect(link).toMatchObject({
-    trouble: STILL_CONNECTING,
+    connectionError: STILL_CONNECTING,
     hasFailed: false,
     movement: undefined,
     hearsStrangers: true,
@@ -73,7 +73,7 @@ test('backs off up to a limit, and logs an unreachable server once', async () =>
     expect([await after(), lines.length]).toEqual(['failed', attempt < 5 ? 1 : 2]);
     await expectAfter(Math.min(MIN_REDIAL_MS * 2 ** attempt, MAX_REDIAL_MS), 'dial');
   }
-  expect(link).toMatchObject({ trouble: 'why', hasFailed: true });
+  expect(link).toMatchObject({ connectionError: 'why', hasFailed: true });
   expect(lines).toEqual(['Cannot reach host:1: why', 'Refused host:1: why']);
 });
 
@@ -86,13 +86,17 @@ test.for([
   fail();
   link.dial();
   const socket = open({ members: 'file' });
-  expect(await after(ms)).toBe('failed dial file greeted connected');
+  expect(await after(ms)).toBe('failed dial file onHello connected');
   socket.destroy(new Error('reset'));
-  expect([await after(), link.trouble, link.hasFailed]).toEqual(['disconnected', 'reset', false]);
+  expect([await after(), link.connectionError, link.hasFailed]).toEqual([
+    'disconnected',
+    'reset',
+    false,
+  ]);
   expect(lines.at(-1)).toMatch(/^Lost the connection.*reset$/);
   await expectAfter(factor * MIN_REDIAL_MS, 'dial');
   fail();
-  expect(link.greeting).toBeUndefined();
+  expect(link.hello).toBeUndefined();
 });
 
 test.for([
@@ -105,13 +109,13 @@ test.for([
   link.dial();
   await after(ms);
   const socket = open();
-  expect([link.greet(), link.send(Buffer.of(1)), await after()]).toEqual([
+  expect([link.sendHello(), link.send(Buffer.of(1)), await after()]).toEqual([
     false,
     true,
     'disconnected',
   ]);
   await expectAfter(waitMs, 'connected');
-  expect([socket.sent(), link.greeting]).toEqual([helloBytes({}), undefined]);
+  expect([socket.sent(), link.hello]).toEqual([helloBytes({}), undefined]);
   socket.emit('data', encodeFrame(Buffer.of(1)).subarray(0, 8));
   expect([socket.sent(), link.movement.at]).toEqual([helloBytes({}), performance.now()]);
   open();
@@ -140,25 +144,25 @@ test('a server that no longer sends a hello is not expected to answer pings', as
 test('a rejection is logged once, and redialled at longer intervals', async () => {
   const { link, lines, open, after, expectAfter } = fixture();
   for (let attempt = 0; attempt < 12; attempt++) {
-    expect([open({ refusal: 'no' }).destroyed, await after()]).toEqual([true, 'greeted failed']);
+    expect([open({ refusal: 'no' }).destroyed, await after()]).toEqual([true, 'onHello failed']);
     await expectAfter(Math.min(MIN_REDIAL_MS * 2 ** attempt, 5_000), 'dial');
   }
-  expect([link.trouble, lines.length]).toEqual(['no', 1]);
+  expect([link.connectionError, lines.length]).toEqual(['no', 1]);
 });
 
 test('a replaced connection neither delivers nor passes on messages, and a failed renewal changes nothing', async () => {
   const { link, open, after, fail } = fixture();
   const old = open({});
   fail();
-  expect(await after(10_000)).toBe('greeted connected');
+  expect(await after(10_000)).toBe('onHello connected');
   link.send(Buffer.alloc(2 ** 20));
   const socket = open({});
   expect(link.send(Buffer.of(1))).toBe(true);
   old.emit('data', encodeFrame(Buffer.of(1)));
   old.emit('drain');
-  expect(await after(10_000)).toBe('disconnected greeted connected');
+  expect(await after(10_000)).toBe('disconnected onHello connected');
   expect(socket.sent()).toEqual(Buffer.concat([helloBytes({}), encodeFrame(Buffer.of(1))]));
-  expect([link.greet(), socket.sent()]).toEqual([true, helloBytes({})]);
+  expect([link.sendHello(), socket.sent()]).toEqual([true, helloBytes({})]);
 });
 
 test('signals backpressure at a mebibyte, and then that it is over', async () => {
@@ -225,7 +229,7 @@ test.for([
   act(socket);
   expect([await after(), socket.sent()]).toEqual([expected, helloBytes({})]);
   socket.emit('data', helloBytes({ members: 'late' }));
-  expect([await after(), socket.writable, link.trouble]).toEqual([
+  expect([await after(), socket.writable, link.connectionError]).toEqual([
     '',
     false,
     'its key is not the one in the service file',
@@ -233,7 +237,7 @@ test.for([
 });
 
 test.for([
-  [SERVER.endPoint, 'greeted connected'],
+  [SERVER.endPoint, 'onHello connected'],
   ['another', 'failed'],
 ])('the hello of %s may have several frames', async ([peer, expected]) => {
   const { open, after } = fixture();
@@ -257,7 +261,7 @@ test('a connection is reported once, and delivers nothing after a rejection', as
     'data',
     Buffer.concat([helloBytes({}), message, helloBytes({ refusal: 'no' }), message]),
   );
-  expect(await after()).toBe('greeted connected received disconnected greeted failed');
+  expect(await after()).toBe('onHello connected received disconnected onHello failed');
 });
 
 test.for([

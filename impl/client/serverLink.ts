@@ -99,7 +99,7 @@ export interface LinkContext {
   readonly listener: NetworkListener;
   readonly log: RateLimitedLog;
   /** The client's hello. */
-  readonly greeting: Hello;
+  readonly hello: Hello;
   /** An attempt to connect has failed. */
   failed(): void;
   /** Whether to accept a service file from a server with an unexpected key. */
@@ -127,7 +127,7 @@ interface Connection {
 export class ServerLink implements HandshakeListener {
   readonly hearsStrangers: boolean;
   /** The server's latest hello. */
-  greeting: Hello | undefined;
+  hello: Hello | undefined;
   /** Whether an attempt to connect has failed since the server was last connected. */
   hasFailed = false;
   readonly #server: ServerIdentity;
@@ -161,7 +161,7 @@ export class ServerLink implements HandshakeListener {
     this.#context = context;
     this.hearsStrangers = context.hearsStrangers;
     this.dial();
-    LINK_CREATED.emit(server.host, () => !this.#closed && this.trouble !== undefined);
+    LINK_CREATED.emit(server.host, () => !this.#closed && this.connectionError !== undefined);
     BACKLOGS.emit(() => ({
       'unsent bytes': this.#outboxBytes + (this.#connection?.writer.backlog ?? 0),
     }));
@@ -172,7 +172,7 @@ export class ServerLink implements HandshakeListener {
   }
 
   /** Why the server is not connected, or `undefined` if it is. */
-  get trouble(): string | undefined {
+  get connectionError(): string | undefined {
     return this.#connection?.isReady ? undefined : this.#lastError;
   }
 
@@ -206,7 +206,7 @@ export class ServerLink implements HandshakeListener {
 
   /** Notifies the server that the client no longer waits for its requests below this sequence number. */
   abandon(below: number): void {
-    if (this.greeting?.takesSignals) this.send(encodeSignal('abandon', below));
+    if (this.hello?.takesSignals) this.send(encodeSignal('abandon', below));
   }
 
   /** Dials again because no server replies. That is not needed if pings show whether the connection works. */
@@ -221,10 +221,10 @@ export class ServerLink implements HandshakeListener {
   }
 
   /** Requests a new hello from the server. Returns false if it is not connected. */
-  greet(request: Hello = {}): boolean {
+  sendHello(request: Hello = {}): boolean {
     const connection = this.#connection;
     if (!connection?.isReady) return false;
-    connection.writer.write(encodeHello({ ...this.#context.greeting, ...request }));
+    connection.writer.write(encodeHello({ ...this.#context.hello, ...request }));
     return true;
   }
 
@@ -242,7 +242,7 @@ export class ServerLink implements HandshakeListener {
    * assumed to take signals if it did before. If it sends a message after the hello has timed out, it takes none.
    */
   opened(opened: IdentifiedSocket): void {
-    const { listener, timers, told: onServiceFile, greeting: hello } = this.#context;
+    const { listener, timers, told: onServiceFile, hello } = this.#context;
     if (opened.peer !== this.#server.endPoint) {
       this.#opening = new UnexpectedServer(opened, timers, onServiceFile, (failure) =>
         this.failed(failure),
@@ -310,7 +310,7 @@ export class ServerLink implements HandshakeListener {
       : Math.max(HELLO_TIMEOUT_MS, timers.now() - this.#dialledAt);
     this.#cancelHelloTimeout = timers.after(timeoutMs, () => {
       this.#helloTimedOut = true;
-      this.greeting = undefined;
+      this.hello = undefined;
       this.#markReady();
     });
     receive(); // Frames may have arrived with the handshake.
@@ -320,7 +320,7 @@ export class ServerLink implements HandshakeListener {
     this.#opening = undefined;
     if (this.#closed || this.#isCancelling) return;
     this.#lastError = detail;
-    if (this.#connection === undefined) this.greeting = undefined;
+    if (this.#connection === undefined) this.hello = undefined;
     const prefix = reason === 'unreachable' ? 'Cannot reach' : 'Refused';
     // Log an unreachable server only once.
     if (reason !== 'unreachable' || this.#failedAttempts === 0) {
@@ -356,15 +356,15 @@ export class ServerLink implements HandshakeListener {
       this.#onConnectionLost(`the server disconnected this client: ${hello.closeReason}`);
       return;
     }
-    const previousRejection = this.greeting?.refusal;
+    const previousRejection = this.hello?.refusal;
     const { refusal: rejection } = hello;
-    this.greeting = hello;
+    this.hello = hello;
     HELLO_LATE.hitIf(this.#helloTimedOut);
     this.#helloTimedOut = false;
     this.#setTakesSignals(hello.takesSignals === true);
     if (hello.members !== undefined) this.#context.told(hello.members, hello.hasMoved);
     if (rejection === undefined) {
-      this.#context.listener.greeted?.(this.#index);
+      this.#context.listener.onHello?.(this.#index);
       this.#markReady();
       return;
     }
@@ -374,7 +374,7 @@ export class ServerLink implements HandshakeListener {
     }
     this.#drop();
     this.#dialLater(MAX_REJECTED_REDIAL_MS);
-    this.#context.listener.greeted?.(this.#index);
+    this.#context.listener.onHello?.(this.#index);
     this.#reportFailure();
   }
 
@@ -389,7 +389,7 @@ export class ServerLink implements HandshakeListener {
     }
     connection.signals ??= new SignalExchange(this.#context.timers, {
       write: (frame) => {
-        if (this.greeting?.takesSignals) connection.writer.write([frame]);
+        if (this.hello?.takesSignals) connection.writer.write([frame]);
       },
       isWaiting: () => this.#context.listener.isWaitingFor?.(this.#index) === true,
       onSilent: () => this.dial(),

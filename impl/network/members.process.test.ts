@@ -453,13 +453,13 @@ describe.each([
       const limits = { clients: 1 };
       const terms = { parameters: { compatible: false }, warn: () => {} };
       await bench.start(0, { service: initial, limits, terms });
-      const refusals = [];
+      const rejections = [];
       for (const index of [4, 2, 3]) {
         const { hellos } = await connectWithHello(identity(index), {});
         await until(() => hellos.length === 1);
-        refusals.push(hellos[0]?.refusal);
+        rejections.push(hellos[0]?.refusal);
       }
-      expect(refusals).toEqual([
+      expect(rejections).toEqual([
         undefined,
         'the limit of 1 clients is reached (maxclients=)',
         undefined,

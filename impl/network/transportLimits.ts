@@ -48,12 +48,12 @@ export interface TransportLimits {
   /** Handshake timeout. */
   readonly openingMs: number;
   /** Rejected clients kept connected to receive the reason; further ones are closed immediately. */
-  readonly refusals: number;
+  readonly rejectedClients: number;
   /**
    * How long to wait for a rejected peer's hello. After that a client is disconnected, and a server is assumed not to
    * send hellos.
    */
-  readonly greetingMs: number;
+  readonly helloTimeoutMs: number;
   /** A queued message is dropped after this many failed connection attempts. */
   readonly tries: number;
   /** Minimum and maximum back-off between connection attempts. */
@@ -131,8 +131,8 @@ export const DEFAULT_LIMITS: TransportLimits = {
   connectionsPerPeer: 4,
   openings: 512,
   openingMs: 10_000,
-  refusals: 64,
-  greetingMs: 2000,
+  rejectedClients: 64,
+  helloTimeoutMs: 2000,
   tries: 3,
   redialMs: [100, 1000],
   redialRefusedMs: 10_000,

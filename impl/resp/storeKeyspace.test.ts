@@ -41,8 +41,8 @@ function setUp(model = new ModelStore(), Owner = StoreKeyspace) {
   const { answer } = model;
   const timers = new VirtualTimers();
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
-  const greeting = () => ({ executesRequests: model.version });
-  const network = (listener) => Object.assign(replicas.network(listener), { greeting });
+  const helloOf = () => ({ executesRequests: model.version });
+  const network = (listener) => Object.assign(replicas.network(listener), { helloOf });
   const client = RslClient.over(network, timers);
   const keys = new Owner({ reader: client, singles: [client], writer: client });
   replicas.connect(0);

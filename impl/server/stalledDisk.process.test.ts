@@ -7,7 +7,7 @@ import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 
 const directory = perTestFolder();
 
-const PATIENT = { timeout: 60_000 };
+const LONG_POLL = { timeout: 60_000 };
 
 /** Makes a server's flushes wait while the file `HUNG` exists. */
 const PRELOAD = `
@@ -34,7 +34,7 @@ async function startAndHang(type: ServiceType, count: number) {
   const server = service.start(1, [data(1), `http=${port}`, 'log=json'], { env });
   for (let number = 2; number <= count; number++) service.start(number, [data(number)]);
   const get = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).text();
-  await expect.poll(() => get('/readyz'), PATIENT).toBe('ok\n');
+  await expect.poll(() => get('/readyz'), LONG_POLL).toBe('ok\n');
   writeFileSync(hung, '');
   return { service, server, get, recover: () => rmSync(hung) };
 }
@@ -44,23 +44,23 @@ test.for<ServiceType>(['IronRSLCounter', 'IronSHT'])(
   { tags: 'deep' },
   async (type) => {
     const { service, server, get, recover } = await startAndHang(type, 1);
-    await expect.poll(() => get('/readyz'), PATIENT).toMatch(/^The disk of data= has stalled/);
+    await expect.poll(() => get('/readyz'), LONG_POLL).toMatch(/^The disk of data= has stalled/);
     expect(await get('/metrics')).toMatch(/^ironfleet_disk_stall_seconds [1-9]/m);
     expect((await ironfleet('status', service.serviceFile)).stdout).toContain('disk stalled for');
     expect(server.stderr).toContain('"level":"warning","message":"The disk of data= has stalled');
     recover();
-    await expect.poll(() => get('/readyz'), PATIENT).toBe('ok\n');
-    await expect.poll(() => server.stderr, PATIENT).toContain('The disk of data= works again');
+    await expect.poll(() => get('/readyz'), LONG_POLL).toBe('ok\n');
+    await expect.poll(() => server.stderr, LONG_POLL).toContain('The disk of data= works again');
   },
 );
 
 test('a lock server logs that a flush blocks it', { tags: 'deep' }, async () => {
   const { server, get, recover } = await startAndHang('IronLock', 2);
   await expect
-    .poll(() => server.stderr, PATIENT)
+    .poll(() => server.stderr, LONG_POLL)
     .toMatch(/"level":"warning".*has blocked this server/);
   recover();
-  await expect.poll(() => server.stderr, PATIENT).toContain('The disk of data= responds again');
-  await expect.poll(() => get('/readyz'), PATIENT).toBe('ok\n');
+  await expect.poll(() => server.stderr, LONG_POLL).toContain('The disk of data= responds again');
+  await expect.poll(() => get('/readyz'), LONG_POLL).toBe('ok\n');
   expect((await server.stop()).code).toBe(0);
 });

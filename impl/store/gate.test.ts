@@ -19,7 +19,7 @@ test.for(KEY_KINDS)(
       () => {},
     );
     const proof = await createProof(server, 'client', service);
-    expect(gate.objectionTo('client', { proof })).toBeUndefined();
+    expect(gate.rejectionOf('client', { proof })).toBeUndefined();
     const messages = [
       requestMessage(encodeRequest({ type: 'as', user: 'bob', request: { type: 'status' } })),
     ];

@@ -41,7 +41,7 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
       beforeWrite,
       users,
       proof,
-      rejection: gate.objectionTo('client', { proof }),
+      rejection: gate.rejectionOf('client', { proof }),
     };
   }
 
@@ -75,11 +75,11 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
     expect((await connect('user', { provedFor: 'another' })).rejection).toContain('no user');
     const { gate, users, proof } = await connect('user');
     users.byKey.clear();
-    expect(gate.objectionTo('client', { proof })).toBeUndefined();
+    expect(gate.rejectionOf('client', { proof })).toBeUndefined();
     expect(gate.hasKey('client')).toBe(true);
     gate.noteGone('client');
     expect(gate.hasKey('client')).toBe(false);
-    expect(gate.objectionTo('client', { proof })).toContain('no user');
+    expect(gate.rejectionOf('client', { proof })).toContain('no user');
   });
 
   test('a poll has the rights of its user, and only a write refreshes the time', async () => {
@@ -106,7 +106,7 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
     const service = { ...SERVICE, clients: [] };
     const gate = new StoreGate({ service }, () => undefined);
     const rejectionOf = async (name) =>
-      gate.objectionTo(name, {
+      gate.rejectionOf(name, {
         proof: await createProof(keys[name], name, service),
         isServerClient: true,
       });

@@ -36,7 +36,7 @@ export class LocalRequests {
         const answer = decodeManagementReply(Buffer.from(reply).toString('latin1'));
         this.#settle(answer?.type === 'stored');
       },
-      greeted: () => {
+      onHello: () => {
         this.#firstSeqno = transport.terms?.firstSeqno ?? 0;
       },
       drained() {},

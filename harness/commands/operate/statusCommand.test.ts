@@ -23,9 +23,13 @@ const [a, b, c] = servers as [
   (typeof servers)[0],
 ];
 const statuses: readonly ServerHealth[] = [
-  { server: a, trouble: undefined, told: { version: '0.2.0', health } },
-  { server: b, trouble: undefined, told: undefined },
-  { server: c, trouble: 'connect ECONNREFUSED\u001b[31m', told: { version: '0.2.0', health } },
+  { server: a, connectionError: undefined, hello: { version: '0.2.0', health } },
+  { server: b, connectionError: undefined, hello: undefined },
+  {
+    server: c,
+    connectionError: 'connect ECONNREFUSED\u001b[31m',
+    hello: { version: '0.2.0', health },
+  },
 ];
 
 test('the table shows the status of each server, and which is unreachable', () => {
@@ -47,8 +51,8 @@ test('it shows how full a store is, and how many writes it has rejected', () => 
       service,
       rejectedCounts.map((writesRefused) => ({
         server: a,
-        trouble: undefined,
-        told: { version: '0.2.0', health: { ...full, writesRefused } },
+        connectionError: undefined,
+        hello: { version: '0.2.0', health: { ...full, writesRefused } },
       })),
       '0.2.0',
     ).split('\n');
@@ -68,8 +72,8 @@ test('it shows how full a store is, and how many writes it has rejected', () => 
 test('it names a stalled disk, but not one that works', () => {
   const servers = [0, 65].map((diskStallSeconds) => ({
     server: a,
-    trouble: undefined,
-    told: { version: '0.2.0', health: { diskStallSeconds }, unreachable: ['b'] },
+    connectionError: undefined,
+    hello: { version: '0.2.0', health: { diskStallSeconds }, unreachable: ['b'] },
   }));
   expect(describeStatus(service, servers, '0.2.0').split('\n').slice(2)).toEqual([
     '  a       0.2.0    cannot reach b',
@@ -90,7 +94,7 @@ test('the JSON output has all metrics', () => {
 });
 
 test('it shows why a server was refused, as its peers report it', () => {
-  const refusing = [{ server: a, told: { refused: { c: 'is an older copy' } } }, statuses[2]];
+  const refusing = [{ server: a, hello: { refused: { c: 'is an older copy' } } }, statuses[2]];
   expect(describeStatus(service, refusing).split('\n').slice(-2)).toEqual([
     'a has refused c: it is an older copy',
     expect.stringContaining('must stay stopped'),

@@ -39,7 +39,7 @@ export function showStatus(path: string, { watch, json, timeout }: StatusFlags):
         show(servers);
       }
       return servers.every(
-        ({ trouble: error, told: hello }) => error === undefined && !hasDiverged(hello),
+        ({ connectionError: error, hello }) => error === undefined && !hasDiverged(hello),
       )
         ? 0
         : 1;
@@ -82,10 +82,10 @@ function showStoreUsage(bytes: number, { storeBudgetBytes: budget }: Health): st
   return budget === undefined ? showBytes(bytes) : `${showBytes(bytes)} of ${showBytes(budget)}`;
 }
 
-const hasDiverged = (hello: ServerHealth['told']): boolean => hello?.health?.['diverged'] === 1;
+const hasDiverged = (hello: ServerHealth['hello']): boolean => hello?.health?.['diverged'] === 1;
 
 /** The problems that a server reports itself. */
-function describeProblems(hello: ServerHealth['told']): string {
+function describeProblems(hello: ServerHealth['hello']): string {
   const stallSeconds = hello?.health?.['diskStallSeconds'] ?? 0;
   const names = hello?.unreachable ?? [];
   return [
@@ -97,7 +97,7 @@ function describeProblems(hello: ServerHealth['told']): string {
 
 /** What other servers have against a server's data. */
 function rejectionsOf({ friendlyName }: ServerHealth['server'], servers: readonly ServerHealth[]) {
-  return servers.flatMap(({ server, trouble: error, told: hello }) => {
+  return servers.flatMap(({ server, connectionError: error, hello }) => {
     const reasons = new Map(Object.entries((error === undefined && hello?.refused) || {}));
     const reason = reasons.get(friendlyName);
     return reason === undefined ? [] : [{ by: server.friendlyName, reason }];
@@ -117,16 +117,16 @@ export function describeStatus(
   { friendlyName, serviceType }: ServiceIdentity,
   servers: readonly ServerHealth[],
 ): string {
-  const reachable = servers.filter(({ trouble: error }) => error === undefined);
+  const reachable = servers.filter(({ connectionError: error }) => error === undefined);
   const names = Object.keys(COLUMNS).filter((name) =>
-    reachable.some(({ told: hello }) => isShown(name, hello?.health?.[name])),
+    reachable.some(({ hello }) => isShown(name, hello?.health?.[name])),
   );
   const table = new Table({
     head: ['server', 'release', ...names.map((name) => HEADINGS[name] ?? name), ''],
     style: { head: [], border: [], 'padding-left': 0, 'padding-right': 2 },
     chars: NO_BORDERS,
   });
-  for (const { server, trouble: error, told: hello } of servers) {
+  for (const { server, connectionError: error, hello } of servers) {
     const health = (error === undefined && hello?.health) || {};
     const cells = names.map((name) => {
       const value = health[name];
@@ -153,7 +153,7 @@ export const statusJson = (
   JSON.stringify({
     service: friendlyName,
     type: serviceType,
-    servers: servers.map(({ server, trouble: error, told: hello }) => ({
+    servers: servers.map(({ server, connectionError: error, hello }) => ({
       name: server.friendlyName,
       address: hostAndPort(server),
       ...(error === undefined

@@ -76,7 +76,7 @@ export async function importKeys(
 async function readBudget({ service, timeout }: ServiceTarget): Promise<number | undefined> {
   const watch = await HealthWatch.connect(readServiceIdentity(service));
   const servers = await watch.poll(timeout * 1000).finally(() => watch.close());
-  return servers.flatMap(({ told }) => told?.health?.['storeBudgetBytes'] ?? [])[0];
+  return servers.flatMap(({ hello }) => hello?.health?.['storeBudgetBytes'] ?? [])[0];
 }
 
 const pipeInput = (name: string, stream: Readable): Input => ({

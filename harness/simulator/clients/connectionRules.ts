@@ -50,8 +50,7 @@ export class ConnectionRules {
   check(sent: readonly ClientSend[]): RuleViolation | undefined {
     for (const { host, message } of sent) {
       const { numbers, needs } = this.#summarise(message);
-      if (needs && !this.#connections.greeting(host)?.[needs])
-        return { rule: RESPECTS_HELLO, host };
+      if (needs && !this.#connections.helloOf(host)?.[needs]) return { rule: RESPECTS_HELLO, host };
       const requests = this.#requestsSentTo(host);
       for (const number of numbers) {
         if (number < requests.highest && !requests.numbers.has(number))

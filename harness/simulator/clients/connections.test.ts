@@ -10,7 +10,7 @@ function setUp() {
     disconnected: (host) => events.push(`disconnected ${host}`),
     drained: (host) => events.push(`drained ${host}`),
     received: (host, message) => events.push(`received ${message} from ${host}`),
-    greeted: (host) => events.push(`hello ${host}`),
+    onHello: (host) => events.push(`hello ${host}`),
     refused: () => events.push('refused'),
   });
   return { events, connections };
@@ -101,7 +101,7 @@ describe('simulated connections', () => {
     const { events, connections } = setUp();
     connections.deliverHello(0, { refusal: 'full' });
     expect(connections.isRefused).toBe(false);
-    expect(connections.trouble(0)).toBe('full');
+    expect(connections.connectionError(0)).toBe('full');
     connections.deliverHello(1, { refusal: 'full' });
     expect(events).toEqual(['hello 0', 'hello 1', 'refused']);
     connections.connect(1);

@@ -118,12 +118,12 @@ export class SimulatedConnections implements ClientNetwork {
     this.#at(host).isStuck = true;
   }
 
-  trouble(host: number): string | undefined {
+  connectionError(host: number): string | undefined {
     const { isOpen, hello } = this.#at(host);
     return isOpen ? undefined : (hello?.refusal ?? 'it is down');
   }
 
-  greeting(host: number): Hello | undefined {
+  helloOf(host: number): Hello | undefined {
     return this.#at(host).hello;
   }
 
@@ -210,7 +210,7 @@ export class SimulatedConnections implements ClientNetwork {
     this.#at(host).hello = hello;
     const isRejection = hello.refusal !== undefined;
     if (isRejection) this.disconnect(host);
-    this.listener?.greeted?.(host);
+    this.listener?.onHello?.(host);
     if (isRejection && this.isRefused) this.listener?.refused?.();
   }
 

@@ -25,7 +25,7 @@ const TICK_MS = 25;
 
 class Deployment {
   readonly running = new Map<number, { change; network }>();
-  readonly refusals: string[] = [];
+  readonly rejections: string[] = [];
   readonly warnings: string[] = [];
   readonly #starts = ALL.map(() => []);
   readonly #disks = ALL.map(() => new SimulatedDisk());
@@ -149,7 +149,7 @@ class Deployment {
       action();
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      this.refusals.push(error.message);
+      this.rejections.push(error.message);
       this.running.get(index)?.change.close();
       this.running.delete(index);
     }
@@ -194,7 +194,7 @@ test.each([
 ])('after a stop (%s), code %i on %j serves the same balance', (how, code, indices) => {
   const servers = stoppedUnderLoad(how);
   servers.start(indices, code);
-  expect([servers.balances(), servers.refusals]).toEqual([
+  expect([servers.balances(), servers.rejections]).toEqual([
     Array(indices.length + 1).fill(1000),
     [],
   ]);
@@ -206,7 +206,7 @@ test.each(['kill', 'power'])(
     const servers = stoppedUnderLoad(how);
     servers.start(ALL, STRICT);
     expect(servers.deposit(0)).toBeUndefined();
-    expect(servers.refusals).toEqual(
+    expect(servers.rejections).toEqual(
       Array(3).fill(expect.stringMatching(/no saved state after operation 0.* acceptreplay=0$/)),
     );
     servers.start(ALL, STRICT, 0);
@@ -221,14 +221,14 @@ test('after a crash, changed code is ready only with the state of a peer, even w
   servers.run(200);
   expect(servers.ready).toEqual([0, 1]);
   servers.run(8000);
-  expect([servers.ready, servers.refusals]).toEqual([ALL, []]);
+  expect([servers.ready, servers.rejections]).toEqual([ALL, []]);
 });
 
 test('servers wait for a late one that may have answered, and repeat their warning', () => {
   const servers = stoppedUnderLoad('cleanly');
   servers.start([1, 2], STRICT);
   servers.run(40_000);
-  expect([servers.ready, servers.refusals, servers.warnings]).toEqual([
+  expect([servers.ready, servers.rejections, servers.warnings]).toEqual([
     [],
     [],
     Array(4).fill(expect.stringMatching(/cannot execute operation 1.* Start a0 too/)),
@@ -282,7 +282,7 @@ test('a crashed server follows the others to a higher version by a clean stop', 
   servers.deposit(0);
   servers.stop([1, 2], 'cleanly');
   servers.start(ALL, STRICT_V2);
-  expect([servers.deposit(900), servers.refusals.splice(0).length]).toEqual([1900, 1]);
+  expect([servers.deposit(900), servers.rejections.splice(0).length]).toEqual([1900, 1]);
   servers.start([0], OLD);
   servers.run(25_000);
   servers.stop([0], 'cleanly');
@@ -315,7 +315,7 @@ test('servers that accept different replays end with one state', () => {
   }
   servers.stop(ALL, 'kill');
   servers.start(ALL, STRICT);
-  const named = servers.refusals.map((refusal) => Number(refusal.split('=').at(-1)));
+  const named = servers.rejections.map((rejection) => Number(rejection.split('=').at(-1)));
   expect(new Set(named).size).toBe(3);
   for (const index of ALL) servers.start([index], STRICT, named[index]);
   expect(servers.balances()).toEqual(Array(4).fill(100));
@@ -330,7 +330,7 @@ const restart = fc.record({
 });
 
 test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
-  'new code keeps the balance, if necessary by the advice of its refusal',
+  'new code keeps the balance, if necessary by the advice of its rejection',
   (restarts) => {
     const servers = new Deployment();
     let previous = OLD;
@@ -343,7 +343,7 @@ test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
         servers.run(delayMs);
       }
       expect([received, undefined]).toContain(servers.balances()[0]);
-      if (servers.refusals.splice(0).length > 0) {
+      if (servers.rejections.splice(0).length > 0) {
         expect(code !== previous && stops.some((how) => how !== 'cleanly')).toBe(true);
         const refused = ALL.filter((index) => !servers.running.get(index)?.change.hasTakenOver);
         for (const each of [previous, code]) {
@@ -352,7 +352,7 @@ test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
           servers.run(8000);
         }
       }
-      expect([servers.balances(), servers.refusals]).toEqual([Array(4).fill(received), []]);
+      expect([servers.balances(), servers.rejections]).toEqual([Array(4).fill(received), []]);
       previous = code;
     }
   },

@@ -185,7 +185,7 @@ export class CodeChange {
     const hasReplayed = (replayCheck?.savedAt ?? operation) < operation;
     if (this.#status === STATUS.changed && hasReplayed && !this.#origin.isCandidate)
       this.#unprovenAt = operation;
-    // A state of a higher version would keep the previous code from starting, which a refusal advises.
+    // A state of a higher version would keep the previous code from starting, which a rejection advises.
     const isHigherVersion = () =>
       (policy.versionOf?.(constants.me) ?? 1) > (journal?.storage.requestsVersion ?? 1);
     policy.isProvisional = () =>

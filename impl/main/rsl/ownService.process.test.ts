@@ -69,8 +69,8 @@ test('a refused start changes no file, and the way out keeps the balance', async
   for (const amount of [900, ...Array(10).fill(15)]) await deposit(amount);
   await server.stop('SIGKILL');
   const before = contentsOf(data(1));
-  const refusal = (text: string) => ({ code: 2, stderr: expect.stringContaining(text) });
-  expect(await launch(1, strict, 'window=4').ended).toMatchObject(refusal('acceptreplay=1'));
+  const rejection = (text: string) => ({ code: 2, stderr: expect.stringContaining(text) });
+  expect(await launch(1, strict, 'window=4').ended).toMatchObject(rejection('acceptreplay=1'));
   expect(contentsOf(data(1))).toEqual(before);
 
   server = await start(1, {}, 'window=4');
@@ -79,7 +79,7 @@ test('a refused start changes no file, and the way out keeps the balance', async
   server = await start(1, strict, 'window=4');
   expect(await deposit(900)).toBe(1050);
   await server.stop();
-  expect(await launch(1, {}, 'window=4').ended).toMatchObject(refusal('a state of version 2'));
+  expect(await launch(1, {}, 'window=4').ended).toMatchObject(rejection('a state of version 2'));
 });
 
 test('an exception undoes its call, and recovery, traces and data agree', async () => {

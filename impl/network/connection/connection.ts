@@ -32,11 +32,11 @@ export interface ConnectionListener {
   /** Bytes arrived from the peer. */
   heard(): void;
   /** The peer sent its first hello, or an updated one. */
-  greeted(connection: PeerConnection, hello: Hello): void;
+  onHello(connection: PeerConnection, hello: Hello): void;
   /** The peer's first frame was a message instead of a hello. */
-  omittedGreeting(): void;
+  onMissingHello(): void;
   /** A chunk, or a reply to one, arrived. */
-  hearPiece(connection: PeerConnection, chunk: ChunkFrame): void;
+  onChunk(connection: PeerConnection, chunk: ChunkFrame): void;
   /** Messages arrived. Returns the ones to deliver to the host. */
   hearMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
   /** A frame of relayed messages arrived. */
@@ -279,7 +279,7 @@ export class PeerConnection implements InboxOwner {
     if (beginsWithoutHello) {
       this.#hasReceivedFrame = true;
       this.flow.begin(false);
-      this.#listener.omittedGreeting();
+      this.#listener.onMissingHello();
     }
     this.#putInInbox();
     if (this.#reader.incomplete >= largeBytes()) this.flow.onBulkReceived();
@@ -315,7 +315,7 @@ export class PeerConnection implements InboxOwner {
     const chunk = decodeChunk(frame);
     if (chunk === undefined || this.isMuted) return;
     if (chunk.kind === 'chunk' && chunk.bytes.length > 0) this.flow.onBulkReceived();
-    this.#listener.hearPiece(this, chunk);
+    this.#listener.onChunk(this, chunk);
   }
 
   /** Returns false if no more frames should be processed. */
@@ -338,7 +338,7 @@ export class PeerConnection implements InboxOwner {
     this.#helloCount++;
     // Any client that sends a hello accepts updated ones.
     this.#acceptsUpdates = hello.takesNews === true || this.#listener.standing === 'client';
-    this.#listener.greeted(this, hello);
+    this.#listener.onHello(this, hello);
     if (!this.#isRejected && this.#helloCount === 1) {
       this.flow.begin(hello.takesSignals === true && this.#listener.takesSignals === true);
     }

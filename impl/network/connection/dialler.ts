@@ -14,7 +14,7 @@ import type { HandshakeFailure, HandshakeListener, IdentifiedSocket } from './pe
 /** The peer on whose behalf a dialler connects. */
 export interface DiallerOwner {
   /** Set if the server is rejected, with the reason. It is then dialled less often. */
-  readonly refusal: string | undefined;
+  readonly rejection: string | undefined;
   /** Checked before a delayed attempt. */
   readonly wantsConnection: boolean;
   opened(connection: IdentifiedSocket): void;
@@ -26,7 +26,7 @@ export interface DiallerOwner {
 interface DiallerContext {
   readonly handshake: Handshake;
   readonly limits: TransportLimits;
-  readonly greeter: Pick<HelloExchange, 'initiates'> | undefined;
+  readonly helloExchange: Pick<HelloExchange, 'initiates'> | undefined;
 }
 
 export class Dialler implements HandshakeListener {
@@ -44,7 +44,7 @@ export class Dialler implements HandshakeListener {
 
   constructor(
     server: ServerIdentity,
-    { handshake, limits, greeter: helloExchange }: DiallerContext,
+    { handshake, limits, helloExchange }: DiallerContext,
     owner: DiallerOwner,
   ) {
     // A server sends its hello first only if the service has none of the original's servers.
@@ -94,7 +94,7 @@ export class Dialler implements HandshakeListener {
   #backoffMs(): number {
     const { redialMs, redialRefusedMs } = this.#limits;
     const [minMs, maxMs] = redialMs;
-    if (this.#owner.refusal !== undefined) return redialRefusedMs;
+    if (this.#owner.rejection !== undefined) return redialRefusedMs;
     return this.#attempts === 0 ? 0 : Math.min(minMs * 2 ** (this.#attempts - 1), maxMs);
   }
 

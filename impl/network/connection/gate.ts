@@ -25,7 +25,7 @@ export const NOT_ALLOWED = 'its address is outside the networks of allow=';
 
 export interface Gate {
   /** Returns the reason for rejecting a client with this hello, or `undefined` to accept it. */
-  objectionTo(client: EndPoint, hello: Hello): string | undefined;
+  rejectionOf(client: EndPoint, hello: Hello): string | undefined;
   /** True if the client has proved a key that may use the service. */
   hasKey(client: EndPoint): boolean;
   /** Filters an admitted client's messages, and returns the messages to deliver to the host. */

@@ -34,7 +34,7 @@ const endPoint = (index: number): string => identities[index]?.endPoint ?? '';
 const start = (index: number, parameters: NamedParameters, warnings: string[] = []) =>
   bench.start(index, {
     terms: { parameters, warn: (line) => warnings.push(line) },
-    limits: { greetingMs: 300 },
+    limits: { helloTimeoutMs: 300 },
   });
 
 /** Waits for the server's next packet and checks its text. */
@@ -120,7 +120,7 @@ describe('a server', () => {
 
   test('that was rejected is accepted if it restarts and sends nothing', async () => {
     bench = new TransportFixture(identities, true);
-    const limits = { greetingMs: 300, redialRefusedMs: 10 };
+    const limits = { helloTimeoutMs: 300, redialRefusedMs: 10 };
     const one = await bench.start(0, { limits, terms: { parameters: PARAMETERS, warn: () => {} } });
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
     await until(() => one.rejectionOf(endPoint(1)) !== undefined);
@@ -185,7 +185,7 @@ describe('a client', () => {
 
   test('over the client limit is disconnected, with the reason if it sends a hello', async () => {
     bench = new TransportFixture(identities, false);
-    const limits = { clients: 1, refusals: 2, greetingMs: 300 };
+    const limits = { clients: 1, rejectedClients: 2, helloTimeoutMs: 300 };
     const server = await bench.start(0, {
       limits,
       terms: { parameters: PARAMETERS, warn: () => {} },
@@ -209,7 +209,7 @@ describe('a client', () => {
   test('of another server does not count against the limit, up to a bound', async () => {
     bench = new TransportFixture(identities, false);
     const server = await bench.start(0, {
-      limits: { clients: 1, refusals: 200, greetingMs: 60_000 },
+      limits: { clients: 1, rejectedClients: 200, helloTimeoutMs: 60_000 },
       terms: { parameters: PARAMETERS, warn: () => {} },
     });
     async function isAdmitted(name: string, isServerClient: boolean): Promise<boolean> {

@@ -59,8 +59,8 @@ export interface RequestVersions {
   readonly keepsFailedChanges?: boolean | undefined;
 }
 
-/** How long the refusal of a second process is reported to clients, while the first one is connected. */
-const REFUSAL_REPORT_MS = 600_000;
+/** How long the rejection of a second process is reported to clients, while the first one is connected. */
+const REJECTION_REPORT_MS = 600_000;
 
 /** How long the health figures in the hello for clients are cached. */
 const HEALTH_CACHE_MS = 100;
@@ -71,7 +71,7 @@ const WARNING_INTERVAL_MS = 60_000;
 /** Clients share one entry among the last warnings, because their number is unbounded. */
 const ANY_CLIENT = 'client';
 
-interface Refusal {
+interface Rejection {
   readonly name: string;
   readonly reason: string;
   readonly at: number;
@@ -88,7 +88,7 @@ export class HelloExchange {
   #knownStarts: KnownStarts | undefined;
   readonly #process = nonce().toString(36);
   /** Why servers were refused for their data. An entry ends when another process of the server is accepted. */
-  readonly #refusals = new Map<EndPoint, Refusal>();
+  readonly #rejections = new Map<EndPoint, Rejection>();
   readonly #acceptedProcesses = new Map<EndPoint, string | undefined>();
   #hasReportedMove = false;
   /** The encoded hellos for each server and for clients, cached until their content changes. */
@@ -205,17 +205,17 @@ export class HelloExchange {
     this.#toClients = this.#encode({
       health: this.host.health?.(),
       unreachable: this.host.unreachable?.(),
-      refused: this.#reportedRefusals(),
+      refused: this.#reportedRejections(),
       starts: this.starts,
     });
   }
 
-  #reportedRefusals(): Hello['refused'] {
+  #reportedRejections(): Hello['refused'] {
     const unreachable = this.host.unreachable?.() ?? [];
-    const current = [...this.#refusals].filter(
+    const current = [...this.#rejections].filter(
       ([server, { name, at }]) =>
         this.#known.servers.has(server)
-        && (unreachable.includes(name) || performance.now() - at < REFUSAL_REPORT_MS),
+        && (unreachable.includes(name) || performance.now() - at < REJECTION_REPORT_MS),
     );
     const entries = current.map(([, { name, reason }]) => [name, reason]);
     return entries.length === 0 ? undefined : Object.fromEntries(entries);
@@ -299,7 +299,7 @@ export class HelloExchange {
   checkHello(server: ServerIdentity, hello: Hello): string | undefined {
     clearTimeout(this.#missingHelloTimers.get(server.endPoint));
     this.#missingHelloTimers.delete(server.endPoint);
-    if (hello.refusal !== undefined) return this.#onRefusal(server, hello.refusal);
+    if (hello.refusal !== undefined) return this.#onRejection(server, hello.refusal);
     const conflict = this.#checkTable(server.endPoint, describe(server), hello);
     if (conflict !== undefined) {
       this.tableConflicts.set(server.endPoint, `${describe(server)} ${conflict}`);
@@ -315,7 +315,7 @@ export class HelloExchange {
       this.#onAccepted(server, hello);
       return undefined;
     }
-    if (mismatch === undefined) this.#recordRefusal(server, rejection);
+    if (mismatch === undefined) this.#recordRejection(server, rejection);
     let advice: string;
     if (versionMismatch !== undefined) advice = 'upgrade the earlier one';
     else if (mismatch !== undefined) advice = 'all servers of a service must be given the same';
@@ -325,8 +325,8 @@ export class HelloExchange {
   }
 
   /** Only a server that takes this one for a client sends a `refusal` without `isOutdated`. */
-  #onRefusal(server: ServerIdentity, refusal: string): string {
-    const rejection = `takes this server for a client, and refuses it (${refusal})`;
+  #onRejection(server: ServerIdentity, detail: string): string {
+    const rejection = `takes this server for a client, and refuses it (${detail})`;
     const causes = 'It has removed this server, or has not yet learned that it has joined';
     this.#warnAbout(server.endPoint, `${describe(server)} ${rejection}. ${causes}`);
     return rejection;
@@ -343,7 +343,7 @@ export class HelloExchange {
   #onAccepted(server: ServerIdentity, hello: Hello): void {
     const { endPoint } = server;
     if (hello.isOpening) return;
-    if (this.#acceptedProcesses.get(endPoint) !== hello.process) this.#refusals.delete(endPoint);
+    if (this.#acceptedProcesses.get(endPoint) !== hello.process) this.#rejections.delete(endPoint);
     this.#acceptedProcesses.set(endPoint, hello.process);
     if (this.historyOrder(server, hello) === 'unknown') {
       this.#warnAbout(
@@ -360,7 +360,7 @@ export class HelloExchange {
 
   /** Reports that a process of a server is refused for its data. Returns the last hello for that process. */
   refuseProcess(server: ServerIdentity, reason: string): readonly Uint8Array[] {
-    this.#recordRefusal(server, reason);
+    this.#recordRejection(server, reason);
     this.#warnAbout(
       server.endPoint,
       `WARNING - Refused ${describe(server)}: it ${reason}; ${REFUSED_PROCESS_ADVICE}`,
@@ -368,13 +368,13 @@ export class HelloExchange {
     return encodeHello({ refusal: reason, isOutdated: true }, this.#limits.payloadBytes);
   }
 
-  #recordRefusal({ endPoint, friendlyName: name }: ServerIdentity, reason: string): void {
-    this.#refusals.set(endPoint, { name, reason, at: performance.now() });
+  #recordRejection({ endPoint, friendlyName: name }: ServerIdentity, reason: string): void {
+    this.#rejections.set(endPoint, { name, reason, at: performance.now() });
   }
 
   /** Handles the other end of {@link refuseProcess}. */
-  onRefusedAsOutdated(server: ServerIdentity, refusal: string): void {
-    const reason = `${describe(server)} refuses it, because it ${refusal}`;
+  onRefusedAsOutdated(server: ServerIdentity, detail: string): void {
+    const reason = `${describe(server)} refuses it, because it ${detail}`;
     if (this.#knownStarts !== undefined) this.#knownStarts.onOutdated(reason);
     else this.#warnAbout(server.endPoint, `WARNING - Stop this server: ${reason}`);
   }
@@ -457,7 +457,10 @@ export class HelloExchange {
           + 'server; start this server with compatible=true if that one is a program of the '
           + 'original, and else update that one',
       );
-    this.#missingHelloTimers.set(server.endPoint, setTimeout(logWarning, this.#limits.greetingMs));
+    this.#missingHelloTimers.set(
+      server.endPoint,
+      setTimeout(logWarning, this.#limits.helloTimeoutMs),
+    );
   }
 }
 

@@ -32,7 +32,7 @@ export class KeyGate implements Gate {
     }));
   }
 
-  objectionTo(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
+  rejectionOf(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
     if (!proof || this.#roles.has(client)) return undefined;
     const role = this.#roleOfKey(proofSigner(proof));
     // As a user, a removed server would get replies that mislead its Redis clients.

@@ -228,12 +228,12 @@ export class RejectedConnections {
     onHello?: (hello: Hello) => void,
   ): void {
     socket.on('error', () => {}); // Errors no longer matter.
-    if (this.#sockets.size >= this.#limits.refusals) {
+    if (this.#sockets.size >= this.#limits.rejectedClients) {
       socket.destroy();
       return;
     }
     this.#sockets.add(socket);
-    const timer = setTimeout(() => socket.destroy(), this.#limits.greetingMs);
+    const timer = setTimeout(() => socket.destroy(), this.#limits.helloTimeoutMs);
     socket.once('close', () => {
       clearTimeout(timer);
       this.#sockets.delete(socket);

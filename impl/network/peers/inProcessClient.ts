@@ -22,7 +22,7 @@ export interface InProcessListener {
   /** The newest signed service file, which other clients receive in hellos. */
   receivedMembers?(file: string): void;
   /** The terms in the server's hello have changed. */
-  greeted?(): void;
+  onHello?(): void;
 }
 
 export class InProcessClient implements InboxOwner {
@@ -66,7 +66,7 @@ export class InProcessClient implements InboxOwner {
   }
 
   announceTerms(): void {
-    queueMicrotask(() => this.#listener.greeted?.());
+    queueMicrotask(() => this.#listener.onHello?.());
   }
 
   reportBusy(): void {

@@ -5,7 +5,7 @@
  * `flush` writes them together to the newest connection, whichever side opened it. If a server has no connection, it is
  * dialled while the messages wait. A message is dropped after three failed attempts.
  *
- * `attach` adds a connection, which reports its events through the methods of {@link ConnectionListener}. `greeted`
+ * `attach` adds a connection, which reports its events through the methods of {@link ConnectionListener}. `onHello`
  * checks the peer's *hello*, its announcement of parameters and capabilities. A server with different parameters is
  * rejected. It is still dialled occasionally, but is sent no messages until its hello has the right parameters.
  *
@@ -54,11 +54,11 @@ export interface PeerContext {
   readonly counters: TransportCounters;
   readonly silenceTimes: FailureDetectorTimes;
   readonly inboxes: Inboxes;
-  readonly pieces: ChunkReceiver;
+  readonly chunks: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
   /** If absent, no hellos are sent and incoming ones are ignored. */
-  readonly greeter: HelloExchange | undefined;
+  readonly helloExchange: HelloExchange | undefined;
   readonly serverClients?: ServerClients;
   /** Rejects clients and filters their messages. */
   readonly gate?: Gate | undefined;
@@ -89,7 +89,7 @@ export interface PeerContext {
   takeSpareRoom(bytes: number): boolean;
   readonly unreadReplies?: UnreadReplies;
   /** The peer exceeded a limit, and its connection was closed. */
-  troubled(peer: TransportPeer, reason: string): void;
+  exceededLimit(peer: TransportPeer, reason: string): void;
   readonly classifier?: MessageClassifier & Pick<Traffic, 'prefersLossToDelay' | 'carriesRequest'>;
   /** Bulk data is in transit on a connection, or it is not being read. */
   delayed?(): void;
@@ -206,7 +206,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   get takesSignals(): boolean {
-    return this.#context.greeter?.initiates === true;
+    return this.#context.helloExchange?.initiates === true;
   }
 
   /** The send window, in bytes: 0 without a connection, and unlimited for a server that takes no signals. */
@@ -227,7 +227,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   /** Why the peer is rejected, or `undefined` if it is accepted. */
-  get refusal(): string | undefined {
+  get rejection(): string | undefined {
     return this.#rejection;
   }
 
@@ -269,9 +269,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
       this.dial();
       return false;
     }
-    if (this.#context.greeter === undefined) return true;
+    if (this.#context.helloExchange === undefined) return true;
     const age = performance.now() - connection.openedAt;
-    return connection.hasReceivedFrame || age >= this.#context.limits.greetingMs;
+    return connection.hasReceivedFrame || age >= this.#context.limits.helloTimeoutMs;
   }
 
   /**
@@ -334,7 +334,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return true;
   }
 
-  hearPiece(connection: PeerConnection, chunk: ChunkFrame): void {
+  onChunk(connection: PeerConnection, chunk: ChunkFrame): void {
     if (this.server !== undefined) this.#transfers.onChunk(connection, chunk);
   }
 
@@ -342,8 +342,8 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (this.server !== undefined) return this.#filterServerMessages(from, received);
     const { gate, relay, isFromClientValid, classifier, limits } = this.#context;
     if (this.#lacksKey(from)) {
-      const refusal = this.#context.refuseKeyless(this);
-      from.reject(limits, from.hasReceivedHello ? encodeHello({ refusal }) : []);
+      const rejection = this.#context.refuseKeyless(this);
+      from.reject(limits, from.hasReceivedHello ? encodeHello({ refusal: rejection }) : []);
       return [];
     }
     const valid = isFromClientValid ? received.filter(isFromClientValid) : received;
@@ -419,7 +419,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   /** Adds a new connection and uses it for all further sends. */
   attach(opened: IdentifiedSocket, needsKey: boolean): void {
-    const { inboxes, counters, limits, greeter: helloExchange } = this.#context;
+    const { inboxes, counters, limits, helloExchange } = this.#context;
     opened.reader.limit = this.server
       ? Math.max(limits.payloadBytes, PROBE_BYTES)
       : limits.clientPayloadBytes;
@@ -433,7 +433,10 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#surplusConnection()?.retire(limits);
     if (this.server && helloExchange?.initiates) connection.sendHello(helloExchange.helloFor(this));
     if (this.#rejection !== undefined) {
-      this.#rejectionTimer ??= setTimeout(() => this.#setRejection(undefined), limits.greetingMs);
+      this.#rejectionTimer ??= setTimeout(
+        () => this.#setRejection(undefined),
+        limits.helloTimeoutMs,
+      );
     }
     this.flush();
     this.#transfers.resume();
@@ -559,21 +562,21 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     if (this.#failureDetector.check(connection, canProbe)) this.#context.reachChanged();
     if (this.#failureDetector.isSilent && !this.#context.isRemoved) this.dial();
     // The hello that the host waits for may be behind messages that fill its inbox. A new connection begins with it.
-    const awaitsHello = this.#context.greeter?.awaitsHelloFrom(this.endPoint);
+    const awaitsHello = this.#context.helloExchange?.awaitsHelloFrom(this.endPoint);
     if (awaitsHello && this.#connections.some(({ isReading }) => !isReading)) this.dial();
   }
 
-  greeted(connection: PeerConnection, hello: Hello): void {
-    const { greeter: helloExchange, limits, counters } = this.#context;
+  onHello(connection: PeerConnection, hello: Hello): void {
+    const { helloExchange, limits, counters } = this.#context;
     if (helloExchange === undefined) return;
     const serverKind = hello.hasMoved ? 'moved' : 'vouching';
     if (hello.members !== undefined)
       this.#context.hearMembers(this, hello.members, this.server ? serverKind : 'other');
     if (this.#closed) return; // The new service file changed this peer's role.
     if (this.server === undefined) {
-      const refusal = this.#clientRefusal(connection, hello);
-      if (refusal !== undefined) {
-        connection.reject(limits, encodeHello({ refusal }));
+      const rejection = this.#clientRejection(connection, hello);
+      if (rejection !== undefined) {
+        connection.reject(limits, encodeHello({ refusal: rejection }));
         return;
       }
       connection.sendHello(helloExchange.helloFor(this, hello));
@@ -609,7 +612,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   recheckHellos(): void {
     const hellos = this.#processes?.hellos ?? [];
     for (const [connection, hello] of hellos)
-      if (connection.isOpen) this.greeted(connection, hello);
+      if (connection.isOpen) this.onHello(connection, hello);
     if (hellos.length > 0) this.#discardUnlessConnected();
   }
 
@@ -622,7 +625,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   refuseProcess(connection: PeerConnection, reason: string): void {
-    const { greeter: helloExchange, counters } = this.#context;
+    const { helloExchange, counters } = this.#context;
     if (helloExchange === undefined || this.server === undefined) return;
     counters.refused.otherParameters++;
     connection.sendHello(helloExchange.helloFor(this));
@@ -640,13 +643,13 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   /** Returns and counts the reason for rejecting a client, if there is one. */
-  #clientRefusal(connection: PeerConnection, hello: Hello): string | undefined {
-    const { gate, greeter: helloExchange, counters, hasClientKeys } = this.#context;
+  #clientRejection(connection: PeerConnection, hello: Hello): string | undefined {
+    const { gate, helloExchange, counters, hasClientKeys } = this.#context;
     if (hello.proof === NO_PROOF && this.#lacksKey(connection))
       return this.#context.refuseKeyless(this);
     // In a service without client keys, a key adds nothing to an allowed address.
     const checksKey = hasClientKeys || connection.needsKey;
-    const gateRejection = checksKey ? gate?.objectionTo(this.endPoint, hello) : undefined;
+    const gateRejection = checksKey ? gate?.rejectionOf(this.endPoint, hello) : undefined;
     if (gateRejection !== undefined) {
       counters.refused.unknownKey++;
       return gateRejection;
@@ -656,9 +659,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     return conflict;
   }
 
-  omittedGreeting(): void {
+  onMissingHello(): void {
     if (this.server === undefined) return;
-    this.#context.greeter?.onMissingHello(this.server);
+    this.#context.helloExchange?.onMissingHello(this.server);
     this.#transfers.onHello({});
     this.#hello = {};
     this.#transfers.end();
@@ -674,7 +677,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
   }
 
   closeWithReason(connection: PeerConnection, reason: string): boolean {
-    const { greeter: helloExchange, limits } = this.#context;
+    const { helloExchange, limits } = this.#context;
     if (this.server !== undefined || helloExchange === undefined) return false;
     connection.reject(limits, helloExchange.closingHello(reason));
     return true;
@@ -685,9 +688,9 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
     this.#processes?.closed(connection);
     this.#context.unreadReplies?.delete(connection);
     // The sender of these messages can no longer be checked.
-    if (this.server && this.#context.greeter?.isOpening) this.#discardUnlessConnected();
+    if (this.server && this.#context.helloExchange?.isOpening) this.#discardUnlessConnected();
     this.#context.reachChanged();
-    if (reason !== undefined) this.#context.troubled(this, reason);
+    if (reason !== undefined) this.#context.exceededLimit(this, reason);
     this.#transfers.resume();
     if (this.#connections.length > 0) return;
     this.#cancelRejectionTimer();
@@ -701,7 +704,7 @@ export class TransportPeer implements ConnectionListener, DiallerOwner {
 
   dialFailed(failure: HandshakeFailure, isRepeat: boolean): void {
     this.#context.counters.dialsFailed++;
-    this.#context.greeter?.tableConflicts.delete(this.endPoint);
+    this.#context.helloExchange?.tableConflicts.delete(this.endPoint);
     this.#context.dialFailed(failure, isRepeat);
     if (failure.isRefused && this.connectionsOpened > 0 && !this.isConnected && !this.#isGone) {
       this.#isGone = true;

@@ -51,11 +51,11 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly silenceTimes: FailureDetectorTimes;
   readonly inboxes: Inboxes;
   /** Reassembles chunked messages, such as snapshots. */
-  readonly pieces: ChunkReceiver;
+  readonly chunks: ChunkReceiver;
   readonly relay: Relay;
   readonly handshake: Handshake;
   /** Builds and checks hellos. Its `initiates` is false with `compatible=true`. */
-  readonly greeter: HelloExchange | undefined;
+  readonly helloExchange: HelloExchange | undefined;
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   readonly reports: ProgressReports;
   readonly unreadReplies: UnreadReplies;
@@ -96,7 +96,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   #onEmpty = (): void => {};
 
   constructor(
-    shared: Pick<PeerContext, 'limits' | 'counters' | 'inboxes' | 'handshake' | 'greeter'>,
+    shared: Pick<PeerContext, 'limits' | 'counters' | 'inboxes' | 'handshake' | 'helloExchange'>,
     known: KnownService,
     options: {
       readonly me: EndPoint;
@@ -114,13 +114,13 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.inboxes = shared.inboxes;
     const { silenceMs } = shared.limits;
     this.silenceTimes = { silenceMs, checkMs: silenceMs / 2, heartbeatMs: options.heartbeatMs };
-    this.pieces = new ChunkReceiver(shared.limits.payloadBytes);
+    this.chunks = new ChunkReceiver(shared.limits.payloadBytes);
     this.relay = new Relay(shared, this.#peers);
     this.reports = new ProgressReports(this.#peers, shared.inboxes);
     this.reports.pacer = this.pacer;
     this.inboxes.pacer = this.pacer;
     this.handshake = shared.handshake;
-    this.greeter = shared.greeter;
+    this.helloExchange = shared.helloExchange;
     this.#rejectedConnections = new RejectedConnections(shared.limits);
     this.#me = options.me;
     this.#known = known;
@@ -161,34 +161,34 @@ export class PeerTable implements PeerContext, ListenerOwner {
 
   /** Sends the store ids to the other servers, before any other message. */
   announceStores(stores: PeerStores): void {
-    if (this.greeter === undefined) return;
-    this.greeter.stores = stores;
+    if (this.helloExchange === undefined) return;
+    this.helloExchange.stores = stores;
     this.#announce();
     for (const peer of this.others()) peer.recheckHellos();
   }
 
   /** Sends all peers the request versions that this server supports and requires. */
   announceVersions(versions: RequestVersions): void {
-    if (this.greeter === undefined) return;
-    this.greeter.versions = versions;
-    this.greeter.refresh();
+    if (this.helloExchange === undefined) return;
+    this.helloExchange.versions = versions;
+    this.helloExchange.refresh();
     this.#announce();
   }
 
   /** Sends all clients the ids of the server's latest starts. */
   announceStarts(starts: readonly string[]): void {
-    if (this.greeter === undefined) return;
-    this.greeter.starts = starts;
-    this.greeter.refresh();
+    if (this.helloExchange === undefined) return;
+    this.helloExchange.starts = starts;
+    this.helloExchange.refresh();
     this.#announce();
   }
 
   /** Sends all peers the new terms. A later stage may reject a server that is connected. */
   announceTracking(terms: TrackingTerms): void {
-    if (this.greeter === undefined) return;
-    const isNewStage = terms.tracking !== this.greeter.tracking.tracking;
-    this.greeter.tracking = terms;
-    this.greeter.refresh();
+    if (this.helloExchange === undefined) return;
+    const isNewStage = terms.tracking !== this.helloExchange.tracking.tracking;
+    this.helloExchange.tracking = terms;
+    this.helloExchange.refresh();
     this.#announce();
     if (isNewStage) for (const peer of this.others()) peer.recheckHellos();
   }
@@ -230,7 +230,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     file: string,
     sender: FileSender = 'other',
   ): void {
-    if (this.#closed || this.greeter?.initiates !== true) return;
+    if (this.#closed || this.helloExchange?.initiates !== true) return;
     const problem = this.#known.receiveFile(file, sender);
     if (problem === undefined) return;
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
@@ -279,7 +279,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   async close(): Promise<void> {
     this.#closed = true;
     this.#rejectedConnections.close();
-    this.greeter?.close();
+    this.helloExchange?.close();
     clearTimeout(this.#announceTimer);
     clearInterval(this.#livenessTimer);
     this.reports.stop();
@@ -368,7 +368,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     if (this.#closed) this.#checkEmpty();
   }
 
-  troubled(peer: TransportPeer, reason: string): void {
+  exceededLimit(peer: TransportPeer, reason: string): void {
     this.#log.line(`Closed the connection with ${this.#nameOf(peer)}: ${reason}`);
   }
 
@@ -434,7 +434,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     }
     this.onReachChanged();
     this.onServersChanged();
-    this.greeter?.refresh();
+    this.helloExchange?.refresh();
     this.#announceTimer ??= setTimeout(
       () => this.#announce(),
       Math.max(0, this.#announcedAt + ANNOUNCE_INTERVAL_MS - performance.now()),
@@ -445,7 +445,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     clearTimeout(this.#announceTimer);
     this.#announceTimer = undefined;
     this.#announcedAt = performance.now();
-    const { greeter: helloExchange } = this;
+    const { helloExchange } = this;
     if (helloExchange === undefined) return;
     for (const peer of this.#peers.values()) peer.sendUpdatedHello(helloExchange);
   }

@@ -24,7 +24,7 @@ interface TransferContext {
   readonly limits: TransportLimits;
   readonly counters: TransportCounters;
   readonly inboxes: Inboxes;
-  readonly pieces: ChunkReceiver;
+  readonly chunks: ChunkReceiver;
 }
 
 export class PeerTransfers implements LongMessages {
@@ -100,7 +100,7 @@ export class PeerTransfers implements LongMessages {
       this.#longReceiver.receive(chunk);
       return;
     }
-    const reply = this.#context.pieces.receive(this.#endPoint, chunk);
+    const reply = this.#context.chunks.receive(this.#endPoint, chunk);
     if (reply !== undefined) connection.tell(reply);
   }
 

@@ -97,7 +97,7 @@ test.each([
   ['earlier', Infinity, 1],
   ['earlier', 0, 0],
 ] as const)(
-  'with a %s history, a process that lives for %d ms has %d refusals',
+  'with a %s history, a process that lives for %d ms has %d rejections',
   (order, diesAt, count) => {
     const [current, other] = [connect(), connect({ diesAt })];
     admit(current, 'a');

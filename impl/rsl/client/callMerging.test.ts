@@ -43,8 +43,8 @@ function setUp(store = newStore(), clientOptions = {}) {
   const timers = new VirtualTimers();
   const answer = (request) => Buffer.from(store.handleRequest(bytesOf(request))).toString('latin1');
   const replicas = new FakeReplicas({ servers: 2, allReply: false, delay: 5, answer }, timers, 1);
-  const greeting = () => ({ executesRequests: store.version });
-  const network = (listener) => Object.assign(replicas.network(listener), { greeting });
+  const helloOf = () => ({ executesRequests: store.version });
+  const network = (listener) => Object.assign(replicas.network(listener), { helloOf });
   const client = RslClient.over(network, timers, clientOptions);
   for (const server of [0, 1]) replicas.connect(server);
   const merger = STORE_MERGER;

@@ -35,8 +35,8 @@ function connect(bytesPerMs) {
     };
     return {
       names: ['server'],
-      trouble: () => undefined,
-      greeting: () => ({ executesRequests: version }),
+      connectionError: () => undefined,
+      helloOf: () => ({ executesRequests: version }),
       movement: () => ({ at: timers.now(), isReported: true }),
       send: (_, message) => carry('up', message, () => answer(parse(message, false))) ?? true,
     };

@@ -10,8 +10,8 @@ function fixture(options) {
   const [timers, events] = [new VirtualTimers(), []];
   const network = {
     names: [...'abc'],
-    trouble() {},
-    greeting: () => ({ takesReads: true }),
+    connectionError() {},
+    helloOf: () => ({ takesReads: true }),
     close: vi.fn(),
     renew: vi.fn(),
     send: (server, message) =>
@@ -22,7 +22,7 @@ function fixture(options) {
   const connect = vi.fn(() => network);
   const client = RslClient.over(connect, timers, { retry: 1_000, ...options });
   const [listener] = connect.mock.lastCall;
-  listener.greeted(0);
+  listener.onHello(0);
   for (const server of [0, 1, 2]) listener.connected(server);
   const submit = (options, bytes = Buffer.of()) =>
     client.request(bytes, { resolve() {}, reject: ({ name }) => events.push(name) }, options);
@@ -166,8 +166,8 @@ test.for([
   [{}, 'ServersOutdatedError'],
 ])('a disconnected server with the hello %j leaves a new request as %s', ([hello, expected]) => {
   const { network, submit, after } = fixture();
-  network.trouble = (server) => (server === 2 ? 'down' : undefined);
-  network.greeting = (server) => (server === 2 ? hello : { parameters: { requestsversion: 2 } });
+  network.connectionError = (server) => (server === 2 ? 'down' : undefined);
+  network.helloOf = (server) => (server === 2 ? hello : { parameters: { requestsversion: 2 } });
   submit({ requestsVersion: 2 });
   expect(after()).toBe(expected);
 });
@@ -177,8 +177,8 @@ test.for([
   [[{ takesReads: true }], 'a1r'],
 ])('with only the hellos %j, a read is sent as %s', ([hellos, expected]) => {
   const { network, listener, submit, after } = fixture();
-  network.greeting = (server) => hellos[server];
-  listener.greeted(0);
+  network.helloOf = (server) => hellos[server];
+  listener.onHello(0);
   submit({ reads: true });
   expect(after()).toBe(expected);
 });

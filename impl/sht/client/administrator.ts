@@ -257,6 +257,10 @@ export class ShtAdministrator {
   }
 
   #silentHostError(host: number): SilentHostError {
-    return new SilentHostError(this.nameOf(host), this.#timeout, this.#hosts.network.trouble(host));
+    return new SilentHostError(
+      this.nameOf(host),
+      this.#timeout,
+      this.#hosts.network.connectionError(host),
+    );
   }
 }

@@ -100,10 +100,10 @@ function mockHostSession(initialHello: Hello = {}) {
   let sent: (Message | undefined)[] = [];
   const network = {
     send: (_: number, message: Uint8Array) => sent.push(parse(message, false)) > 0,
-    greeting: () => hello,
+    helloOf: () => hello,
     renew() {},
     names: [],
-    trouble: () => undefined,
+    connectionError: () => undefined,
     close() {},
   };
   const dst = Buffer.from(HOST_NAMES[0] ?? '', 'hex');
@@ -148,7 +148,7 @@ function mockHostSession(initialHello: Hello = {}) {
     },
     sendHello(next: Hello) {
       hello = next;
-      session.greeted();
+      session.onHello();
     },
     reconnect(next = hello) {
       session.disconnected();

@@ -168,7 +168,7 @@ export class HostSession {
   }
 
   get #hello(): Hello {
-    return this.#network.greeting?.(this.#host) ?? {};
+    return this.#network.helloOf?.(this.#host) ?? {};
   }
 
   /** Called whenever a hello may have arrived. */
@@ -206,7 +206,7 @@ export class HostSession {
   }
 
   /** Called when the host's hello arrives. Checks the waiting requests against it. */
-  greeted(): void {
+  onHello(): void {
     if (this.#connected) this.#chooseKind(); // The hello arrived late.
     const { refusal: reason } = this.#hello;
     // Only a rejection that closed an established connection concerns the requests in flight.

@@ -47,7 +47,7 @@ export class ShtHosts {
         this.conversations[host]?.connected();
         this.#firstConnections.notifyChange();
       },
-      greeted: (host) => this.conversations[host]?.greeted(),
+      onHello: (host) => this.conversations[host]?.onHello(),
       failed: () => this.#firstConnections.notifyChange(),
       disconnected: (host, isReplaced) => this.conversations[host]?.disconnected(isReplaced),
       drained: (host) => this.conversations[host]?.drained(),

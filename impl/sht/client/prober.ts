@@ -87,7 +87,7 @@ export class Prober {
   }
 
   get rejectsClient(): boolean {
-    return this.#hosts.network.greeting?.(this.#host)?.refusal !== undefined;
+    return this.#hosts.network.helloOf?.(this.#host)?.refusal !== undefined;
   }
 
   /** Must be called periodically while there are unsettled calls. */
