@@ -14,9 +14,9 @@ import {
 } from '../simulator/supervision/stepTimeout.ts';
 import { formatWaiver } from '../simulator/waivers.ts';
 import type { Behaviours } from './behaviour/behaviour.ts';
-import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
 import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
 import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
+import { type BehaviourOutcome, endOf } from './behaviour/outcome.ts';
 import type { NewCoverage } from './corpusGuide.ts';
 import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
 import { addAimCounts } from './coverage/aims.ts';
@@ -188,7 +188,7 @@ function shrinkFailure(
     signal: heartbeat,
     stepTimeoutMs,
   });
-  const { violation: found, schedule, seen, anyState } = outcome;
+  const { violation: found, schedule, seen, end } = outcome;
   if (wasEndless && found === undefined) return undefined;
   const difference = wasEndless ? undefined : findNondeterminism(behaviours, plan, heartbeat);
   if (difference !== undefined || found === undefined || schedule === undefined) {
@@ -197,11 +197,11 @@ function shrinkFailure(
     return { ...common, refusal: nondeterminism, length: seen.steps };
   }
   // The violation is a single step from an arbitrary state, so only the configuration can be simplified.
-  if (anyState) {
+  if (end === 'violatedFromArbitraryState') {
     return { ...common, foundIn: config, ...simplestStep(service, testCase, found), length: 1 };
   }
   // The shrinker's runs get the signal and the step timeout. An aborted run counts as having no violation.
-  const stopped = { ...outcome, violation: undefined };
+  const stopped = { ...outcome, ...endOf(undefined) };
   const stoppable = {
     usual: defaultConfigFor(service, config),
     behaviours: (simpler: unknown): Behaviours => {
@@ -256,7 +256,8 @@ function simplestStep(
   let violation = target;
   const simple = simplify(config, service.usual ?? config, (simpler) => {
     const outcome = behavioursIfValid(service, simpler)?.run(onlyStep);
-    if (!outcome?.anyState || outcome.violation?.clause !== target.clause) return false;
+    if (outcome?.end !== 'violatedFromArbitraryState' || outcome.violation.clause !== target.clause)
+      return false;
     violation = outcome.violation;
     return true;
   });
@@ -272,7 +273,7 @@ function addOutcome(
   outcome: BehaviourOutcome,
   never: readonly string[],
 ): void {
-  const { seen, promise, historyStats } = outcome;
+  const { seen, liveness, historyStats } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
   addOptional(tally, 'work', outcome.work);
   for (const waiver of new Set(outcome.waived?.map(formatWaiver)))
@@ -284,7 +285,7 @@ function addOutcome(
   tally.trialRecoveries += seen.trialRecoveries ?? 0;
   tally.requests += outcome.requests;
   for (const key of ['steps', 'specSteps', 'messages', 'packets'] as const) tally[key] += seen[key];
-  if (promise !== undefined) tally[promise]++;
+  if (liveness !== undefined) tally[liveness]++;
   if (historyStats !== undefined) {
     tally.histories++;
     tally.calls += historyStats.calls;

@@ -17,7 +17,7 @@ import {
   smallLimits,
 } from '../simulator/smallLimits.ts';
 import type { Behaviours } from './behaviour/behaviour.ts';
-import type { BehaviourOutcome } from './behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from './behaviour/outcome.ts';
 import { fixesNothing } from './generation/settings.ts';
 import type { AnyCampaignService } from './services.ts';
 

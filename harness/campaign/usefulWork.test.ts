@@ -32,9 +32,9 @@ test('a leader that hands over counts as a change', () => {
 
 test('an idle limit ends the faults early, and liveness is still checked', () => {
   const plan = { ...PLAN, steps: 5_000, maxIdleSteps: 50, faults: { ...NO_FAULTS, loss: 1 } };
-  const { seen, promise } = RSL.behaviours(CONFIG).run(plan);
+  const { seen, liveness } = RSL.behaviours(CONFIG).run(plan);
   expect(seen.steps).toBeLessThan(1_000);
-  expect(promise).toBe('kept');
+  expect(liveness).toBe('kept');
 });
 
 test.each(['rsl', 'sht'])(

@@ -2,6 +2,7 @@
 import { SystemViolation } from '../../refinement/framework/violation.ts';
 import type { Behaviours } from '../campaign/behaviour/behaviour.ts';
 import { determinismViolationWith, findNondeterminism } from '../campaign/behaviour/determinism.ts';
+import { endOf } from '../campaign/behaviour/outcome.ts';
 import type { PurityCheck } from './purityCheck.ts';
 
 export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Behaviours {
@@ -11,7 +12,8 @@ export function withPurityCheck(behaviours: Behaviours, purity: PurityCheck): Be
     const failed = outcome.violation === undefined ? purity.recheck() : undefined;
     if (failed === undefined) return outcome;
     const location = { host: 'the system', step: outcome.seen.steps, action: 'is checked' };
-    return { ...outcome, violation: new SystemViolation(location, { failed }) };
+    const violation = new SystemViolation(location, { failed });
+    return { ...outcome, ...endOf(violation, outcome.liveness, outcome.endedAfter) };
   };
   return {
     ...behaviours,

@@ -18,10 +18,11 @@ import {
   type StepLocation,
 } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
-import type { BehaviourOutcome } from '../campaign/behaviour/behaviourRun.ts';
+import type { BehaviourCounts } from '../campaign/behaviour/outcome.ts';
 import type { AddCount } from '../campaign/coverage/gaps.ts';
 import type { DifferingTable } from '../record/record.ts';
 import type { HistoryCheckStats } from '../simulator/clients/historyRecorder.ts';
+import type { LivenessResult } from '../simulator/liveness.ts';
 import { Stopped } from '../simulator/supervision/stepTimeout.ts';
 import {
   type Cause,
@@ -55,9 +56,9 @@ export interface Observation extends ObservationContext {
 
 /** The checks that were made on a behaviour. */
 export type CheckSummary = Pick<
-  BehaviourOutcome,
-  'checked' | 'sometimes' | 'promise' | 'historyStats' | 'waived' | 'occasions' | 'work'
->;
+  BehaviourCounts,
+  'checked' | 'sometimes' | 'historyStats' | 'waived' | 'occasions' | 'work'
+> & { readonly liveness: LivenessResult | undefined };
 
 /** Number of a terminated program's last output lines that a violation shows. */
 const LAST_LINES = 5;

@@ -116,7 +116,7 @@ export class SpecChecker extends ProgramChecker {
     return {
       checked: spec ? { B3: observations.length } : hasQueries ? { B3: this.#commits.length } : {},
       sometimes: { ...Object.fromEntries(observed), ...this.#sometimes.met },
-      promise: eventually && (this.#isUndecided ? 'undecided' : 'kept'),
+      liveness: eventually && (this.#isUndecided ? 'undecided' : 'kept'),
       historyStats,
     };
   }

@@ -35,6 +35,9 @@ export interface LastingFaults {
   readonly slowDisk?: { readonly host: number; readonly flushMs: number } | undefined;
 }
 
+/** `kept` means that the liveness checks passed, and `undecided` that they could not be applied or finished. */
+export type LivenessResult = 'kept' | 'undecided';
+
 /** A running check of one liveness property. */
 export interface LivenessCheck<Payload> {
   /** The property as a sentence; the clause of a violation. */

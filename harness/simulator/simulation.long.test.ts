@@ -2,7 +2,7 @@
 import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { behavioursOf, protocolBehavioursOf } from '../campaign/behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../campaign/behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../campaign/behaviour/outcome.ts';
 import { faultPlans } from '../campaign/generation/plans.ts';
 import {
   PING_PROTOCOL_WITHOUT_RESTART,

@@ -24,7 +24,12 @@ import { FaultyNetwork, HealedNetwork } from './faults/network.ts';
 import { type HealPlan, type Plan, randomHealPlan } from './faults/plan.ts';
 import { TrafficSummary } from './faults/traffic.ts';
 import { type MachineFault, randomDiskLatency, randomMachineFault } from './hosts/machine.ts';
-import { type HealedConditions, type LivenessCheck, livenessViolation } from './liveness.ts';
+import {
+  type HealedConditions,
+  type LivenessCheck,
+  type LivenessResult,
+  livenessViolation,
+} from './liveness.ts';
 import { Random } from './random.ts';
 import { Stopped } from './supervision/stepTimeout.ts';
 import { SIMULATOR_WAIVERS } from './waivers.ts';
@@ -59,7 +64,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   /** Called with the simulator's time when it continues after a quiet phase. */
   onResume: ((now: number) => void) | undefined;
   /** The result of the liveness check, if there was one. `kept` means that it passed. */
-  promise: 'kept' | 'undecided' | undefined;
+  livenessResult: LivenessResult | undefined;
   /** The step count at which the run was cut short, if it was. A plan with that many steps reproduces it. */
   endedAfter: number | undefined;
   readonly #world: SimWorld<Payload, P>;
@@ -165,7 +170,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const healPlan = this.#chooseHealPlan(progress?.silent ?? 0);
     this.onHeal?.(healPlan);
     this.heal(healPlan);
-    if (this.#hasUndecidedQuietPhase) this.promise = 'undecided';
+    if (this.#hasUndecidedQuietPhase) this.livenessResult = 'undecided';
   }
 
   #runQuietPhase(): void {
@@ -175,7 +180,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     this.onHeal?.(healPlan);
     const quiet = new Simulation(world, { seed: 0, steps: 0, faults: NO_FAULTS }, this.#signal);
     quiet.heal(healPlan, true);
-    this.#hasUndecidedQuietPhase ||= quiet.promise === 'undecided';
+    this.#hasUndecidedQuietPhase ||= quiet.livenessResult === 'undecided';
     world.resetTimeOrigin(now);
     this.onResume?.(now);
     const live = [...world.names.keys()].filter((host) => !healPlan.silent.includes(host));
@@ -204,8 +209,8 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const { machines } = this.#world;
     const stopped = healPlan.silent.filter((host) => machines?.gone.has(host) !== true);
     // After shrinking to fewer hosts, too many may be silent for liveness to be required.
-    if (stopped.length > liveness.silent) this.promise = 'undecided';
-    if (this.promise === 'undecided') return;
+    if (stopped.length > liveness.silent) this.livenessResult = 'undecided';
+    if (this.livenessResult === 'undecided') return;
     const live = [...this.#world.names.keys()].filter((host) => !healPlan.silent.includes(host));
     const { bound, maxDiskMs } = this.#resetForHealing(healPlan);
     const latency = bound + (machines === undefined ? 0 : DISK_OPERATIONS_PER_REPLY * maxDiskMs);
@@ -241,7 +246,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
 
   /** Runs until the check passes (true) or the event budget runs out (false). Throws if the check fails. */
   #runLivenessCheck(check: LivenessCheck<Payload>): boolean {
-    this.promise = undefined;
+    this.livenessResult = undefined;
     if (check.failure !== undefined)
       throw livenessViolation(check, this.#world.seen.steps, undefined);
     this.#livenessCheck = check;
@@ -253,7 +258,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     let eventsAtInstant = 0;
     for (let budget = LIVENESS_EVENT_BUDGET; check.waitsFor().length > 0; budget--) {
       if (budget === 0) {
-        this.promise = 'undecided';
+        this.livenessResult = 'undecided';
         return false;
       }
       // With remainder 1, the first poll follows a whole interval, and the last comes just before the budget ends.
@@ -268,7 +273,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
         throw livenessViolation(check, this.#world.seen.steps, isTimeStuck ? instant : undefined);
     }
     this.#world.waived.countEach({ waivable: check.waivable, waived: check.waived?.() });
-    this.promise = 'kept';
+    this.livenessResult = 'kept';
     return true;
   }
 

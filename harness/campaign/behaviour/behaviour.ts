@@ -14,11 +14,7 @@ import type { BehaviourRecord } from '../../record/record.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import { CallerWorld } from '../../simulator/callerWorld.ts';
 import { Cluster } from '../../simulator/cluster.ts';
-import {
-  emptyFaultCounts,
-  HELD_PACKET_FAULT,
-  RESTART_FAULTS,
-} from '../../simulator/faults/faults.ts';
+import { HELD_PACKET_FAULT, RESTART_FAULTS } from '../../simulator/faults/faults.ts';
 import type { Plan } from '../../simulator/faults/plan.ts';
 import type {
   AnyProtocol,
@@ -33,13 +29,13 @@ import { AttemptTimeoutError, TimedAttempts } from '../../simulator/supervision/
 import type { SimWorld } from '../../simulator/world.ts';
 import type { SimPacket } from '../../simulator/worldEvent.ts';
 import {
-  type BehaviourOutcome,
   BehaviourRun,
   type BehaviourRunOptions,
   type Driver,
   resultOrViolation,
 } from './behaviourRun.ts';
 import type { CampaignFailure } from './failure.ts';
+import { type BehaviourOutcome, emptyOutcome, endOf } from './outcome.ts';
 import type { Schedule } from './schedule.ts';
 
 /** Runs behaviours of one configuration of a service. The service's types are erased. */
@@ -204,32 +200,13 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
   };
 }
 
-/** The outcome of a behaviour without steps. */
-export const emptyOutcome = (): BehaviourOutcome => ({
-  seen: { steps: 0, specSteps: 0, messages: 0, packets: 0, actions: {} },
-  anyStateSteps: 0,
-  faults: emptyFaultCounts(),
-  sometimes: {},
-  requests: 0,
-  historyStats: undefined,
-  disabled: {},
-  clauses: {},
-  promise: undefined,
-  violation: undefined,
-  anyState: false,
-  digest: '',
-  schedule: undefined,
-  transcript: [],
-});
-
 /** The outcome of a violation in the initial state. */
 const initialViolationOutcome = (
   violation: BoundaryViolation,
   options: BehaviourRunOptions,
   record: () => BehaviourRecord,
 ): BehaviourOutcome => ({
-  ...emptyOutcome(),
-  violation,
+  ...emptyOutcome(endOf(violation)),
   schedule: options.schedule ? { events: [] } : undefined,
   transcript: options.transcript ? transcriptOf(record()) : [],
   ...(options.record && { record: record() }),

@@ -2,25 +2,20 @@
  * # One run of a behaviour: its schedule, its digest, its record and its outcome
  *
  * The events come from a random plan (`simulate`), a recorded schedule (`replay`) or a callback (`drive`). Each of
- * these methods returns a violation as the outcome's `violation`, instead of throwing it.
+ * these methods returns a violation in its outcome, instead of throwing it.
  */
 
 import { HistoryViolation } from '../../../refinement/framework/linearizability.ts';
-import type { MonitorStats } from '../../../refinement/framework/monitor.ts';
-import {
-  type Boundary,
-  BoundaryViolation,
-  type StepLocation,
-} from '../../../refinement/framework/violation.ts';
+import { BoundaryViolation, type StepLocation } from '../../../refinement/framework/violation.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import { Hasher } from '../../../spec/framework/support/fingerprint.ts';
 import { BehaviourRecorder } from '../../record/behaviourRecorder.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
-import { type TranscriptStep, transcriptOf } from '../../record/transcript.ts';
-import type { HistoryCheckStats } from '../../simulator/clients/historyRecorder.ts';
+import { transcriptOf } from '../../record/transcript.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
 import type { HealPlan, Plan } from '../../simulator/faults/plan.ts';
 import type { StateCoverage } from '../../simulator/goals/stateCoverage.ts';
+import type { LivenessResult } from '../../simulator/liveness.ts';
 import { Random } from '../../simulator/random.ts';
 import { Simulation } from '../../simulator/simulation.ts';
 import {
@@ -28,75 +23,22 @@ import {
   nonTerminationViolation,
   TimedAttempts,
 } from '../../simulator/supervision/stepTimeout.ts';
-import type { Occasions, Waiver } from '../../simulator/waivers.ts';
 import type { SimWorld, StepReport } from '../../simulator/world.ts';
 import type { SimPacket, WorldEvent } from '../../simulator/worldEvent.ts';
-import type { AimCounts } from '../coverage/coverage.ts';
-import type { ExerciseCounts } from '../coverage/gaps.ts';
 import type { CampaignOptions } from '../generation/settings.ts';
+import {
+  type BehaviourEnd,
+  type BehaviourOutcome,
+  endOf,
+  violatedFromArbitraryState,
+} from './outcome.ts';
 import {
   replaySchedule,
   type Schedule,
   type ScheduledEvent,
   toScheduledEvent,
 } from './schedule.ts';
-import { linkOf, type SentLinks } from './shrinkEvents.ts';
-
-export interface BehaviourOutcome {
-  readonly seen: MonitorStats;
-  /** Single steps from arbitrary states that were checked as well. */
-  readonly anyStateSteps: number;
-  readonly faults: FaultCounts;
-  /** Faults that could not occur, because they need packets that were never sent. */
-  readonly ruledOut?: readonly string[];
-  /** Whether each coverage goal was met. */
-  readonly sometimes: Readonly<Record<string, boolean>>;
-  /** The checks that were skipped. */
-  readonly waived?: readonly Waiver[] | undefined;
-  /** How often the checks that have waivers were applied and waived. */
-  readonly occasions?: readonly Occasions[] | undefined;
-  /** The useful work that was done, if the system counts it. */
-  readonly work?: Readonly<Record<string, number>> | undefined;
-  /** The number of checks at each required boundary, or NaN if it has no checker. Absent if unknown. */
-  readonly checked?: Readonly<Partial<Record<Boundary, number>>>;
-  /** Coverage counts of described programs, if the behaviour is part of a campaign. */
-  readonly exercised?: ExerciseCounts | undefined;
-  readonly aimed?: AimCounts | undefined;
-  /** Plain data for the systematic search that planned the behaviour. */
-  readonly feedback?: unknown;
-  /** The number of requests checked against the application that the hosts run (B6). */
-  readonly requests: number;
-  /** The result of checking the client history, or `undefined` if there were no clients. */
-  readonly historyStats: HistoryCheckStats | undefined;
-  /** How often each action was tried and found disabled. */
-  readonly disabled: Readonly<Record<string, number>>;
-  /** How often each guard clause disabled its action. */
-  readonly clauses: Readonly<Record<string, number>>;
-  /** The result of the liveness check, if there was one. `kept` means that it passed. */
-  readonly promise: 'kept' | 'undecided' | undefined;
-  readonly violation: BoundaryViolation | undefined;
-  /**
-   * The step count at which the behaviour was cut short for reaching no more rare states; see
-   * {@link BehaviourRunOptions}.
-   */
-  readonly endedAfter?: number | undefined;
-  /** True if the violation was in a single step from an arbitrary state, before the behaviour began. */
-  readonly anyState: boolean;
-  /** Equal for equal behaviours; empty unless requested. */
-  readonly digest: string;
-  /** The events that actually occurred; only if requested. */
-  readonly schedule: Schedule | undefined;
-  /** For each event of a replayed schedule, the links on which it sent packets. */
-  readonly sent?: readonly SentLinks[];
-  /** For each event of the schedule, the number of recorded steps before it; only if both were requested. */
-  readonly stepsBefore?: readonly number[];
-  /** The complete behaviour; only if requested. */
-  readonly record?: BehaviourRecord;
-  /** The steps in human-readable form, one per line; empty unless requested. */
-  readonly transcript: readonly TranscriptStep[];
-  /** The role of each participant of the record, by name. */
-  readonly roles?: ReadonlyMap<string, string>;
-}
+import { linkOf } from './shrinkEvents.ts';
 
 /** Options for one run, including which outputs to produce besides the verdict. */
 export interface BehaviourRunOptions {
@@ -135,7 +77,6 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   readonly #recorder: BehaviourRecorder<Payload, P> | undefined;
   readonly #stepsBefore: number[] = [];
   #anyStateSteps = 0;
-  #hasStarted = false;
   /** The events until the network healed, and the parameters that determine the rest. */
   #scheduleAtHeal: Schedule | undefined;
   /** The latest event and its wall-clock time. */
@@ -162,33 +103,36 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const simulation = new Simulation(this.#world, plan, signal, hasStalled);
     simulation.onHeal = (fairness) => this.#recordHeal(fairness);
     simulation.onResume = (now) => this.#recorder?.onFaultsResumed(now);
+    let hasStarted = false;
     const violation = this.#catchViolation(() => {
       this.#checkArbitraryStates(plan);
-      this.#hasStarted = true;
+      hasStarted = true;
       simulation.run();
     });
-    const { faults, promise, endedAfter } = simulation;
+    const { faults, livenessResult, endedAfter } = simulation;
+    const end =
+      violation && !hasStarted
+        ? violatedFromArbitraryState(violation)
+        : endOf(violation, livenessResult, endedAfter);
     const ruledOut = simulation.traffic.ruledOut().filter((fault) => faults[fault] === 0);
-    return { ...this.#outcome(violation, faults, promise, endedAfter), ruledOut };
+    return { ...this.#outcome(end, faults), ruledOut };
   }
 
   replay(schedule: Schedule): BehaviourOutcome {
-    this.#hasStarted = true;
     this.#sent = this.#events && [];
-    let promise: BehaviourOutcome['promise'];
+    let liveness: LivenessResult | undefined;
     const violation = this.#catchViolation(() => {
       const onHeal = (fairness: HealPlan) => this.#recordHeal(fairness);
       const onSent = ({ src, dst }: P) => this.#sent?.at(-1)?.push(linkOf(src, dst));
       const { signal, asWritten } = this.#options;
-      promise = replaySchedule(this.#world, schedule, { onHeal, onSent, signal, asWritten });
+      liveness = replaySchedule(this.#world, schedule, { onHeal, onSent, signal, asWritten });
     });
-    return this.#outcome(violation, emptyFaultCounts(), promise);
+    return this.#outcome(endOf(violation, liveness), emptyFaultCounts());
   }
 
   drive(driver: Driver): BehaviourOutcome {
-    this.#hasStarted = true;
     const violation = this.#catchViolation(() => driver(this.#world));
-    return this.#outcome(violation, emptyFaultCounts(), undefined);
+    return this.#outcome(endOf(violation), emptyFaultCounts());
   }
 
   /** Returns the violation that `run` throws, if any. Throws `AttemptTimeoutError` if the run needs more time. */
@@ -235,23 +179,18 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     recorder?.clear();
   }
 
-  #outcome(
-    violation: BoundaryViolation | undefined,
-    faults: FaultCounts,
-    promise: BehaviourOutcome['promise'],
-    endedAfter?: number,
-  ): BehaviourOutcome {
+  #outcome(end: BehaviourEnd, faults: FaultCounts): BehaviourOutcome {
+    const { violation, liveness } = end;
     const world = this.#world;
     const requests = world.requests();
     const { premises } = world;
     // A run that failed or was cut short may lack a liveness check. In any other, that means a missing checker (NaN).
-    const isLivenessAccountedFor =
-      promise !== undefined || violation !== undefined || endedAfter !== undefined;
+    const isLivenessAccountedFor = end.end !== 'completed' || liveness !== undefined;
     const checked = {
       ...world.monitor.checked,
       B6: requests,
       B7: world.historyStats?.calls,
-      liveness: isLivenessAccountedFor ? Number(promise === 'kept') : undefined,
+      liveness: isLivenessAccountedFor ? Number(liveness === 'kept') : undefined,
     };
     // The history checker does not know the hosts' step count.
     if (violation instanceof HistoryViolation) {
@@ -259,6 +198,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     }
     const record = this.#recorder?.finish(violation);
     return {
+      ...end,
       seen: world.seen,
       anyStateSteps: this.#anyStateSteps,
       faults,
@@ -273,10 +213,6 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       historyStats: world.historyStats,
       disabled: world.disabled(),
       clauses: world.clauses(),
-      promise,
-      violation,
-      endedAfter,
-      anyState: !this.#hasStarted,
       digest: this.#digest?.value ?? '',
       // Events after healing are determined by those before, so they are omitted.
       schedule:

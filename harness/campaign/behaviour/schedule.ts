@@ -135,7 +135,7 @@ export function replaySchedule<Payload, P extends SimPacket<Payload>>(
   world: SimWorld<Payload, P>,
   { events, thenFair, healsAt }: Schedule,
   { onHeal, onSent, signal, asWritten = false }: ReplayOptions<P>,
-): Simulation<Payload, P>['promise'] {
+): Simulation<Payload, P>['livenessResult'] {
   const replayer = new Replayer(world, onSent, asWritten);
   for (const event of events) replayer.apply(event);
   world.checkAll();
@@ -144,7 +144,7 @@ export function replaySchedule<Payload, P extends SimPacket<Payload>>(
   onHeal(fairness);
   const simulation = new Simulation(world, { seed: 0, steps: 0, faults: NO_FAULTS }, signal);
   simulation.heal(fairness);
-  return simulation.promise;
+  return simulation.livenessResult;
 }
 
 class Replayer<Payload, P extends SimPacket<Payload>> {

@@ -18,9 +18,9 @@ import {
   RERUN_STEP_TIMEOUT_MS,
 } from '../../simulator/supervision/stepTimeout.ts';
 import type { Behaviours } from '../behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
 import { findNondeterminism } from '../behaviour/determinism.ts';
 import { type CampaignFailure, isPlanned } from '../behaviour/failure.ts';
+import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 import type { AnyCampaignService } from '../services.ts';
 
 /** The record and verdict of a behaviour that was rerun. */

@@ -8,8 +8,8 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { clause } from '../../../spec/framework/verdict.ts';
 import { lockProtocol } from '../../services/lock/hosts.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
-import { type Behaviours, emptyOutcome, protocolBehavioursOf } from '../behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
+import { type Behaviours, protocolBehavioursOf } from '../behaviour/behaviour.ts';
+import { type BehaviourOutcome, emptyOutcome, endOf } from '../behaviour/outcome.ts';
 import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
 import { shrink, simplify } from './shrink.ts';
 
@@ -39,7 +39,7 @@ function fakeService(
         (event) => 'clock' in event && (possible === undefined || possible.includes(event.clock)),
       ),
     };
-    return { ...emptyOutcome(), violation: check(clocksOf(replayed)), schedule: replayed };
+    return { ...emptyOutcome(endOf(check(clocksOf(replayed)))), schedule: replayed };
   };
   const behaviours: Behaviours = { never: [], run: () => outcome(scheduleOf([])), replay: outcome };
   return { behaviours, eventsReplayed: () => events };

@@ -16,7 +16,7 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { neededSteps } from '../../record/dependencies.ts';
 import type { Plan } from '../../simulator/faults/plan.ts';
 import type { Behaviours } from '../behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
 import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrinkEvents.ts';
 import type { AnyCampaignService, TestCase } from '../services.ts';

@@ -14,7 +14,7 @@ import * as sht from '../../services/sht/goals.ts';
 import { shtProtocol } from '../../services/sht/hosts.ts';
 import type { AnyProtocolChange } from '../../simulator/mutation/protocolChanges.ts';
 import { type Behaviours, protocolBehavioursOf } from '../behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 import type { CampaignOptions } from '../generation/settings.ts';
 import type { TestCase } from '../services.ts';
 import { avoiding, type GoalStep, type StepGoals } from './goals.ts';

@@ -5,7 +5,7 @@
  * first run unmutated, and each mutant then runs only in those that reach it.
  */
 import fc from 'fast-check';
-import type { BehaviourOutcome } from '../../campaign/behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import type { TestCase } from '../../campaign/services.ts';
 import { campaignAt } from '../../models/system.ts';

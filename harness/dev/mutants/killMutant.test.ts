@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SystemViolation } from '../../../refinement/framework/violation.ts';
 import type { Behaviours } from '../../campaign/behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../../campaign/behaviour/behaviourRun.ts';
+import { type BehaviourOutcome, endOf } from '../../campaign/behaviour/outcome.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { serviceNamed } from '../testing/builtIn.ts';
@@ -41,7 +41,7 @@ function service(
 describe('killMutant', () => {
   test('returns the first violation and the length of the shrunk counterexample', () => {
     const result = killMutant(
-      service((outcome) => ({ ...outcome, violation })),
+      service((outcome) => ({ ...outcome, ...endOf(violation) })),
       OPTIONS,
     );
     expect(result).toMatchObject({
@@ -65,7 +65,7 @@ describe('killMutant', () => {
     const seeds = [];
     const failsLate = service((outcome, seed) => {
       if (!seeds.includes(seed)) seeds.push(seed);
-      return seed === seeds[23] ? { ...outcome, violation } : outcome;
+      return seed === seeds[23] ? { ...outcome, ...endOf(violation) } : outcome;
     });
     const options = { ...OPTIONS, limit: Number.POSITIVE_INFINITY, shrinking: 0 };
     const { behaviour, steps } = killMutant(failsLate, options);
@@ -101,7 +101,7 @@ describe('killMutant', () => {
 
   test('does not shrink if the time limit for shrinking is 0', () => {
     const result = killMutant(
-      service((outcome) => ({ ...outcome, violation })),
+      service((outcome) => ({ ...outcome, ...endOf(violation) })),
       { ...OPTIONS, shrinking: 0 },
     );
     expect(result.length).toBeUndefined();

@@ -67,10 +67,11 @@ export function killMutant(service: TestDriver, request: KillOptions): KillResul
     );
     if (result === undefined) break;
     steps += result.steps;
-    const { violation, anyState } = result;
+    const { violation, end } = result;
     if (violation === undefined) continue;
     const elapsed = nowSeconds() - startedAt;
-    const length = anyState ? 1 : shrunkLength(service, testCase, request);
+    const length =
+      end === 'violatedFromArbitraryState' ? 1 : shrunkLength(service, testCase, request);
     return { violation, behaviour, steps, seconds: elapsed, length };
   }
   return { violation: undefined, steps, seconds: nowSeconds() - startedAt, length: undefined };
@@ -104,14 +105,14 @@ function runTestCase(
   signal: BehaviourRunOptions['signal'],
 ) {
   const twice = (plan.seed >>> 0) % DETERMINISM_CHECK_PERIOD === 0;
-  const { violation, seen, digest, anyState } = behaviours.run(plan, { digest: twice, signal });
+  const { violation, seen, digest, end } = behaviours.run(plan, { digest: twice, signal });
   const { steps } = seen;
-  if (violation !== undefined) return { steps, violation: reasonOf(violation), anyState };
+  if (violation !== undefined) return { steps, violation: reasonOf(violation), end };
   if (!twice || behaviours.run(plan, { digest: true }).digest === digest) {
-    return { steps, violation: undefined, anyState };
+    return { steps, violation: undefined, end };
   }
   const clause = 'the same seed leads to the same behaviour';
-  return { steps, violation: { boundary: 'determinism' as const, clause }, anyState };
+  return { steps, violation: { boundary: 'determinism' as const, clause }, end };
 }
 
 /** Prefers the specification's clause, which mutants name, even if an invariant is reported first. */

@@ -9,8 +9,12 @@ import fc from 'fast-check';
 import { type Protocol, unchanged } from '../../../protocol/framework/action.ts';
 import { type HostRefinement, HostStepChecker } from '../../../refinement/framework/hostStep.ts';
 import { BoundaryViolation } from '../../../refinement/framework/violation.ts';
-import { emptyOutcome } from '../../campaign/behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../../campaign/behaviour/behaviourRun.ts';
+import {
+  type BehaviourOutcome,
+  emptyOutcome,
+  endOf,
+  violatedFromArbitraryState,
+} from '../../campaign/behaviour/outcome.ts';
 import type { AnyCampaignService, CampaignService } from '../../campaign/services.ts';
 import { campaignAt, type System } from '../../models/system.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
@@ -108,15 +112,9 @@ function outcomeOf(check: () => number): BehaviourOutcome {
     if (!(error instanceof BoundaryViolation)) throw error;
     violation = error;
   }
-  const empty = emptyOutcome();
-  // `anyState` marks the outcome as already minimal.
-  return {
-    ...empty,
-    seen: { ...empty.seen, steps },
-    anyStateSteps: steps,
-    violation,
-    anyState: true,
-  };
+  // Like a step from an arbitrary state, the check has no events to shrink.
+  const empty = emptyOutcome(violation ? violatedFromArbitraryState(violation) : endOf(undefined));
+  return { ...empty, seen: { ...empty.seen, steps }, anyStateSteps: steps };
 }
 
 /** Returns a mutant's test driver. Throws a RangeError if the system does not have it. */

@@ -237,7 +237,7 @@ describe('a view', () => {
     expect(checkResults(description, MISSING).violation.message).toMatch(
       /not known yet \(relation/,
     );
-    expect(checkResults(description, orders(1), LOCKED).checker.summary().promise).toBe(
+    expect(checkResults(description, orders(1), LOCKED).checker.summary().liveness).toBe(
       'undecided',
     );
   });

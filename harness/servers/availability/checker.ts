@@ -230,7 +230,7 @@ export class AvailabilityChecker extends ProgramChecker {
       checked: {},
       ...this.#waived.summary(),
       sometimes: Object.fromEntries(goals),
-      promise: 'kept',
+      liveness: 'kept',
       historyStats: undefined,
     };
   }

@@ -393,7 +393,7 @@ export class ServerChecker extends ProgramChecker {
       ...this.#waived.summary(),
       checked: this.#checked,
       sometimes: this.goals.met,
-      promise: 'kept',
+      liveness: 'kept',
       historyStats: this.#historyStats,
     };
   }

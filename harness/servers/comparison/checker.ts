@@ -95,7 +95,7 @@ export class ComparisonChecker extends ProgramChecker {
         'calls that failed in the earlier release': skipped.length,
         'loads that were late in only one of two runs': this.#excusedLoads,
       },
-      promise: compared.length > 0 ? 'kept' : 'undecided',
+      liveness: compared.length > 0 ? 'kept' : 'undecided',
       historyStats: undefined,
     };
   }

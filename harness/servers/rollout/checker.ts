@@ -114,7 +114,7 @@ export class RolloutChecker extends ProgramChecker {
       checked: {},
       ...this.#waived.summary(),
       sometimes: Object.fromEntries(Object.keys(GOALS).map((goal) => [goal, this.#met.has(goal)])),
-      promise: 'kept',
+      liveness: 'kept',
       historyStats: undefined,
     };
   }

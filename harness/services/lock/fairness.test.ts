@@ -21,7 +21,7 @@ test('a host may wait on purpose, and the check changes no step', () => {
 
 test('only fairness refuses a host that waits twice as long, and the violation shrinks and replays', () => {
   const service = holdingFor(2 * CONFIG.hold);
-  expect(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).promise).toBe('kept');
+  expect(behavioursOf({ ...service, observeHealed: () => [] }).run(PLAN).liveness).toBe('kept');
   const behaviours = behavioursOf(service);
   const { violation, schedule } = behaviours.run(PLAN, { schedule: true });
   expect(violation?.clause).toMatch(

@@ -24,7 +24,7 @@ afterEach(() => vi.restoreAllMocks());
 test('each audit reads at every replica, and a behaviour with a quiet phase replays', () => {
   const behaviours = rslHostCampaign.behaviours(CONFIG);
   const outcome = behaviours.run(PLAN, { schedule: true, digest: true, transcript: true });
-  expect(outcome).toMatchObject({ violation: undefined, promise: 'kept' });
+  expect(outcome).toMatchObject({ violation: undefined, liveness: 'kept' });
   expect(outcome.schedule.events.filter((event) => 'heal' in event)).toHaveLength(2);
   const readers = outcome.transcript.filter(({ action }) => action === 'answerReads');
   expect(new Set(readers.map(({ host }) => host)).size).toBe(3);
@@ -74,7 +74,7 @@ describe('a leader without the state, whose successor has been removed', () => {
   const run = () => rslHostCampaign.behaviours(config).run({ seed: 159, steps: 1_000, faults });
 
   test('fetches the state', () => {
-    expect(run()).toMatchObject({ violation: undefined, promise: 'kept' });
+    expect(run()).toMatchObject({ violation: undefined, liveness: 'kept' });
   });
 
   test('is refused if it keeps handing over', { tags: 'deep' }, () => {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { counter } from '../../../spec/apps/counter.ts';
 import { behavioursOf } from '../../campaign/behaviour/behaviour.ts';
-import type { BehaviourOutcome } from '../../campaign/behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import type { Schedule } from '../../campaign/behaviour/schedule.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import type { TestCase } from '../../campaign/services.ts';

@@ -167,7 +167,7 @@ test('liveness is undecided if too many replicas are silent, as can happen after
   const { usual: defaultConfig, behaviours } = rslProtocolCampaign;
   const livenessWith = (silent: readonly number[]) =>
     behaviours(defaultConfig).replay({ events: [], thenFair: { seed: 1, clocks: [0], silent } })
-      .promise;
+      .liveness;
   expect(livenessWith([])).toBe('kept');
   expect(livenessWith([0])).toBe('undecided');
 });

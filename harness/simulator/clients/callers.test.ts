@@ -31,7 +31,7 @@ describe.each([
     for (const { behaviours, plan } of cases) {
       const [one, other] = [0, 1].map(() => behaviours.run(plan, { digest: true }));
       expect(one?.violation).toBeUndefined();
-      expect(one?.promise).not.toBe('undecided');
+      expect(one?.liveness).not.toBe('undecided');
       expect(other?.digest).toBe(one?.digest);
       calls += one?.historyStats?.calls ?? 0;
     }

@@ -22,8 +22,8 @@ const PLAN = { seed: 3, steps: 600, faults: { ...NO_FAULTS, loss: 0.1, restart: 
 
 test('power cuts and restarts are deterministic and can be replayed', () => {
   const run = () => behavioursOf(lockHosts(CONFIG)).run(PLAN, { digest: true, schedule: true });
-  const { violation, seen, faults, promise, digest, checked, schedule } = run();
-  expect([violation, promise]).toEqual([undefined, 'kept']);
+  const { violation, seen, faults, liveness, digest, checked, schedule } = run();
+  expect([violation, liveness]).toEqual([undefined, 'kept']);
   expect(seen.actions['restart']).toBeGreaterThan(10);
   expect(faults['a host was started again']).toBeGreaterThan(10);
   expect(checked?.B5).toBe(seen.actions['restart']);

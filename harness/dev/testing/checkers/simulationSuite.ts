@@ -62,8 +62,8 @@ export function testSimulation<Config, ServiceSettings extends CampaignSettings>
       `makes progress once the network heals (compatible: ${compatible})`,
       ({ config, plan }) => {
         fc.pre(expectsProgress(config));
-        const { violation, promise } = campaign.behaviours(config).run(plan);
-        expect({ violation, promise }).toEqual({ violation: undefined, promise: 'kept' });
+        const { violation, liveness } = campaign.behaviours(config).run(plan);
+        expect({ violation, liveness }).toEqual({ violation: undefined, liveness: 'kept' });
       },
     );
   }
