@@ -8,11 +8,9 @@ import { LACKS } from './dev/testing/platform.ts';
 import {
   currentFormats,
   FORMATS,
-  formatTable,
   isPrerelease,
   readReleases,
   SCHEMAS_FILE,
-  UPGRADE_PAGE,
   VERSION_DECLARATION,
 } from './dev/testing/releases.ts';
 
@@ -69,11 +67,6 @@ test.skipIf(LACKS.git)('every version number in the sources belongs to a listed 
   expect(new Set(declaring), 'update FORMATS in harness/dev/testing/releases.ts').toEqual(
     new Set(listed),
   );
-});
-
-test('the page on upgrades has the formats of every release', () => {
-  const page = readFileSync(UPGRADE_PAGE, 'utf8');
-  expect(page, 'run `npm run released`').toContain(`\n${formatTable(RELEASES)}\n\n`);
 });
 
 test.skipIf(LACKS.git)('installation commands and sample output have the current version', () => {

@@ -8,17 +8,30 @@ import { read } from '../dev/site/sources.ts';
 import { PAGES, WRITTEN_PAGES } from '../dev/testing/pages.ts';
 
 const isInManual = (path: string): boolean => path.startsWith('harness/docs/');
+const isForUsers = (path: string): boolean => path === 'README.md' || isInManual(path);
+const wordsIn = (text: string): number => text.split(/\s+/).length;
 const linksOf = (path: string): readonly string[] => linksIn(path, PAGES.get(path) ?? '');
 
 test('the README, the pages and the maps of folders stay short', () => {
   const maxWords = (path: string): number => {
     if (/^(?:harness\/|impl\/)?README\.md$/.test(path)) return 900;
-    return path.includes('/docs/') ? 2_000 : 160;
+    if (isInManual(path)) return 1_500;
+    return path.startsWith('harness/dev/docs/') ? 2_500 : 160;
   };
-  const long = [...WRITTEN_PAGES].filter(
-    ([path, text]) => text.split(/\s+/).length > maxWords(path),
-  );
+  const long = [...WRITTEN_PAGES].filter(([path, text]) => wordsIn(text) > maxWords(path));
   expect(long.map(([path]) => path)).toEqual([]);
+});
+
+test('the written pages for users have at most 40,000 words together', () => {
+  const texts = [...WRITTEN_PAGES].filter(([path]) => isForUsers(path)).map(([, text]) => text);
+  expect(wordsIn(texts.join('\n'))).toBeLessThanOrEqual(40_000);
+});
+
+test('only the README and the contents link to harness/dev, which the package omits', () => {
+  const linking = [...WRITTEN_PAGES.keys()].filter(
+    (path) => isForUsers(path) && linksOf(path).some((link) => link.startsWith('harness/dev/')),
+  );
+  expect(linking.sort()).toEqual(['README.md', 'harness/docs/README.md']);
 });
 
 test('every written page is within two links of the README', () => {

@@ -16,7 +16,12 @@ Pass a password in the environment, where process listings do not show it:
 For TLS with a private certificate authority, give Node its certificate. If Redis
 requires a client certificate, name its files in the URL:
   NODE_EXTRA_CA_CERTS=ca.crt \\
-    ironfleet worker --queue 'rediss://redis.example.org?cert=client.crt&key=client.key'`;
+    ironfleet worker --queue 'rediss://redis.example.org?cert=client.crt&key=client.key'
+
+Install the packages bullmq and ioredis, in version 5 or newer. The Redis user
+needs the keys and channels ironfleet:*, and +info for early versions of BullMQ
+5. For a cluster, name any node. If Redis fails or is full, campaigns and workers
+wait up to ten minutes, and follow a failover at the same address.`;
 
 export function register(program: Command): void {
   program

@@ -80,10 +80,55 @@ const VERDICTS = [
   ],
 ] as const;
 
-function verdictRow([verdict, path, meaning]: (typeof VERDICTS)[number]): readonly string[] {
-  if (!read(`harness/${path}`).includes(verdict))
-    throw new Error(`${path} does not print ${verdict}`);
-  return [code(verdict), meaning];
+/** Each gap whose message has no remedy, a module of the harness that prints it, and what to do. */
+const GAPS = [
+  [
+    'the specification never took a step',
+    'campaign/coverage/coverage.ts',
+    'Check that hosts act, and that `spec.view` reads what they change.',
+  ],
+  [
+    'nothing was checked at',
+    'campaign/coverage/coverage.ts',
+    'Give that boundary work: B4 needs packets, and B7 needs calls by clients.',
+  ],
+  [
+    'its premise never held',
+    'simulator/goals/premiseTracker.ts',
+    'Make behaviours reach the state from which `eventually` promises progress.',
+  ],
+  [
+    'stayed undecided',
+    'campaign/verdict.ts',
+    'For linearizability, use fewer clients or `--steps`. For liveness, look for message storms or very short timers.',
+  ],
+  [
+    'never listened',
+    'programs/exercised.ts',
+    "Read the database's last output, and correct its options.",
+  ],
+  ['was never evaluated', 'campaign/coverage/gaps.ts', 'Correct the query or the schema.'],
+  ['got no reply', 'campaign/coverage/gaps.ts', 'Fix the error that `call` throws without faults.'],
+  [
+    'no concurrent request succeeded',
+    'programs/races/requestGaps.ts',
+    "Add `--once`, to see each response with the server's log.",
+  ],
+  [
+    'no requests overlapped',
+    'programs/races/requestGaps.ts',
+    'Run more behaviours, and check that `requests.setup` finishes.',
+  ],
+  [
+    'no change of the view was seen',
+    'programs/specChecker.ts',
+    'Add work that changes what `spec.view` reads.',
+  ],
+] as const;
+
+function messageRow([text, path, meaning]: readonly [string, string, string]): readonly string[] {
+  if (!read(`harness/${path}`).includes(text)) throw new Error(`${path} does not print ${text}`);
+  return [code(text), meaning];
 }
 
 const INTRODUCTION = `This page explains how commands end, and the errors that clients get. To look up a line that begins with
@@ -107,7 +152,8 @@ export async function errorPages(): Promise<ReadonlyMap<string, string>> {
       detailsOf('harness/commands/runCommand.ts', 'runCommand'),
       'The page of each [command](commands.md) says what its codes mean in detail.',
     ),
-    section('## Verdicts', table(['Verdict', 'Meaning'], VERDICTS.map(verdictRow))),
+    section('## Verdicts', table(['Verdict', 'Meaning'], VERDICTS.map(messageRow))),
+    section('## Gaps of campaigns', table(['Message', 'What to do'], GAPS.map(messageRow))),
     section('## Errors of the client library', headerOf('impl/client/errors.ts'), CLASSES),
     ...errorClassSections(),
     section(

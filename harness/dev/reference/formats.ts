@@ -1,5 +1,6 @@
 /** # The reference of file formats, from their schemas and the headers of their modules */
 import { LATEST_FORMAT } from '../../../impl/storage/manifest.ts';
+import { formatTable, readReleases } from '../testing/releases.ts';
 import { blocks, code, table } from './markdown.ts';
 import { sourceLink } from './source/comments.ts';
 import {
@@ -162,6 +163,9 @@ export async function formatPages(): Promise<ReadonlyMap<string, string>> {
     identityFiles(),
     evidenceFiles(),
     dataFiles(),
+    '## Versions in each release',
+    'A release reads all the versions in its column, and writes none that is higher. Service files and private key files have no version.',
+    formatTable(readReleases()),
   );
   return new Map([['harness/docs/reference/formats.md', page]]);
 }

@@ -67,7 +67,6 @@ export const VERSION_DECLARATION =
 export const RELEASES_FILE = join(ROOT, 'harness/dev/testing/releases.json');
 /** The schemas of the last release. */
 export const SCHEMAS_FILE = join(ROOT, 'harness/dev/testing/releasedSchemas.json');
-export const UPGRADE_PAGE = join(ROOT, 'harness/docs/operate/upgrade.md');
 
 export const readReleases = (): readonly Release[] =>
   JSON.parse(readFileSync(RELEASES_FILE, 'utf8'));

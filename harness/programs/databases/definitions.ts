@@ -32,6 +32,17 @@ export const DATABASES: Readonly<Record<DatabaseKind, { title: string; port: num
  *
  * `cwd` chooses another folder, relative to the description's. Steps receive `DATABASE_URL` with `PGHOST`, `PGUSER`… or
  * `MYSQL_HOST`…, or `REDIS_URL`. A step is stopped after 120 s (`IRONFLEET_PREPARE_SECONDS`).
+ *
+ * If all steps are files that read nothing else, the data is cached in `~/.cache/ironfleet` until a file, a setting or
+ * the server changes. The latest eight results are kept.
+ *
+ * The server's name and `localhost` lead to a private server, and all other connections are refused. Statically linked
+ * tools such as dbmate cannot connect at all, so name their SQL files. 32-bit programs are killed. Steps must log in to
+ * MariaDB without a password, unless `settings` has `skip_grant_tables: true`.
+ *
+ * The data is the same each time, which `replay` needs: the clock begins two seconds before the simulation's, and random
+ * values of PostgreSQL and Node are seeded. These are not reproducible: MariaDB's `RAND()`, `UUID()` and redo log
+ * position, Redis' `SPOP`, generated keys, pids, concurrent statements, and the clock after a statement of over a second.
  */
 export type PrepareStep =
   | string
@@ -56,12 +67,30 @@ interface ServerOptions {
   /**
    * Settings as in the server's configuration file. Installed extensions work, also in `shared_preload_libraries`.
    * Settings that name files outside of the data folder, choose the listener, run commands, or set up replication or a
-   * cluster are rejected. Buffers are small by default, and Redis saves nothing without `appendonly` or `save`.
+   * cluster are rejected. These differ from a new installation, and the fixed ones cannot be overridden:
+   *
+   * | server | setting | consequence |
+   * | --- | --- | --- |
+   * | all | small buffers and logs | earlier checkpoints and evictions |
+   * | all | UTC; no TLS, fixed | clients must not require TLS |
+   * | PostgreSQL | the locale C, fixed | text sorts by bytes, and messages are in English |
+   * | PostgreSQL | `trust`, fixed | any password is accepted |
+   * | PostgreSQL | no `jit`, and `wal_keep_size` of 256 MB | a replica catches up without a slot |
+   * | PostgreSQL | a replica's `cluster_name` is its name | `synchronous_standby_names` can name it |
+   * | PostgreSQL, Redis | a replica has no `synchronous_standby_names` or `min-replicas-to-write`, fixed | after a failover it commits alone |
+   * | Redis | no `save`, and 1,000 `maxclients` | a restart loses all data without `appendonly` or `save` |
+   * | Redis | no `protected-mode` or `io-threads`, fixed | all programs can connect |
+   * | MariaDB | `skip_grant_tables` | no password or privilege is checked; plugins that `prepare` installs need `plugin_load_add` |
+   * | MariaDB | `utf8mb4` | as in Debian's package, not `latin1` |
+   * | MariaDB | `skip_name_resolve` and a thread for each connection, fixed | accounts match only addresses |
+   *
    * @example settings: { synchronous_commit: false }
    */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * The folder of the server's binaries, to choose a version. By default it is detected.
+   * The folder of the server's binaries, to choose a version. By default it is searched in the PATH, the active conda
+   * environment, `~/.local/share/ironfleet`, and Debian's and Red Hat's folders. `IRONFLEET_UNTESTED_SERVERS=1` accepts
+   * any version.
    * @example bin: '/usr/lib/postgresql/17/bin'
    */
   readonly bin?: string;

@@ -44,10 +44,34 @@ export type DescribedRequest =
  * Concurrent HTTP requests are compared with their serial orders, which are runs of your own programs: the responses,
  * the contents of the databases, and the calls to other programs. For the forms of a request, see
  * {@link DescribedRequest}.
+ *
+ * Generated ids and times are compared up to renaming, and a JSON Web Token by its claims:
+ *
+ * | What must agree | This finds |
+ * | --- | --- |
+ * | which ids are equal | a seat that is sold twice |
+ * | which row refers to which, over up to three references | a child of the wrong parent |
+ * | which values are still those that `setup` left | a new password hash that is overwritten by the old one |
+ * | times, within the length of the run | a lost renewal |
+ * | the value in a row that does not vary between serial runs | a lost update in a table of settings that also has a secret |
+ * | how often an identifier repeats | two invoices with the number `INV-1893456001009` |
+ *
+ * An identifier has at least five characters, with a digit and without spaces. A plain `Date.now()` counts as a time,
+ * which two rows may share, unless its field has a name like `orderId`. A relation that varies between serial runs is
+ * listed as `varying`. If a number of rows or calls varies, that is a violation.
+ *
+ * These are not compared, and the verdict names them:
+ *
+ * - tables of over 5,000 rows or 1 MB, and what exceeds 8 MB of a server or 200,000 generated values
+ * - concurrent bodies of over 250 kB
+ * - keys that expire sooner than the requests take, and the contents of streams
+ * - files and embedded databases
+ * - wake-ups of job queues, and messages from Lua scripts or SQL functions
  */
 export interface RequestsDescription {
   /**
    * The server's URL, whose host is a program. Clients start when it listens. `concurrent` is spread over its copies.
+   * Requests reach it even if it listens only on localhost, as they would through a proxy on its machine.
    * @example to: 'http://api:3000'
    */
   readonly to: string;
@@ -58,6 +82,10 @@ export interface RequestsDescription {
   readonly setup?: readonly DescribedRequest[];
   /**
    * A behaviour sends up to four of these at nearly the same time, or a burst of one. It may send one several times.
+   *
+   * A burst fails if no response comes for `within`, or if a second without responses ends with a server error, which
+   * suggests that a timeout has broken a deadlock. The timeouts of a preempted request stand still, but clocks and the
+   * timeouts of databases do not.
    *
    * @example
    * concurrent: [
@@ -75,7 +103,8 @@ export interface RequestsDescription {
   /**
    * What is compared of a response: `'status'`, `'body'` (status and body), or the result of a function of
    * `{ status, headers, body }`. A JSON body is parsed. By default the status, a redirect's target, the body and
-   * the cookies. Generated ids and times are renamed, except in a function's result.
+   * the cookies. Generated ids and times are renamed, except in a function's result. An error in a body is compared too:
+   * GraphQL's `errors`, an `errorCode` or `userErrors` in its data, a field `error`, or `success: false` and the like.
    * @example compare: ({ status, body }) => [status, body.balance]
    */
   readonly compare?: Compare;
@@ -94,7 +123,15 @@ export interface RequestsDescription {
   readonly ignore?: readonly string[];
   /**
    * For how many milliseconds work may continue after a response; 1,000 by default. Serial runs pause that long between
-   * requests.
+   * requests. Data or calls that differ are compared again after five times as long, or the period of a pending timer.
+   * Timers may need a value of up to ten minutes; those of Node, database drivers and pools are not awaited.
+   *
+   * A rate limit may reset during a pause, so a serial run without pauses is tried too. That run can have races itself.
+   * So it explains an outcome only if more requests were rejected, or if it differs only in:
+   *
+   * - concurrent responses and keys that expire within a minute, if no work follows the responses;
+   * - otherwise, responses to GET, and bodies that show a growing backlog, such as the length of a queue.
+   *
    * @example settle: 3000
    */
   readonly settle?: number;
