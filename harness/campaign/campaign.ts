@@ -21,7 +21,6 @@ import type { SystematicSearch } from './services.ts';
 import { type CampaignSpeed, SpeedMeter } from './speed.ts';
 import { type BatchPlan, SystematicBatches } from './systematicSearch.ts';
 import type { BatchJob, BatchRunner, BatchStopSignals, OnInterim } from './threads/batchRunner.ts';
-import { BatchThreads } from './threads/batchThreads.ts';
 import { ReorderBuffer } from './threads/reorderBuffer.ts';
 import { StopFlag } from './threads/stopFlag.ts';
 
@@ -76,8 +75,8 @@ export interface CampaignHooks {
   readonly onInterim?: OnInterim | undefined;
   /** Stops the campaign early. It still returns the results so far. */
   readonly signal?: AbortSignal;
-  /** Creates the batch runner. The default uses threads of this process. */
-  readonly runnerFor?: ((stop: BatchStopSignals) => BatchRunner) | undefined;
+  /** Creates the batch runner. `threads` is the number of threads to use, if it runs batches in this process. */
+  readonly runnerFor: (stop: BatchStopSignals, threads: number) => BatchRunner;
   /** Supplies behaviours from earlier campaigns and stores useful ones for the next. Used with `guided`. */
   readonly corpus?: Pick<Corpus, 'behaviours' | 'save'> | undefined;
   /** Supplies the test cases that precede random ones. */
@@ -200,21 +199,13 @@ class BatchPlanner {
 
 export async function runCampaign(
   request: CampaignRequest,
-  {
-    onProgress,
-    onFailure,
-    onInterim,
-    signal,
-    runnerFor,
-    corpus,
-    systematicSearch,
-  }: CampaignHooks = {},
+  { onProgress, onFailure, onInterim, signal, runnerFor, corpus, systematicSearch }: CampaignHooks,
 ): Promise<CampaignResult> {
   const { seed, runs = Number.POSITIVE_INFINITY, seconds, batch: batchSize = BATCH_SIZE } = request;
   const stop = new StopController(seconds, signal);
   const threads =
     request.jobs ?? Math.min(availableParallelism(), Math.ceil(runs / batchSize) || 1);
-  const runner = runnerFor?.(stop) ?? new BatchThreads(threads, stop);
+  const runner = runnerFor(stop, threads);
   // `finished` and `known` are updated as batches finish; `tally` and `violations`, the result, in batch order.
   const finished = emptyTally();
   const tally = emptyTally();

@@ -87,6 +87,8 @@ export interface SystemLoader {
   isBuiltIn(name: string): boolean;
   /** Throws a UsageError if the name is unknown or the module cannot be loaded. */
   load(nameOrPath: string): Promise<System>;
+  /** The entry point of a thread that loads systems in the same way, and runs their batches. */
+  readonly batchThread: URL;
 }
 
 /** True if the path names a source file rather than a recording. */

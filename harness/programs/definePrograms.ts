@@ -16,10 +16,8 @@ import type { System } from '../models/system.ts';
 import type { ViewDescription } from './databases/queries.ts';
 import { Deployment } from './deployment.ts';
 import type { AnyProgramsDescription, ProgramsDescription } from './description.ts';
-import type { ProgramDescription } from './programDescription.ts';
 import { campaignOf, faultKindsIn } from './programs.ts';
 import { goalsOf } from './specChecker.ts';
-import { REDIS_STAND_IN } from './standIns.ts';
 
 /** A {@link System} that tests can also check directly. For the command line, make it the module's default export. */
 export interface DescribedPrograms<Description> extends System {
@@ -79,15 +77,3 @@ export function definePrograms<
   };
   return system;
 }
-
-/**
- * A stand-in for Redis that needs no installed server. It is one server of this project's store, without a disk, on
- * port 6379. It has strings, expiry, transactions and keyspace notifications, but no Lua, `PUBLISH`, lists or hashes.
- *
- * @example
- * export default definePrograms({
- *   name: 'cache',
- *   programs: { redis: redisStandIn, api: { run: './api.mjs', after: 'redis' } },
- * });
- */
-export const redisStandIn: ProgramDescription = { run: REDIS_STAND_IN, prepare: REDIS_STAND_IN };

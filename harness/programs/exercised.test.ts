@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { addExercised, gapsIn, notesIn } from '../campaign/coverage/gaps.ts';
+import { redisStandIn } from '../servers/redisStandIn.ts';
 import { postgres } from './databases/definitions.ts';
-import { redisStandIn } from './definePrograms.ts';
 import { Deployment } from './deployment.ts';
 import { exercisedBy } from './exercised.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../dev/testing/programs.ts';
-import { redisStandIn } from './definePrograms.ts';
+import { redisStandIn } from '../servers/redisStandIn.ts';
 import { observe } from './observe.ts';
 
 const ECHO = `

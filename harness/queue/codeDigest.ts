@@ -10,7 +10,6 @@ import { readFileSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { BATCH_WORKER_URL } from '../campaign/threads/batchWorker.ts';
 
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*(['"])([^'"\n]+)\1/g;
 
@@ -22,8 +21,8 @@ export function digestOf(module: string): string {
 }
 
 /** A digest of the code that runs batches, with all built-in systems. */
-export const programDigest = (): string => {
-  const entry = fileURLToPath(BATCH_WORKER_URL);
+export const programDigest = (batchThread: URL): string => {
+  const entry = fileURLToPath(batchThread);
   return digestOf(resolveImport(entry) ?? entry);
 };
 

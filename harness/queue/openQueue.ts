@@ -21,8 +21,12 @@ export interface OpenQueue {
 }
 
 /** Connects to Redis at `url`, or at REDIS_URL if `url` is `true`. Throws a UsageError if it cannot be used. */
-export async function openQueue(url: string | true, nameOrPath: string): Promise<OpenQueue> {
-  const subject = subjectOf(nameOrPath);
+export async function openQueue(
+  url: string | true,
+  nameOrPath: string,
+  batchThread: URL,
+): Promise<OpenQueue> {
+  const subject = subjectOf(nameOrPath, batchThread);
   const log = (text: string): void => void process.stderr.write(`NOTE - ${text}\n`);
   const link = await RedisLink.open(url, log);
   log(`workers take part with: ${formatCommand('worker', '--queue', link.address)}`);

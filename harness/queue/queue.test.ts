@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { emptyTally } from '../campaign/batch.ts';
 import type { CampaignFailure } from '../campaign/behaviour/failure.ts';
-import { systemLoader } from '../registry/load.ts';
+import { BATCH_THREAD, systemLoader } from '../registry/load.ts';
 import { NO_FAULTS } from '../simulator/faults/faults.ts';
 import { dropOversizedSchedules } from './campaignWorker.ts';
 import { digestOf } from './codeDigest.ts';
@@ -58,7 +58,7 @@ describe('the digest of a module', () => {
   });
 
   test('decides which module a worker loads', () => {
-    const subject = subjectOf(main());
+    const subject = subjectOf(main(), BATCH_THREAD);
     const copy = createFile('elsewhere/x.ts', 'another');
     const match = (modules: string[]) =>
       matchSubject(subject, { ownProgram: subject.program, modules }, systemLoader);
@@ -68,7 +68,7 @@ describe('the digest of a module', () => {
   });
 
   test('excludes workers with different code, whatever their version', () => {
-    const subject = subjectOf('lock');
+    const subject = subjectOf('lock', BATCH_THREAD);
     const worker = { ownProgram: subject.program, modules: [] };
     expect(matchSubject(subject, worker, systemLoader)).toEqual({ system: 'lock' });
     const others = [

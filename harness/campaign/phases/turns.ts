@@ -17,7 +17,6 @@ import {
 import { failuresIn } from '../counterexamples/violationSet.ts';
 import type { AnyCampaignService } from '../services.ts';
 import type { BatchRunner, BatchStopSignals } from '../threads/batchRunner.ts';
-import { BatchThreads } from '../threads/batchThreads.ts';
 import { verdictOf } from '../verdict.ts';
 
 export interface Companion {
@@ -106,8 +105,7 @@ export async function runInTurns(
       if (!keepGoing && !own.signal.aborted) stopAllBut(own);
       onInterim?.(failure);
     },
-    runnerFor: (stop) =>
-      cores.schedule(runnerFor?.(stop) ?? new BatchThreads(jobs, stop), usualRuns, stop),
+    runnerFor: (stop) => cores.schedule(runnerFor(stop, jobs), usualRuns, stop),
   });
   let mainTally = emptyTally();
   const runCompanion = async ({ companion, stop }: (typeof turns)[number]): Promise<Part> => ({

@@ -45,7 +45,12 @@ async function run(
     new URL('campaign/threads/batchThreads.js', DIST).href
   )) as typeof import('./batchThreads.ts');
   const [search, shrinking] = [new StopFlag(), new StopFlag()];
-  const threads = new BatchThreads(1, { search, shrinking, interrupt }, timeouts);
+  const threads = new BatchThreads(
+    new URL('registry/batchThread.js', DIST),
+    1,
+    { search, shrinking, interrupt },
+    timeouts,
+  );
   try {
     return await threads.run({ system, level: 'protocol', options: {}, seed: 1, runs: 5 });
   } finally {

@@ -11,7 +11,7 @@ import type {
   BatchStopSignals,
   OnInterim,
 } from './batchRunner.ts';
-import { BATCH_WORKER_URL, type BatchWorkerJob } from './batchWorker.ts';
+import type { BatchWorkerJob } from './batchWorker.ts';
 import { LiveCounts } from './liveCounts.ts';
 import { sharedData } from './sharedData.ts';
 import { takeThread } from './spareThread.ts';
@@ -45,6 +45,7 @@ type BatchThread = ThreadPool<BatchWorkerJob, BatchResult>;
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
   readonly threads: number;
+  readonly #entry: URL;
   /** Threads start when a batch needs them. */
   readonly #started: BatchThread[] = [];
   readonly #idle: BatchThread[] = [];
@@ -58,7 +59,9 @@ export class BatchThreads implements BatchRunner {
   readonly #running = new Set<LiveCounts>();
   readonly #unused: LiveCounts[];
 
-  constructor(threads: number, stop: BatchStopSignals, timeouts = HANG_TIMEOUTS) {
+  /** The default export of the module `entry` runs a {@link BatchWorkerJob}. */
+  constructor(entry: URL, threads: number, stop: BatchStopSignals, timeouts = HANG_TIMEOUTS) {
+    this.#entry = entry;
     this.#timeouts = timeouts;
     this.atOnce = threads;
     this.threads = threads;
@@ -171,7 +174,7 @@ export class BatchThreads implements BatchRunner {
     options: Parameters<BatchThread['run']>[1],
   ): Promise<BatchResult> {
     if (this.#isClosed) throw new Error('the threads are closed');
-    const filename = BATCH_WORKER_URL.href;
+    const filename = this.#entry.href;
     const idle = this.#idle.pop();
     const thread: BatchThread = idle ?? takeThread(job.system, filename);
     if (idle === undefined) this.#started.push(thread);

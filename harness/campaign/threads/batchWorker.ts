@@ -2,15 +2,12 @@
  * # The contract with the threads that run batches
  *
  * Functions cannot be sent to a thread, so the thread loads its system by name. Its entry point therefore belongs to
- * the registry, above the built-in services. The checker names it by URL, and does not import it.
+ * the registry, above the built-in services. Callers pass in its URL.
  */
 import type { MessagePort } from 'node:worker_threads';
 import type { BatchRequest } from '../batch.ts';
 import type { BatchJob } from './batchRunner.ts';
 import type { SharedData } from './sharedData.ts';
-
-/** The thread's entry point. Its default export runs a {@link BatchWorkerJob}. */
-export const BATCH_WORKER_URL = new URL('../../registry/batchThread.js', import.meta.url);
 
 /** A batch job, with the channels to the main thread. */
 export interface BatchWorkerJob extends BatchJob, Pick<BatchRequest, 'stepTimeoutMs'> {

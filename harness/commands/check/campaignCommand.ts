@@ -18,7 +18,7 @@ import { failureVerdictLine } from '../../campaign/verdictLine.ts';
 import type { System } from '../../models/system.ts';
 import type { OpenQueue } from '../../queue/openQueue.ts';
 import { historyOf } from '../../record/recordHistory.ts';
-import { loadSystem } from '../../registry/load.ts';
+import { BATCH_THREAD, loadSystem } from '../../registry/load.ts';
 import { makeReportFolder, writeReport } from '../../reports/report/writeReport.ts';
 import { isBrief } from '../output/brief.ts';
 import { printReport, printReportPath } from '../output/printReport.ts';
@@ -93,7 +93,7 @@ function prepareOutputs({ failureFile, junitFile, options }: CampaignPlan): void
 async function queueFor(nameOrPath: string, url: CampaignCommandOptions['queue']) {
   if (url === undefined) return undefined;
   const { openQueue } = await import('../../queue/openQueue.ts');
-  return openQueue(url, nameOrPath);
+  return openQueue(url, nameOrPath, BATCH_THREAD);
 }
 
 type Outcome = Awaited<ReturnType<typeof runPlan>>;

@@ -10,7 +10,9 @@ import { gapsIn, transcriptsIn } from '../../campaign/coverage/gaps.ts';
 import type { PhaseRunner } from '../../campaign/phases/conduct.ts';
 import { type Companion, runInTurns } from '../../campaign/phases/turns.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
+import { BatchThreads } from '../../campaign/threads/batchThreads.ts';
 import type { OpenQueue } from '../../queue/openQueue.ts';
+import { BATCH_THREAD } from '../../registry/load.ts';
 import { showProgress } from '../output/progress.ts';
 import { exploreFirst, preparePrograms } from './exploreFirst.ts';
 
@@ -55,7 +57,8 @@ async function runWithProgress(request: CampaignRequest, context: RunContext) {
       onInterim: context.onInterim,
       // The first signal stops the campaign, which still reports its results.
       signal: stopSignal(),
-      runnerFor: context.queue?.runnerFor,
+      runnerFor: (stop, threads) =>
+        context.queue?.runnerFor(stop) ?? new BatchThreads(BATCH_THREAD, threads, stop),
       corpus: context.corpus,
       systematicSearch: context.service.programs?.systematicSearch(request.seed, request.options),
     };
