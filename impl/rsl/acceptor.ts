@@ -21,6 +21,8 @@ export class Acceptor {
   /** The highest checkpoint that each replica has announced, by its index. */
   readonly lastCheckpointed: number[];
   logTruncationPoint = 0;
+  /** The running time of the latest truncation. */
+  truncatedAt = 0;
   /** The highest operation ever voted for. If it has been truncated, the log is empty. */
   highestVoted = -1;
   /** Total size of the batches in the log. */

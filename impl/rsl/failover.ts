@@ -22,8 +22,6 @@ export interface FailoverContext extends ElectionContext {
   };
   readonly executor: ElectionContext['executor'] & { readonly maxBallotReflected: Ballot };
   nextHeartbeat: number;
-  /** How many operations it had executed when it last handed over because it lacked the state. */
-  yieldedAt?: number | undefined;
 }
 
 /** True if a replica has working links to a majority, and this one has a working link to it. */
@@ -133,7 +131,8 @@ export const lagTimeoutMs = ({ constants, links }: ElectionContext): number =>
 
 /** Updates each member's lag from its checkpoints. Call it after each update of the links. */
 export function updateLags(r: ElectionContext): void {
-  const { lags, links } = r;
+  const { links } = r;
+  const { lags } = r.election;
   const latest = Math.max(...r.acceptor.lastCheckpointed);
   for (const replica of r.membership.sources.values()) {
     const lag = lags[replica] ?? new Lag();
@@ -148,7 +147,7 @@ export function updateLags(r: ElectionContext): void {
 function isLagging(r: ElectionContext, replica: number): boolean {
   const distance = Math.max(...r.acceptor.lastCheckpointed) - checkpointOf(r, replica);
   if (distance > 2 * r.constants.parameters.maxLogLength) return true;
-  return distance > 0 && r.lags[replica]?.isBehind === true;
+  return distance > 0 && r.election.lags[replica]?.isBehind === true;
 }
 
 const isOutvoted = ({ policy, membership }: ElectionContext, replica: number): boolean =>
@@ -189,7 +188,7 @@ function viewWithState(r: FailoverContext): Ballot | undefined {
   const { logTruncationPoint } = r.acceptor;
   if (r.executor.operationsComplete >= logTruncationPoint || !isLeading(r)) return undefined;
   // The successor may have been removed in an operation that this replica lacks, and then hands back at once.
-  if (r.yieldedAt === r.executor.operationsComplete) return undefined;
+  if (r.election.yieldedAt === r.executor.operationsComplete) return undefined;
   const view =
     hasNextView(r) && !r.constants.parameters.compatible ? bestSuccessorView(r) : undefined;
   return view && checkpointOf(r, view.proposer) >= logTruncationPoint ? view : undefined;
@@ -200,7 +199,7 @@ export const mayYieldLeadership = (r: FailoverContext): boolean => viewWithState
 /** Hands over instead of fetching the state, during which no request would be answered. */
 export function yieldLeadership(r: FailoverContext, io: Io): string {
   enterView(r, viewWithState(r) ?? r.election.view, io.readClock());
-  r.yieldedAt = r.executor.operationsComplete;
+  r.election.yieldedAt = r.executor.operationsComplete;
   return 'nominate';
 }
 
@@ -260,11 +259,6 @@ export function handOver(r: FailoverContext, io: Io): string {
 }
 
 /** The part of a replica that hands over at an administrator's request. */
-export interface TransferContext extends ElectionContext {
-  /** The replica that is to lead instead of this one. */
-  successor: number | undefined;
-}
-
 const viewLedBy = (r: ElectionContext, replica: number | undefined): Ballot | undefined =>
   nextViews(r).find(({ proposer }) => proposer === replica);
 
@@ -281,9 +275,9 @@ export function transferObstacle(r: ElectionContext, successor: number): string 
 }
 
 /** Hands over to `successor`, unless that has become impossible since the request. */
-export function transferLeadership(r: TransferContext, io: Io): string {
-  const { successor = -1 } = r;
-  r.successor = undefined;
+export function transferLeadership(r: ElectionContext, io: Io): string {
+  const { successor = -1 } = r.election;
+  r.election.successor = undefined;
   const view = viewLedBy(r, successor);
   if (view === undefined || transferObstacle(r, successor) !== undefined) return 'idle';
   enterView(r, view, io.readClock());

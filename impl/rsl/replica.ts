@@ -20,16 +20,11 @@ import {
   type ReceivedPacket,
   type WakeReason,
 } from '../framework/io.ts';
-import { Limit, Tap } from '../framework/probes.ts';
+import { Tap } from '../framework/probes.ts';
 import { dropRequests, mayDropRequests, mustHoldBackRequests } from './abandonment.ts';
-import { Acceptor, truncate } from './acceptor.ts';
+import { Acceptor } from './acceptor.ts';
 import { administrationOf } from './administration.ts';
-import {
-  backgroundRecord,
-  beginCheckpoint,
-  beginTruncation,
-  mayBeginCheckpoint,
-} from './backgroundWrites.ts';
+import { beginCheckpoint, mayBeginCheckpoint } from './backgroundWrites.ts';
 import { CatchUp, fetchTime, requestDecisions } from './catchUp.ts';
 import { type Constants, constantsOf } from './constants.ts';
 import { hasDiverged, withoutReplies } from './distrust.ts';
@@ -68,11 +63,10 @@ import {
   updateLinks,
 } from './heartbeat.ts';
 import { Journal, type JournalOptions } from './journal.ts';
-import type { Lag } from './lag.ts';
 import { Learner } from './learner.ts';
 import { Links } from './links.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
-import { isBackgroundWrite } from './messages.ts';
+import { recordOf } from './packetRecords.ts';
 import type { Parameters } from './parameters.ts';
 import { BackPressure } from './pendingRequests.ts';
 import type { ReplicaPolicy } from './policy.ts';
@@ -80,7 +74,6 @@ import {
   announceChosen,
   BatchLinger,
   batchTime,
-  MAX_LOG_BYTES,
   mayAnnounceChosen,
   mayStartPhase1,
   mayStartPhase2,
@@ -92,35 +85,18 @@ import {
 } from './proposer.ts';
 import { Readiness } from './readiness.ts';
 import { giveUpReads, nextReadAction, Reads, roundDeadline } from './reads.ts';
-import { parsePacket, type ReceiveContext, receive, senderIndex } from './receiving.ts';
-import { mustBeLogged, Recovery, viewAfterRestart } from './recovery.ts';
+import { type ReceiveContext, receive } from './receiving.ts';
+import { Recovery, viewAfterRestart } from './recovery.ts';
 import { ReplayCheck, type ReplayOptions } from './replayCheck.ts';
 import type { ReplicaState } from './replicaState.ts';
 import { Retry, retry, retryTime } from './retry.ts';
 import type { ReplicaAction } from './roleContext.ts';
-import {
-  isSignificantProgress,
-  maySaveSnapshot,
-  restoreSnapshot,
-  saveSnapshot,
-} from './snapshot.ts';
-import { isSupply } from './stateTransfer.ts';
+import { maySaveSnapshot, restoreSnapshot, saveSnapshot } from './snapshot.ts';
 import { Counters, ReplicaStatus } from './status.ts';
 import { type ReplicaSummary, summarize } from './summary.ts';
 import { ReplicaTraffic } from './traffic.ts';
 import { Transfers } from './transfers.ts';
-
-/** A log of at most this size is quick to send and re-propose. */
-const SHORT_LOG_BYTES = new Limit(1024 * 1024, {
-  name: 'shortLogBytes',
-  scope: 'replica',
-  small: [100, 1_000],
-  goal: 'a log is truncated early because of its size',
-});
-
-/** The same over a slow link. A longer log is truncated after this time, or at once while data waits for a link. */
-const TINY_LOG_BYTES = 32 * 1024;
-const TRUNCATION_INTERVAL_MS = 1000;
+import { shouldTruncate, startTruncation } from './truncation.ts';
 
 /** Callbacks for requests, replies, leadership and failed state transfers. */
 export type ReplicaObserver = ReceiveContext['observer'] & {
@@ -164,12 +140,9 @@ export class Replica implements DurableHost, ReplicaState {
   readonly reads: Reads;
   readonly links: Links;
   readonly transfers = new Transfers();
-  readonly lags: (Lag | undefined)[] = [];
   readonly catchUp: CatchUp;
   readonly forwarding = new Forwarding();
   readonly readiness = new Readiness();
-  successor: number | undefined;
-  yieldedAt: number | undefined;
   readonly preparedStates = new WeakMap<Uint8Array, Service>();
   readonly unwritten = new WeakSet<Uint8Array>();
   readonly journal: Journal | undefined;
@@ -184,8 +157,6 @@ export class Replica implements DurableHost, ReplicaState {
   readonly status: ReplicaStatus = new ReplicaStatus(this);
   readonly administration: Administration = administrationOf(this);
   #recovery: Recovery | undefined;
-  /** The running time of the latest truncation. */
-  #truncatedAt = 0;
 
   /** Throws a RangeError if `me` is not a replica, or if compatible mode is combined with `storage` or `members`. */
   constructor(
@@ -267,33 +238,9 @@ export class Replica implements DurableHost, ReplicaState {
   }
 
   recordOf(packet: ReceivedPacket): RecordParts | undefined {
-    const record = this.#recordOf(packet);
+    const record = recordOf(this, packet);
     if (record !== undefined) this.links.disk.onLogged(packet.bytes, this.links.now);
     return record;
-  }
-
-  #recordOf({ src, bytes }: ReceivedPacket): RecordParts | undefined {
-    if (this.journal === undefined) return undefined;
-    if (isBackgroundWrite(bytes) && src === this.constants.me) {
-      return backgroundRecord(this, parsePacket(this, bytes));
-    }
-    if (!mustBeLogged(this, bytes)) return undefined;
-    if (senderIndex(this, { src, bytes }) === undefined) {
-      if (this.membership.mayChange) this.unwritten.add(bytes);
-      return undefined;
-    }
-    // Recovery stops at a record that it cannot parse, so a malformed packet must not become one.
-    const msg = parsePacket(this, bytes);
-    if (msg === undefined) return undefined;
-    if (msg.type === '2a') {
-      this.journal.onProposalLogged(msg.operation);
-      this.catchUp.highestLogged = Math.max(this.catchUp.highestLogged, msg.operation);
-    }
-    if (isSupply(bytes)) {
-      this.retry.isSnapshotPending = true;
-      this.journal.raiseVersion(this.policy.versionOf?.(src));
-    }
-    return [bytes];
   }
 
   restore(chunks: Iterable<Uint8Array>): void {
@@ -354,7 +301,7 @@ export class Replica implements DurableHost, ReplicaState {
     if (staleSuspector(this) !== undefined) return withdrawSuspicion;
     if (mayChangeView(this)) return changeView;
     if (mayFollowPromise(this)) return followPromise;
-    if (this.successor !== undefined) return transferLeadership;
+    if (this.election.successor !== undefined) return transferLeadership;
     if (mayDropRequests(this)) return dropRequests;
     if (mayStartPhase1(this)) return startPhase1;
     if (mayStartPhase2(this) && !this.#mustExecuteFirst()) return startPhase2;
@@ -367,7 +314,7 @@ export class Replica implements DurableHost, ReplicaState {
     if (mayLeadAnew(this)) return leadAnew;
     if (maySaveSnapshot(this)) return saveSnapshot;
     if (mayBeginCheckpoint(this)) return beginCheckpoint;
-    if (this.#shouldTruncate()) return this.#truncate;
+    if (shouldTruncate(this)) return startTruncation;
     if (mayResetEpoch(this)) return resetEpoch;
     if (mayForward(this)) return forwardPending;
     if (maySuspectEarly(this)) return suspectEarly;
@@ -381,30 +328,6 @@ export class Replica implements DurableHost, ReplicaState {
   #mustExecuteFirst(): boolean {
     return this.membership.mayChange && (mayExecute(this) || mayDecide(this));
   }
-
-  /**
-   * Unless the log is too large, it keeps the operations that this replica has not executed: without its own votes, it
-   * might need a state transfer. Truncation costs a disk write, so a durable replica truncates less often while the log
-   * is short. A long log slows failover, because a new leader receives and re-proposes all logs.
-   */
-  #shouldTruncate(): boolean {
-    if (this.journal !== undefined && this.journal.truncation !== 'unsent') return false;
-    const { quorumCheckpoint, logTruncationPoint, voteBytes } = this.acceptor;
-    const operations = quorumCheckpoint - logTruncationPoint;
-    if (voteBytes > MAX_LOG_BYTES.value / 2) return operations > 0;
-    const { compatible } = this.constants.parameters;
-    if (!compatible && this.executor.operationsComplete < quorumCheckpoint) return false;
-    const isDue =
-      this.transfers.isBlocking || this.links.now >= this.#truncatedAt + TRUNCATION_INTERVAL_MS;
-    const isLong = SHORT_LOG_BYTES.isExceededBy(voteBytes) || (isDue && voteBytes > TINY_LOG_BYTES);
-    const isEager = this.journal === undefined || isLong;
-    return isEager ? operations > 0 : isSignificantProgress(operations, this);
-  }
-
-  readonly #truncate = (r: Replica, io: Io): string => {
-    this.#truncatedAt = this.links.now;
-    return this.journal === undefined ? truncate(r) : beginTruncation(r, io);
-  };
 
   #epochTime(): number {
     return mustHoldBackRequests(this) ? Number.POSITIVE_INFINITY : epochDeadline(this);

@@ -80,7 +80,7 @@ describe('a leader without the state, whose successor has been removed', () => {
   test('is refused if it keeps handing over', { tags: 'deep' }, () => {
     const { step } = Replica.prototype;
     vi.spyOn(Replica.prototype, 'step').mockImplementation(function (...args) {
-      this.yieldedAt = undefined;
+      this.election.yieldedAt = undefined;
       return step.apply(this, args);
     });
     expect(run().violation.message).toContain('the view has changed over 200 times');

@@ -8,7 +8,7 @@
 import type { CampaignOptions } from '../../../../campaign/generation/settings.ts';
 import { RECOVERS } from '../../clauses.ts';
 import { bugsIn, killedBy, type ServiceMutant } from '../../mutant.ts';
-import { EXECUTOR, JOURNAL, RECOVERY, SNAPSHOT } from './sourcePaths.ts';
+import { EXECUTOR, JOURNAL, PACKET_RECORDS, RECOVERY, SNAPSHOT } from './sourcePaths.ts';
 
 export const CAN_RECOVER = 'a host can recover from what its disk has kept';
 
@@ -32,7 +32,7 @@ export const durable: readonly ServiceMutant[] = [
       'for (const _ of replaceCheckedFile(this.#disk, FILE, state));',
     ],
   }),
-  ...bugsIn(RECOVERY, BAD_RECOVERY_ALONE, {
+  ...bugsIn(PACKET_RECORDS, BAD_RECOVERY_ALONE, {
     'does not persist its promises': [
       'return isForAcceptor(bytes)',
       'return isForAcceptor(bytes) && bytes[7] === 3',
@@ -42,7 +42,7 @@ export const durable: readonly ServiceMutant[] = [
       'return isForAcceptor(bytes) && bytes[7] === 1',
     ],
   }),
-  ...bugsIn(RECOVERY, BAD_RECOVERY, {
+  ...bugsIn(PACKET_RECORDS, BAD_RECOVERY, {
     'does not persist the state that it adopts': [
       '> r.executor.operationsComplete;',
       '> Number.MAX_VALUE;',

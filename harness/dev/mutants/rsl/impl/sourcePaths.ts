@@ -20,6 +20,7 @@ export const MESSAGES = 'impl/rsl/messages.ts';
 export const PROPOSER = 'impl/rsl/proposer.ts';
 export const READS = 'impl/rsl/reads.ts';
 export const RECEIVING = 'impl/rsl/receiving.ts';
+export const PACKET_RECORDS = 'impl/rsl/packetRecords.ts';
 export const RECOVERY = 'impl/rsl/recovery.ts';
 export const REPLICA = 'impl/rsl/replica.ts';
 export const REPLY_CACHE = 'impl/rsl/replyCache.ts';
