@@ -58,7 +58,7 @@ export interface EntryMapOptions {
   /** The budget, in bytes. */
   readonly stateBytes?: number | undefined;
   /** The size of a snapshot chunk, in bytes. */
-  readonly pieceBytes: number;
+  readonly chunkBytes: number;
 }
 
 export class EntryMap {
@@ -75,8 +75,12 @@ export class EntryMap {
     const { keyBytes = Number.POSITIVE_INFINITY, valueBytes = Number.POSITIVE_INFINITY } = options;
     this.#options = options;
     this.#entryLimits = { keyBytes, valueBytes };
-    this.#values = new PagedMap(Math.min(PAGE_BYTES, options.pieceBytes));
+    this.#values = new PagedMap(Math.min(PAGE_BYTES, options.chunkBytes));
     this.#stateBytes = options.stateBytes ?? Number.POSITIVE_INFINITY;
+  }
+
+  get chunkBytes(): number {
+    return this.#options.chunkBytes;
   }
 
   get size(): number {
@@ -176,9 +180,9 @@ export class EntryMap {
   }
 
   snapshot(): Iterator<Uint8Array> {
-    const { pieceBytes } = this.#options;
-    CHUNK_BYTES.hitIf(this.size > 1 && this.#encodedBytes() > pieceBytes);
-    return this.#values.snapshot(pieceBytes);
+    const { chunkBytes } = this.#options;
+    CHUNK_BYTES.hitIf(this.size > 1 && this.#encodedBytes() > chunkBytes);
+    return this.#values.snapshot(chunkBytes);
   }
 
   #encodedBytes(): number {
@@ -212,9 +216,9 @@ export class EntryMap {
     validate: EntryCheck | undefined,
     onRecord: (record: Buffer) => number | undefined,
   ): number {
-    const { pieceBytes } = this.#options;
+    const { chunkBytes } = this.#options;
     let offset = from;
-    while (offset < bytes.length && offset - from < pieceBytes) {
+    while (offset < bytes.length && offset - from < chunkBytes) {
       const isRecord =
         offset + LENGTH_BYTES <= bytes.length && bytes.readInt32BE(offset) === RECORD_MARK;
       // A record is laid out like an entry, with the mark instead of the key's length, and no key.

@@ -61,11 +61,11 @@ export class KeyValueService implements Service {
   readonly #limits: KeyValueLimits;
   readonly #entries: EntryMap;
 
-  /** Creates an empty map. `pieceBytes` is the size of a snapshot's chunks. */
-  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, pieceBytes = CHUNK_BYTES.value) {
+  /** Creates an empty map. `chunkBytes` is the size of a snapshot's chunks. */
+  constructor(limits: KeyValueLimits = ORIGINAL_LIMITS, chunkBytes = CHUNK_BYTES.value) {
     this.#limits = limits;
     const { keys, stateBytes } = limits;
-    this.#entries = new EntryMap({ keysAs: 'utf8', keys, stateBytes, pieceBytes });
+    this.#entries = new EntryMap({ keysAs: 'utf8', keys, stateBytes, chunkBytes });
   }
 
   /** Returns an empty map with the default limits. */

@@ -171,7 +171,7 @@ export const RARE_BUGS = {
   'a restored store does not list its keys': {
     file: 'impl/store/machine/store.ts',
     find: '    return this;',
-    replace: '    this.#entries.keys = () => [];\n    return this;',
+    replace: '    this.#keyspace.entries.keys = () => [];\n    return this;',
   },
   'backup does not flush its folder': {
     file: 'harness/commands/operate/backupCommand.ts',

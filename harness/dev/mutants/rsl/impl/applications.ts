@@ -169,6 +169,8 @@ const forApplication = (
   }));
 
 const STORE = 'impl/store/machine/store.ts';
+const OPERATIONS = 'impl/store/machine/storeOperations.ts';
+const STORE_SNAPSHOT = 'impl/store/machine/storeSnapshot.ts';
 const TIME = 'impl/store/machine/storeTime.ts';
 const PAGES = 'impl/apps/pagedMap.ts';
 
@@ -189,13 +191,13 @@ export const store: readonly ServiceMutant[] = [
       'this.#soughtKey = undefined;\n    this.#page(this.#pageIndex).remove',
     ],
   }),
-  ...bugsIn(STORE, killedBy([REPLY, THROWS], SETTINGS), {
+  ...bugsIn(OPERATIONS, killedBy([REPLY, THROWS], SETTINGS), {
     'store: executes operations whatever the value is': [
       "if (condition.type === 'is') return isSameValue(current, condition.value);",
       "if (condition.type === 'is') return current !== undefined;",
     ],
   }),
-  ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
+  ...bugsIn(OPERATIONS, killedBy(REPLY, {}, ALONE), {
     'store: lists one entry more than requested': [
       'entries.length >= Math.min(limit, rangeEntries)',
       'entries.length > Math.min(limit, rangeEntries)',
@@ -205,8 +207,8 @@ export const store: readonly ServiceMutant[] = [
       "if (to !== '' && key >= to) more = true;\n      if (more) break;",
     ],
   }),
-  ...bugsIn(STORE, killedBy([REPLY, STATE], {}, ALONE), {
-    'store: leaves a part of a failed transaction behind': ['        this.#undo(undoLog);\n', ''],
+  ...bugsIn(OPERATIONS, killedBy([REPLY, STATE], {}, ALONE), {
+    'store: leaves a part of a failed transaction behind': ['      undo(keyspace, undoLog);\n', ''],
     'store: rolls changes back in the wrong order': ['undoLog.toReversed()', 'undoLog'],
   }),
   ...bugsIn(STORE, killedBy([REPLY, STATE], SETTINGS), {
@@ -227,21 +229,23 @@ export const store: readonly ServiceMutant[] = [
     ],
     'store: admits the key of a removed user': ['this.#byKey.delete(key);', ''],
   }),
-  ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
+  ...bugsIn(STORE_SNAPSHOT, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
     'store: forgets timers in a snapshot': [
-      'this.#recordChunks(iterable(timers))',
-      'this.#recordChunks([])',
-    ],
-    'store: keeps the timer of a key that is set again': [
-      'return this.#overwrite(key, operation.value);',
-      'return this.#write(key, operation.value, STORED);',
-    ],
-    'store: notifies watchers of the writes of a failed transaction': [
-      'if (this.#uncommitted !== undefined) this.#uncommitted.push([key, value]);\n    else if',
-      'if',
+      'recordChunks(store, keyspace, iterable(timers))',
+      'recordChunks(store, keyspace, [])',
     ],
   }),
-  ...bugsIn(STORE, killedBy(REPLY, {}, ALONE), {
+  ...bugsIn(OPERATIONS, killedBy([REPLY, STATE, SNAPSHOT], {}, ALONE), {
+    'store: keeps the timer of a key that is set again': [
+      'return keyspace.overwrite(key, operation.value);',
+      'return keyspace.write(key, operation.value, STORED);',
+    ],
+    'store: notifies watchers of the writes of a failed transaction': [
+      'keyspace.uncommitted = changed;',
+      '',
+    ],
+  }),
+  ...bugsIn(OPERATIONS, killedBy(REPLY, {}, ALONE), {
     'store: compares only the first 64 bytes of values': [
       'isSameValue(current, condition.value)',
       'current?.length === condition.value.length && isSameValue(current.slice(0, 64), condition.value.slice(0, 64))',
@@ -254,15 +258,24 @@ export const store: readonly ServiceMutant[] = [
       "{ type: 'aborted', holds, index",
       "{ type: 'aborted', holds: true, index",
     ],
-    'store: does not count restored timers that run': [
-      ['  version = 1;', '  version = 1;\n  uncounted = 0;'],
-      ['expiring = this.time.size;', 'expiring = Math.max(0, this.time.size - this.uncounted);'],
-      [
-        '        time.set(key, timer.type',
-        "        if (timer.type === 'running') this.uncounted++;\n        time.set(key, timer.type",
-      ],
-    ],
   }),
+  {
+    ...killedBy(REPLY, {}, ALONE),
+    name: 'store: does not count restored timers that run',
+    patches: [
+      patch(STORE, '  version = 1;', '  version = 1;\n  uncounted = 0;'),
+      patch(
+        STORE,
+        'expiring = this.time.size;',
+        'expiring = Math.max(0, this.time.size - this.uncounted);',
+      ),
+      patch(
+        STORE_SNAPSHOT,
+        '        time.set(key, timer.type',
+        "        if (timer.type === 'running') store.uncounted++;\n        time.set(key, timer.type",
+      ),
+    ],
+  },
   ...bugsIn(FIELDS, killedBy(REPLY, {}, ALONE), {
     'store: treats equal values of a megabyte as different': [
       "(typeof a !== 'string' || typeof b !== 'string')",
@@ -293,17 +306,23 @@ export const store: readonly ServiceMutant[] = [
       'store queue: reports the turn of a future ticket': [' || ticket > this.#time.timersSet', ''],
     },
   ),
-  ...bugsIn(STORE, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
+  ...bugsIn(STORE_SNAPSHOT, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
     'store queue: is missing from snapshots': ['yield* waiters;', ''],
-    'store queue: hands over a key without a timer': [
-      '=== STORED) this.#restoreTimer(key, timer)',
-      '=== STORED) continue',
-    ],
-    'store queue: hands over keys in order of deletion': [
-      '.sort((a, b) => a.ticket - b.ticket)',
-      '',
-    ],
   }),
+  ...bugsIn(
+    'impl/store/machine/storeLocks.ts',
+    killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE),
+    {
+      'store queue: hands over a key without a timer': [
+        '=== STORED) keyspace.restoreTimer(key, timer)',
+        '=== STORED) continue',
+      ],
+      'store queue: hands over keys in order of deletion': [
+        '.sort((a, b) => a.ticket - b.ticket)',
+        '',
+      ],
+    },
+  ),
 ].map((mutant) => ({ caughtBy: 'B6', ...mutant }));
 
 export const applications: readonly ServiceMutant[] = [

@@ -1,0 +1,204 @@
+/**
+ * # The store's snapshots
+ *
+ * A snapshot has the entries, and then all other state as *records*. Most kinds of records are rare, so they use the
+ * specification's encoders and decoders. A store of version 1 has only entries.
+ */
+import { crc32 } from 'node:zlib';
+import {
+  decodeRecord,
+  LATEST_VERSION,
+  MAX_TTL,
+  markedRecord,
+  type StoreRecord,
+} from '../../../spec/apps/storeMessages.ts';
+import { chunksChecksum, extendChecksum } from '../../apps/checksum.ts';
+import type { Scratch } from '../../framework/durable.ts';
+import { decodeChange } from './changeQueue.ts';
+import { type Keyspace, timerBytes } from './keyspace.ts';
+import type { StoreChanges } from './storeChanges.ts';
+import { waiterBytes } from './storeQueues.ts';
+import type { StoreUsers } from './storeUsers.ts';
+
+/** The state of a store other than its keyspace. */
+interface SavedStore {
+  version: number;
+  bumpedFor: string;
+  readonly users: StoreUsers;
+  readonly changes: StoreChanges;
+}
+
+/** The checksums of this many timers take a fraction of a millisecond. */
+const TIMERS_PER_STEP = 100;
+
+export function serialize(store: SavedStore, keyspace: Keyspace): Uint8Array {
+  const entries = keyspace.entries.serialize();
+  if (store.version === 1) return entries;
+  const timers = [...iterable(keyspace.time.snapshot())].sort((a, b) => (a.key < b.key ? -1 : 1));
+  return Buffer.concat([entries, ...recordChunks(store, keyspace, timers)]);
+}
+
+export function snapshot(store: SavedStore, keyspace: Keyspace): Iterator<Uint8Array> {
+  const entries = keyspace.entries.snapshot();
+  if (store.version === 1) return entries;
+  const timers = keyspace.time.snapshot();
+  const records = recordChunks(store, keyspace, iterable(timers));
+  return {
+    next(scratch: Scratch) {
+      const entry = entries.next(scratch);
+      return entry.done ? records.next() : entry;
+    },
+    return() {
+      entries.return?.();
+      timers.return?.();
+      return { done: true, value: undefined };
+    },
+  };
+}
+
+/** The order of timers in a snapshot depends on the replica's past, so their checksums are added up. */
+export function* checksumInSteps(store: SavedStore, keyspace: Keyspace): Generator<void, number> {
+  const entries = keyspace.entries.snapshot();
+  const timers = keyspace.time.snapshot();
+  const records = recordChunks(store, keyspace, []);
+  let checksum = extendChecksum(yield* chunksChecksum(entries), yield* chunksChecksum(records));
+  let count = 0;
+  for (const timer of iterable(timers)) {
+    checksum = (checksum + crc32(markedRecord(timer))) >>> 0;
+    if (++count % TIMERS_PER_STEP === 0) yield;
+  }
+  return checksum;
+}
+
+/** Returns the records of the current state with the given timers, encoded lazily. */
+function recordChunks(
+  store: SavedStore,
+  keyspace: Keyspace,
+  timers: Iterable<StoreRecord>,
+): Generator<Uint8Array> {
+  const { version, bumpedFor } = store;
+  const users = store.users.list();
+  const { enrolled } = store.users;
+  const { now, timersSet } = keyspace.time;
+  const { forgotten: revision } = store.changes;
+  const changes = store.changes.snapshot();
+  const waiters = keyspace.queues.snapshot();
+  function* records(): Generator<StoreRecord | Uint8Array> {
+    yield { type: 'head', version, now, timersSet, revision, enrolled };
+    yield* timers;
+    yield* changes;
+    for (const user of users) yield { type: 'user', user };
+    if (bumpedFor !== '') yield { type: 'bumped', backup: bumpedFor };
+    yield* waiters;
+  }
+  return toChunks(records(), keyspace.entries.chunkBytes);
+}
+
+/** Loads a snapshot into an empty store. */
+export class SnapshotLoader {
+  readonly #store: SavedStore;
+  readonly #keyspace: Keyspace;
+  #lastTicket = 0;
+
+  constructor(store: SavedStore, keyspace: Keyspace) {
+    this.#store = store;
+    this.#keyspace = keyspace;
+  }
+
+  *load(chunks: Iterable<Uint8Array>): Generator<void, void> {
+    const store = this.#store;
+    yield* this.#keyspace.entries.restore(chunks, undefined, (bytes) => {
+      if (store.version > 1 && store.changes.keepEncodedSet(bytes)) return 0;
+      const change = decodeChange(bytes);
+      if (change !== undefined) return this.#restoreRecord({ type: 'change', change });
+      const record = decodeRecord(bytes.toString('latin1'), store.version);
+      return record && this.#restoreRecord(record);
+    });
+  }
+
+  /** Returns the bytes to charge for the record, or `undefined` if it is invalid at this position. */
+  #restoreRecord(record: StoreRecord): number | undefined {
+    const store = this.#store;
+    const { changes } = store;
+    const { entries, time } = this.#keyspace;
+    // The head must be the first record, and occur only once. The version is 1 until it has been read.
+    if ((record.type === 'head') !== (store.version === 1)) return undefined;
+    switch (record.type) {
+      case 'head':
+        if (record.version < 2 || record.version > LATEST_VERSION) return undefined;
+        store.version = record.version;
+        time.now = record.now;
+        time.timersSet = record.timersSet;
+        changes.startAt(record.revision);
+        store.users.enrolled = record.enrolled;
+        return 0;
+      case 'change':
+        if (record.change.revision !== changes.revision + 1) return undefined;
+        changes.keep(record.change);
+        return 0;
+      case 'user':
+        return store.users.manage({ type: 'addUser', user: record.user }).type === 'stored'
+          ? 0
+          : undefined;
+      case 'bumped':
+        store.bumpedFor = record.backup;
+        return 0;
+      case 'waiter':
+        return this.#restoreWaiter(record);
+      default: {
+        // A key's timer. Over the budget, its entry may not have been loaded, so it is only counted.
+        const { key, ...timer } = record;
+        if (entries.isOverBudget) return timerBytes(key);
+        if (entries.get(key) === undefined || time.get(key) !== undefined) return undefined;
+        if (timer.type === 'starting' && timer.ttl > MAX_TTL) return undefined;
+        time.set(key, timer.type === 'running' ? timer.deadline : timer);
+        return timerBytes(key);
+      }
+    }
+  }
+
+  #restoreWaiter({
+    key,
+    value,
+    ticket,
+    timer,
+  }: StoreRecord & { type: 'waiter' }): number | undefined {
+    const { entries, queues, time, limits } = this.#keyspace;
+    const waiter = { key, value, ticket };
+    if (entries.isOverBudget) return waiterBytes(waiter);
+    const isValid =
+      entries.get(key) !== undefined
+      && queues.find(key, value) === undefined
+      && queues.size < limits.waiters
+      && value.length <= limits.valueBytes
+      && ticket > this.#lastTicket
+      && ticket <= time.timersSet
+      && (timer.type === 'running' || timer.ttl <= MAX_TTL);
+    if (!isValid) return undefined;
+    this.#lastTicket = ticket;
+    queues.put(waiter, timer.type === 'running' ? timer.deadline : timer);
+    return waiterBytes(waiter);
+  }
+}
+
+const iterable = <Item>(items: Iterator<Item>): Iterable<Item> => ({
+  [Symbol.iterator]: () => items,
+});
+
+/** Encodes records. Those that already are a chunk are passed on. */
+function* toChunks(
+  records: Iterable<StoreRecord | Uint8Array>,
+  chunkBytes: number,
+): Generator<Uint8Array> {
+  let chunk = '';
+  for (const record of records) {
+    const isChunk = record instanceof Uint8Array;
+    if (!isChunk) chunk += markedRecord(record);
+    if (chunk.length >= chunkBytes || (isChunk && chunk !== '')) {
+      yield Buffer.from(chunk, 'latin1');
+      chunk = '';
+    }
+    if (isChunk) yield record;
+  }
+  if (chunk !== '') yield Buffer.from(chunk, 'latin1');
+}
