@@ -6,7 +6,7 @@ import { wire } from '../../harness/dev/testing/servers/wiredService.ts';
 import { testFolder } from '../../harness/dev/testing/testFolder.ts';
 import { StoreClient } from '../store/client/storeClient.ts';
 
-const PATIENT = { timeout: 60_000, interval: 100 };
+const LONG_TIMEOUT = { timeout: 60_000, interval: 100 };
 /** Long enough that a busy machine causes no change of leader. */
 const CALM = 'viewtimeout=3000';
 
@@ -51,7 +51,7 @@ test('status, readiness and the leadership follow the links', async () => {
     expect(stdout).toMatch(
       /server2 .* cannot reach \S*server3\n.*server3 .* cannot reach \S*server2\n/,
     );
-  }, PATIENT);
+  }, LONG_TIMEOUT);
   await store.set('key', 'chained');
   expect(await statuses()).toMatchObject([0, 1, 0].map((leads) => ({ leads, isReady: true })));
   const refused = await lead('server3', 'timeout=1');
@@ -64,7 +64,7 @@ test('status, readiness and the leadership follow the links', async () => {
     expect((await statuses()).map(({ isReady }) => isReady)).toEqual([true, false, true]);
     const metrics = await (await get(1, '/metrics')).text();
     expect(Number(/^ironfleet_since_progress_seconds (.*)/m.exec(metrics)?.[1])).toBeGreaterThan(0);
-  }, PATIENT);
+  }, LONG_TIMEOUT);
   expect((await get(1, '/readyz')).status).toBe(503);
 });
 

@@ -71,7 +71,7 @@ export type ShtHostObserver = ReceivingHost['observer'] & {
 export type HostLinks = ProcessingHost['links'];
 
 /** Every host is connected with every other. */
-const ALL_CONNECTED: HostLinks = { isRefused: () => false, isConnected: () => true };
+const ALL_CONNECTED: HostLinks = { isRejected: () => false, isConnected: () => true };
 
 /** The pause after each delegated chunk while clients are being served. */
 const PAUSE_MS = 8;

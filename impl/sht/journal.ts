@@ -62,7 +62,7 @@ function isRecipientIncompatible({ constants, links }: LoggingHost, bytes: Uint8
   return (
     msg?.type === 'single'
     && msg.content.type === 'shard'
-    && links.isRefused(constants.resolveAlias(msg.content.recipient))
+    && links.isRejected(constants.resolveAlias(msg.content.recipient))
   );
 }
 

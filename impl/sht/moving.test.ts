@@ -129,8 +129,8 @@ test('rejects a shard command if there are too many commands or ranges', () => {
   for (const low of [10n, 20n, 30n]) other.host.delegationMap.assign({ low, high: low + 1n }, 'c0');
   expect(other.request('02', shard({ low: 1n, high: 2n }))).toBe('refuse');
   for (const { host } of [held, other]) {
-    const [refusal] = host.peers.get('02')?.unacked ?? [];
-    expect(refusal?.content).toMatchObject({ reason: 'there are too many orders' });
+    const [rejection] = host.peers.get('02')?.unacked ?? [];
+    expect(rejection?.content).toMatchObject({ reason: 'there are too many orders' });
   }
 });
 
@@ -198,14 +198,14 @@ test('adopts a delegation from a host even if it exceeds the local limits', () =
 });
 
 test('declines a shard command if the recipient was started with other options', () => {
-  const links = { isRefused: (host: string) => host === 'b0', isConnected: () => true };
+  const links = { isRejected: (host: string) => host === 'b0', isConnected: () => true };
   const sendShard = (parameters: object, recipient: string) => {
     const held = new SteppedShtHost(parameters, { links });
     return [held.request('01', shard({ low: 0n, high: 5n }, recipient)), held.sentContents()[0]];
   };
-  const refusal = { type: 'refusal', reason: 'the recipient was started with other options' };
-  expect(sendShard({}, 'b0')).toEqual(['decline', refusal]);
-  expect(sendShard({}, 'beef')).toEqual(['decline', refusal]);
+  const rejection = { type: 'refusal', reason: 'the recipient was started with other options' };
+  expect(sendShard({}, 'b0')).toEqual(['decline', rejection]);
+  expect(sendShard({}, 'beef')).toEqual(['decline', rejection]);
   expect(sendShard({}, 'c0')).toEqual(['shard', undefined]);
   expect(sendShard({ compatible: true }, 'b0')[0]).toBe('shard');
 });

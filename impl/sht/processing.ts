@@ -32,7 +32,7 @@ export interface ProcessingHost extends MovingHost {
   readonly storage: Storage | undefined;
   readonly links: MovingHost['links'] & {
     /** True if `host` would reject keys from this host because their options differ. */
-    isRefused(host: EndPoint): boolean;
+    isRejected(host: EndPoint): boolean;
   };
   isMine(key: Key): boolean;
   /** True if the write fits into the store's budget. */
@@ -124,7 +124,7 @@ const isDeclined = (
   !h.constants.parameters.compatible
   && h.mayTell(src)
   && (h.storage === undefined
-    ? h.links.isRefused(h.constants.resolveAlias(recipient))
+    ? h.links.isRejected(h.constants.resolveAlias(recipient))
     : isDeclined === true);
 
 function decline(h: ProcessingHost, io: Io, src: EndPoint): string {

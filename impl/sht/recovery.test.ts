@@ -117,19 +117,19 @@ test('keys are delegated only when every logged packet has been received', () =>
 });
 
 test('a shard command stays declined or accepted even if the connection changes later', () => {
-  let isRefused = true;
-  const { held } = setUp({ isRefused: () => isRefused, isConnected: () => false });
+  let isRejected = true;
+  const { held } = setUp({ isRejected: () => isRejected, isConnected: () => false });
   expect(held.request('02', shardToB)).toBe('decline');
-  isRefused = false;
+  isRejected = false;
   const before = stateOf(held.host);
   expect(stateOf(held.restart())).toEqual(before);
   expect(held.request('02', shardToB)).toBe('shard');
-  isRefused = true;
+  isRejected = true;
   expect(held.restart().orders).toHaveLength(1);
 });
 
 test('a declined shard command stays declined if a snapshot is due while it is pending', () => {
-  const { held, withSnapshot } = setUp({ isRefused: () => true, isConnected: () => false });
+  const { held, withSnapshot } = setUp({ isRejected: () => true, isConnected: () => false });
   withSnapshot(() => expect(held.request('02', shardToB)).toBe('decline'));
   expect(held.restart().orders).toEqual([]);
 });

@@ -56,13 +56,13 @@ test('a server that is reverted with its marker is refused, even by a peer that 
   const reverted = start(1);
   await reverted.printed('[[READY]]');
   const third = start(3);
-  const refusal = /outdated: .*server3.* refuses it, because it lacks a later start/;
-  expect(await reverted.ended).toMatchObject({ code: 2, stderr: expect.stringMatching(refusal) });
+  const rejection = /outdated: .*server3.* refuses it, because it lacks a later start/;
+  expect(await reverted.ended).toMatchObject({ code: 2, stderr: expect.stringMatching(rejection) });
   expect(third.stderr).toMatch(/Refused .*server1.*: it lacks a later start/);
   expect(await status()).toMatch(/server3 has refused .*server1: it lacks a later start/);
-  expect((await verify(1)).stdout).toMatch(refusal);
+  expect((await verify(1)).stdout).toMatch(rejection);
   const again = await start(1).ended;
-  expect(again.stderr).toMatch(refusal);
+  expect(again.stderr).toMatch(rejection);
   expect(again.stdout).not.toContain('[[READY]]');
 
   copy('latest/data', '1/data');
@@ -81,12 +81,12 @@ test('a clone is refused, and the original keeps its place', async () => {
   const clone = start('clone', `port=${(await freePorts(1))[0]}`);
   await clone.printed('[[READY]]');
   await kv('set', 'key', 'meanwhile');
-  const refusal = /outdated: .*server2.* refuses it, because it was started a second time/;
-  expect(await clone.ended).toMatchObject({ code: 2, stderr: expect.stringMatching(refusal) });
+  const rejection = /outdated: .*server2.* refuses it, because it was started a second time/;
+  expect(await clone.ended).toMatchObject({ code: 2, stderr: expect.stringMatching(rejection) });
   expect(await kv('get', 'key')).toBe('meanwhile');
   expect(await status()).toMatch(/server2 has refused .*server1: it was started a second time/);
   expect(servers[0].stderr).toBe('');
   // It lacks what the original has promised since, so it cannot take over later either.
   await servers[0].stop();
-  expect((await start('clone').ended).stderr).toMatch(refusal);
+  expect((await start('clone').ended).stderr).toMatch(rejection);
 });

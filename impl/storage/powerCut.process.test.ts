@@ -15,7 +15,7 @@ import { StoreClient } from '../store/client/storeClient.ts';
 
 const directory = perTestFolder();
 
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 const WRITERS = 16;
 
 /** The load before a power cut. */
@@ -85,14 +85,14 @@ afterEach(() => Promise.all(machines.splice(0).map((machine) => machine.remove()
 
 /** Kills all servers while writes are in flight. Returns the acknowledged ones. */
 async function writeUntilKilled(service: TestService, prefix: string, load: Load) {
-  const client = await StoreClient.connect(service.serviceFile, PATIENT);
+  const client = await StoreClient.connect(service.serviceFile, LONG_TIMEOUT);
   const acknowledged: [string, string][] = [];
   let killed: Promise<unknown> | undefined;
   const write = async (writer: number) => {
     for (let index = 0; ; index++) {
       const key = `${prefix}/${writer}/${index}`;
       const value = key.padEnd(load.valueBytes, key);
-      await client.set(key, value, PATIENT);
+      await client.set(key, value, LONG_TIMEOUT);
       if (acknowledged.push([key, value]) === load.writes)
         killed = Promise.all(machines.map((each) => each.kill())).finally(() => client.close());
     }
@@ -104,9 +104,9 @@ async function writeUntilKilled(service: TestService, prefix: string, load: Load
 }
 
 async function missingKeys(service: TestService, writes: readonly [string, string][]) {
-  const client = await StoreClient.connect(service.serviceFile, PATIENT);
+  const client = await StoreClient.connect(service.serviceFile, LONG_TIMEOUT);
   const stored = new Map<string, string>();
-  for await (const [key, value] of client.list({}, PATIENT)) stored.set(`${key}`, `${value}`);
+  for await (const [key, value] of client.list({}, LONG_TIMEOUT)) stored.set(`${key}`, `${value}`);
   client.close();
   return writes.filter(([key, value]) => stored.get(key) !== value).map(([key]) => key);
 }

@@ -153,7 +153,7 @@ describe('a store without users', () => {
     const [client, stop, ttl] = [await connect(service), new AbortController(), 3_600_000];
     const first = await client.lock('queue', { ttl });
     const submit = vi.spyOn(client.client, 'submit');
-    const impatient = client.lock('queue', { ttl, signal: stop.signal });
+    const aborted = client.lock('queue', { ttl, signal: stop.signal });
     const turns = Array.from({ length: 20 }, async () => {
       const lock = await client.lock('queue', { ttl });
       await lock.release();
@@ -161,7 +161,7 @@ describe('a store without users', () => {
     });
     await client.revision();
     stop.abort();
-    await expect(impatient).rejects.toThrow(/abort/i);
+    await expect(aborted).rejects.toThrow(/abort/i);
     const [, overtaking] = await Promise.all([first.release(), client.tryLock('queue')]);
     const tokens = await Promise.all(turns);
     expect([overtaking, tokens]).toEqual([undefined, tokens.toSorted((a, b) => a - b)]);

@@ -63,9 +63,7 @@ export function show(args: readonly string[], json: boolean): Promise<ExitCode> 
     const cluster = await administrator.survey();
     printReport(json ? membersJson(cluster) : describeMembers(cluster));
     const isMember = (index: number) => serversByIndex(cluster.service).has(index);
-    return [...cluster.servers].some(([index, { trouble: error }]) => isMember(index) && error)
-      ? 1
-      : 0;
+    return [...cluster.servers].some(([index, { problem }]) => isMember(index) && problem) ? 1 : 0;
   });
 }
 
@@ -170,7 +168,7 @@ async function waitUntilServing(
     const servers = [...cluster.servers.values()];
     if (servers.some(({ serves }) => serves)) return cluster;
     if (administrator.now() - startedAt < administrator.timeout) continue;
-    const errors = servers.map(({ server, trouble: error }) => `${server.friendlyName} ${error}`);
+    const errors = servers.map(({ server, problem }) => `${server.friendlyName} ${problem}`);
     throw new StuckError(administrator.timeout, errors.join('; '));
   }
 }

@@ -32,9 +32,9 @@ export function describeMembers(cluster: MemberSurvey): string {
   const { service, members, servers } = cluster;
   const rows = [...servers].map(([index, report]) => {
     const { friendlyName } = report.server;
-    const { status, trouble: error } = report;
+    const { status, problem } = report;
     const role = roleOf(cluster, index, report) ?? '';
-    let state = error ?? 'is connected';
+    let state = problem ?? 'is connected';
     if (status !== undefined) {
       state = isUpToDate(cluster, index) ? 'is up to date' : describeLag(cluster, index);
       if (role === 'removed') state = 'still runs';
@@ -91,7 +91,7 @@ export function membersJson(cluster: MemberSurvey): string {
       address: hostAndPort(report.server),
       role: roleOf(cluster, index, report),
       operation: report.status?.operation,
-      error: report.trouble,
+      error: report.problem,
     })),
   });
 }

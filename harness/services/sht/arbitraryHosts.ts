@@ -109,7 +109,7 @@ function randomLinks({ hosts }: ShtNames, random: Random): HostLinks {
   const disconnected = random.happens(DISCONNECTED_RATE) ? random.pick(hosts) : undefined;
   const isRejected = random.happens(0.5);
   return {
-    isRefused: (host) => isRejected && host === disconnected,
+    isRejected: (host) => isRejected && host === disconnected,
     isConnected: (host) => host !== disconnected,
   };
 }
@@ -235,7 +235,7 @@ export function hostFromState(
   const { me, parameters } = state.constants;
   const h = new PacedHost(me, configuration, parameters, {
     ...NO_FLOW_CONTROL,
-    rejectionOf: (host) => (links?.isRefused(host) ? 'it runs with other options' : undefined),
+    rejectionOf: (host) => (links?.isRejected(host) ? 'it runs with other options' : undefined),
     connect: (host) => links?.isConnected(host) ?? true,
   });
   h.delegationMap = new DelegationMap(state.delegationMap);

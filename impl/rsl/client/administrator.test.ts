@@ -48,7 +48,7 @@ test('a status poll has the newest configuration, and the lag of each server', a
   const cluster = await admin.survey();
   expect(cluster).toMatchObject({ operation: 9, members: { number: 2 }, parameters: { a: 1 } });
   expect([...cluster.servers]).toMatchObject(
-    [700, 0, Infinity].map((lagMs, index) => [index, { lagMs, serves: true, trouble: undefined }]),
+    [700, 0, Infinity].map((lagMs, index) => [index, { lagMs, serves: true, problem: undefined }]),
   );
   expect(vi.getTimerCount()).toBe(0);
   admin.close();
@@ -60,13 +60,13 @@ test.for([
   ['does not report its status', {}, true, 0],
   ['did not answer within 1000 ms', undefined, false, 1_000],
   ['is not connected: full', { refusal: 'full' }, false, 0],
-])('a status poll reports a server that %s', async ([trouble, hello, serves, ms]) => {
+])('a status poll reports a server that %s', async ([problem, hello, serves, ms]) => {
   const { servers, admin } = await connect();
   servers[0].hello = hello;
   const cluster = admin.survey();
   await vi.advanceTimersByTimeAsync(ms);
   expect((await cluster).servers.get(0)).toMatchObject({
-    trouble,
+    problem,
     serves,
     status: undefined,
     lagMs: Infinity,
@@ -130,7 +130,7 @@ test('without a key, a status poll shows only the connections', async () => {
   const admin = await RslAdministrator.connect({ ...SERVICE, useSsl: false });
   expect((await admin.survey()).servers.get(0)).toMatchObject({
     status: undefined,
-    trouble: undefined,
+    problem: undefined,
   });
   expect(await admin.saveService('unused')).toBe(false);
   await expect(admin.change({})).rejects.toThrow('has no TLS');

@@ -122,7 +122,7 @@ export class RslAdministrator {
       }
       const leader = confirmedLeader(survey);
       if (leader === target) return survey;
-      const refusal =
+      const rejection =
         leader === undefined
           ? 'no server leads a majority that can be reached'
           : await this.#links.requestTransfer(leader.server, target.server);
@@ -130,7 +130,7 @@ export class RslAdministrator {
       const problem = `${target.server.friendlyName} does not lead`;
       throw new StuckError(
         this.timeout,
-        refusal === undefined ? problem : `${problem}: ${refusal}`,
+        rejection === undefined ? problem : `${problem}: ${rejection}`,
       );
     }
   }

@@ -29,7 +29,7 @@ export interface RslCallContext {
   /** Returns a server's display name. */
   nameOf(server: number): string;
   /** Lists the disconnected servers, each with the reason. */
-  troubles(): readonly string[];
+  connectionErrors(): readonly string[];
   /** True if a connected server has yet to send the first sequence number. */
   awaitsHello(): boolean;
 }
@@ -85,7 +85,7 @@ export class RslCall implements ReplyHandler, Abortable {
   }
 
   failed(reason: RequestFailure): void {
-    const { nameOf, troubles, awaitsHello } = this.#context;
+    const { nameOf, connectionErrors, awaitsHello } = this.#context;
     const sentTo = this.request?.asked ?? [];
     const whyHeld = awaitsHello() ? 'because no connected server was ready' : undefined;
     const whyUnsent =
@@ -93,7 +93,12 @@ export class RslCall implements ReplyHandler, Abortable {
     this.fail(
       reason === 'overtaken'
         ? new FateUnknownError()
-        : new RequestTimeoutError(this.#spec.timeout, sentTo.map(nameOf), troubles(), whyUnsent),
+        : new RequestTimeoutError(
+            this.#spec.timeout,
+            sentTo.map(nameOf),
+            connectionErrors(),
+            whyUnsent,
+          ),
     );
   }
 

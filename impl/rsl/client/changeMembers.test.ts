@@ -49,7 +49,7 @@ class FakeService implements MemberAdmin {
       return {
         server: identity(index),
         status: isUp ? status : undefined,
-        trouble: isUp ? undefined : 'is not connected: it is down',
+        problem: isUp ? undefined : 'is not connected: it is down',
         lagMs: operation === 1000 ? 0 : 60_000,
       };
     });

@@ -35,7 +35,7 @@ export interface JoinOptions {
 export function requireMembers({ members, service, servers }: MemberSurvey): ReportedConfiguration {
   if (members !== undefined) return members;
   const problems = [...servers.values()].map(
-    ({ server, trouble: problem = 'reports no members' }) => `${server.friendlyName} ${problem}`,
+    ({ server, problem = 'reports no members' }) => `${server.friendlyName} ${problem}`,
   );
   throw new UsageError(
     `The members of ${service.friendlyName} cannot change: ${problems.join('; ')}. Servers with `

@@ -13,7 +13,7 @@ function cluster({ reports = {}, from = 5, ...rest } = {}) {
   return { members, operation: 5, servers, service: { change: { number: 1 } }, ...rest };
 }
 
-const DOWN = { status: undefined, trouble: 'is down' };
+const DOWN = { status: undefined, problem: 'is down' };
 
 test.for([
   [{ joining: 2 }, {}, 'order 0,1,2 3'],

@@ -90,7 +90,7 @@ export function nextStep(
     if (operation < from) return wait('force');
     if (leaving === undefined || maySwitchOff(cluster)) return { type: 'done' };
     // Even if it is gone: until the others have saved the change, they would not survive another failure.
-    const isGone = servers.get(leaving)?.trouble !== undefined;
+    const isGone = servers.get(leaving)?.problem !== undefined;
     return wait(isGone ? 'force' : 'hand-over');
   }
   if (target.voters.length === 0) {
@@ -113,7 +113,7 @@ export const nameOf = (
 
 /** Explains why a server is not up to date, as a phrase that follows its name. */
 export function describeLag({ servers, operation }: MemberSurvey, index: number): string {
-  const { status, trouble: problem = 'is not known' } = servers.get(index) ?? {};
+  const { status, problem = 'is not known' } = servers.get(index) ?? {};
   if (status === undefined) return problem;
   if (status.members === undefined) return 'has no state yet';
   return `is ${plural(operation - status.operation, 'operation')} behind`;

@@ -25,7 +25,7 @@ export interface ShtCallContext {
   nameOf(host: number): string;
   storeBytesOf?(host: number): number | undefined;
   /** Lists the disconnected hosts, each with the reason. */
-  troubles(): readonly string[];
+  connectionErrors(): readonly string[];
   /** Returns the index of the host that the call is waiting for. */
   presumedOwnerOf?(call: ShtCall): number;
   /** Called when the call's current host redirects it to the end point `owner`. */
@@ -179,7 +179,9 @@ export class ShtCall implements QueuedRequest, Abortable {
     const sentTo = this.#isInFlight ? [this.#context.nameOf(this.host)] : [];
     const owner = this.#context.nameOf(this.#context.presumedOwnerOf?.(this) ?? this.host);
     const whyUnsent = `while waiting for ${owner}, the last known owner of key ${this.key}`;
-    this.fail(new RequestTimeoutError(this.#timeout, sentTo, this.#context.troubles(), whyUnsent));
+    this.fail(
+      new RequestTimeoutError(this.#timeout, sentTo, this.#context.connectionErrors(), whyUnsent),
+    );
   }
 
   abort(): void {

@@ -89,7 +89,7 @@ export class ShtHosts {
   }
 
   /** The hosts that are not connected, each with the reason. */
-  get troubles(): readonly string[] {
+  get connectionErrors(): readonly string[] {
     return connectionErrors(this.network);
   }
 

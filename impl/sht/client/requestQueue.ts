@@ -46,9 +46,9 @@ export type RequestRejection =
  */
 export function rejectionOf(
   content: Uint8Array,
-  { refusal, parameters }: Hello,
+  { refusal: reason, parameters }: Hello,
 ): RequestRejection | undefined {
-  if (refusal !== undefined) return { why: 'the client is refused', reason: refusal };
+  if (reason !== undefined) return { why: 'the client is refused', reason };
   const longest = parameters?.['valuebytes'];
   if (typeof longest !== 'number' || content.length <= longest) return undefined;
   const isTooLong = kindOf(content) === KIND.set && (valueIn(content)?.length ?? 0) > longest;
