@@ -319,7 +319,7 @@ function checkNames(system: AnyDescription): string | undefined {
   for (const [part, names] of Object.entries({ actions, timers })) {
     for (const name of Object.keys(names)) {
       if (taken.has(name))
-        return `give \`${part}.${name}\` another name, because this one is taken`;
+        return `give \`${part}.${name}\` another name, because a message, an action or a timer has this one`;
       taken.add(name);
     }
   }

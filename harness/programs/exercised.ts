@@ -30,7 +30,8 @@ export function exercisedBy(
   run: ProgramsRun,
   chosen: readonly FaultKind[] | undefined,
 ): ExerciseCounts {
-  const exercised: ExerciseCounts = { functions: run.coverage?.functions ?? {} };
+  const functions = run.coverage?.functions ?? {};
+  const exercised: ExerciseCounts = { functions };
   const count: AddCount = (table, subject, amount) => {
     const counts: Record<string, number> = exercised[table] ?? Object.create(null);
     counts[subject] = (counts[subject] ?? 0) + Number(amount);
@@ -44,7 +45,7 @@ export function exercisedBy(
   countStatements(deployment, run, count);
   countUnseenStates(run.worldConfig.machines, run.checker.steps, count);
   countCalls(run.checker.steps, firstFaultAt, count);
-  run.checker.countExercised(count);
+  run.checker.countExercised(count, functions);
   countFaults(deployment, run, chosen ?? faults, count);
   for (const { group, command } of run.worldConfig.machines)
     for (const option of command?.startup?.ignored ?? [])

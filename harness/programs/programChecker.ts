@@ -19,7 +19,7 @@ import {
 } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { BehaviourCounts } from '../campaign/behaviour/outcome.ts';
-import type { AddCount } from '../campaign/coverage/gaps.ts';
+import type { AddCount, FunctionCounts } from '../campaign/coverage/gaps.ts';
 import type { DifferingTable } from '../record/record.ts';
 import type { HistoryCheckStats } from '../simulator/clients/historyRecorder.ts';
 import type { LivenessResult } from '../simulator/liveness.ts';
@@ -128,7 +128,7 @@ export abstract class ProgramChecker {
   }
 
   /** Adds the subclass's own counts for the campaign's coverage gaps. */
-  countExercised(_count: AddCount): void {}
+  countExercised(_count: AddCount, _functions: FunctionCounts): void {}
 
   checkStep(step: ProgramStep): void {
     const number = this.steps.push(step) - 1;

@@ -13,7 +13,7 @@ import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
-import type { AddCount } from '../campaign/coverage/gaps.ts';
+import type { AddCount, FunctionCounts } from '../campaign/coverage/gaps.ts';
 import { callUserFunction } from '../models/checkedFunctions.ts';
 import { machineCalls } from '../models/machineCalls.ts';
 import { checkedTable } from '../models/pureFunctions.ts';
@@ -121,7 +121,7 @@ export class SpecChecker extends ProgramChecker {
     };
   }
 
-  override countExercised(count: AddCount): void {
+  override countExercised(count: AddCount, _functions: FunctionCounts): void {
     this.#committed.countExercised(count);
     for (const [gap, isMet] of Object.entries(this.#premises.met)) count('expected', gap, isMet);
     if (!this.#hasView || this.observations.length === 0) return;

@@ -47,6 +47,9 @@ type ExercisedTable =
 /** Adds to the count of a subject. An amount of 0 just registers the subject. */
 export type AddCount = (table: ExercisedTable, subject: string, amount: number | boolean) => void;
 
+/** The table `functions` of one behaviour. */
+export type FunctionCounts = Readonly<Record<string, number>>;
+
 export interface CoverageGap {
   readonly text: string;
   /** True if bad luck cannot explain the gap. More behaviours would not help. */

@@ -4,8 +4,9 @@ import { backendWith, offerIn, serverWith, verdictIn } from '../../dev/testing/b
 const SCHEDULER = `export function every(ms, job) {
     setTimeout(() => { every(ms, job); job(); }, ms - (Date.now() % ms));
   }
-  export function cron(_expression, job) {
-    const tick = () => setTimeout(() => { tick(); if (new Date().getSeconds() === 0) job(); }, 1000);
+  export function cron(expression, job) {
+    const isDue = () => new Date().getSeconds() === 0 && !expression.startsWith('@');
+    const tick = () => setTimeout(() => { tick(); if (isDue()) job(); }, 1000);
     tick();
   }
   export const later = (ms, job) => setTimeout(job, ms);
@@ -46,6 +47,7 @@ test.for<Backend>([
   { schedule: 'every(60_000, work)' },
   { schedule: "cron('* * * * *', work)" },
   { schedule: "cron('0 * * * * *', work)" },
+  { schedule: 'cron(process.env.SCHEDULE ?? String(1), work)' },
   { onRequest: 'setTimeout(credit, 20_000)' },
   { onRequest: 'later(20_000, credit)' },
   { schedule: 'setInterval(work, 90_000)', requests: 'settle: 100_000' },
@@ -69,6 +71,15 @@ test.for<[Backend, string]>([
   expect(verdict).toMatch(new RegExp(`^not green: the slow timer at ${gap}`));
   expect(await verdictOf({ ...backend, requests: offerIn(verdict) })).toMatch(
     /^green: .*Not compared \(ignored\): the timer at api.js:\d+/s,
+  );
+});
+
+test('a job whose schedule is computed is not green if it never runs', async () => {
+  const backend = { schedule: "cron(process.env.SCHEDULE ?? '@daily', work)" };
+  const verdict = await verdictOf(backend);
+  expect(verdict).toMatch(/^not green: the job that is scheduled at api.js:2 never ran/);
+  expect(await verdictOf({ ...backend, requests: offerIn(verdict) })).toMatch(
+    /^green: .*Not compared \(ignored\): the timer at api.js:2/s,
   );
 });
 

@@ -4,7 +4,7 @@
  * Their work is part of the outcome, so some behaviours wait a minute for it: see `review.ts`. A slower timer that the
  * user's files have set is a coverage gap.
  */
-import { type AddCount, errorKey } from '../../campaign/coverage/gaps.ts';
+import { type AddCount, errorKey, type FunctionCounts } from '../../campaign/coverage/gaps.ts';
 import type { RecordedTimer } from '../worldMessages.ts';
 import { MAX_SETTLE_MS } from './checkRequests.ts';
 import { formatIgnore } from './effectsExplanation.ts';
@@ -31,24 +31,52 @@ function settleFor(periodMs: number): number {
   return Math.ceil(ms / unit) * unit;
 }
 
+const formatOffer = (name: string, { ignore = [] }: RequestsDescription): string =>
+  `if its work is unrelated, add to \`requests\`: ${formatIgnore([...ignore, name])}`;
+
 function formatAdvice({ name, periodMs }: RecordedTimer, requests: RequestsDescription): string {
   const settle = settleFor(periodMs);
   const need =
     settle > MAX_SETTLE_MS
       ? 'a shorter period, since `settle` is at most ten minutes'
       : `\`settle: ${settle}\` in \`requests\``;
-  const line = formatIgnore([...(requests.ignore ?? []), name]);
-  return `it needs ${need}; if its work is unrelated, add to \`requests\`: ${line}`;
+  return `it needs ${need}; ${formatOffer(name, requests)}`;
+}
+
+/** The coverage of its function shows whether a job has run. */
+function countJob(
+  { name, job }: RecordedTimer,
+  requests: RequestsDescription,
+  functions: FunctionCounts,
+  count: AddCount,
+): void {
+  const isJob = (key: string): boolean =>
+    job?.functionName ? key.endsWith(` ${job.functionName}`) : key.startsWith(`${name}:`);
+  const gap = `the job that is scheduled at ${name} never ran, so its work was not checked`;
+  for (const [key, runs] of Object.entries(functions)) {
+    if (!isJob(key)) continue;
+    count('expected', gap, runs);
+    count(
+      'errors',
+      errorKey(gap, `it needs to run each minute; ${formatOffer(name, requests)}`),
+      1,
+    );
+  }
 }
 
 export function countTimers(
   timers: readonly RecordedTimer[],
   requests: RequestsDescription,
+  functions: FunctionCounts,
   count: AddCount,
 ): void {
   for (const timer of timers) {
-    const { name, isPending, isOfUser, periodMs } = timer;
-    if (periodMs <= settleOf(requests) && isPending) continue;
+    const { name, isPending, isOfUser, periodMs, job } = timer;
+    if (job && !isIgnored(timer, requests)) {
+      countJob(timer, requests, functions, count);
+      continue;
+    }
+    if (periodMs <= settleOf(requests) && isPending && !job) continue;
     // One helper may set fast and slow timers. The fast ones must not count for the others.
     const isSlow = periodMs > TIMER_WAIT_MS;
     const gap = `the ${isSlow ? 'slow ' : ''}timer at ${name} never fired after the requests, so its work was not checked`;

@@ -5,7 +5,7 @@
  * The only check added here is that a *burst*, many equal requests at once, makes progress.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
-import { type AddCount, errorKey } from '../../campaign/coverage/gaps.ts';
+import { type AddCount, errorKey, type FunctionCounts } from '../../campaign/coverage/gaps.ts';
 import { accessOf } from '../../record/accesses.ts';
 import { TOO_LARGE_REASON } from '../databases/wire/contents.ts';
 import type { ResolvedDescription } from '../description.ts';
@@ -175,11 +175,11 @@ export class RequestChecker extends SpecChecker {
     return { ...super.summary(), historyStats: { calls, undecided: 0 } };
   }
 
-  override countExercised(count: AddCount): void {
-    super.countExercised(count);
+  override countExercised(count: AddCount, functions: FunctionCounts): void {
+    super.countExercised(count, functions);
     const { description } = this.#deployment;
     countRequests(description, this, count);
-    if (description.requests) countTimers(this.timers, description.requests, count);
+    if (description.requests) countTimers(this.timers, description.requests, functions, count);
     if (this.hasSent && !this.isComplete)
       count('expected', 'a behaviour ended before its outcome was read', 0);
     for (const { name, reply } of this.exchanges('concurrent'))

@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import type { RecordedTimer } from '../../worldMessages.ts';
 import { asSimulator } from '../core/caller.ts';
-import type { ProgramEvent, ProgramWorld, SourcePosition, TimerSite } from '../core/simProgram.ts';
+import type { ProgramEvent, ProgramWorld, TimerSite } from '../core/simProgram.ts';
 import { userLinesOf } from '../tracing/callSites.ts';
 import { captureFrames, fileOf, isInUserFile, positionOf } from '../tracing/stackFrames.ts';
 
@@ -77,15 +77,23 @@ function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | 
 /** A quoted cron expression, with optional seconds. The group has its minutes. */
 const CRON_EXPRESSION = /['"`](?:[\d*,/-]+ )?([\d*,/-]+)(?: [\d*,/-]+)(?: [\w*,/?#-]+){3}['"`]/;
 
-/**
- * Some schedulers wake each second to read the clock, so only the call at `line` shows that a job is slow. Returns the
- * period of its cron expression, at most an hour, if that exceeds a minute.
- */
-function slowPeriodAt(line: string, folder: string): number | undefined {
+const SCHEDULER_PACKAGE = /cron|schedul/;
+/** The name of a function that follows a call's first argument. */
+const NAMED_JOB = /\([^,]*,\s*(?:[\w$]+\.)*([\w$]+)\s*[,)]/;
+
+/** The text of the user's file at `line`, and of the line after it. */
+function callAt(line: string, folder: string): string {
   const [, path = '', number = ''] = /^(.*):(\d+)$/.exec(line) ?? [];
   const file = join(folder, path);
   const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [];
-  const call = lines.slice(Number(number) - 1, Number(number) + 1).join('\n');
+  return lines.slice(Number(number) - 1, Number(number) + 1).join('\n');
+}
+
+/**
+ * Some schedulers wake each second to read the clock, so only their call shows that a job is slow. Returns the period
+ * of its cron expression, at most an hour, if that exceeds a minute.
+ */
+function slowPeriodOf(call: string): number | undefined {
   const [, minutes = '*'] = CRON_EXPRESSION.exec(call) ?? [];
   const step = minutes === '*' ? 1 : Number(/^\*\/(\d+)$/.exec(minutes)?.[1] ?? 60);
   return step > 1 ? step * 60_000 : undefined;
@@ -100,7 +108,7 @@ export class TimerRecorder {
   /** The stacks at which a timer was set outside of a request. A loop may set its next one during a request. */
   readonly #backgroundStacks = new Set<string>();
   /** By stack: the user's calls that have started a scheduler. */
-  readonly #schedules = new Map<string, SourcePosition>();
+  readonly #schedules = new Map<string, TimerSite>();
   #openRequests = 0;
 
   constructor(world: ProgramWorld) {
@@ -127,7 +135,7 @@ export class TimerRecorder {
     if (this.#openRequests === 0) this.#backgroundStacks.add(stack);
     const isBackground =
       repeats || [...this.#backgroundStacks].some((each) => each.startsWith(stack));
-    if (isBackground && site.userCall && !site.position) this.#schedules.set(stack, site.userCall);
+    if (isBackground && site.userCall && !site.position) this.#schedules.set(stack, site);
     this.#pending.set(timer, { timer, event, site, isBackground });
   }
 
@@ -144,18 +152,20 @@ export class TimerRecorder {
     return [
       ...[...this.#pending.values()].flatMap((each) => this.#recordOf(each, true)),
       ...[...this.#ended.values()].flatMap((each) => this.#recordOf(each, false)),
-      ...asSimulator(() => this.#slowJobs()),
+      ...asSimulator(() => [...this.#schedules.values()].flatMap((each) => this.#jobOf(each))),
     ];
   }
 
-  #slowJobs(): readonly RecordedTimer[] {
+  #jobOf({ userCall, packageName = '' }: TimerSite): readonly RecordedTimer[] {
     const { folder } = this.#world.config;
-    return userLinesOf([...this.#schedules.values()], folder).flatMap((name) => {
-      const periodMs = slowPeriodAt(name, folder);
-      return periodMs
-        ? { name, periodMs, isOfUser: true, isBackground: true, isPending: true }
-        : [];
-    });
+    const [name] = userLinesOf(userCall ? [userCall] : [], folder);
+    if (name === undefined) return [];
+    const call = callAt(name, folder);
+    const timer = { name, isOfUser: true, isBackground: true, isPending: true };
+    const periodMs = slowPeriodOf(call);
+    if (periodMs !== undefined) return [{ ...timer, periodMs }];
+    if (!SCHEDULER_PACKAGE.test(packageName)) return [];
+    return [{ ...timer, periodMs: 0, job: { functionName: NAMED_JOB.exec(call)?.[1] } }];
   }
 
   #recordOf(tracked: TrackedTimer, isPending: boolean): readonly RecordedTimer[] {
