@@ -5,8 +5,6 @@ export interface BenchClient {
   set(key: string, value: Buffer): Promise<unknown>;
   /** Resolves once the watch is established. */
   watch(prefix: string, onChange: () => void, signal: AbortSignal): Promise<unknown>;
-  /** Returns a function that acquires and releases the lock once, and returns the number of its requests. */
-  prepareLock(name: string): Promise<() => Promise<number>>;
 }
 
 /** The URL of etcd's leader, or a store's service file. */

@@ -1,8 +1,5 @@
 import fc from 'fast-check';
-import { addCounts } from '../../campaign/coverage/coverage.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
-import { search } from '../../campaign/search.ts';
-import type { AnyCampaignService } from '../../campaign/services.ts';
 import { campaignAt } from '../../models/system.ts';
 import { loadSystem } from '../../registry/load.ts';
 import type { FaultPlan } from '../../simulator/faults/faults.ts';
@@ -15,7 +12,7 @@ import {
   type Row,
 } from './benchmark.ts';
 import { processorTime } from './processors.ts';
-import { alternate, summariseField } from './stats.ts';
+import { alternate } from './stats.ts';
 
 const ALL_FAULTS: FaultPlan = {
   loss: 0.1,
@@ -37,7 +34,7 @@ const STEPS = 1_000;
  * Warms a campaign up. Returns a function that measures its checked steps per second of processor time, with other
  * seeds each time. `faults` defaults to each test case's generated faults.
  */
-export async function warmCampaign(
+async function warmCampaign(
   [system, level, options, faults]: readonly [string, Level, CampaignOptions?, FaultPlan?],
   { times, warmUp }: BenchOptions,
 ): Promise<() => number> {
@@ -104,46 +101,5 @@ export const CAMPAIGNS: Benchmark = {
       'implementation with disks',
     ];
     return [{ caption: 'Checked steps per second of processor time', columns, rows }];
-  },
-};
-
-const BEHAVIOURS = 100;
-const QUICK_BEHAVIOURS = 2;
-
-/** Returns the counts of a default campaign per second of processor time. */
-function measureWork(campaign: AnyCampaignService, seed: number, runs: number) {
-  const totals: Record<string, number> = {};
-  const startedAt = processorTime();
-  for (const { outcome } of search(campaign, { options: {}, seed, runs })) {
-    const { seen, work, violation } = outcome;
-    if (violation !== undefined) throw violation;
-    addCounts(totals, { ...work, steps: seen.steps, behaviours: 1 });
-  }
-  const seconds = processorTime() - startedAt;
-  return Object.fromEntries(Object.entries(totals).map(([name, count]) => [name, count / seconds]));
-}
-
-export const USEFUL_WORK: Benchmark = {
-  name: 'work',
-  parameters: 'BEHAVIOURS',
-  title: 'Useful work of a campaign',
-  method: `
-    Steps also count heartbeats and ignored packets, so this benchmark counts [useful
-    work](../check/campaigns.md#read-the-speed) in default campaigns. Each repetition runs ${BEHAVIOURS} behaviours with
-    another seed, after a warm-up of half as many.`,
-  async measure({ quick, runs, numbers: [behaviours = quick ? QUICK_BEHAVIOURS : BEHAVIOURS] }) {
-    const rows: Row[] = [];
-    for (const system of ['rsl', 'sht']) {
-      const campaign = campaignAt(await loadSystem(system), 'impl');
-      measureWork(campaign, 0, Math.ceil(behaviours / 2));
-      const rates = Array.from({ length: runs }, (_, run) =>
-        measureWork(campaign, run + 1, behaviours),
-      );
-      for (const name of Object.keys(rates[0] ?? {}))
-        rows.push([`${system}: ${name}`, summariseField(rates, name)]);
-    }
-    return [
-      { caption: 'Counts per second of processor time', columns: ['count', 'campaign'], rows },
-    ];
   },
 };

@@ -1,37 +1,29 @@
 /** # All benchmarks, and the page that shows them */
 
-import { CLIENT_RACES, RACES } from './anomalies.ts';
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { BURST } from './burst.ts';
-import { CAMPAIGNS, USEFUL_WORK } from './campaigns.ts';
+import { CAMPAIGNS } from './campaigns.ts';
 import { COMPARED_STATE } from './comparedState.ts';
-import { CONTENDED_LOCK } from './contendedLock.ts';
-import { DATABASE_GROWTH, DATABASE_STARTS } from './databases.ts';
 import { DEAD_CONNECTION } from './deadConnection.ts';
 import { CLIENTS, DEFAULT_DATA } from './deployed/cluster.ts';
 import { CONNECTING } from './deployed/connecting.ts';
-import { CHECKSUMS, HIGHEST_RATES, LATENCY } from './deployed/rates.ts';
+import { HIGHEST_RATES, LATENCY } from './deployed/rates.ts';
 import { DEPLOYED, DEPLOYED_HASH_TABLE } from './deployed/sizes.ts';
 import { MIXES, ZIPF_EXPONENT } from './deployed/workload.ts';
-import { DESCRIBED } from './described.ts';
-import { DESCRIBED_STEP } from './describedStep.ts';
 import { DISTANT_CLIENT } from './distantClient.ts';
 import { DISTANT_FOLLOWER } from './distantFollower.ts';
-import { EXPIRY } from './expiry.ts';
-import { EXPLORER, EXPLORER_CORES } from './explorers.ts';
+import { EXPLORER } from './explorers.ts';
 import { FAILED_CALLS } from './failedCalls.ts';
 import { FAILOVER } from './leaderLoss.ts';
 import { LOCK } from './lockServers.ts';
-import { MEMBER_CHANGES } from './memberChanges.ts';
 import { OVERLOAD } from './overload.ts';
 import { PARTITIONS } from './partitions.ts';
-import { COORDINATION, PROGRAMS, SERVER_PROGRAMS } from './programs.ts';
+import { PROGRAMS } from './programs.ts';
 import { PROOFS } from './proofs.ts';
 import { REDIS_PORT } from './resp.ts';
 import { ROLLING_RESTART } from './rollingRestart.ts';
 import { WRITES_IN_MEMORY } from './rsl.ts';
 import { HASH_TABLE } from './sht.ts';
-import { START_UP } from './startUp.ts';
 import { TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
 import { WARM_UP_METHOD } from './warmUp.ts';
@@ -85,22 +77,5 @@ export const RESULT_PAGE: Page = {
 
 export const ON_PAGE = RESULT_PAGE.sections.flatMap(({ benchmarks }) => benchmarks);
 
-export const BENCHMARKS: readonly Benchmark[] = [
-  ...ON_PAGE,
-  EXPIRY,
-  CONTENDED_LOCK,
-  MEMBER_CHANGES,
-  CHECKSUMS,
-  START_UP,
-  USEFUL_WORK,
-  SERVER_PROGRAMS,
-  COORDINATION,
-  DATABASE_STARTS,
-  DATABASE_GROWTH,
-  RACES,
-  CLIENT_RACES,
-  DESCRIBED,
-  DESCRIBED_STEP,
-  EXPLORER_CORES,
-  PROOFS,
-];
+/** The figures of `PROOFS` are on the page about proofs. */
+export const BENCHMARKS: readonly Benchmark[] = [...ON_PAGE, PROOFS];

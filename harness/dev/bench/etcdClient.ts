@@ -16,7 +16,6 @@ const LENGTH_DELIMITED = 2;
 const PUT = { value: 2, lease: 3 };
 const GRANT = { ttl: 1, id: 2 };
 const KEEP_ALIVE = { lease: 1 };
-const LOCK = { lease: 2 };
 const WATCH = { create: 1, key: 1, end: 2, events: 11 };
 
 /** Encodes a protobuf field. In `etcdserverpb` requests, field 1 is the key, and 2 a value or range end. */
@@ -32,8 +31,6 @@ const varintBytes = (value: number): readonly number[] =>
 const integerField = (number: number, value: number): Buffer =>
   Buffer.of(number << 3, ...varintBytes(value));
 
-/** Long enough that no lease expires during a benchmark. */
-const LEASE_SECONDS = 3_600;
 let lastLease = 0;
 
 /** A gRPC message begins with a compression flag (1 byte) and its length (4). */
@@ -72,7 +69,7 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
   const open = (method: string): ClientHttp2Stream =>
     session.request({
       ':method': 'POST',
-      ':path': `/${method.startsWith('Lock/') ? 'v3lockpb' : 'etcdserverpb'}.${method}`,
+      ':path': `/etcdserverpb.${method}`,
       'content-type': 'application/grpc',
       te: 'trailers',
     });
@@ -97,15 +94,6 @@ export async function connectToEtcd(url: string): Promise<EtcdClient> {
     close: () => session.destroy(),
     get: (key) => call('KV/Range', key),
     set: (key, value) => call('KV/Put', key, field(PUT.value, value)),
-    async prepareLock(name) {
-      const lease = await grantLease(LEASE_SECONDS);
-      return async () => {
-        await call('Lock/Lock', name, integerField(LOCK.lease, lease));
-        // etcd names a holder's key after its lease.
-        await call('Lock/Unlock', `${name}/${lease.toString(16)}`);
-        return 2; // The number of requests.
-      };
-    },
     watch(prefix, onChange, signal) {
       const stream = open('Watch/Watch');
       const range = [field(WATCH.key, Buffer.from(prefix)), field(WATCH.end, prefixEnd(prefix))];

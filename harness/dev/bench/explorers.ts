@@ -1,7 +1,4 @@
 /** # Explorer throughput */
-import { execFile } from 'node:child_process';
-import { availableParallelism } from 'node:os';
-import { promisify } from 'node:util';
 import { showCount } from '../../../impl/support/counts.ts';
 import type { CampaignSettings } from '../../campaign/generation/settings.ts';
 import { explore } from '../../explorer/engine/breadthFirst.ts';
@@ -13,7 +10,6 @@ import {
   lockModel,
 } from '../../services/lock/explorer/model.ts';
 import { textbookModel } from '../testing/models/textbookModel.ts';
-import { CLI } from '../testing/serverProcess.ts';
 import { type Benchmark, type BenchOptions, beside, ratio, type Table } from './benchmark.ts';
 import { spinVerifier } from './spin.ts';
 import { alternate, type Stats } from './stats.ts';
@@ -38,7 +34,7 @@ function statesPerSecond<State, Label>(model: Model<State, Label>, maxStates?: n
 }
 
 /** Compares the first instance of each system with the lock. Some have more states than can be explored. */
-export async function exploreBesideLock(
+async function exploreBesideLock(
   systems: readonly (readonly [label: string, system: string, settings?: CampaignSettings])[],
   { quick, runs }: BenchOptions,
 ): Promise<Table> {
@@ -62,25 +58,6 @@ export async function exploreBesideLock(
       ...Object.entries<Stats>(others).map(([label, rate]) => [label, rate, ratio(rate, lock)]),
     ],
   };
-}
-
-/**
- * Explores all RSL instances on the first `cores` cores. Returns states per second, including the command's start-up.
- */
-async function statesPerSecondOn(cores: number, quick: boolean): Promise<number> {
-  const command = [process.execPath, CLI, 'explore', 'rsl', '--json', '--no-liveness'];
-  if (quick) command.push('--part', 'service');
-  const started = wallTime();
-  const { stdout } = await promisify(execFile)(
-    'taskset',
-    ['--cpu-list', `0-${cores - 1}`, ...command],
-    { maxBuffer: 2 ** 26 },
-  );
-  const seconds = wallTime() - started;
-  const { instances } = JSON.parse(stdout) as {
-    readonly instances: readonly { readonly distinctStates: number }[];
-  };
-  return instances.reduce((sum, { distinctStates }) => sum + distinctStates, 0) / seconds;
 }
 
 async function exploreLock({ quick, runs }: BenchOptions): Promise<Table> {
@@ -124,21 +101,4 @@ export const EXPLORER: Benchmark = {
     await exploreLock(options),
     await exploreBesideLock(RSL_PARTS, options),
   ],
-};
-
-export const EXPLORER_CORES: Benchmark = {
-  name: 'explorer-cores',
-  title: 'The explorer on all cores',
-  method: `
-    \`ironfleet explore rsl\` searches its instances in parallel. Each thread compiles the same code for itself, which
-    limits the speed-up. The time includes the start of the command.`,
-  async measure({ quick, runs }) {
-    const cores = availableParallelism();
-    const { all, one } = await alternate(
-      { all: () => statesPerSecondOn(cores, quick), one: () => statesPerSecondOn(1, quick) },
-      runs,
-    );
-    const columns = ['all cores', 'one core', 'ratio'];
-    return [{ caption: 'Distinct states per second', columns, rows: [beside(all, one)] }];
-  },
 };

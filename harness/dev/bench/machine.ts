@@ -34,9 +34,6 @@ export function deleteFoldersOf(pid: number): void {
   }
 }
 
-/** The processor time of the whole machine. A command does not wait for its databases or compiler, so it lacks theirs. */
-export const busySeconds = (): number =>
-  cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1_000;
 
 const BLOCK_BYTES = 512;
 

@@ -1,17 +1,10 @@
 /** # The installed programs that benchmarks compare with or depend on */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { DatabaseKind } from '../../programs/databases/definitions.ts';
-import { findServer } from '../../programs/databases/preparation/installation.ts';
 
 const program = (apt: string, file: string, flag = '--version') => ({
   apt,
   version: async () => /\d+(?:\.\d+)+/.exec((await promisify(execFile)(file, [flag])).stdout)?.[0],
-});
-
-const database = (apt: string, kind: DatabaseKind) => ({
-  apt,
-  version: async () => (await findServer(kind)).version,
 });
 
 const ETCD = program('etcd-server', 'etcd');
@@ -28,8 +21,6 @@ const PEERS = {
   h2load: program('nghttp2-client', 'h2load'),
   Redis: program('redis-server', 'redis-server'),
   'redis-benchmark': program('redis-tools', 'redis-benchmark'),
-  PostgreSQL: database('postgresql', 'postgres'),
-  MariaDB: database('mariadb-server', 'mariadb'),
   Spin: program('spin', 'spin', '-V'),
   cc: program('gcc libc6-dev', 'cc'),
   OpenSSL: program('openssl', 'openssl', 'version'),

@@ -2,7 +2,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100;
-const PAGE_BYTES = 4_096;
 /** Field numbers of proc_pid_stat(5). `state` is the first after the command's name, which may contain spaces. */
 const STAT = { state: 3, utime: 14, stime: 15, cutime: 16, cstime: 17, rss: 24 };
 
@@ -46,8 +45,6 @@ export function exitedChildrenCpuSeconds(): number {
   return sumStatFields([STAT.cutime, STAT.cstime], [String(process.pid)]) / TICKS_PER_SECOND;
 }
 
-export const treeResidentBytes = (root?: string): number =>
-  sumStatFields([STAT.rss], processTree(root)) * PAGE_BYTES;
 
 /** The sum of the peak resident sizes of a process and its live descendants. */
 export const treePeakBytes = (root: string): number =>

@@ -4,18 +4,11 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../programs/behaviour.ts';
 import { Deployment } from '../../programs/deployment.ts';
-import type { ProgramSystem } from '../../programs/programSystem.ts';
-import type { AnyScenario } from '../../programs/scenario.ts';
-import { serverPrograms } from '../../servers/cluster/campaign.ts';
-import { coordinationPrograms } from '../../servers/coordination/campaign.ts';
-import { REPLICA_STORES } from '../../services/rsl/stores.ts';
-import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
-import { Random } from '../../simulator/random.ts';
 import { ROOT } from '../testing/pages.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
 import { newFolder } from './machine.ts';
 import { processorTime } from './processors.ts';
-import { alternate, summarise } from './stats.ts';
+import { alternate } from './stats.ts';
 
 /** Returns a program that prints the CPU microseconds that its rounds took. A round is two events. */
 const timedProgram =
@@ -104,76 +97,5 @@ export const PROGRAMS: Benchmark = {
       () => durationOf(real),
     );
     return [{ caption: 'Time taken', columns: ['work', 'simulated', 'real', 'ratio'], rows }];
-  },
-};
-
-export const SERVER_PROGRAMS: Benchmark = {
-  name: 'server-programs',
-  parameters: 'SECONDS',
-  title: "The store's servers in the simulator",
-  method: `
-    Three servers of the store and their clients run as whole programs, with faults and all checks, from another seed
-    each time. The time goes mainly to TLS handshakes, the replicas and the check of their traces. The ratio says how
-    much faster than real time the simulation runs; a longer behaviour spreads the cost of starting over more virtual
-    time.`,
-  async measure({ quick, runs, numbers: [seconds = quick ? 5 : 60] }) {
-    const programs = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
-    const options = { hosts: 3, settings: { duration: 1_000 * seconds } };
-    const virtual: number[] = [];
-    const processor: number[] = [];
-    for (let seed = 1; seed <= runs; seed++) {
-      const startedAt = processorTime();
-      const scenario = programs.generateScenario(new Random(seed), undefined, options);
-      const { checker, violation } = run(programs, scenario, seed, undefined);
-      if (violation) throw violation;
-      processor.push(processorTime() - startedAt);
-      virtual.push((checker.steps.at(-1)?.time ?? 0) / 1_000);
-    }
-    const rows = [beside(summarise(virtual), summarise(processor))];
-    return [
-      {
-        caption: 'Seconds for one behaviour',
-        columns: ['virtual time', 'processor time', 'ratio'],
-        rows,
-      },
-    ];
-  },
-};
-
-/** Returns a function that runs the next `count` default behaviours, and returns their number per processor minute. */
-function behaviourRate<Scenario extends AnyScenario>(
-  programs: ProgramSystem<Scenario>,
-  count: number,
-): () => number {
-  let seed = 0;
-  const runNext = (): void => {
-    for (const last = seed + count; seed < last; seed++) {
-      const scenario = programs.generateScenario(new Random(seed), undefined, {});
-      const { violation } = run(programs, scenario, seed, undefined);
-      if (violation) throw violation;
-    }
-  };
-  return () => (60 * count) / durationOf(runNext, processorTime);
-}
-
-export const COORDINATION: Benchmark = {
-  name: 'coordination',
-  title: "The store's two campaigns",
-  method: `
-    Both campaigns run default behaviours with all their checks, after a warm-up. A behaviour of coordination is
-    shorter. It seldom has TLS or traces.`,
-  async measure({ quick, runs }) {
-    const rates = {
-      coordination: behaviourRate(coordinationPrograms(), quick ? 5 : 100),
-      store: behaviourRate(
-        serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES }),
-        1,
-      ),
-    };
-    if (!quick) for (const warmUp of Object.values(rates)) warmUp();
-    const { coordination, store } = await alternate(rates, runs);
-    const columns = ['coordination', 'store', 'ratio'];
-    const rows = [beside(coordination, store)];
-    return [{ caption: 'Behaviours per minute of processor time', columns, rows }];
   },
 };

@@ -1,11 +1,14 @@
 /** # The cost of proofs, and whether their verdicts depend on the solver */
+import { fileURLToPath } from 'node:url';
 import { execFile } from 'node:child_process';
 import { CLI } from '../testing/serverProcess.ts';
 import type { Benchmark, BenchOptions, Row, Table } from './benchmark.ts';
-import { example } from './described.ts';
 import { findPeers, formatMissing } from './peers.ts';
 import { treeCpuSeconds, treePeakBytes } from './processTree.ts';
 import { summariseField } from './stats.ts';
+
+const example = (name: string): string =>
+  fileURLToPath(new URL(`../../examples/${name}.js`, import.meta.url));
 
 const MAX_MEGABYTES = 2_000;
 const SAMPLE_MS = 100;

@@ -32,21 +32,6 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
   return {
     get: (key) => store.get(key),
     set: (key, value) => store.set(key, value),
-    async prepareLock(name) {
-      let requests = 0;
-      // Counts the requests of the lock, by intercepting the two methods that send them.
-      const counting = new Proxy(store.client, {
-        get(client, property) {
-          if (property === 'submit' || property === 'poll') requests++;
-          const member = Reflect.get(client, property);
-          return typeof member === 'function' ? member.bind(client) : member;
-        },
-      });
-      return async () => {
-        await (await new StoreClient(counting).lock(name)).release();
-        return requests;
-      };
-    },
     async watch(prefix, onChange, signal) {
       void follow({ prefix, signal, since: await store.revision() }, onChange);
     },
@@ -69,15 +54,6 @@ const COMMANDS = {
     };
     await Promise.all(clients.map(runClient));
     return replies;
-  },
-
-  /** All clients take the same lock once. */
-  async contend(): Promise<{ milliseconds: number; requests: number }> {
-    const turns = await Promise.all(clients.map((client) => client.prepareLock('lock')));
-    const startedAt = performance.now();
-    const counts = await Promise.all(turns.map((takeTurn) => takeTurn()));
-    const requests = counts.reduce((sum, count) => sum + count, 0);
-    return { milliseconds: performance.now() - startedAt, requests };
   },
 
   /** Spreads `watchers` watchers over the clients. Each watches `prefix`, with `#` replaced by its number. */

@@ -22,8 +22,6 @@ const HASH_TABLE = { type: 'IronSHT', command: 'sht-server', count: 1 };
 
 interface Settings {
   readonly keys?: 'ed25519' | 'rsa';
-  /** Further options of each server. */
-  readonly options?: readonly string[];
 }
 
 /** A baseline that rejects `keys=` gets its default keys. */
@@ -40,7 +38,7 @@ async function createKeys(args: readonly string[], keys: string): Promise<void> 
 
 async function deployService(
   { type, command, count }: typeof STORE,
-  { keys = 'ed25519', options = [] }: Settings,
+  { keys = 'ed25519' }: Settings,
 ) {
   const directory = newFolder();
   const ports = await freePorts(count);
@@ -65,7 +63,7 @@ async function deployService(
     start() {
       servers = folders.map((folder, index) => {
         const files = [serviceFile, fileOf(`server${index + 1}.private`)];
-        return new ServerProcess([CLI, command, ...files, `data=${folder}`, ...options]);
+        return new ServerProcess([CLI, command, ...files, `data=${folder}`]);
       });
       return servers.map(({ pid }) => pid);
     },

@@ -5,14 +5,12 @@ import { watchProcessors } from '../processors.ts';
 import { pooledPercentile, type Stats, summarise, type Throughput } from '../stats.ts';
 import { CLIENTS, type Cluster, DEFAULT_DATA, QUICK_KEYS } from './cluster.ts';
 import { COMPARED, Comparison, stores } from './comparison.ts';
-import { deployStore } from './ownServers.ts';
 import { FIXED_RATE, IN_FLIGHT, type Mix } from './workload.ts';
 
 const RUN_SECONDS = 5;
 const WINDOWS = 12;
 const WINDOW_SECONDS = 5;
 const QUICK_SECONDS = 0.2;
-const SHORT_RUNS = 21;
 /** If the load generator uses this share of a core, it limits the rate, and not the servers. */
 const SATURATED_SHARE = 0.9;
 
@@ -120,34 +118,5 @@ export const LATENCY: Benchmark = {
       }
     }
     return [systems.table(`Milliseconds, with ${showCount(keys)} keys`, rows)];
-  },
-};
-
-export const CHECKSUMS: Benchmark = {
-  name: 'checksums',
-  parameters: 'KEYS,RUNS',
-  title: 'The cost of comparing replicas',
-  method: `
-    Two deployed stores alternate in many short runs of mix A, at the highest rate and at ${showCount(FIXED_RATE)} requests
-    per second.`,
-  async measure({ quick, numbers, times: { measuredMs }, windowMs }) {
-    const [keys = quick ? QUICK_KEYS : DEFAULT_DATA.keys, runs = quick ? 1 : SHORT_RUNS] = numbers;
-    const option = 'checksums=false';
-    const systems = await Comparison.start(
-      [
-        { name: 'default', deploy: deployStore },
-        { name: option, deploy: () => deployStore({ options: [option] }) },
-      ],
-      { ...DEFAULT_DATA, keys },
-    );
-    await systems.warmUp(windowMs);
-    const rates = await systems.alternate(runs, (each) => highestRate(each, MIX_A, measuredMs));
-    const latencies = await paceWindows(systems, 'A', runs, measuredMs);
-    const p99s = latencies.map((each) => pooledPercentile(each, 99));
-    const rows = [
-      systems.row('calls per second', rates.map(summarise)),
-      systems.row('p99, ms', p99s),
-    ];
-    return [systems.table(`With ${showCount(keys)} keys`, rows)];
   },
 };
