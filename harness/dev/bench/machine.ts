@@ -34,7 +34,6 @@ export function deleteFoldersOf(pid: number): void {
   }
 }
 
-
 const BLOCK_BYTES = 512;
 
 /** Returns the bytes allocated to a folder's files, some of which may be deleted concurrently. */

@@ -45,7 +45,6 @@ export function exitedChildrenCpuSeconds(): number {
   return sumStatFields([STAT.cutime, STAT.cstime], [String(process.pid)]) / TICKS_PER_SECOND;
 }
 
-
 /** The sum of the peak resident sizes of a process and its live descendants. */
 export const treePeakBytes = (root: string): number =>
   processTree(root)

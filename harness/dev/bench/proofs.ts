@@ -1,6 +1,7 @@
 /** # The cost of proofs, and whether their verdicts depend on the solver */
-import { fileURLToPath } from 'node:url';
+
 import { execFile } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { CLI } from '../testing/serverProcess.ts';
 import type { Benchmark, BenchOptions, Row, Table } from './benchmark.ts';
 import { findPeers, formatMissing } from './peers.ts';

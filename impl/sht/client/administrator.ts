@@ -94,7 +94,7 @@ export class ShtAdministrator {
   async survey(): Promise<KeyLayout> {
     for (let attempt = 1; ; attempt++) {
       const reports = await Promise.all(
-        this.#hosts.conversations.map((_, host) => this.#fetchReport(host)),
+        this.#hosts.sessions.map((_, host) => this.#fetchReport(host)),
       );
       const layout = mergeReports(reports);
       if (layout !== undefined) return layout;
@@ -123,7 +123,7 @@ export class ShtAdministrator {
   /** True if any host is an original IronFleet host or in compatible mode. Throws a {@link SilentHostError}. */
   async hasOriginals(): Promise<boolean> {
     const originals = await Promise.all(
-      this.#hosts.conversations.map((_, host) => this.#isOriginal(host)),
+      this.#hosts.sessions.map((_, host) => this.#isOriginal(host)),
     );
     return originals.includes(true);
   }
@@ -249,7 +249,7 @@ export class ShtAdministrator {
   }
 
   async #isOriginal(host: number): Promise<boolean> {
-    const session = this.#hosts.conversations[host];
+    const session = this.#hosts.sessions[host];
     // Every kind of host answers a get, and the exchange reveals its kind.
     if (session?.isOriginal === undefined) await this.#request(host, getRequest(0n));
     if (session?.isOriginal === undefined) throw this.#silentHostError(host);

@@ -29,7 +29,7 @@ export class ShtHosts {
   readonly timers: Timers;
   readonly network: ClientNetwork;
   /** The sessions, by host index. */
-  readonly conversations: readonly HostSession[];
+  readonly sessions: readonly HostSession[];
   readonly #firstConnections: FirstConnections;
   readonly #indices: ReadonlyMap<EndPoint, number>;
 
@@ -44,16 +44,16 @@ export class ShtHosts {
     this.#indices = new Map(endPoints.map((endPoint, host) => [endPoint, host]));
     this.network = network({
       connected: (host) => {
-        this.conversations[host]?.connected();
+        this.sessions[host]?.connected();
         this.#firstConnections.notifyChange();
       },
-      onHello: (host) => this.conversations[host]?.onHello(),
+      onHello: (host) => this.sessions[host]?.onHello(),
       failed: () => this.#firstConnections.notifyChange(),
-      disconnected: (host, isReplaced) => this.conversations[host]?.disconnected(isReplaced),
-      drained: (host) => this.conversations[host]?.drained(),
-      received: (host, message) => this.conversations[host]?.received(message),
+      disconnected: (host, isReplaced) => this.sessions[host]?.disconnected(isReplaced),
+      drained: (host) => this.sessions[host]?.drained(),
+      received: (host, message) => this.sessions[host]?.received(message),
     });
-    this.conversations = endPoints.map((endPoint, host) => {
+    this.sessions = endPoints.map((endPoint, host) => {
       const dst = Buffer.from(endPoint, 'hex');
       return new HostSession(this.network, host, dst, settings, timers);
     });
@@ -96,7 +96,7 @@ export class ShtHosts {
   /** The totals over all sessions. */
   get counters(): HostSessionCounters {
     const sum = zeroCounters();
-    for (const { counters } of this.conversations) {
+    for (const { counters } of this.sessions) {
       for (const name of Object.keys(sum) as (keyof HostSessionCounters)[]) {
         sum[name] += counters[name];
       }
@@ -116,7 +116,7 @@ export class ShtHosts {
 
   /** Closes all connections. */
   close(): void {
-    for (const session of this.conversations) session.close();
+    for (const session of this.sessions) session.close();
     this.network.close();
   }
 }
@@ -140,10 +140,10 @@ export function requestFromHost(
       },
     };
     const cancel = hosts.timers.after(timeout, () => {
-      hosts.conversations[host]?.withdraw(request);
+      hosts.sessions[host]?.withdraw(request);
       resolve({ type: 'silence' });
     });
-    hosts.conversations[host]?.ask(request);
+    hosts.sessions[host]?.ask(request);
   });
 }
 

@@ -84,7 +84,7 @@ export class Router {
     this.#learner = learner;
     this.#timers = hosts.timers;
     this.#openCalls = openCalls;
-    this.#probers = hosts.conversations.map(
+    this.#probers = hosts.sessions.map(
       (session, host) =>
         new Prober(hosts, session, host, (result) => this.#onProbeResult(host, result)),
     );
@@ -139,7 +139,7 @@ export class Router {
   #send(call: ShtCall, host: number): void {
     call.host = host;
     call.isQueued = true;
-    this.#hosts.conversations[host]?.ask(call);
+    this.#hosts.sessions[host]?.ask(call);
   }
 
   /** Adds a call to the search for its key, and starts the search at `host` if there is none. */
@@ -243,7 +243,7 @@ export class Router {
     for (const call of [...search.calls].sort((a, b) => a.serial - b.serial)) {
       if (call.isQueued) {
         if (call.host === host || !call.isMovable) continue;
-        this.#hosts.conversations[call.host]?.abandon(call);
+        this.#hosts.sessions[call.host]?.abandon(call);
         call.abandoned();
         CALL_MOVED.hit();
       }
