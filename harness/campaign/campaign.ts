@@ -48,6 +48,8 @@ export interface CampaignRequest {
   readonly strict?: boolean | undefined;
   /** Only for a user's description: the coverage goals that even a short campaign must meet. */
   readonly namedGoals?: readonly string[] | undefined;
+  /** What restricts the behaviours, such as a failure model, one sentence each. */
+  readonly assumptions?: readonly string[] | undefined;
   /** The default number of behaviours for this service, which is enough for full coverage. */
   readonly usualRuns?: number | undefined;
   /** True if the system specifies only packets, so that its specification need not take a step. */

@@ -373,7 +373,7 @@ export function conclusion(
   const isUndetected = request.mistake !== undefined && assessment.verdict !== 'refused';
   return [
     ...formatVerdict(request, result, assessment, maxGoals),
-    ...limits.map((line) => `  ${terminalLine(line)}`),
+    ...[...(request.assumptions ?? []), ...limits].map((line) => `  ${terminalLine(line)}`),
     ...(isBrief ? [] : formatMissedGoals(request, tally, assessment.optionalGoals, maxGoals)),
     ...formatUnchecked(assessment, maxGoals),
     ...(isUndetected

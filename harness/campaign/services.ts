@@ -107,6 +107,8 @@ interface ServiceInfo<ServiceSettings> {
   readonly strict?: boolean | undefined;
   /** Only for a user's description: the coverage goals that it names, unless these options exclude them. */
   namedGoals?(options: CampaignOptions): readonly string[];
+  /** What restricts the behaviours, such as a failure model, one sentence each. The verdict repeats them. */
+  assumptions?(options: CampaignOptions): readonly string[];
   /** The parts of the description that only the explorer checks in every state, if it can with these options. */
   explorerChecks?(options: CampaignOptions): readonly string[];
   /** Further coverage goals, and whether a behaviour meets them by having this configuration. */

@@ -28,6 +28,8 @@ export interface SystemExploration {
   readonly mistakes?: readonly string[];
   /** The numbers of hosts that a description lists. Without the setting `hosts`, `instances` uses the first. */
   readonly sizes?: readonly number[];
+  /** Adds the settings that others imply, as a scenario implies its size. */
+  fixed?(settings: CampaignSettings): CampaignSettings;
   /** The instances to explore. Throws a UsageError if there are none with these settings. */
   instances(settings: CampaignSettings): readonly ExploredInstance[];
   /** Returns how many further instances were omitted because there are too many. */
@@ -35,13 +37,15 @@ export interface SystemExploration {
 }
 
 /** Returns the settings for each size to explore: every listed one, unless `hosts` is set. */
-export const settingsBySize = (
-  { sizes }: SystemExploration,
-  settings: CampaignSettings,
-): readonly CampaignSettings[] =>
-  sizes === undefined || settings['hosts'] !== undefined
+export function settingsBySize(
+  { sizes, fixed }: SystemExploration,
+  chosen: CampaignSettings,
+): readonly CampaignSettings[] {
+  const settings = fixed?.(chosen) ?? chosen;
+  return sizes === undefined || settings['hosts'] !== undefined
     ? [settings]
     : sizes.map((hosts) => ({ ...settings, hosts }));
+}
 
 /** The parts of a user's description that decide whether a search has checked all of it. */
 export interface NamedParts {
@@ -50,6 +54,10 @@ export interface NamedParts {
   /** The faults that only campaigns inject, each as a noun phrase. */
   readonly omittedFaults: readonly string[];
   readonly hasClocks: boolean;
+  /** The sentence that states the failure model, if there is one. Some host must then crash. */
+  readonly failureModel?: string | undefined;
+  /** The sentence that names the scenario with which all behaviours start, if there is one. */
+  readonly scenario?: string;
   /** The origin of the state constraint, if there is one. */
   readonly constraint: 'exploreWhile' | 'default' | undefined;
 }

@@ -159,7 +159,7 @@ function runSearch(
   };
 }
 
-function pathOf(
+export function pathOf(
   { hosts }: Model<unknown, unknown>,
   { initial, steps }: Behaviour<unknown, unknown>,
   timesOf: SimulatedInstance<unknown>['timesOf'],

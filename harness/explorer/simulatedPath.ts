@@ -64,8 +64,9 @@ class PathFollower<Payload, P extends SimPacket<Payload>> {
       return true;
     }
     if (action === RESTART) {
+      if (!world.mayCrashNow(host)) return false;
       world.restart?.(host);
-      return world.restart !== undefined;
+      return true;
     }
     const simPacket = packet && this.#findSimPacket(packet);
     if (packet !== undefined && simPacket === undefined) return false;
@@ -104,15 +105,20 @@ class PathFollower<Payload, P extends SimPacket<Payload>> {
     const state = this.#world.stateOf(host);
     const isEnabled = (wait: number): boolean =>
       guardOf(action, state, { packet, now: latest + wait }, choice) === undefined;
-    if (isEnabled(0)) return latest;
-    let high = 1;
-    while (!isEnabled(high) && high < MAX_WAIT_MS) high *= 2;
-    let low = Math.floor(high / 2);
-    while (high - low > 1) {
-      const middle = Math.floor((low + high) / 2);
-      if (isEnabled(middle)) high = middle;
-      else low = middle;
-    }
-    return latest + high;
+    return latest + earliestWait(isEnabled);
   }
+}
+
+/** Returns the shortest wait, in milliseconds, after which an action is enabled. It is very long if there is none. */
+export function earliestWait(isEnabled: (wait: number) => boolean): number {
+  if (isEnabled(0)) return 0;
+  let high = 1;
+  while (!isEnabled(high) && high < MAX_WAIT_MS) high *= 2;
+  let low = Math.floor(high / 2);
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (isEnabled(middle)) high = middle;
+    else low = middle;
+  }
+  return high;
 }

@@ -34,6 +34,7 @@ export interface SmallSystemDescription<State, Message, Ghost, Spec, Extra = unk
   readonly settings?: SettingDefinitions;
   /** The values to explore for each setting, the default first. */
   readonly values?: Readonly<Record<string, readonly SettingValue[]>>;
+  readonly fixed?: NonNullable<SystemExploration['fixed']>;
   /** Creates the system for the given hosts. */
   small(
     hosts: readonly string[],
@@ -72,9 +73,11 @@ export const explorationOf = <State, Message, Ghost, Spec, Extra>(
     }),
   },
   sizes: description.hosts,
+  ...(description.fixed && { fixed: description.fixed }),
   leftOut: (fixed) =>
     Math.max(0, countCombinations(unfixedSettings(description, fixed)) - MAX_INSTANCES),
-  instances({ hosts = description.hosts[0], ...fixed }) {
+  instances(options) {
+    const { hosts = description.hosts[0], ...fixed } = description.fixed?.(options) ?? options;
     if (typeof hosts !== 'number' || !description.hosts.includes(hosts)) {
       throw new UsageError(`${description.name} has ${description.hosts.join(' or ')} hosts`);
     }

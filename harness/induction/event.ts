@@ -106,7 +106,7 @@ export function restart<State, Message>(
 ): SystemStep<State, Message> | undefined {
   const before = hosts[host] as State;
   const state = protocol.restart?.(before);
-  if (state === undefined) return undefined;
+  if (state === undefined || protocol.failureModel?.allows(host, hosts) === false) return undefined;
   return { host, action: RESTART, before, packet: undefined, step: { state, sends: [] } };
 }
 

@@ -23,6 +23,8 @@ export interface InductionModel<State, Message, Ghost, Spec> {
   readonly gaps?: readonly Gap[];
   /** The actions of a description that some sampled state must enable. */
   readonly requiredActions?: readonly string[];
+  /** The sentence that states the failure model, if there is one. Some sampled state must then allow a crash. */
+  readonly failureModel?: string | undefined;
   /** The senders other than hosts. */
   readonly others: readonly EndPoint[];
   /** Generates a client's next request in a random behaviour, or `undefined` if it waits. */

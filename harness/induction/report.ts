@@ -32,6 +32,7 @@ export function formatStatistics<State, Message, Ghost, Spec>(
     `${showCount(states)} states (${showCount(distinct)} different) and ${showCount(steps)} steps from them, of`
       + ` which ${showCount(changing)} changed something, in ${seconds.toFixed(1)} s.`,
     `Small systems: ${models.map(({ name }) => name).join('; ')}.`,
+    ...[models[0]?.failureModel ?? []].flat(),
     `A state has ${(packets / Math.max(1, states)).toFixed(0)} packets.`,
     'Steps that changed something, of those tried, by action:',
     ...taken.map(

@@ -45,6 +45,11 @@ export interface SystemCheckOptions extends Pick<CampaignOptions, 'hosts' | 'set
    * @example strict: false
    */
   readonly strict?: boolean;
+  /**
+   * A scenario with which every behaviour starts: a file's path or URL, or a text of several lines.
+   * @example from: 'newLeader.scenario'
+   */
+  readonly from?: string | URL;
 }
 
 /** A random behaviour that has not been run yet. */

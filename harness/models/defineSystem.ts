@@ -19,17 +19,21 @@ import { QUORUM_ORDER } from '../../protocol/framework/described/quorum.ts';
 import { MAX_PENDING_PACKETS } from '../../refinement/framework/pendingPackets.ts';
 import type { AnyMessage, MessageOf, Messages } from '../../spec/framework/support/messages.ts';
 import { normalForm } from '../../spec/framework/support/normalForm.ts';
-import { behavioursOf, protocolBehavioursOf } from '../campaign/behaviour/behaviour.ts';
+import { startingWith } from '../campaign/behaviour/behaviour.ts';
+import { type BehaviourStart, startSchema } from '../campaign/behaviour/schedule.ts';
 import type { PortableArbitrary } from '../campaign/generation/arbitrary.ts';
+import { withFaultSetting } from '../campaign/generation/faultSetting.ts';
 import { DEFAULT_STEPS, plans } from '../campaign/generation/plans.ts';
-import type {
-  CampaignOptions,
-  CampaignSettings,
-  SettingDefinitions,
+import {
+  type CampaignOptions,
+  type CampaignSettings,
+  type SettingDefinitions,
+  withoutSetting,
 } from '../campaign/generation/settings.ts';
 import { type AnyCampaignService, anyService, type CampaignService } from '../campaign/services.ts';
 import { combinations, countCombinations, nameWith } from '../explorer/combinations.ts';
 import { DescribedModel } from '../explorer/described/describedModel.ts';
+import { startingAfter } from '../explorer/described/leadIn.ts';
 import { explorationOf } from '../explorer/smallSystem.ts';
 import type { Plan } from '../simulator/faults/plan.ts';
 import { Random } from '../simulator/random.ts';
@@ -49,12 +53,15 @@ import {
   type SystemDescription,
   settingValuesOf,
 } from './description.ts';
+import { formatFailureModel, restrictedByFaults } from './failureModel.ts';
 import { type InitialChoices, InitialStates } from './initialStates.ts';
 import { SystemInstance, specifiesOnlyPackets } from './instance.ts';
 import { configGoalsOf, emptyHandlersOf, namedGoalsOf } from './namedGoals.ts';
 import { withPurityCheck } from './pureBehaviours.ts';
 import { PurityCheck } from './purityCheck.ts';
+import { type ClientsProgress, clientsProgress } from './retryingClient.ts';
 import { configurationOf, fixedHostCount, hostNames, sizesOf } from './roles.ts';
+import { FROM_SETTING, pathOrText, Scenarios } from './scenarios/scenarios.ts';
 import { callModelOf, serverDefinitionOf, traceOf } from './serving.ts';
 import { storesOf } from './stores.ts';
 import type { System } from './system.ts';
@@ -70,6 +77,8 @@ interface Config {
   readonly settings: Readonly<Record<string, SettingValue>>;
   /** The choices that hosts make in `initial`, if any. */
   readonly initial?: InitialChoices | undefined;
+  /** The scenario with which a random behaviour starts, if any. */
+  readonly start?: (BehaviourStart & { readonly clients: ClientsProgress }) | undefined;
 }
 
 /** A {@link System} that tests can also check directly. For the command line, make it the module's default export. */
@@ -82,6 +91,11 @@ export interface DescribedSystem<Definition> extends System {
    * the shrunk counterexample of the first violation, or with what the description names and no behaviour checked.
    */
   check(options?: SystemCheckOptions): void;
+  /**
+   * Runs a scenario as a regression test. `scenario` is a file's path or URL, or a text of several lines. Throws an
+   * Error with the steps and the line if a check is violated or a line cannot be followed.
+   */
+  replay(scenario: string | URL, options?: Pick<SystemCheckOptions, 'level' | 'settings'>): void;
   /**
    * Returns a fast-check arbitrary of random behaviours. Each has a method `check()` that runs it. The options are
    * those of `check`, without `seed` and `runs`.
@@ -153,20 +167,21 @@ export function defineSystem<
   requireStrictMode(callerOf(defineSystem));
   setHostGlobals(globalsOf(description));
   const emptyHandlers = emptyHandlersOf(description as unknown as AnyDescription);
+  const scenarios = new Scenarios(system);
   const campaigns = [
     ...(system.implementation ? [campaignOf(system, 'impl')] : []),
     campaignOf(system, 'protocol'),
-  ].map((campaign) => ({ ...campaign, never: () => emptyHandlers }));
+  ].map((campaign) =>
+    scenarios.withOption(withFaults(system, { ...campaign, never: () => emptyHandlers })),
+  );
   const exploration = explorationOf({
     name: system.name,
     hosts: sizesOf(system),
-    settings: describedSettings(system),
+    settings: { ...describedSettings(system), ...(scenarios.hasOption && FROM_SETTING) },
+    fixed: (settings) => scenarios.fixed(settings),
     values: variedSettings(system),
     namesOf: (hosts) => hostNames(system, hosts),
-    small: (hosts, settings) =>
-      new SystemInstance(system, hosts, resolveSettings(system, settings), {
-        purity: new PurityCheck(system.name, 'explorer'),
-      }).smallSystem(),
+    small: (hosts, settings) => smallSystemOf(system, scenarios, hosts, settings),
     modelOf: (refinement, options) => new DescribedModel(refinement, options),
   });
   const described: DescribedSystem<never> = {
@@ -187,11 +202,45 @@ export function defineSystem<
       histories: { [serverDefinitionOf(system).serviceType]: () => callModelOf(system) },
     }),
     description: description as never,
+    scenarios,
+    replay(scenario, options = {}) {
+      const { problem, text } = scenarios.replay(pathOrText(scenario), options);
+      if (problem !== undefined) throw new Error(text);
+    },
     check: (options) => check(described, exploration, options),
     behaviours: (options) => behaviours(described, options, exploration),
   };
   return described;
 }
+
+/** The system for the explorer. `options` has the description's settings, and may have `from` and `faults`. */
+function smallSystemOf(
+  system: AnyDescription,
+  scenarios: Scenarios,
+  hosts: readonly string[],
+  options: CampaignSettings,
+) {
+  const [restricted, others] = restrictedByFaults(system, options);
+  const { settings = {} } = scenarios.hasOption
+    ? withoutSetting({ settings: others }, 'from')
+    : { settings: others };
+  const leadIn = scenarios.leadIn(hosts.length, options);
+  const small = new SystemInstance(restricted, hosts, resolveSettings(system, settings), {
+    purity: new PurityCheck(system.name, 'explorer'),
+    initial: leadIn?.initial,
+    progress: leadIn?.clients,
+  }).smallSystem();
+  if (leadIn === undefined || small.named === undefined) return small;
+  return {
+    ...small,
+    ...startingAfter(leadIn.taken),
+    named: { ...small.named, scenario: leadIn.sentence },
+  };
+}
+
+/** A setting of the description takes precedence over an option of the same name. */
+const withFaults = (system: AnyDescription, campaign: AnyCampaignService): AnyCampaignService =>
+  'faults' in settingValuesOf(system) ? campaign : withFaultSetting(campaign);
 
 /** Wraps the functions of a description so that misuse is reported to its author. */
 const withRuntimeChecks = (description: AnyDescription): AnyDescription =>
@@ -258,6 +307,7 @@ function campaignOf(system: AnyDescription, level: Level): AnyCampaignService {
     settings: describedSettings(system),
     optionErrors: (options) => validateOptions(system, options),
     namedGoals: (options) => namedGoalsOf(system, varied, options),
+    assumptions: () => [formatFailureModel(system) ?? []].flat(),
     explorerChecks: (options) => explorerChecksOf(system, options),
     configGoals: (config: Config, options) => configGoalsOf(system, varied, config, options),
     remarks: () => [
@@ -268,19 +318,18 @@ function campaignOf(system: AnyDescription, level: Level): AnyCampaignService {
       hosts: z.int().min(1).max(MAX_HOSTS),
       settings: z.record(z.string(), settingValue),
       initial: z.record(z.string(), z.array(settingValue)).optional(),
+      start: startSchema.extend({ clients: clientsProgress }).optional(),
     }),
     usual: { hosts: Math.min(...sizesOf(system)), settings: resolveSettings(system, {}) },
     shapes: (options) => testCasesOf(system, options),
-    behaviours({ hosts, settings, initial = system.initially && {} }) {
+    behaviours({ hosts, settings, start, initial = system.initially && {} }) {
       const instance = new SystemInstance(system, hostNames(system, hosts), settings, {
         initial,
         purity,
+        progress: start?.clients,
       });
-      const behaviours =
-        level === 'impl'
-          ? behavioursOf(instance.hosts())
-          : protocolBehavioursOf(instance.protocol());
-      return withPurityCheck(behaviours, purity);
+      const behaviours = instance.behaviours(level);
+      return withPurityCheck(start ? startingWith(behaviours, start) : behaviours, purity);
     },
   };
   return anyService(campaign);

@@ -4,6 +4,7 @@
  * Provides the protocol's refinement, and a bounded system for the explorer.
  */
 
+import { fromJson } from '../../impl/framework/json.ts';
 import { showCount } from '../../impl/support/counts.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { forEveryChoice } from '../../protocol/framework/described/choices.ts';
@@ -41,14 +42,17 @@ import {
 import { HostViolation } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
+import { equal } from '../../spec/framework/equal.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { DescribedOptions } from '../explorer/described/describedModel.ts';
 import type { SmallSystem } from '../explorer/exploration.ts';
 import type { AnyDescription } from './description.ts';
 import { notExploredIn, omittedFaultsIn } from './exploredParts.ts';
+import { formatFailureModel, withFailureModel } from './failureModel.ts';
 import { type InitialChoiceIndices, type InitialChoices, InitialStates } from './initialStates.ts';
 import { checkHandlers, withPureFunctions } from './pureFunctions.ts';
 import type { PurityCheck } from './purityCheck.ts';
+import type { ClientsProgress } from './retryingClient.ts';
 import { type AnyConfiguration, configurationOf, programOf } from './roles.ts';
 
 const DEFAULT_CLIENTS = 2;
@@ -96,6 +100,8 @@ export class DescribedProtocol {
   protected readonly clients: readonly string[];
   /** The senders other than hosts whose messages are accepted. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
+  /** The requests that clients have made in a scenario. */
+  protected readonly progress: ClientsProgress;
   readonly #purity: PurityCheck | undefined;
 
   /**
@@ -110,11 +116,18 @@ export class DescribedProtocol {
       isServed = false,
       initial,
       purity,
-    }: { isServed?: boolean; initial?: InitialChoices | undefined; purity?: PurityCheck } = {},
+      progress = {},
+    }: {
+      isServed?: boolean;
+      initial?: InitialChoices | undefined;
+      purity?: PurityCheck;
+      progress?: ClientsProgress | undefined;
+    } = {},
   ) {
     const description = withPureFunctions(original, purity);
     this.description = description;
     this.#purity = purity;
+    this.progress = progress;
     this.configuration = configurationOf(description, hosts, settings);
     this.channels = channelsIn(description, this.configuration);
     this.beginning =
@@ -125,6 +138,11 @@ export class DescribedProtocol {
       (_, index) => `client${index + 1}`,
     );
     this.senders = description.strangers || (isServed && clients !== undefined) || this.clients;
+  }
+
+  /** The clients that make requests before the network heals. */
+  get firstClients(): readonly string[] {
+    return this.clients.slice(0, -1);
   }
 
   /** Returns the refinement from the protocol to the system's specification. */
@@ -147,7 +165,11 @@ export class DescribedProtocol {
 
   #refinementOf(handlers: HandlerProtocol, ticks?: TickOptions) {
     const mayRestart = (me: string): boolean => this.#programOf(me).durable !== undefined;
-    const protocol = this.description.roles ? { ...handlers, mayRestart } : handlers;
+    const protocol = withFailureModel(
+      this.description.roles ? { ...handlers, mayRestart } : handlers,
+      this.description,
+      this.configuration,
+    );
     return viewRefinement(
       ticks ? withTicks(protocol, ticks) : protocol,
       this.description as Requirements,
@@ -168,7 +190,7 @@ export class DescribedProtocol {
       .map(actionOfHandler);
   }
 
-  /** Returns the system for the explorer, in which each client makes one request. */
+  /** Returns the system for the explorer, in which each client makes one request, besides those of a scenario. */
   smallSystem(): SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown> & DescribedOptions {
     const { clients, eventually, sometimes = {} } = this.description;
     const { hosts } = this.configuration;
@@ -184,6 +206,7 @@ export class DescribedProtocol {
         actions: this.requiredActions(),
         omittedFaults: omittedFaultsIn(this.description, this.configuration),
         hasClocks: ticks !== undefined,
+        failureModel: formatFailureModel(this.description),
         constraint: this.description.exploreWhile ? 'exploreWhile' : ticks && 'default',
       },
       warningFor: (packet) => this.#missingHandlerWarning(packet),
@@ -213,13 +236,15 @@ export class DescribedProtocol {
         }),
       ...(clients && {
         clients: ({ ghost: { calls } }) =>
-          this.clients.slice(0, -1).flatMap((src) => {
-            const latestRequest = calls?.latest[src];
-            if (latestRequest !== undefined && calls?.open[src] === undefined) return [];
-            const requests = latestRequest
-              ? [latestRequest]
+          this.firstClients.flatMap((src) => {
+            const { id = 0, request: earlier } = this.progress[src] ?? {};
+            const open = calls?.open[src];
+            if (open === undefined && !equal(calls?.latest[src], earlier && fromJson(earlier)))
+              return [];
+            const requests = open
+              ? [open]
               : forEveryChoice(
-                  (choose) => clients.request({ id: 1, choose }) as AnyMessage,
+                  (choose) => clients.request({ id: id + 1, choose }) as AnyMessage,
                   this.#throwTooMany,
                 );
             return hosts.flatMap((dst) =>
@@ -233,7 +258,9 @@ export class DescribedProtocol {
   /** Returns the explorer's initial states and network, and the equivalent campaign configuration. */
   #explorerSetup(ticks: TickOptions | undefined) {
     const { channels, configuration, description } = this;
-    const initials = new InitialStates(description, configuration).all();
+    const initials = new InitialStates(description, configuration)
+      .all()
+      .filter((each) => this.beginning === undefined || equal(each.indicesByHost, this.beginning));
     const begins = initials[0]?.indicesByHost;
     const handlers = this.#handlers({ timed: false, rests: true, begins }, ticks);
     const refinement = this.#refinementOf(handlers, ticks);
@@ -286,7 +313,7 @@ export class DescribedProtocol {
       simulated: {
         config,
         configAt(start: number) {
-          const initial = initials[start]?.chosen ?? {};
+          const initial = (initials[start] ?? initials[0])?.chosen ?? {};
           return Object.keys(initial).length > 0 ? { ...config, initial } : config;
         },
         hasClients: description.clients !== undefined,

@@ -85,6 +85,22 @@ export interface Implementation<M, State, S, Running extends RunningHost, RoleCo
   decode?(bytes: Uint8Array): MessageOf<M> | undefined;
 }
 
+/**
+ * The crashes that a system is designed to survive. All checkers inject only those, and repeat the assumption in their
+ * verdicts. A check in which no host ever crashes is NOT GREEN.
+ */
+export interface FailureModel<State, Snapshot> {
+  /**
+   * Conditions on `(host, snapshot)`, each named by a sentence, or one function. A host may crash only if all hold in
+   * the state before the crash. Default: at any time.
+   */
+  readonly mayCrash?:
+    | Checks<[host: HostSnapshot<State>, snapshot: Snapshot]>
+    | ((host: HostSnapshot<State>, snapshot: Snapshot) => boolean);
+  /** The maximum number of restarts in a behaviour, of all hosts together. Default: no limit. */
+  readonly restarts?: number;
+}
+
 /** Adds `ghost` to the snapshots of a description that has one. */
 type WithGhost<Ghost> = NoInfer<unknown extends Ghost ? unknown : { readonly ghost: Ghost }>;
 
@@ -155,6 +171,19 @@ export interface CommonDescription<
    * @example initially: ({ hosts }) => hosts.every(({ state }) => !state.leads)
    */
   initially?(snapshot: SystemSnapshot<NoInfer<State>, S> & RoleStates & WithGhost<Ghost>): boolean;
+  /**
+   * The failure model of hosts with `durable`. Default: they crash at any time. See {@link FailureModel}.
+   *
+   * @example
+   * faults: {
+   *   mayCrash: { 'it does not lead': ({ state }) => !state.leads },
+   *   restarts: 2,
+   * }
+   */
+  readonly faults?: FailureModel<
+    NoInfer<State>,
+    SystemSnapshot<NoInfer<State>, S> & RoleStates & WithGhost<Ghost>
+  >;
   /**
    * The specification: an abstract view of the system, and its allowed transitions. See {@link ViewSpec}.
    *

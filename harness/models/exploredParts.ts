@@ -93,6 +93,7 @@ const PARTS: Record<keyof AnyDescription, FindGaps> = {
   initial: NO_GAPS,
   initially: NO_GAPS,
   durable: NO_GAPS,
+  faults: NO_GAPS,
   actions: (system, configuration) =>
     [system, ...Object.values(system.roles ?? {})].flatMap(({ actions = {} }) =>
       Object.entries(actions).flatMap(([name, action]) =>

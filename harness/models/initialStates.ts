@@ -122,6 +122,27 @@ export class InitialStates {
     throw new RangeError(`${show(chosen)} is not an initial state of ${this.#system.name}`);
   }
 
+  /** Completes choices that are given as texts with first options. Returns `undefined` if that is no initial state. */
+  matching(
+    texts: Readonly<Record<string, readonly string[]>>,
+    textOf: (value: SettingValue) => string,
+  ): InitialChoices | undefined {
+    const starts = this.#starts((options, name, choice) =>
+      Math.max(
+        0,
+        options
+          .map(toSettingValue)
+          .map(textOf)
+          .indexOf(entryOf(texts, name)?.[choice] as string),
+      ),
+    );
+    const chosen = byHost(starts, 'values');
+    const isMatch = Object.entries(texts).every(([name, wanted]) =>
+      wanted.every((text, choice) => entryOf(chosen, name)?.map(textOf)[choice] === text),
+    );
+    return isMatch && this.#isAllowed(starts) ? chosen : undefined;
+  }
+
   #starts(pick: PickOption): readonly HostStart[] {
     return this.#configuration.hosts.map((name) => this.#start(name, pick));
   }

@@ -38,6 +38,11 @@ import { INITIAL_TIME } from '../../refinement/framework/worldTime.ts';
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
+import {
+  type Behaviours,
+  behavioursOf,
+  protocolBehavioursOf,
+} from '../campaign/behaviour/behaviour.ts';
 import { disabledKey } from '../campaign/coverage/coverage.ts';
 import type { InductionModel } from '../induction/model.ts';
 import { GoalTracker } from '../simulator/goals/goalTracker.ts';
@@ -51,6 +56,7 @@ import type {
   SimulatedService,
   SimulatedSystem,
 } from '../simulator/service.ts';
+import type { Level } from '../simulator/simulatedLevel.ts';
 import { outsideCalls } from '../simulator/supervision/outsideCalls.ts';
 import {
   DEFAULT_DRIFT,
@@ -59,6 +65,7 @@ import {
   type RefinementOptions,
 } from './describedProtocol.ts';
 import type { AnyDescription } from './description.ts';
+import { formatFailureModel } from './failureModel.ts';
 import { forgedMessage } from './forgedMessage.ts';
 import { progressOf } from './progress.ts';
 import { RetryingClient } from './retryingClient.ts';
@@ -105,6 +112,10 @@ export const specifiesOnlyPackets = ({ spec, invariants, packetInvariants }: Any
   && !hasChecks(spec ? spec.next : invariants);
 
 export class SystemInstance extends DescribedProtocol {
+  behaviours(level: Level): Behaviours {
+    return level === 'impl' ? behavioursOf(this.hosts()) : protocolBehavioursOf(this.protocol());
+  }
+
   /** Returns the protocol for the simulator. */
   protocol(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown> {
     const { strangers } = this.description;
@@ -251,6 +262,7 @@ export class SystemInstance extends DescribedProtocol {
       times: TIMES,
       gaps: this.description.clocks ? [NO_TIME] : [],
       requiredActions: this.requiredActions(),
+      failureModel: formatFailureModel(this.description),
       others: this.description.strangers ? ['mallory'] : [],
     };
   }
@@ -305,9 +317,9 @@ export class SystemInstance extends DescribedProtocol {
     const { clients } = this.description;
     if (clients === undefined) return [];
     const { hosts } = this.configuration;
-    return this.clients
-      .slice(0, -1)
-      .map((name) => new RetryingClient(name, clients, hosts, random));
+    return this.firstClients.map(
+      (name) => new RetryingClient(name, clients, hosts, random, this.progress[name]),
+    );
   }
 
   #snapshot(states: readonly HandlerHostState[], time = 0, ghost?: ViewGhost): AnySnapshot {

@@ -30,6 +30,8 @@ const copySnapshot: Protect = (original: AnySnapshot) =>
     original.ghost,
   );
 
+const copyHost = ({ name, state }: AnySnapshot['hosts'][number]) => ({ name, state });
+
 const copyPacket = ({ src, dst, msg }: Packet<unknown>) => ({ src, dst, msg: deepFreeze(msg) });
 
 /** The explorer has frozen the packets themselves. */
@@ -37,7 +39,7 @@ const copyPackets: Protect = (list: readonly Packet<unknown>[]) => list.slice();
 
 /** Without `purity`, arguments are protected and no call is repeated. */
 export function withPureFunctions(system: AnyDescription, purity?: PurityCheck): AnyDescription {
-  const { spec, clients, ghost } = system;
+  const { spec, clients, ghost, faults } = system;
   const wrap = <Part>(name: string, part: Part, ...protect: readonly Protect[]): Part =>
     checkedFunction(purity, `\`${name}\``, part, protect);
   /** Wraps a table of functions, or a single function. */
@@ -52,6 +54,10 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
     impossible: wrap('impossible', system.impossible),
     initial: checkedChooser(purity, '`initial`', system.initial),
     initially: wrap('initially', system.initially, copySnapshot),
+    faults: faults && {
+      ...faults,
+      mayCrash: wrapAll('faults.mayCrash', faults.mayCrash, copyHost, copySnapshot),
+    },
     invariants: wrapAll('invariants', system.invariants, copySnapshot),
     packetInvariants: wrapAll(
       'packetInvariants',

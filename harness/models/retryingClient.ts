@@ -5,6 +5,8 @@
  * the hosts in turn, with back-off, until it receives a reply.
  */
 
+import { fromJson } from '../../impl/framework/json.ts';
+import { z } from '../../impl/zod.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { SimulatedClient } from '../simulator/clients/client.ts';
@@ -13,6 +15,13 @@ import { isAnswer } from './checkedFunctions.ts';
 import type { AnyDescription } from './description.ts';
 
 type Clients = NonNullable<AnyDescription['clients']>;
+
+/** By client, its latest request in JSON, with the `id` that generated it, and whether it has no reply yet. */
+export const clientsProgress = z.record(
+  z.string(),
+  z.strictObject({ id: z.int(), request: z.unknown(), isOpen: z.boolean() }),
+);
+export type ClientsProgress = z.infer<typeof clientsProgress>;
 
 const INITIAL_TIMEOUT_MS = 100;
 const MAX_TIMEOUT_MS = 200;
@@ -27,13 +36,21 @@ export class RetryingClient implements SimulatedClient<AnyMessage> {
   readonly #clients: Clients;
   readonly #hosts: readonly string[];
   readonly #random: Random;
-  #id = 0;
+  #id: number;
   #request: AnyMessage | undefined;
   /** The index of the host to try next. */
   #nextHost: number;
   #timeoutMs = INITIAL_TIMEOUT_MS;
 
-  constructor(name: string, clients: Clients, hosts: readonly string[], random: Random) {
+  constructor(
+    name: string,
+    clients: Clients,
+    hosts: readonly string[],
+    random: Random,
+    progress?: ClientsProgress[string],
+  ) {
+    this.#id = progress?.id ?? 0;
+    this.#request = progress?.isOpen ? (fromJson(progress.request) as AnyMessage) : undefined;
     this.name = name;
     this.#clients = clients;
     this.#hosts = hosts;

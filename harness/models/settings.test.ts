@@ -34,5 +34,6 @@ test('the help for a setting includes the explanations of its values', async () 
   expect(settings).toEqual({
     disk: { takes: 'name', about: 'one of\n  whole  all is kept\n  lost   a restart begins at 0' },
     step: { takes: 'count', about: 'one of 1, 2' },
+    from: expect.anything(),
   });
 });

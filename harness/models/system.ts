@@ -5,6 +5,7 @@
  * it. Campaigns, the explorer, replay, the trace and history checkers, reports and the command line depend only on this
  * type. A system omits the fields that it does not support.
  */
+
 import type { ServiceClass } from '../../impl/apps/service.ts';
 import type { CallModel } from '../../refinement/framework/linearizability.ts';
 import type { Application } from '../../spec/apps/application.ts';
@@ -15,6 +16,7 @@ import type { Level } from '../simulator/simulatedLevel.ts';
 import type { StoredService } from '../traces/data/storedService.ts';
 import type { TracedService } from '../traces/tracedService.ts';
 import type { ClientWorkload } from './clientsProgram.ts';
+import type { Scenarios } from './scenarios/scenarios.ts';
 import type { ServerDefinition } from './serving.ts';
 
 /**
@@ -55,6 +57,8 @@ export interface System {
   readonly serverCampaign?: string;
   /** @internal A user's replicated service, whose campaign runs the class without hosts. */
   readonly userClass?: UserClass;
+  /** @internal Only descriptions have scenarios. */
+  readonly scenarios?: Scenarios;
   /** Loads the model for the explorer. */
   readonly exploration?: () => Promise<SystemExploration>;
   /** Whether the hosts have a mode in which they behave like the original IronFleet. */

@@ -1,4 +1,5 @@
 /** # A campaign in a test: it runs in the test's thread, and throws an Error unless it is green */
+
 import { plural } from '../../impl/support/counts.ts';
 import { terminalText } from '../../impl/support/terminalText.ts';
 import { show } from '../../spec/framework/difference.ts';
@@ -20,10 +21,12 @@ import { assess, verdictOf } from '../campaign/verdict.ts';
 import { exploreInThisThread } from '../explorer/campaignExploration.ts';
 import type { SystemExploration } from '../explorer/exploration.ts';
 import type { Level } from '../simulator/simulatedLevel.ts';
+import { pathOrText } from './scenarios/scenarios.ts';
 import { campaignAt, type System } from './system.ts';
 
 interface TestOptions extends CampaignOptions, Pick<RunChoices, 'seed' | 'runs' | 'strict'> {
   readonly level?: Level;
+  readonly from?: string | URL;
 }
 
 /** The seed of the behaviours that tell a gap from bad luck. It is fixed, so that a test is not flaky. */
@@ -48,12 +51,14 @@ export class TestCampaign {
     exploration: SystemExploration | undefined,
     { seed, runs, ...options }: TestOptions,
   ) {
-    const { level, strict, ...campaignOptions } = options;
+    const { level, strict, from: source, ...own } = options;
+    const from = source && pathOrText(source);
+    const campaignOptions = from ? { ...own, settings: { ...own.settings, from } } : own;
     this.service = campaignAt(system, level);
     this.request = requestFor(this.service, campaignOptions, { seed, runs, strict });
     this.#system = system;
     this.#exploration = exploration;
-    this.#options = options;
+    this.#options = from ? { ...options, from } : options;
   }
 
   get behaviours(): number {
@@ -155,7 +160,9 @@ export class TestCampaign {
     const { behaviours, exercised } = this.#tally;
     const start = `${this.service.name}: no violation was found in ${plural(behaviours, 'behaviour')}`;
     const text = `${start}, but ${terminalText(gaps)}.`;
-    return [text, ...transcriptsIn(exercised).values()].join('\n\n');
+    return [text, ...(this.request.assumptions ?? []), ...transcriptsIn(exercised).values()].join(
+      '\n\n',
+    );
   }
 
   #warnOnce(keys: readonly string[], text: string): void {

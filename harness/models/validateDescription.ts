@@ -57,6 +57,7 @@ export function validateDescription(description: AnyDescription): AnyDescription
     checkParts(system)
       ?? checkNestedKeys(system)
       ?? checkGhost(system)
+      ?? checkFaults(system)
       ?? checkMessages(system.messages)
       ?? checkNames(system)
       ?? checkReservedNames(system)
@@ -163,6 +164,7 @@ const PARTS: Readonly<Record<Exclude<keyof AnyDescription, 'counts'>, Form>> = {
   on: 'functions',
   collects: 'list',
   durable: 'other',
+  faults: 'record',
   spec: 'record',
   invariants: 'functions',
   packetInvariants: 'functions',
@@ -219,6 +221,7 @@ const NESTED_KEYS: Readonly<
   Record<string, readonly [required: readonly string[], optional: readonly string[]]>
 > = {
   ghost: [['initial'], ['sent', 'changed']],
+  faults: [[], ['mayCrash', 'restarts']],
   spec: [['view'], ['next', 'initial', 'packets', 'show']],
   clients: [
     ['request', 'answers', 'machine'],
@@ -247,6 +250,23 @@ function checkGhost({ ghost }: AnyDescription): Problem {
   const known = NESTED_KEYS['ghost']?.flat() ?? [];
   const unknown = Object.keys(ghost ?? {}).find((name) => !known.includes(name));
   return unknown && `\`ghost\` has no \`${unknown}\`; it has ${known.join(', ')}`;
+}
+
+function checkFaults({ faults, durable }: AnyDescription): Problem {
+  if (faults === undefined) return undefined;
+  const { mayCrash = {}, restarts, ...others } = faults;
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined) return `\`faults\` has no \`${unknown}\`; it has mayCrash, restarts`;
+  if (durable === undefined)
+    return '`faults` restricts crashes, but only hosts with `durable` crash; for hosts without a disk, write `durable: []`';
+  if (restarts !== undefined && !(Number.isInteger(restarts) && restarts > 0))
+    return `\`faults.restarts\` must be a positive integer, not ${show(restarts, 40)}; for hosts that never crash, omit \`durable\``;
+  if (typeof mayCrash === 'function') return undefined;
+  const isEmpty = restarts === undefined && Object.keys(mayCrash ?? {}).length === 0;
+  return (
+    checkForm('faults.mayCrash', mayCrash, 'functions')
+    ?? (isEmpty ? '`faults` needs `mayCrash` or `restarts`' : undefined)
+  );
 }
 
 function checkActions({ actions = {} }: AnyHostProgram, prefix: string): Problem {

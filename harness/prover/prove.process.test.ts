@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { OTHERS_ARE_UP, rebooting } from '../dev/testing/checkers/rebooting.ts';
 import { defineSystem } from '../models/defineSystem.ts';
 import { prove } from './prove.ts';
 import { claimOf } from './verdict/claim.ts';
@@ -127,5 +128,21 @@ test.each([
 ])('the options %j are rejected', async (options, message) => {
   await expect(prove(counter({ settings: { size: [1, 2] } }), options as never)).rejects.toThrow(
     message,
+  );
+});
+
+test('a proof assumes the failure model, which must allow a crash', async () => {
+  const options = { ...Z3, property: 'safety' } as const;
+  const proveWith = (faults?: object) => prove(rebooting(faults && { faults }), options);
+  await expect(proveWith()).rejects.toThrow('this violation is reachable');
+  expect(await proveWith({ mayCrash: OTHERS_ARE_UP, restarts: 2 })).toMatch(
+    /Failure model: a host crashes only if all others are up.*PROVED/s,
+  );
+  await expect(proveWith({ mayCrash: () => false })).rejects.toThrow('let no host crash');
+  // No search reaches this crash, so only the formulas can find it.
+  const isLate = (host, snapshot) =>
+    host.state.boots > 1e6 || OTHERS_ARE_UP['all others are up'](host, snapshot);
+  await expect(proveWith({ mayCrash: isLate })).rejects.toThrow(
+    /A restart.*COUNTEREXAMPLE to induction/s,
   );
 });

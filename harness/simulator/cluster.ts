@@ -28,7 +28,7 @@ import { HUGE_BYTES, malformedBytes, STRANGERS } from './faults/strangers.ts';
 import { checkArbitraryStates } from './hosts/arbitraryStates.ts';
 import { type DurableHostMonitor, DurableHosts } from './hosts/durableHosts.ts';
 import type { RecoveryCheck } from './hosts/hostStorage.ts';
-import type { RecoveryReport } from './hosts/machine.ts';
+import type { MachineFault, RecoveryReport } from './hosts/machine.ts';
 import { SimulatedFlow, withReleaseCheck } from './hosts/simulatedFlow.ts';
 import { frameOf, SimulatedIo, type StepContext, takeStep } from './hosts/simulatedIo.ts';
 import { SnapshotIsolation } from './hosts/snapshotIsolation.ts';
@@ -112,7 +112,11 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     );
     // The adversary may also pick a caller. Only hosts can crash.
     const { length } = this.hosts;
-    this.restart = durable && ((host, fault) => host < length && durable.injectFault(host, fault));
+    // A failure model has allowed the crash in this state only, so it cannot wait for a later disk operation.
+    const allowed = (fault: MachineFault | undefined): MachineFault | undefined =>
+      this.protocol.failureModel && fault?.after ? { ...fault, kind: 'power', after: 0 } : fault;
+    this.restart =
+      durable && ((host, fault) => host < length && durable.injectFault(host, allowed(fault)));
     this.#readers = this.names.map(() => new FrameReader(MAX_PAYLOAD));
     const { observeHealed } = service;
     this.fairness =

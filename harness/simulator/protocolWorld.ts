@@ -124,6 +124,11 @@ export class ProtocolWorld<State, Message, Ghost, Spec> extends SimWorld<Message
     return this.#service.nextDeadline(this.stateOf(host), idleAt);
   }
 
+  override moveTo(time: number): void {
+    super.moveTo(time);
+    this.#service.setTime?.(time);
+  }
+
   override beginFair(seed: number): void {
     super.beginFair(seed);
     this.#scheduler.beginFair(new Random(seed));

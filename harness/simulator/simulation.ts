@@ -14,7 +14,9 @@
  *
  * `run` and `heal` drive the phases through `#processNextEvent`. A packet passes `#transmit`, `#deliver` and `#step`.
  */
+
 import TinyQueue from 'tinyqueue';
+import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { SimulatedClient } from './clients/client.ts';
 import { Adversary } from './faults/adversary.ts';
 import { Clocks, TURN_MS } from './faults/clocks.ts';
@@ -51,6 +53,9 @@ const LIVELOCK_POLL_EVENTS = 1_000;
 const MAX_EVENTS_PER_INSTANT = 20_000;
 /** A packet that must arrive but cannot be delivered now is retried within this time. */
 const MAX_REDELIVERY_MS = 100;
+
+/** A packet that earlier steps have left in the network is delayed by less than one of these. */
+const LEFTOVER_DELAYS_MS = [1, 100, 3_000] as const;
 
 /** The probability that a host misses all steps between two quiet phases. */
 const LONG_PAUSE_RATE = 0.5;
@@ -135,12 +140,25 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     this.#isDiskScheduled = new Array<boolean>(count).fill(false);
   }
 
+  /** Continues a world that has already taken steps. Call it before `run`, with the packets that have not arrived. */
+  continueFrom(clocks: readonly number[], packets: readonly P[]): void {
+    this.#world.resetTimeOrigin();
+    this.faults['a host was started again'] = this.#world.seen.actions[RESTART] ?? 0;
+    for (const [host, clock] of clocks.entries()) {
+      if (host < this.#world.names.length)
+        this.#clocks.jump(host, clock - this.#clocks.read(host, 0));
+    }
+    for (const packet of packets)
+      this.#transmit(packet, this.#random.below(this.#random.pick(LEFTOVER_DELAYS_MS)));
+  }
+
   /** Runs both phases. Throws the first violation. */
   run(): void {
     const { steps, maxIdleSteps = Number.POSITIVE_INFINITY } = this.#plan;
     const { machines } = this.#world;
     // A host that loses its disk stays down, so only as many may do so as the liveness property allows to be silent.
     if (machines !== undefined) machines.losable = this.#world.expect()?.silent ?? 0;
+    this.#adversary.postponeCrashes(steps);
     for (const host of this.#world.names.keys()) this.#wake(host, this.#now);
     for (const client of this.#clients.keys()) this.#wakeClient(client);
     this.#queue.put(TURN_MS, { type: 'turn' });
@@ -500,7 +518,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     return from !== undefined && to !== undefined && faults.isCut(from, to);
   }
 
-  #transmit(packet: P): void {
+  #transmit(packet: P, delayMs = 0): void {
     if (this.#meetsLastingCut(packet)) {
       this.#lose(packet, 'packet cut off');
       return;
@@ -514,7 +532,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
       this.#lose(packet, 'packet lost');
       this.#world.onLoss(packet);
     }
-    for (const latency of copies) this.#scheduleArrival(packet, latency);
+    for (const latency of copies) this.#scheduleArrival(packet, delayMs + latency);
   }
 
   #scheduleArrival(packet: P, latency: number): void {

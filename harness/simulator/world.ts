@@ -178,6 +178,14 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
     return this.protocol.mayRestart?.(this.names[host] as EndPoint) !== false;
   }
 
+  /** Returns true if the failure model, too, lets this host crash now. */
+  mayCrashNow(host: number): boolean {
+    const { states, ghost } = this.monitor;
+    return (
+      this.mayRestart(host) && this.protocol.failureModel?.allows(host, states, ghost) !== false
+    );
+  }
+
   /**
    * Runs one step of a host, woken by a packet or by its deadline. Returns the packets it sends, or `undefined` if it
    * takes no step. `random` resolves nondeterminism; without it, scheduling is round-robin.
@@ -355,6 +363,11 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
   /** Called when the simulator's own time starts or continues at `now`. */
   resetTimeOrigin(now = 0): void {
     this.#timeOrigin = this.time - now;
+  }
+
+  /** Sets the time of a world that no simulator drives. */
+  moveTo(time: number): void {
+    this.time = time;
   }
 
   /** Advances to `now`, which is in the simulator's own time. */

@@ -95,6 +95,13 @@ export interface Protocol<State, Message> {
   readonly restart?: (state: State) => State;
   /** Whether this host may restart; by default all may. */
   readonly mayRestart?: (me: EndPoint) => boolean;
+  /** Restricts when those hosts crash; by default they may at any time. */
+  readonly failureModel?: {
+    /** Whether the host with this index may crash now. `ghost` is the checker's ghost state, if it keeps one. */
+    allows(host: number, states: readonly State[], ghost?: unknown): boolean;
+    /** The limit for all hosts together, which `allows` enforces. */
+    readonly maxRestarts: number | undefined;
+  };
   /** A short description of a message, not necessarily unique. */
   describe(msg: Message): string;
 }

@@ -36,7 +36,7 @@ import {
 } from './behaviourRun.ts';
 import type { CampaignFailure } from './failure.ts';
 import { type BehaviourOutcome, emptyOutcome, endOf } from './outcome.ts';
-import type { Schedule } from './schedule.ts';
+import type { BehaviourStart, Schedule } from './schedule.ts';
 
 /** Runs behaviours of one configuration of a service. The service's types are erased. */
 export interface Behaviours {
@@ -65,6 +65,17 @@ export interface Behaviours {
   ): CampaignFailure['refusal'] | undefined;
   /** Runs events that the caller chooses. */
   drive?(driver: Driver, options?: BehaviourRunOptions): BehaviourOutcome;
+}
+
+/** Returns behaviours that replay `start` before they follow their plan. A schedule has those events itself. */
+export function startingWith(behaviours: Behaviours, start: BehaviourStart): Behaviours {
+  const { beside, changed } = behaviours;
+  return {
+    ...behaviours,
+    run: (plan, options) => behaviours.run(plan, { ...options, start }),
+    ...(beside && { beside: (steps) => startingWith(beside(steps), start) }),
+    ...(changed && { changed: (change) => startingWith(changed(change), start) }),
+  };
 }
 
 interface HasProtocol<State, Message> {

@@ -33,7 +33,9 @@ import {
   violatedFromArbitraryState,
 } from './outcome.ts';
 import {
+  type BehaviourStart,
   replaySchedule,
+  replayStart,
   type Schedule,
   type ScheduledEvent,
   toScheduledEvent,
@@ -44,6 +46,8 @@ import { linkOf } from './shrinkEvents.ts';
 export interface BehaviourRunOptions {
   /** The options of the campaign that the behaviour is part of. */
   readonly campaign?: CampaignOptions;
+  /** Events that precede those of a plan. */
+  readonly start?: BehaviourStart;
   readonly digest?: boolean;
   readonly schedule?: boolean;
   readonly record?: boolean;
@@ -97,7 +101,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   }
 
   simulate(plan: Plan): BehaviourOutcome {
-    const { signal, coverage } = this.#options;
+    const { signal, coverage, start } = this.#options;
     this.#world.coverage = coverage;
     const hasStalled = coverage && ((steps: number) => coverage.hasStalled(steps));
     const simulation = new Simulation(this.#world, plan, signal, hasStalled);
@@ -107,6 +111,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     const violation = this.#catchViolation(() => {
       this.#checkArbitraryStates(plan);
       hasStarted = true;
+      if (start) simulation.continueFrom(start.clocks, replayStart(this.#world, start));
       simulation.run();
     });
     const { faults, livenessResult, endedAfter } = simulation;

@@ -78,6 +78,14 @@ export const schedule = z.strictObject({
   healsAt: z.number().optional(),
 });
 
+/** The events with which a behaviour starts, and the time and the clock readings after them. */
+export const startSchema = z.strictObject({
+  events: schedule.shape.events,
+  time: z.number(),
+  clocks: z.array(z.number()).readonly(),
+});
+
+export type BehaviourStart = z.infer<typeof startSchema>;
 export type ScheduledEvent = z.infer<typeof scheduledEvent>;
 export type Schedule = z.infer<typeof schedule>;
 
@@ -147,7 +155,25 @@ export function replaySchedule<Payload, P extends SimPacket<Payload>>(
   return simulation.livenessResult;
 }
 
+/** Replays the start of a behaviour. Returns the packets to hosts that have not arrived. */
+export function replayStart<Payload, P extends SimPacket<Payload>>(
+  world: SimWorld<Payload, P>,
+  { events, time }: BehaviourStart,
+): readonly P[] {
+  const sent: P[] = [];
+  const replayer = new Replayer(world, (packet) => sent.push(packet), false);
+  for (const event of events) replayer.apply(event);
+  if (world.clocks) world.time = time;
+  return sent.filter(
+    (packet) =>
+      world.names.includes(packet.dst)
+      && !replayer.arrived.has(packet)
+      && (world.inFlight?.covers(packet) !== true || world.inFlight.has(packet)),
+  );
+}
+
 class Replayer<Payload, P extends SimPacket<Payload>> {
+  readonly arrived = new Set<P>();
   readonly #world: SimWorld<Payload, P>;
   /** The packets sent on each link, oldest first. */
   readonly #channels = new Map<string, P[]>();
@@ -202,13 +228,14 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
     const move = action === undefined ? undefined : { action: names.decode(action), ...choice };
     const sent = this.#world.again(host, packet, reading, move);
     if (sent !== undefined && time !== undefined) this.#clocks[host]?.read(reading, time);
+    if (packet !== undefined) this.arrived.add(packet);
     for (const each of sent ?? []) this.#post(each);
     this.#resetClockIfRestarted(host);
   }
 
   #restart(host: number, fault: MachineFault | undefined): void {
     const { machines, restart } = this.#world;
-    if (host < 0 || !this.#world.mayRestart(host)) return;
+    if (host < 0 || !this.#world.mayCrashNow(host)) return;
     // A simplified configuration may tolerate fewer lost disks.
     if (!this.#asWritten && fault?.kind === 'lost' && machines && machines.losable <= 0) return;
     restart?.(host, fault);

@@ -1,4 +1,5 @@
 /** # The option `--faults`, which restricts the fault phase of each behaviour */
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import {
   type FaultCounts,
   type FaultPlan,
@@ -89,7 +90,8 @@ export function withFaultSetting(service: AnyCampaignService): AnyCampaignServic
     never(options) {
       const possible = countersOf(chosenFaults(options) ?? kinds);
       const impossible = countersOf(kinds).filter((counter) => !possible.includes(counter));
-      return [...(service.never?.(options) ?? []), ...impossible];
+      const actions = chosenFaults(options)?.includes('crash') === false ? [RESTART] : [];
+      return [...(service.never?.(options) ?? []), ...impossible, ...actions];
     },
     shapes(options) {
       const chosen = chosenFaults(options);

@@ -36,6 +36,7 @@ export function requestFor(
     throw new UsageError(
       '--wrong would leave its failure in the corpus for all later campaigns; omit --corpus',
     );
+  const assumptions = service.assumptions?.(options) ?? [];
   return {
     service: service.name,
     module,
@@ -49,6 +50,7 @@ export function requestFor(
     requireCoverage: requireCoverage ?? false,
     strict: choices.strict ?? requireCoverage ?? service.strict ?? true,
     namedGoals: service.namedGoals?.(options),
+    ...(assumptions.length > 0 && { assumptions }),
     usualRuns: service.runs,
     specifiesOnlyPackets: service.specifiesOnlyPackets || undefined,
     batch: service.programs?.batch,

@@ -32,15 +32,20 @@ import {
   type InstanceFindings,
 } from '../../explorer/results/findings.ts';
 import {
+  assumptionsOf,
   combinedJson,
   type InstanceStatistics,
   type SummaryOptions,
   summary,
 } from '../../explorer/results/systemReport.ts';
-import { loadExploration } from '../../registry/load.ts';
+import { simulatePath } from '../../explorer/simulatedPath.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+import { loadExploration, loadSystem } from '../../registry/load.ts';
+import { isScenarioFile } from '../../reports/export/exportFile.ts';
 import { checkExitCode, formatGaps, gapsJson } from '../../traces/gaps.ts';
 import { isBrief, repeatHint } from '../output/brief.ts';
 import { printReport } from '../output/printReport.ts';
+import { saveScenario, withoutScenarioExport } from '../output/saveScenario.ts';
 import { writeResults } from '../output/writeResults.ts';
 import { prepareViews, writeViews } from '../output/writeViews.ts';
 import type { ExploreCommandOptions } from './exploreCommandOptions.ts';
@@ -105,9 +110,13 @@ export async function exploreCommand(
         ...formatGaps(gaps, strict),
       ];
   process.stdout.write(`${lines.join('\n')}\n`);
+  const system = isScenarioFile(options.export ?? '') ? await loadSystem(nameOrPath) : undefined;
   return writeResults(checkExitCode(hasViolation, gaps, strict), () => {
     if (folder !== undefined || options.export !== undefined)
-      writeCounterexamples(results, options);
+      writeCounterexamples(results, withoutScenarioExport(options));
+    const first = results.find((result) => hasCounterexample(result.figures));
+    if (system && first)
+      saveScenario(options.export, system, nameOrPath, () => simulate(system, first));
   });
 }
 
@@ -304,6 +313,7 @@ function formatBriefViolation(
     counterexample,
     '',
     `Found in ${first.figures.instance.name}${more}.`,
+    ...assumptionsOf([first.figures]),
     ...counterexample.split('\n', 1),
     repeatHint(options),
   ].join('\n');
@@ -311,6 +321,14 @@ function formatBriefViolation(
 
 const MUTANT_SURVIVED =
   'This mutant survives in all of these small instances. Campaigns try larger ones, with other settings.';
+
+/** Repeats a counterexample in the simulator. There is no schedule if it has no violation there. */
+function simulate(system: System, { simulated }: InstanceFindings) {
+  const { config, path = [] } = simulated ?? {};
+  const outcome =
+    simulated && simulatePath(campaignAt(system, 'protocol').behaviours(config), path);
+  return { config, level: 'protocol', schedule: outcome?.violation && outcome.schedule } as const;
+}
 
 /** Writes an HTML report for each counterexample, and exports only the first. */
 function writeCounterexamples(

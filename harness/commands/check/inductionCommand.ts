@@ -3,6 +3,7 @@
 import { formatCommand } from '../../../impl/support/shellQuote.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { storedActionNames } from '../../../impl/trace/storedActionNames.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import { fullClaim, Induction } from '../../induction/induction.ts';
 import { B3 } from '../../induction/invariantTable.ts';
@@ -127,13 +128,16 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
   const isRefused = lines.length > 0;
   // A typed number of states is consent to what so few do not reach.
   const untried = options.states === undefined ? untriedActions(models, stats.actions) : [];
-  const gaps = isRefused ? [] : [...gapsOf(models, states), ...untried];
+  const { failureModel } = models[0] ?? {};
+  const neverCrashed = failureModel && !Object.hasOwn(stats.actions, RESTART) ? [NO_CRASH] : [];
+  const gaps = isRefused ? [] : [...gapsOf(models, states), ...untried, ...neverCrashed];
   if (json) {
     const names = storedActionNames(models[0]?.refinement.protocol.name);
     printJson({
       laws: invariants,
       seed,
       seconds,
+      ...(failureModel && { assumptions: [failureModel] }),
       ...stats,
       actions: Object.fromEntries(
         Object.entries(stats.actions).map(([action, counts]) => [names.encode(action), counts]),
@@ -151,6 +155,11 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
   }
   return checkExitCode(isRefused, gaps, strict);
 }
+
+const NO_CRASH: Gap = {
+  text: 'the failure model let no host crash in a sampled state',
+  remedy: 'Repair `faults.mayCrash`, or raise --states',
+};
 
 /** The models take turns, so fewer `states` than models leave some out. */
 function gapsOf<State, Message, Ghost, Spec>(
@@ -229,6 +238,7 @@ function printDependencies<State, Message extends object, Ghost, Spec>(
     }
     if (remaining !== undefined) print('', ...remaining);
   }
+  if (!json && models[0]?.failureModel) print(models[0].failureModel);
   if (!json && !isRefused && gaps.length > 0) print(...formatGaps(gaps, strict));
   return checkExitCode(isRefused, gaps, strict);
 }

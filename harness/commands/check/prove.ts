@@ -44,7 +44,13 @@ function settingsOf(system: System): SettingDefinitions {
   const hasSettings = system.exploration && ('description' in system || system.name === 'lock');
   if (!hasSettings) return {};
   const { settings } = campaignAt(system, 'protocol');
-  if ('description' in system) return settings;
+  if ('description' in system) {
+    // A proof covers all behaviours, so the options that restrict a campaign do not apply.
+    const own = Object(system.description).settings ?? {};
+    return Object.fromEntries(
+      Object.entries(settings).filter(([name]) => Object.hasOwn(own, name)),
+    );
+  }
   // The lock's proof plants no bug and covers all faults, so `--wrong` and `--faults` do not apply.
   const { wrong: _wrong, faults: _faults, ...modes } = settings;
   return { ...modes, ...(system.hasOriginal && COMPATIBLE_SETTING) };

@@ -3,7 +3,7 @@ import { terminalLine } from '../../../impl/support/terminalText.ts';
 import type { CampaignFailure } from '../../campaign/behaviour/failure.ts';
 import type { HistoryRecord } from '../../record/history.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
-import { formatOf, writeExport } from '../../reports/export/exportFile.ts';
+import { formatOf, isScenarioFile, writeExport } from '../../reports/export/exportFile.ts';
 import { makeReportFolder, writeReport } from '../../reports/report/writeReport.ts';
 import { printReportPath } from './printReport.ts';
 
@@ -21,7 +21,7 @@ interface ViewOptions {
 export function prepareViews({ report, export: path }: ViewOptions): void {
   if (report !== undefined) makeReportFolder(report);
   if (path === undefined) return;
-  formatOf(path);
+  if (!isScenarioFile(path)) formatOf(path);
   prepareFile(path, 'the behaviour');
 }
 

@@ -11,13 +11,12 @@ function parsePort(text: string): number {
 export function register(program: Command): void {
   withStrictOption(program.command('replay'))
     .description('replay a counterexample, step by step')
-    .argument('<file>', 'a failure file that a campaign wrote, or an ITF trace')
+    .argument('<file>', 'a failure file that a campaign wrote, a .scenario, or an ITF trace')
     .option('--system <module>', 'the module of the system, if it has moved')
     .addOption(
-      new Option(
-        '--level <level>',
-        "the level that follows a model's trace: implementation or protocol",
-      ).choices(['impl', 'protocol']),
+      new Option('--level <level>', "the level that follows a scenario or a model's trace").choices(
+        ['impl', 'protocol'],
+      ),
     )
     .option('--full', 'replay the behaviour as it was found, not the shrunk one')
     .option('--report <folder>', 'write an HTML report of the behaviour')
@@ -35,6 +34,7 @@ Export formats, to draw or analyse a behaviour with other tools:
   --export why.log       a log that ShiViz reads directly. Its pattern is
                          (?<event>.*)\\n(?<host>\\S*) (?<clock>{.*})
   --export why.itf.json  an ITF trace, for TLA+ and Quint tools
+  --export why.scenario  a scenario: a list of steps to edit, and to keep as a test
 
 A system can follow the trace of a model, as \`quint run --mbt --out-itf\`, Apalache
 (ITF) or TLC (\`-dumpTrace json\`) write it: its hosts take the same steps, and their
@@ -43,8 +43,9 @@ states are compared. For an example see harness/docs/check/tla.md in the package
   $ ironfleet replay trace.itf.json --system ./twoPhase.ts
 
 The exit code is 0 if every step is allowed now; 1 if the violation still occurs, if
-the behaviour diverges from the trace, or for NOT GREEN: the failure cannot be
-repeated, or a variable of the hosts was not compared; and 2 for wrong usage.`,
+the behaviour diverges from the trace or scenario, or for NOT GREEN: the failure
+cannot be repeated, or a variable of the hosts was not compared; and 2 for wrong
+usage.`,
     )
     .action(async (file: string, options: ReplayOptions) => {
       process.exitCode = await inThread(async () => {

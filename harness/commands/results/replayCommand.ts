@@ -1,10 +1,11 @@
 /**
  * # The command `ironfleet replay`: prints a counterexample step by step
  *
- * The file is one of four kinds. ITF is the JSON format for traces that Quint and Apalache write.
+ * The file is one of five kinds. ITF is the JSON format for traces that Quint and Apalache write.
  * - A failure file, as a campaign writes it. Its behaviour runs again.
  * - An ITF trace from `--export`, which embeds such a failure. The new run is also compared with the trace's states.
  * - A trace of the user's TLA+ or Quint model, in ITF or from TLC. It embeds no failure, and goes to `replayModel`.
+ * - A scenario, whose name ends with `.scenario`. It goes to `replayScenario`.
  * - The failure file of a class that is passed to `defineServer`. It goes to `replayClassFailure`.
  */
 
@@ -28,25 +29,22 @@ import { historyOf } from '../../record/recordHistory.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import { loadSystem } from '../../registry/load.ts';
 import { NAMED_SYSTEMS } from '../../registry/registry.ts';
+import { isScenarioFile } from '../../reports/export/exportFile.ts';
 import { isItf, reproductionIn } from '../../reports/export/modelTrace.ts';
 import { findDivergence, followTrace, formatDivergence } from '../../reports/export/replayTrace.ts';
 import { convertTlcTrace } from '../../reports/export/tlcTrace.ts';
 import { CLASS_FAILURE_FORMAT } from '../../services/apps/userClass/failureFile.ts';
-import type { Level } from '../../simulator/simulatedLevel.ts';
 import { checkExitCode, formatGaps, gapsJson, isNotGreen } from '../../traces/gaps.ts';
 import { campaignOf } from '../check/campaignPlan.ts';
 import { printReport } from '../output/printReport.ts';
+import { saveScenario, withoutScenarioExport } from '../output/saveScenario.ts';
 import { writeResults } from '../output/writeResults.ts';
 import { prepareViews, writeViews } from '../output/writeViews.ts';
+import { replayScenario, type ScenarioOptions } from './replayScenario.ts';
 
-export interface ReplayOptions {
-  readonly system?: string;
-  readonly level?: Level;
+export interface ReplayOptions extends ScenarioOptions {
   readonly full?: boolean;
-  readonly report?: string;
-  readonly export?: string;
   readonly strict?: boolean;
-  readonly json?: boolean;
   /** The step to debug, or true if `--inspect` has no value. */
   readonly inspect?: string | true;
   readonly inspectPort?: number;
@@ -54,6 +52,12 @@ export interface ReplayOptions {
 
 export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
   prepareViews(options);
+  if (!isScenarioFile(path)) return replayFile(path, options);
+  validateInspectOptions(path, undefined, options);
+  return replayScenario(path, options);
+}
+
+async function replayFile(path: string, options: ReplayOptions): Promise<number> {
   const content = convertTlcTrace(path, readFailureJson(path));
   if (Object(content).format === CLASS_FAILURE_FORMAT) {
     const { replayClassFailure } = await import('../check/classCampaignCommand.ts');
@@ -67,10 +71,8 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   validateInspectOptions(path, saved, options);
   if (saved === undefined) return replayModel(path, content, options);
   const system = options.system ?? systemOf(path, saved);
-  const service = campaignOfFailure(
-    await loadSystem(system, { hostsOnly: saved.level !== 'program' }),
-    saved,
-  );
+  const loaded = await loadSystem(system, { hostsOnly: saved.level !== 'program' });
+  const service = campaignOfFailure(loaded, saved);
   // If another version of the simulator wrote the file, the same violation may need another seed.
   const { failure, isReproduced, note } = reproduceInCurrentWorld(service, saved, options.full);
   const writesViews = options.report !== undefined || options.export !== undefined;
@@ -106,13 +108,16 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
     });
   } else {
     printReport(note === undefined ? text : `${text}\n\n${note}`);
+    for (const assumption of service.assumptions?.({}) ?? []) printReport(assumption);
     if (isTrace)
       printReport(`\n${divergence ? formatDivergence(divergence) : 'This matches the trace.'}`);
   }
   const history = historyOf(service.name, violation);
-  const exitCode = writeResults(isAllowed ? 0 : 1, () =>
-    writeViews(record, options, failureToEmbed(failure, system, options), history),
-  );
+  const exitCode = writeResults(isAllowed ? 0 : 1, () => {
+    const embedded = failureToEmbed(failure, system, options);
+    writeViews(record, withoutScenarioExport(options), embedded, history);
+    saveScenario(options.export, loaded, system, () => withSchedule(service, embedded));
+  });
   const { inspect: step, inspectPort: port = INSPECT_PORT } = options;
   if (step !== undefined) {
     const log = (lines: string): void => void process.stderr.write(`\n${lines}\n`);
@@ -121,6 +126,14 @@ export async function replayCommand(path: string, options: ReplayOptions): Promi
   }
   return exitCode;
 }
+
+/** A failure that was not shrunk has only its plan. */
+const withSchedule = (service: AnyCampaignService, failure: CampaignFailure): CampaignFailure => ({
+  ...failure,
+  schedule:
+    failure.schedule
+    ?? service.behaviours(failure.config).run(failure.plan, { schedule: true }).schedule,
+});
 
 const UNREPEATABLE = [{ text: 'the saved behaviour was not checked', remedy: 'Run a campaign' }];
 

@@ -6,6 +6,7 @@
  * is a step.
  */
 
+import { UsageError } from '../../../impl/support/usageError.ts';
 import { nextTick, TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import { IGNORE } from '../../../protocol/framework/described/handlerProtocol.ts';
 import type {
@@ -26,7 +27,7 @@ import { displayNames } from '../../record/displayNames.ts';
 import { diffFields } from '../../simulator/hosts/stateChange.ts';
 import { Interner } from '../../simulator/interner.ts';
 import type { HostsView } from '../engine/hostsView.ts';
-import type { Packing, Visit } from '../engine/model.ts';
+import type { Behaviour, BehaviourStep, Packing, Visit } from '../engine/model.ts';
 import type { SmallSystem } from '../exploration.ts';
 import { atBoundary, B3, invariantNames } from '../hosts/boundaryChecks.ts';
 import { CLIENT_SENDS, IGNORES, OUTSIDE } from '../hosts/hostSteps.ts';
@@ -54,6 +55,11 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
   readonly configuration: Configuration<unknown>;
   /** Whether the specification has steps, so that a view that never changes is suspicious. */
   readonly mayViewChange?: boolean;
+  /** Returns the steps of a scenario, after which the model starts. There must be one of `initials`. */
+  readonly startsAfter?: (
+    model: DescribedModel,
+    initial: DescribedState,
+  ) => Behaviour<DescribedState, DescribedMove>;
   /** Whether time passes. */
   readonly hasTicks: boolean;
   /** For each initial state, what the hosts choose: the indices of the options, and their values by host. */
@@ -147,6 +153,7 @@ export class DescribedModel
   readonly checks: readonly string[];
   readonly constraint?: (s: DescribedState) => boolean;
   readonly hosts: HostsView<DescribedState, DescribedMove>;
+  leadIn: Behaviour<DescribedState, DescribedMove> | undefined;
   readonly #refinement: DescribedRefinement;
   readonly #options: Options;
   readonly #moves: DescribedMoves;
@@ -187,6 +194,30 @@ export class DescribedModel
   }
 
   initial(): Iterable<DescribedState> {
+    const { startsAfter } = this.#options;
+    if (startsAfter === undefined) return this.#initialStates();
+    const [first] = this.#initialStates();
+    this.leadIn ??= startsAfter(this, first as DescribedState);
+    const start = this.leadIn.steps.at(-1)?.state ?? this.leadIn.initial;
+    if (this.constraint?.(start) === false && this.checkState(start) === undefined)
+      throw new UsageError(
+        'the scenario ends outside `exploreWhile`, so nothing after it would be explored',
+      );
+    return [start];
+  }
+
+  /** The step in which a client sends a packet. */
+  clientStep(
+    s: DescribedState,
+    packet: Packet<AnyMessage>,
+  ): BehaviourStep<DescribedState, DescribedMove> {
+    const label = this.#moves.externalMove(CLIENT_SENDS, undefined, [this.#moves.packet(packet)]);
+    this.#expanded++;
+    for (const each of s.inFlight.all) each.lastExpansion = this.#expanded;
+    return { action: CLIENT_SENDS, label, state: this.#applyMove(s, label, NO_REMOVAL) };
+  }
+
+  #initialStates(): Iterable<DescribedState> {
     if (this.#initials.size > 0) return this.#initials.keys();
     const { initials, start, beginWith } = this.#options;
     const { protocol } = this.#refinement;
@@ -272,6 +303,7 @@ export class DescribedModel
     for (const host of s.hosts) {
       if (tick?.isUrgent && host.place !== tick.place) continue;
       for (const move of this.#enabled(moves.localMoves(host))) {
+        if (move.action === RESTART && !this.mayCrash(s, host.place)) continue;
         const isDue = move.action === TICK ? host.place === tick?.place : !tick?.isUrgent;
         if (isDue || tick === undefined) visit(move, this.#applyMove(s, move, NO_REMOVAL));
       }
@@ -288,6 +320,14 @@ export class DescribedModel
       if (move.sends[0]?.lastExpansion !== this.#expanded)
         visit(move, this.#applyMove(s, move, NO_REMOVAL));
     }
+  }
+
+  /** Whether the failure model lets the host with this index crash. */
+  mayCrash(s: DescribedState, host: number): boolean {
+    const { failureModel } = this.#refinement.protocol;
+    if (failureModel === undefined) return true;
+    const { states, ghost } = this.wholeOf(s);
+    return failureModel.allows(host, states, ghost);
   }
 
   /** Visits the steps that deliver or lose the packet at `index`. */

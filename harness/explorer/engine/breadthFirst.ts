@@ -11,7 +11,7 @@ import { type Fingerprint, fingerprint } from '../../../spec/framework/support/f
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import { MergeChecker } from './mergeChecker.ts';
 import type { Behaviour, BehaviourStep, Counterexample, Model, Visit } from './model.ts';
-import { actionOf } from './model.ts';
+import { actionOf, withLeadIn } from './model.ts';
 import { PackedFrontier, type StateList } from './packedFrontier.ts';
 import { collisionProbability, StateTable } from './stateTable.ts';
 
@@ -322,11 +322,12 @@ class BreadthFirstSearch<State, Label> {
     state: number;
     step?: BehaviourStep<State, Label> | undefined;
   }): Behaviour<State, Label> {
-    const behaviour = replayPath(
+    const path = replayPath(
       this.#model,
       this.#table.stepIndicesTo(state),
       this.#table.pathMatcher(state),
     );
+    const behaviour = withLeadIn(this.#model, path);
     return step === undefined ? behaviour : { ...behaviour, steps: [...behaviour.steps, step] };
   }
 }

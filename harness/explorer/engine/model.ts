@@ -23,6 +23,8 @@ export type Visit<State, Label> = (label: Label, next: State, times?: number) =>
 export interface Model<State, Label = string> {
   readonly name: string;
   initial(): Iterable<State>;
+  /** If the model starts after a scenario, the behaviour that ends in its one initial state. */
+  readonly leadIn?: Behaviour<State, Label> | undefined;
   /** Calls `visit` for every step from `state`. A stuttering step may pass `state` itself. */
   successors(state: State, visit: Visit<State, Label>): void;
   /** The names of all actions, so that one which is never taken shows up with a count of 0. */
@@ -96,6 +98,15 @@ export interface BehaviourStep<State, Label> {
 export interface Behaviour<State, Label> {
   readonly initial: State;
   readonly steps: readonly BehaviourStep<State, Label>[];
+}
+
+/** Prepends the model's lead-in to a behaviour that starts at its end. */
+export function withLeadIn<State, Label>(
+  { leadIn }: Pick<Model<State, Label>, 'leadIn'>,
+  behaviour: Behaviour<State, Label>,
+): Behaviour<State, Label> {
+  if (leadIn === undefined || behaviour.initial === leadIn.initial) return behaviour;
+  return { initial: leadIn.initial, steps: [...leadIn.steps, ...behaviour.steps] };
 }
 
 /** A violation, and a shortest behaviour that leads to it. */

@@ -3,7 +3,9 @@
  *
  * A bound that the user typed is consent, so it is no gap. A default limit is one.
  */
+
 import { plural } from '../../../impl/support/counts.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
 import type { Gap } from '../../traces/gaps.ts';
 import { TOO_MANY_HISTORIES } from '../described/describedChecks.ts';
@@ -49,6 +51,7 @@ export function explorationGaps(
     ...limitGaps(results, consent),
     ...livenessGaps(results, consent),
     ...partGaps(results, consent),
+    ...crashGaps(results),
     // What a search has left out may be the reason for a missed goal.
     ...(isPartial || consent.isNarrowed ? [] : coverageGaps(results)),
   ];
@@ -172,6 +175,19 @@ function partGaps(results: Results, { skipFaults, allowDeadlock }: Consent): rea
       'messages wait for ever in a deadlock',
       'See its steps with --verbose. If it is harmless, pass --allow-deadlock',
     ),
+  ];
+}
+
+/** A failure model that allows no crash would hide every bug of recovery. A scenario may have used up its restarts. */
+function crashGaps(results: Results): readonly Gap[] {
+  const { failureModel, scenario } = results[0]?.instance.named ?? {};
+  const hasCrashed = results.some(({ found }) => (found.coverage[RESTART] ?? 0) > 0);
+  if (failureModel === undefined || scenario !== undefined || hasCrashed) return [];
+  return [
+    {
+      text: 'the failure model never let a host crash',
+      remedy: 'Repair `faults.mayCrash`, or widen the search',
+    },
   ];
 }
 

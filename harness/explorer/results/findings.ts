@@ -11,6 +11,8 @@ import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { type ContainerEntry, contentsOf, mapParts } from '../../simulator/mutation/contents.ts';
 import type { InstanceResult } from '../exploreInstance.ts';
+import { pathOf } from '../firstStates.ts';
+import type { PathStep } from '../simulatedPath.ts';
 import { recordOfExplored } from './modelRecorder.ts';
 import {
   type BriefInstanceReport,
@@ -29,6 +31,8 @@ export interface InstanceFindings {
   readonly shortReport: string;
   readonly brief: BriefInstanceReport;
   readonly json: object;
+  /** The configuration and the steps with which the simulator repeats a violation of safety, if it can. */
+  readonly simulated: { readonly config: unknown; readonly path: readonly PathStep[] } | undefined;
   /** The record of the counterexample, encoded by {@link toCloneable}. */
   readonly record: unknown;
 }
@@ -67,8 +71,17 @@ export function findingsOf(system: string, explored: InstanceResult): InstanceFi
     shortReport: instanceReport(explored, true),
     brief: briefInstanceReport(explored),
     json: instanceJson(explored),
+    simulated: simulatedCounterexample(explored),
     record: toCloneable(recordOfExplored(system, explored)),
   };
+}
+
+function simulatedCounterexample({ instance, model, found }: InstanceResult) {
+  const { simulated, named } = instance;
+  const { behaviour } = found.counterexample ?? {};
+  if (simulated === undefined || named === undefined || behaviour === undefined) return undefined;
+  const config = simulated.configAt?.([...model.initial()].indexOf(behaviour.initial));
+  return { config, path: pathOf(model, behaviour, simulated.timesOf) };
 }
 
 /** Returns the record of the counterexample, or `undefined` if there is none. */

@@ -182,6 +182,7 @@ export function summary(
     ...(neverTaken.length > 0 ? [`Never taken: ${listed(neverTaken).join(', ')}.`] : []),
     ...(checks.length > 0 ? [isBrief ? briefChecks(checks) : checksReport(checks)] : []),
     ...(note ? [note] : []),
+    ...assumptionsOf(results),
     isBrief
       ? 'Add --verbose for each instance, and for the lists of actions and invariants.\n'
       : `The probability of a fingerprint collision is ${probability.toExponential(0)}.`,
@@ -193,6 +194,12 @@ export function summary(
           ...missing,
         ]),
   ].join('\n');
+}
+
+/** The failure model and the scenario that restrict the behaviours, as sentences. */
+export function assumptionsOf(results: readonly InstanceStatistics[]): readonly string[] {
+  const { failureModel, scenario } = results[0]?.instance.named ?? {};
+  return [failureModel, scenario].filter((sentence) => sentence !== undefined);
 }
 
 const MAX_BRIEF_ITEMS = 4;
@@ -258,11 +265,13 @@ export function combinedJson<Instance extends object>(
   notBegun: readonly string[] = [],
 ) {
   const count = notBegun.length;
+  const assumptions = assumptionsOf(results);
   return {
     ...(instances.length + count === 1 && instances[0]),
     instances,
     coverage: Object.fromEntries(coverageOf(results)),
     refused: results.some(hasCounterexample),
+    ...(assumptions.length > 0 && { assumptions }),
     ...(count > 0 && { notBegun: count, notExplored: notBegun }),
   };
 }

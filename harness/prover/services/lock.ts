@@ -87,7 +87,7 @@ const REFINEMENT_PARTS: PartTable<LockSystem> = {
 };
 const PROTOCOL_PARTS: PartTable<LockSystem['protocol']> = {
   ...covered('hosts', 'actions', 'init', 'restart'),
-  ...irrelevant('name', 'describe', 'mayRestart'),
+  ...irrelevant('name', 'describe', 'mayRestart', 'failureModel'),
 };
 const ACTION_PARTS: PartTable<LockSystem['protocol']['actions'][number]> = {
   ...covered('name', 'takes', 'guard', 'step', 'choices', 'persists', 'readsClock'),

@@ -21,6 +21,7 @@ import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
 import { channelsIn } from '../../models/describedProtocol.ts';
 import type { AnyDescription, AnyHostProgram } from '../../models/description.ts';
+import { formatFailureModel, withFailureModel } from '../../models/failureModel.ts';
 import { type InitialState, InitialStates } from '../../models/initialStates.ts';
 import {
   type AnyConfiguration,
@@ -47,7 +48,7 @@ import { type InitialChoicesByHost, SymbolicDescription } from './symbolicDescri
 
 const DESCRIPTION_PARTS: PartTable<AnyDescription> = {
   ...covered('hosts', 'roles', 'counts', 'settings', 'messages', 'network', 'strangers'),
-  ...covered('initial', 'initially', 'actions', 'timers', 'on', 'collects', 'durable'),
+  ...covered('initial', 'initially', 'actions', 'timers', 'on', 'collects', 'durable', 'faults'),
   ...covered('ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'),
   ...irrelevant('name', 'about', 'onlyIfAsked', 'impossible', 'sometimes', 'exploreWhile'),
   ...irrelevant('eventually', 'within', 'implementation'),
@@ -152,6 +153,7 @@ function concreteSystem(
     senders: system.strangers || [],
   });
   const refinement = viewRefinement(protocol, system as Requirements, configuration);
+  const { failureModel } = withFailureModel(protocol, system, configuration);
   const timers = Object.fromEntries(
     Object.keys(system.timers ?? {}).map((name) => [name, { at: 0, runs: 0 }]),
   );
@@ -193,11 +195,13 @@ function concreteSystem(
       hosts: states.map(({ state }) => state),
       ghost: (ghost as ViewGhost).snapshot.ghost,
     }),
-    restarts: ({ states }, host) =>
-      (choicesByHost[host] ?? []).map((choice) => ({
+    restarts({ states, ghost }, host) {
+      if (failureModel?.allows(host, states, ghost) === false) return [];
+      return (choicesByHost[host] ?? []).map((choice) => ({
         choice,
         state: protocol.restart?.({ ...states[host], began: choice }),
-      })),
+      }));
+    },
   };
 }
 
@@ -210,6 +214,7 @@ export const codeOf = (system: AnyDescription): readonly unknown[] => [
     on,
     durable,
   ]),
+  system.faults,
   system.ghost,
   system.spec,
   system.invariants,
@@ -237,6 +242,9 @@ const fixedFieldsOf = (
     Object.keys(configuration.roles ?? configuration),
   ].filter(({ length }) => length > 0);
 
+/** No invariant can mention the number of restarts, so the induction step cannot use its limit. */
+const UNLIMITED_RESTARTS = 'A proof also holds for more restarts.';
+
 export function describedSubject(
   description: AnyDescription,
   size: number,
@@ -257,7 +265,8 @@ export function describedSubject(
     hosts,
     scope: [
       channels ? formatChannels(channels) : LOSSY_SCOPE,
-      restartScope(durable !== undefined),
+      formatFailureModel(system) ?? restartScope(durable !== undefined),
+      ...(system.faults?.restarts ? [UNLIMITED_RESTARTS] : []),
       ...(durable && initials.length > 1 ? ['A restart may choose anew in `initial`.'] : []),
       ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
       ...(collects.length > 0 ? [QUORUM_ORDER] : []),

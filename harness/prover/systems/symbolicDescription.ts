@@ -15,6 +15,7 @@ import { handlerOfAction } from '../../../protocol/framework/described/names.ts'
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
 import type { AnyDescription } from '../../models/description.ts';
+import { crashConditionsOf } from '../../models/failureModel.ts';
 import { type AnyConfiguration, programOf } from '../../models/roles.ts';
 import { and, type Bool, not } from '../smt/terms.ts';
 import { context, execute, recovering, reject } from '../symbolic/context.ts';
@@ -102,12 +103,13 @@ export class SymbolicDescription implements SymbolicSystem {
       .failuresIfBlocked(act)
       .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
       .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
+    const crash = execute(() => action !== RESTART || this.#mayCrash(host, state));
     return {
-      isEnabled: turn.isEnabled,
+      isEnabled: and(turn.isEnabled, crash.result),
       after,
       sends: turn.sends,
       choices: turn.choices,
-      failures: [...turn.effective(failures), ...ifBlocked],
+      failures: [...turn.effective(failures), ...ifBlocked, ...crash.failures],
       conditions: () => this.#spec.next(state, after, this.#configuration),
     };
   }
@@ -169,6 +171,19 @@ export class SymbolicDescription implements SymbolicSystem {
       hint: 'Return one plain object.',
     };
     return reject(what, hint);
+  }
+
+  /** Evaluates the conditions of the failure model in turn, until one is false. */
+  #mayCrash(host: number, state: SymbolicState): Bool {
+    const named = { name: this.#configuration.hosts[host], state: state.hosts[host] };
+    let isAllowed: Bool = true;
+    for (const holds of Object.values(crashConditionsOf(this.#system))) {
+      const evaluate = () => interpret(holds, named, this.#snapshot(state));
+      const result = branch(isAllowed, evaluate, () => false);
+      isAllowed = strictEquals(result, true);
+      throws('returning no boolean', and(not(isAllowed), not(strictEquals(result, false))));
+    }
+    return isAllowed;
   }
 
   /** The initial state of the host, except for its durable fields. */

@@ -57,6 +57,15 @@ function violationFound(
   );
 }
 
+const CRASH_SEARCH: SearchLimits = { states: 0, behaviours: 300 };
+
+const NO_CRASH: Outcome = {
+  verdict: 'undecided',
+  cause: 'vacuous',
+  message: `The failure model let no host crash in ${CRASH_SEARCH.behaviours} random behaviours.`,
+  hint: 'Repair `faults.mayCrash`. For hosts that never crash, omit `faults` and `durable`.',
+};
+
 async function proveConfiguration(
   claim: Claim,
   configuration: Configuration,
@@ -66,7 +75,8 @@ async function proveConfiguration(
   const search = (limits: SearchLimits) =>
     searchReachable(claim.searchedSystem(), configuration.campaignOptions, limits);
   onProgress(0, 'searching for a violation');
-  const earlyViolation = violationFound(claim, configuration, await search(FIRST_SEARCH));
+  const first = await search(FIRST_SEARCH);
+  const earlyViolation = violationFound(claim, configuration, first);
   if (earlyViolation) return earlyViolation;
   onProgress(0, 'reading the code');
   let subject: Subject | undefined;
@@ -82,7 +92,11 @@ async function proveConfiguration(
       onProgress(done / Math.max(1, total), `${done} of ${total} checks`),
   });
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
-  if (outcome.verdict === 'proved') return result;
+  if (outcome.verdict === 'proved') {
+    const isUnknown = claim.description.faults !== undefined && !first.hasRestarted;
+    const isVacuous = isUnknown && !(await search(CRASH_SEARCH)).hasRestarted;
+    return isVacuous ? { ...result, outcome: NO_CRASH } : result;
+  }
   // No further search: unsupported code may hang or be impure, and a vacuous check is no sign of a violation.
   if (
     outcome.verdict === 'undecided'

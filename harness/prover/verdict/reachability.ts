@@ -7,6 +7,7 @@
  */
 
 import { UsageError } from '../../../impl/support/usageError.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { runBatch } from '../../campaign/batch.ts';
 import type { CampaignFailure } from '../../campaign/behaviour/failure.ts';
 import { timeLimit } from '../../campaign/counterexamples/shrink.ts';
@@ -44,6 +45,8 @@ export interface Reachability {
   readonly exploredViolation?: string | undefined;
   /** True if the explorer has visited every reachable state. */
   readonly isExhaustive: boolean;
+  /** True if a host restarted in a random behaviour. */
+  readonly hasRestarted?: boolean;
   /** Why the search did not finish, as a sentence. */
   readonly error?: string | undefined;
 }
@@ -103,6 +106,7 @@ export async function searchReachable(
   return {
     states: explored.reduce((sum, { states }) => sum + states, 0),
     behaviours: batch?.tally.behaviours ?? 0,
+    hasRestarted: (batch?.tally.actions[RESTART] ?? 0) > 0,
     failure,
     exploredViolation:
       failure === undefined ? violation && `${violation.verdict}\n${violation.report}` : undefined,

@@ -3,6 +3,7 @@
 import { relative } from 'node:path';
 import { plural } from '../../../impl/support/counts.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
+import { formatFailureModel } from '../../models/failureModel.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
 import { counterexampleJson } from './counterexample.ts';
@@ -55,6 +56,7 @@ export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief =
     outcome.verdict === 'undecided'
       ? formatUndecided(`${claim.system.name}, ${configuration.name}`, outcome)
       : counterexample?.text,
+    ...[formatFailureModel(claim.description) ?? []].flat(),
     ...(untried > 0 ? [`Not tried: ${plural(untried, 'more configuration')}.`] : []),
   ].join('\n');
 }

@@ -21,12 +21,16 @@ const FORMATS: Readonly<Record<string, Exporter>> = {
   '.log': toShiviz,
 };
 
+export const isScenarioFile = (path: string): boolean => /\.scenario(?:\.txt)?$/i.test(path);
+
 /**
  * Returns the exporter for a path. Throws a UsageError if the extension is unknown, so call it before any long work.
  */
 export function formatOf(path: string): Exporter {
   const exporter = Object.entries(FORMATS).find(([extension]) => path.endsWith(extension))?.[1];
   if (exporter !== undefined) return exporter;
+  if (isScenarioFile(path))
+    throw new UsageError('only the counterexample of a description can be saved as a scenario');
   throw new UsageError(
     `the name ${path} has no known extension; end it with .itf.json (for TLA+ and `
       + 'Quint tools), .mmd (a Mermaid diagram) or .log (for ShiViz)',

@@ -81,6 +81,8 @@ export class ModelFollower<Payload, P extends SimPacket<Payload>> {
     const host = protocol.hosts.indexOf(String(me));
     if (host < 0) return `there is no host ${me}, only ${protocol.hosts.join(', ')}`;
     if (name === RESTART && restart !== undefined) {
+      if (protocol.failureModel && !this.#world.mayCrashNow(host))
+        return `the failure model does not let ${me} crash`;
       this.#world.restart?.(host);
       return undefined;
     }

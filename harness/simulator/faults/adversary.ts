@@ -36,6 +36,8 @@ const MAX_JUMP_MS = 10_000;
 const FOLLOW_UP_STEPS = [0, 0, 1, 2, 4, 8, 16];
 /** A follow-up cut is short, so that a behaviour has many. */
 const MAX_FOLLOW_UP_MS = [10, 30, 200] as const;
+/** Limited restarts become available within one of these shares of a behaviour. */
+const FIRST_CRASH_SHARES = [0, 0.1, 0.5, 1] as const;
 
 export class Adversary<Payload, P extends SimPacket<Payload>> {
   readonly #world: SimWorld<Payload, P>;
@@ -46,6 +48,8 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
   readonly #injector: FaultInjector<P>;
   /** For each host that a fault is aimed at, the steps until then. */
   readonly #countdowns = new Map<number, number>();
+  /** No host crashes before the world has taken this many steps. */
+  #firstCrashStep = 0;
 
   constructor(
     world: SimWorld<Payload, P>,
@@ -61,6 +65,17 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     this.#network = network;
     this.#faults = faults;
     this.#injector = injector;
+  }
+
+  /** If restarts are limited, saves them for a random one of the next `steps`. They would all be spent at the start. */
+  postponeCrashes(steps: number): void {
+    if (this.#world.protocol.failureModel?.maxRestarts === undefined) return;
+    const latest = Math.ceil(steps * this.#random.pick(FIRST_CRASH_SHARES));
+    this.#firstCrashStep = this.#world.seen.steps + this.#random.below(latest + 1);
+  }
+
+  #mayCrash(host: number): boolean {
+    return this.#world.seen.steps >= this.#firstCrashStep && this.#world.mayCrashNow(host);
   }
 
   takeTurn(now: number): void {
@@ -85,7 +100,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
       const isImmediate = random.happens(0.5);
       const host = random.below(count);
       const at = now + (isImmediate ? 0 : random.below(MAX_PAUSE_MS));
-      if (this.#world.mayRestart(host)) this.#injector.restart(host, at);
+      if (this.#mayCrash(host)) this.#injector.restart(host, at);
     }
   }
 
@@ -104,6 +119,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     const { restartAfterSending = 0 } = this.#plan;
     const random = this.#random;
     if (!this.#world.mayRestart(host) || !random.happens(restartAfterSending)) return;
+    if (!this.#mayCrash(host)) return;
     // A machine that has written nothing has nothing to lose.
     if (this.#world.machines?.hasWritten(host) === false) return;
     this.#faults['a host stopped right after it had sent']++;
@@ -127,7 +143,7 @@ export class Adversary<Payload, P extends SimPacket<Payload>> {
     const random = this.#random;
     const other = random.below(this.#world.names.length);
     const victim = random.pick([host, host, other]);
-    if (this.#plan.restart > 0 && this.#world.mayRestart(victim) && random.happens(0.5))
+    if (this.#plan.restart > 0 && this.#mayCrash(victim) && random.happens(0.5))
       this.#injector.restart(victim, now);
     else this.#cut(victim, random.pick([host, other]), now, MAX_FOLLOW_UP_MS);
   }

@@ -30,6 +30,7 @@ interface Hosts {
   readonly inFlight: ChannelGuarantees | undefined;
   readonly machines?: { hasWritten(host: number): boolean } | undefined;
   mayRestart(host: number): boolean;
+  readonly protocol?: { readonly failureModel?: unknown };
 }
 
 export class TrafficSummary {
@@ -65,6 +66,8 @@ export class TrafficSummary {
     const hostLinks = links.filter(({ from, to }) => from !== OUTSIDE && to !== OUTSIDE);
     const hasClients = hostLinks.length < links.length;
     const crossesNetwork = hostLinks.some(({ from, to }) => from !== to);
+    const crashesAnyTime = (host: number): boolean =>
+      this.#hosts.mayRestart(host) && this.#hosts.protocol?.failureModel === undefined;
     const isPossible: Partial<Record<keyof FaultCounts, boolean>> = {
       'a packet was lost': hasClients || (crossesNetwork && !channels?.isReliable),
       'a packet was repeated': hasClients || (hostLinks.length > 0 && channels === undefined),
@@ -75,10 +78,10 @@ export class TrafficSummary {
       'a packet met a cut link': crossesNetwork,
       'a stranger repeated a host': links.length > 0,
       'a host stopped right after it had sent': links.some(
-        ({ from, isAtRisk }) => isAtRisk && this.#hosts.mayRestart(from),
+        ({ from, isAtRisk }) => isAtRisk && crashesAnyTime(from),
       ),
       'a packet met a host that was down': links.some(
-        ({ to }) => to !== OUTSIDE && this.#hosts.mayRestart(to),
+        ({ to }) => to !== OUTSIDE && crashesAnyTime(to),
       ),
     };
     return (Object.keys(isPossible) as (keyof FaultCounts)[]).filter((fault) => !isPossible[fault]);

@@ -13,7 +13,7 @@ import { assuming, type Verdict } from '../../../spec/framework/verdict.ts';
 export interface AnyProtocol
   extends Pick<
     Protocol<unknown, unknown>,
-    'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart'
+    'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart' | 'failureModel'
   > {
   restart?(state: unknown): unknown;
 }

@@ -1,0 +1,111 @@
+/**
+ * # The failure model of a description
+ *
+ * `faults` restricts which hosts may crash in a state, and how often. Every checker asks the protocol's `failureModel`
+ * before it lets a host crash. Each host counts its own restarts, outside the `state` that the description sees.
+ */
+
+import { plural } from '../../impl/support/counts.ts';
+import { UsageError } from '../../impl/support/usageError.ts';
+import type { Protocol } from '../../protocol/framework/action.ts';
+import { HandlerError } from '../../protocol/framework/described/handlerArguments.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
+import {
+  type AnySnapshot,
+  snapshotOf,
+  type ViewGhost,
+} from '../../refinement/framework/viewRefinement.ts';
+import type { AnyMessage } from '../../spec/framework/support/messages.ts';
+import { describeNonBoolean } from '../../spec/framework/verdict.ts';
+import { chosenFaults } from '../campaign/generation/faultSetting.ts';
+import type { CampaignSettings } from '../campaign/generation/settings.ts';
+import { callUserFunction } from './checkedFunctions.ts';
+import { type AnyDescription, settingValuesOf } from './description.ts';
+import type { AnyConfiguration } from './roles.ts';
+
+type CrashCondition = (host: AnySnapshot['hosts'][number], snapshot: AnySnapshot) => boolean;
+
+/** The conditions of `faults.mayCrash`, by name. */
+export function crashConditionsOf({
+  faults,
+}: AnyDescription): Readonly<Record<string, CrashCondition>> {
+  const { mayCrash = {} } = faults ?? {};
+  return (
+    typeof mayCrash === 'function' ? { '`faults.mayCrash` allows it': mayCrash } : mayCrash
+  ) as never;
+}
+
+/** The sentence with which a verdict repeats the failure model, if the description has one. */
+export function formatFailureModel(system: AnyDescription): string | undefined {
+  if (system.faults === undefined) return undefined;
+  const { restarts } = system.faults;
+  const conditions = Object.keys(crashConditionsOf(system));
+  const parts = [
+    ...(conditions.length > 0 ? [`a host crashes only if ${conditions.join(', and ')}`] : []),
+    ...(restarts === undefined ? [] : [`a behaviour has at most ${plural(restarts, 'restart')}`]),
+  ];
+  return `Failure model: ${parts.join('; ')}.`;
+}
+
+/** Returns the protocol with the description's failure model, if it has one. */
+export function withFailureModel<P extends Protocol<HandlerHostState, AnyMessage>>(
+  protocol: P,
+  system: AnyDescription,
+  configuration: AnyConfiguration,
+): P {
+  const { restart } = protocol;
+  if (system.faults === undefined || restart === undefined) return protocol;
+  const { restarts: maxRestarts } = system.faults;
+  const conditions = Object.values(crashConditionsOf(system));
+  const allows = (host: number, states: readonly HandlerHostState[], ghost?: unknown): boolean => {
+    const count = states.reduce((sum, { restarts = 0 }) => sum + restarts, 0);
+    if (maxRestarts !== undefined && count >= maxRestarts) return false;
+    const snapshot = (ghost as ViewGhost | undefined)?.snapshot ?? snapshotWith(states);
+    return callUserFunction('`faults.mayCrash`', () =>
+      conditions.every((holds) => requireBoolean(holds(snapshot.hosts[host] as never, snapshot))),
+    );
+  };
+  const snapshotWith = (states: readonly HandlerHostState[]): AnySnapshot =>
+    snapshotOf(
+      configuration,
+      states.map(({ me, state }) => ({ name: me, state })),
+      0,
+    );
+  return {
+    ...protocol,
+    failureModel: { allows, maxRestarts },
+    ...(maxRestarts !== undefined && {
+      restart: (host: HandlerHostState) => ({
+        ...restart(host),
+        restarts: (host.restarts ?? 0) + 1,
+      }),
+    }),
+  };
+}
+
+function requireBoolean(result: unknown): boolean {
+  if (typeof result === 'boolean') return result;
+  throw new HandlerError(`it ${describeNonBoolean(result)}`);
+}
+
+/** The faults that the explorer's hosts and network always have. */
+const INHERENT_FAULTS = ['loss', 'duplication', 'delay', 'pause'];
+
+/**
+ * Applies a campaign's `--faults` to the description that it explores. Also returns the other settings. Throws a
+ * UsageError if the explorer cannot leave out the omitted faults.
+ */
+export function restrictedByFaults(
+  system: AnyDescription,
+  settings: CampaignSettings,
+): readonly [AnyDescription, CampaignSettings] {
+  if ('faults' in settingValuesOf(system)) return [system, settings];
+  const { faults: _, ...others } = settings;
+  const kinds = chosenFaults({ settings });
+  if (kinds === undefined) return [system, others];
+  const inherent = [...INHERENT_FAULTS, ...(system.clocks ? ['drift'] : [])];
+  const omitted = inherent.filter((kind) => !kinds.includes(kind));
+  if (omitted.length > 0)
+    throw new UsageError(`--faults omits ${omitted.join(', ')}, which the explorer always has`);
+  return [kinds.includes('crash') ? system : { ...system, faults: { restarts: 0 } }, others];
+}

@@ -1,0 +1,124 @@
+/** # A counterexample as a scenario */
+
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { IDLE } from '../../../protocol/framework/action.ts';
+import { show } from '../../../spec/framework/difference.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type { Driver } from '../../campaign/behaviour/behaviourRun.ts';
+import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
+import { replaySchedule, type Schedule } from '../../campaign/behaviour/schedule.ts';
+import type { HealPlan } from '../../simulator/faults/plan.ts';
+import type { Level } from '../../simulator/simulatedLevel.ts';
+import type { AnyDescription } from '../description.ts';
+import { SystemInstance } from '../instance.ts';
+import { hostNames } from '../roles.ts';
+import { runScenario, type ScenarioConfig } from './runScenario.ts';
+import { formatFields, formatName, formatStep, hostStep, parseScenario } from './syntax.ts';
+
+/** The behaviour that is saved. `module` is the description's path, relative to the scenario. */
+export interface SavedBehaviour {
+  readonly config: unknown;
+  readonly level: Level;
+  readonly schedule: Schedule;
+  readonly module: string;
+}
+
+/**
+ * Returns the text of a scenario that ends as the schedule does. It has clock readings only if it needs them. Throws a
+ * UsageError if no scenario repeats the behaviour.
+ */
+export function scenarioText(system: AnyDescription, saved: SavedBehaviour): string {
+  const config = saved.config as ScenarioConfig;
+  let reason = '';
+  for (const hasClocks of [false, true]) {
+    const { steps, violation } = stepsOf(system, saved, hasClocks);
+    const comment = violation ? [`# Violates: ${violation.clause.split('\n')[0]}`] : [];
+    const text = [...comment, ...headerOf(system, saved), '', ...steps, ''].join('\n');
+    const { outcome, problem } = runScenario(
+      system,
+      parseScenario('line', text),
+      config,
+      saved.level,
+    );
+    if (violation ? outcome.violation?.clause === violation.clause : problem === undefined)
+      return text;
+    reason = problem ?? 'Its steps have no violation.';
+  }
+  throw new UsageError(`no scenario repeats this behaviour, so keep its failure file. ${reason}`);
+}
+
+function headerOf(system: AnyDescription, { config, level, module }: SavedBehaviour): string[] {
+  const { hosts, settings, initial = {} } = config as ScenarioConfig;
+  const choices = Object.entries(initial).map(
+    ([host, values]) =>
+      `${formatName(host)}(${values.map((each) => show(each, Number.POSITIVE_INFINITY)).join(', ')})`,
+  );
+  return Object.entries({
+    system: module,
+    level: system.implementation && level === 'protocol' ? level : '',
+    hosts,
+    settings: formatFields(settings),
+    initial: choices.join(', '),
+  }).flatMap(([key, value]) => (value === '' ? [] : `${key}: ${value}`));
+}
+
+function stepsOf(
+  system: AnyDescription,
+  { config, level, schedule }: SavedBehaviour,
+  hasClocks: boolean,
+): { readonly steps: readonly string[]; readonly violation: BehaviourOutcome['violation'] } {
+  const { hosts, settings, initial = {} } = config as ScenarioConfig;
+  const instance = new SystemInstance(system, hostNames(system, hosts), settings, { initial });
+  const steps: string[] = [];
+  let time = 0;
+  const waitUntil = (later: number): void => {
+    if (later > time) steps.push(`wait ${later - time}`);
+    time = Math.max(time, later);
+  };
+  const driver: Driver = (world) => {
+    const decode = ({ src, dst, msg }: Packet<unknown>) => ({
+      src,
+      dst,
+      msg: world.messageOf(msg as never),
+    });
+    let clock: number | undefined;
+    world.listener = {
+      event(event) {
+        clock = hasClocks && event.type === 'step' ? event.clock : undefined;
+        if (event.type !== 'send') return;
+        if (!instance.firstClients.includes(event.packet.src))
+          throw new UsageError(
+            'a scenario cannot have the messages of strangers, so keep the failure file',
+          );
+        const sends = [decode(event.packet)];
+        steps.push(
+          formatStep(hostStep({ who: '', host: -1, action: '', packet: undefined, sends })),
+        );
+      },
+      told({ host, action, packet, step: { chose = [] } }) {
+        if (action === IDLE && !hasClocks) return;
+        waitUntil(world.time);
+        const who = world.names[host] as string;
+        const step = hostStep({
+          who,
+          host,
+          action,
+          packet: packet && decode(packet),
+          sends: [],
+          chose,
+        });
+        steps.push(formatStep({ ...step, clock }));
+      },
+      passed() {},
+    };
+    const onHeal = ({ seed, clocks }: HealPlan): void => {
+      world.listener = undefined;
+      waitUntil(schedule.healsAt ?? 0);
+      steps.push(`heal ${seed}${hasClocks ? ` at ${clocks.join(', ')}` : ''}`);
+    };
+    const options = { onHeal, onSent() {}, signal: undefined, asWritten: true };
+    replaySchedule(world, schedule, options);
+  };
+  const { violation } = instance.behaviours(level).drive?.(driver) ?? {};
+  return { steps, violation };
+}

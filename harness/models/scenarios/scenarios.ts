@@ -1,0 +1,228 @@
+/**
+ * # The scenarios of one description
+ *
+ * Reads scenarios, and runs them as tests or as the start of campaigns and explorations. The option `from` is passed on
+ * like a setting, so it reaches every thread. A campaign's configuration then holds the scenario's events, so that a
+ * failure file does not need the scenario.
+ */
+import { fileURLToPath } from 'node:url';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import { readTextFile } from '../../../impl/support/userFile.ts';
+import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { RESTARTED } from '../../campaign/coverage/coverage.ts';
+import {
+  type CampaignOptions,
+  type CampaignSettings,
+  type SettingDefinitions,
+  withoutSetting,
+} from '../../campaign/generation/settings.ts';
+import { formatStepTable } from '../../campaign/report.ts';
+import type { AnyCampaignService } from '../../campaign/services.ts';
+import { displayNamesIn, displayViolation, withDisplayNames } from '../../record/displayNames.ts';
+import { transcriptOf } from '../../record/transcript.ts';
+import type { Level } from '../../simulator/simulatedLevel.ts';
+import { type AnyDescription, settingValuesOf } from '../description.ts';
+import { formatFailureModel } from '../failureModel.ts';
+import { InitialStates } from '../initialStates.ts';
+import { configurationOf, fixedHostCount, hostNames, sizesOf } from '../roles.ts';
+import { MAX_HOSTS } from '../validateDescription.ts';
+import { runScenario, type ScenarioConfig, type ScenarioRun } from './runScenario.ts';
+import { type SavedBehaviour, scenarioText } from './saveScenario.ts';
+import { parseScenario, type Scenario, textOf } from './syntax.ts';
+
+const MAX_FILE_BYTES = 16 * 1024 * 1024;
+
+export const FROM_SETTING: SettingDefinitions = {
+  from: { takes: 'name', about: 'a scenario file: start every behaviour with its steps' },
+};
+
+export const pathOrText = (source: string | URL): string =>
+  typeof source === 'string' ? source : fileURLToPath(source);
+
+/** `source` is a path, or the scenario itself if it has several lines. Throws a UsageError if it is invalid. */
+export function readScenario(source: string): Scenario {
+  if (source.includes('\n')) return parseScenario('scenario', source);
+  let text: string;
+  try {
+    text = readTextFile(source, MAX_FILE_BYTES);
+  } catch (error) {
+    throw new UsageError(`could not read the scenario ${source}: ${(error as Error).message}`);
+  }
+  return parseScenario(source, text);
+}
+
+export interface ScenarioResult extends ScenarioRun {
+  readonly config: ScenarioConfig;
+  /** The steps and the verdict, for the terminal. */
+  readonly text: string;
+}
+
+export class Scenarios {
+  readonly #system: AnyDescription;
+  /** The runs that behaviours start with, by scenario, configuration and level. */
+  readonly #starts = new Map<string, ScenarioRun>();
+
+  constructor(system: AnyDescription) {
+    this.#system = system;
+  }
+
+  /** False if the description has a setting of its own with the option's name. */
+  get hasOption(): boolean {
+    return !('from' in settingValuesOf(this.#system));
+  }
+
+  /** Runs a scenario as a test. Throws a UsageError if it is invalid. */
+  replay(
+    source: string,
+    options: CampaignOptions & { readonly level?: Level | undefined },
+  ): ScenarioResult {
+    const scenario = readScenario(source);
+    const config = this.#configOf(scenario, options);
+    const { implementation, name } = this.#system;
+    const level = options.level ?? scenario.level ?? (implementation ? 'impl' : 'protocol');
+    if (level !== 'protocol' && !(level === 'impl' && implementation))
+      throw new UsageError(`${name} cannot be run at the level "${level}"`);
+    const run = runScenario(this.#system, scenario, config, level);
+    const { record, seen } = run.outcome;
+    const subject = level === 'impl' ? 'implementation' : 'protocol';
+    const lines = [
+      ...(record?.steps.length
+        ? [formatStepTable(transcriptOf(withDisplayNames(record))), '']
+        : []),
+      record && run.outcome.violation && run.problem
+        ? displayViolation(run.problem, displayNamesIn(record))
+        : (run.problem
+          ?? `The ${subject} of ${name} follows ${scenario.name}: all ${seen.steps} steps were allowed.`),
+      formatFailureModel(this.#system) ?? [],
+    ];
+    return { ...run, config, text: lines.flat().join('\n') };
+  }
+
+  save(behaviour: SavedBehaviour): string {
+    return scenarioText(this.#system, behaviour);
+  }
+
+  /** Adds the size and the settings of the scenario that `from` names, if any. */
+  fixed(settings: CampaignSettings): CampaignSettings {
+    const { hosts, ...own } = settings;
+    const scenario = this.#scenarioIn(settings);
+    if (scenario === undefined) return settings;
+    const config = this.#configOf(scenario, { hosts: hosts as number | undefined, settings: own });
+    return { ...settings, ...config.settings, hosts: config.hosts };
+  }
+
+  /**
+   * The run that the explorer continues, if `from` names a scenario. A scenario may leave choices to the implementation,
+   * so that is tried if the protocol alone cannot follow it.
+   */
+  leadIn(hosts: number, settings: CampaignSettings) {
+    const scenario = this.#scenarioIn(settings);
+    if (scenario === undefined) return undefined;
+    const config = this.#configOf(scenario, { hosts, settings });
+    let run = this.#start(scenario, config, 'protocol');
+    if (run.problem && !run.outcome.violation && this.#system.implementation)
+      run = this.#start(scenario, config, 'impl');
+    if (run.problem !== undefined) throw new UsageError(run.problem);
+    return { ...run, initial: config.initial ?? {}, sentence: formatStart(scenario) };
+  }
+
+  /** Adds the option `from` to a campaign. */
+  withOption(service: AnyCampaignService): AnyCampaignService {
+    if (!this.hasOption) return service;
+    const scenarioIn = ({ settings = {} }: CampaignOptions) => this.#scenarioIn(settings);
+    const narrowed = (options: CampaignOptions): CampaignOptions => {
+      const scenario = scenarioIn(options);
+      const { hosts, settings } = scenario ? this.#configOf(scenario, options) : options;
+      return withoutSetting(
+        { ...options, hosts, settings: { ...options.settings, ...settings } },
+        'from',
+      );
+    };
+    return {
+      ...service,
+      settings: { ...service.settings, ...FROM_SETTING },
+      optionErrors: (options) => {
+        this.#startOf(options, service.level);
+        return service.optionErrors(narrowed(options));
+      },
+      assumptions: (options) => {
+        const scenario = scenarioIn(options);
+        return [
+          ...(service.assumptions?.(options) ?? []),
+          ...(scenario ? [formatStart(scenario)] : []),
+        ];
+      },
+      // A scenario may rule out any goal. Only a failure model must still allow a crash.
+      namedGoals: (options) =>
+        scenarioIn(options)
+          ? this.#system.faults
+            ? [RESTARTED]
+            : []
+          : (service.namedGoals?.(options) ?? []),
+      configGoals: (config, options) =>
+        options.settings?.['from'] ? {} : (service.configGoals?.(config, options) ?? {}),
+      shapes: (options) => {
+        const config = this.#startOf(options, service.level);
+        const testCases = service.shapes(narrowed(options));
+        return config ? testCases.map(({ plan }) => ({ config, plan })) : testCases;
+      },
+    };
+  }
+
+  /** The configuration of a campaign whose behaviours start with a scenario. A violation in it is theirs to report. */
+  #startOf(options: CampaignOptions, level: Level) {
+    const scenario = this.#scenarioIn(options.settings ?? {});
+    if (scenario === undefined) return undefined;
+    const config = this.#configOf(scenario, options);
+    const { outcome, problem, time, clocks, clients } = this.#start(scenario, config, level);
+    if (problem !== undefined && outcome.violation === undefined) throw new UsageError(problem);
+    return { ...config, start: { events: outcome.schedule?.events ?? [], time, clocks, clients } };
+  }
+
+  #start(scenario: Scenario, config: ScenarioConfig, level: Level): ScenarioRun {
+    const lines = scenario.lines.filter(({ command }) => command.kind !== 'heal');
+    const key = JSON.stringify([lines, config, level]);
+    const run = this.#starts.get(key) ?? runScenario(this.#system, { lines }, config, level);
+    this.#starts.set(key, run);
+    return run;
+  }
+
+  #scenarioIn({ from }: CampaignSettings): Scenario | undefined {
+    return from === undefined || !this.hasOption ? undefined : readScenario(String(from));
+  }
+
+  /** Options take precedence over the scenario's settings, so that one scenario can test a bug and its repair. */
+  #configOf(
+    scenario: Scenario,
+    { hosts: fixedHosts, settings: overrides = {} }: CampaignOptions,
+  ): ScenarioConfig {
+    const system = this.#system;
+    const fail = (problem: string): never => {
+      throw new UsageError(`${scenario.name}: ${problem}`);
+    };
+    const { hosts = fixedHosts ?? sizesOf(system)[0], settings: named = {} } = scenario;
+    if ((fixedHosts ?? hosts) !== hosts) fail(`it has ${hosts} hosts, not ${fixedHosts}`);
+    if (hosts <= fixedHostCount(system) || hosts > MAX_HOSTS)
+      fail(`${system.name} cannot have ${hosts} hosts`);
+    const values = settingValuesOf(system);
+    const unknown = Object.keys(named).find((name) => !Object.hasOwn(values, name));
+    if (unknown !== undefined) fail(`${system.name} has no setting "${unknown}"`);
+    const entries = Object.entries(values).map(([name, all]: [string, readonly SettingValue[]]) => {
+      const text = overrides[name] === undefined ? named[name] : textOf(overrides[name]);
+      const value = all.find((each) => text === undefined || textOf(each) === text);
+      return [name, value ?? fail(`${name} must be one of ${all.join(', ')}`)];
+    });
+    const settings = Object.fromEntries(entries);
+    const states = new InitialStates(
+      system,
+      configurationOf(system, hostNames(system, hosts), settings),
+    );
+    const initial =
+      states.matching(scenario.initial ?? {}, textOf)
+      ?? fail('`initial:` must list the choices of an initial state');
+    return { hosts, settings, ...(Object.keys(initial).length > 0 && { initial }) };
+  }
+}
+
+const formatStart = ({ name }: Scenario): string =>
+  `Every behaviour starts with the steps of ${name}.`;
