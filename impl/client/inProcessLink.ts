@@ -7,7 +7,7 @@
 import type { Timers } from '../framework/timers.ts';
 import type { TransferProgress } from '../network/flow/socketWriter.ts';
 import type { InProcessClient } from '../network/peers/inProcessClient.ts';
-import type { Transport } from '../network/transport.ts';
+import type { Clients } from '../network/clients.ts';
 import type { NetworkListener } from './network.ts';
 import type { ClientLink } from './serverLinks.ts';
 
@@ -21,7 +21,7 @@ export class InProcessLink implements ClientLink {
   readonly #index: number;
   readonly #timers: Timers;
   readonly #listener: NetworkListener;
-  readonly #transport: Transport;
+  readonly #clients: Clients;
   readonly #client: InProcessClient;
   #cancelConnect: () => void;
   #isClosed = false;
@@ -29,7 +29,7 @@ export class InProcessLink implements ClientLink {
 
   /** `client` is the client's own end point. */
   constructor(
-    transport: Transport,
+    clients: Clients,
     client: string,
     index: number,
     timers: Timers,
@@ -39,8 +39,8 @@ export class InProcessLink implements ClientLink {
     this.#index = index;
     this.#timers = timers;
     this.#listener = listener;
-    this.#transport = transport;
-    this.#client = transport.join(client, {
+    this.#clients = clients;
+    this.#client = clients.join(client, {
       received: (message) => {
         if (this.connectionError === undefined) listener.received(index, message);
       },
@@ -65,7 +65,7 @@ export class InProcessLink implements ClientLink {
   }
 
   get hello(): ClientLink['hello'] {
-    return this.#transport.terms;
+    return this.#clients.terms;
   }
 
   get movement(): TransferProgress {
@@ -73,7 +73,7 @@ export class InProcessLink implements ClientLink {
   }
 
   abandon(below: number): void {
-    this.#transport.abandon(this.#client.endPoint, below);
+    this.#clients.abandon(this.#client.endPoint, below);
   }
 
   /** Sends no hello, because the server's is available locally. */

@@ -18,6 +18,8 @@ import {
 } from '../../harness/dev/testing/servers/transports.ts';
 import { fingerprint, type PrivateIdentity, type ServiceIdentity } from '../identity/identity.ts';
 import { signService } from '../identity/signService.ts';
+import type { KnownStarts } from '../storage/peerStarts.ts';
+import { PeerStores } from '../storage/peerStores.ts';
 import { createHandshake } from './connection/handshake.ts';
 import type { IdentifiedSocket } from './connection/pendingConnection.ts';
 import type { Transport } from './transport.ts';
@@ -58,7 +60,7 @@ function fileOf(
 }
 
 const applyFile = (server: Transport, { text }: { readonly text: string }) =>
-  server.meet(Buffer.from(text), true);
+  server.flow.meet(Buffer.from(text), true);
 
 /** Opens a raw connection to the first server, sends a hello, and collects the server's hellos. */
 async function connectWithHello(me: PrivateIdentity, hello: Hello) {
@@ -113,11 +115,11 @@ describe.each([
   test('a client whose queue is full learns of a change of members once it has drained', async () => {
     const [one, two] = [await start(0), await start(1)];
     const { hellos } = await connectWithHello(identity(4), { takesNews: true });
-    await until(() => hellos.length > 0 && two.reached.size === 1);
+    await until(() => hellos.length > 0 && two.servers.reached.size === 1);
     while (one.hasCapacityFor(endPoint(4))) one.send(endPoint(4), new Uint8Array(1_000));
     const file = fileOf(1, [0, 1, 2]);
     applyFile(one, file);
-    await until(() => two.service.change !== undefined);
+    await until(() => two.servers.service.change !== undefined);
     expect(hellos.at(-1)?.members).toBeUndefined();
     one.flush();
     await until(() => hellos.at(-1)?.members === file.text);
@@ -125,9 +127,9 @@ describe.each([
 
   test('an in-process client learns of a change of members, even of an earlier one', async () => {
     const [one, file, receivedMembers] = [await start(0), fileOf(1, [0, 1, 2]), vi.fn()];
-    one.join('early', { receivedMembers });
+    one.clients.join('early', { receivedMembers });
     applyFile(one, file);
-    one.join('late', { receivedMembers });
+    one.clients.join('late', { receivedMembers });
     await Promise.resolve();
     expect(receivedMembers.mock.calls).toEqual([[file.text], [file.text]]);
   });
@@ -143,9 +145,9 @@ describe.each([
       const file = fileOf(2, [0, 2]);
       const three = await start(2, file.service);
       applyFile(three, file);
-      await until(() => one.reached.has(endPoint(2)));
-      expect(one.laterMemberIndex(endPoint(2), 0)).toBe(2);
-      expect(one.laterMemberIndex(endPoint(4), 0)).toBeUndefined();
+      await until(() => one.servers.reached.has(endPoint(2)));
+      expect(one.flow.laterMemberIndex(endPoint(2), 0)).toBe(2);
+      expect(one.flow.laterMemberIndex(endPoint(4), 0)).toBeUndefined();
     });
 
     const forged = () => ({
@@ -163,26 +165,26 @@ describe.each([
         const { hellos } = await connectWithHello(identity(4), { members: text });
         await until(() => hellos.length > 0);
       }
-      expect(one.laterMemberIndex(endPoint(2), 0)).toBeUndefined();
+      expect(one.flow.laterMemberIndex(endPoint(2), 0)).toBeUndefined();
     });
   });
 
   describe('servers', () => {
     test('learn of a new one from each other, and connect with it', async () => {
       const [one, two] = [await start(0), await start(1)];
-      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      await until(() => one.servers.reached.size === 1 && two.servers.reached.size === 1);
       const file = fileOf(1, [0, 1, 2]);
       const three = await start(2, file.service);
       // The others treat it as a client until they get the new file.
-      await until(() => three.reached.size === 2);
-      expect(one.reached.size).toBe(1);
+      await until(() => three.servers.reached.size === 2);
+      expect(one.servers.reached.size).toBe(1);
       expect(applyFile(one, file)).toEqual(
         new Map([0, 1, 2].map((index) => [index, endPoint(index)])),
       );
       await until(
-        () => one.reached.size === 2 && two.reached.size === 2 && three.reached.size === 2,
+        () => one.servers.reached.size === 2 && two.servers.reached.size === 2 && three.servers.reached.size === 2,
       );
-      expect(two.service).toEqual(file.service);
+      expect(two.servers.service).toEqual(file.service);
       sendText(two, endPoint(2), 'welcome');
       expect(textOf(await nextPacket(three))).toBe('welcome');
       sendText(three, endPoint(0), 'thanks');
@@ -192,10 +194,10 @@ describe.each([
 
     test('stay connected to a removed server, but no longer dial it', async () => {
       const [one, two] = [await start(0), await start(1)];
-      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      await until(() => one.servers.reached.size === 1 && two.servers.reached.size === 1);
       applyFile(one, fileOf(1, [0]));
-      expect(one.reached.size).toBe(0);
-      await until(() => two.service.change !== undefined);
+      expect(one.servers.reached.size).toBe(0);
+      await until(() => two.servers.service.change !== undefined);
       sendText(two, endPoint(0), 'farewell');
       expect(textOf(await nextPacket(one))).toBe('farewell');
       sendText(one, endPoint(1), 'thanks');
@@ -221,11 +223,11 @@ describe.each([
       applyFile(one, fileOf(2, [0, 1, 2]));
       const latest = fileOf(3, [1, 2]);
       applyFile(one, latest);
-      await until(() => three.service.change?.number === 3);
+      await until(() => three.servers.service.change?.number === 3);
       await one.close();
       const two = await start(1);
-      await until(() => two.reached.size === 1 && three.reached.size === 1);
-      expect(two.service).toEqual(latest.service);
+      await until(() => two.servers.reached.size === 1 && three.servers.reached.size === 1);
+      expect(two.servers.service).toEqual(latest.service);
     });
 
     test.each(['signed', 'given'])(
@@ -247,7 +249,7 @@ describe.each([
         await until(() => one.counters.connectionsOpened === 1);
         sendText(one, endPoint(1), 'found');
         expect(textOf(await nextPacket(two))).toBe('found');
-        expect(one.service.servers[1]?.port).toBe(two.port);
+        expect(one.servers.service.servers[1]?.port).toBe(two.port);
       },
     );
 
@@ -256,13 +258,13 @@ describe.each([
       const [older, newer, other] = [fileOf(1, [0]), fileOf(2, [0, 2]), fileOf(2, [0, 1])];
       applyFile(one, newer);
       expect(applyFile(one, older)).toEqual(new Map([[0, endPoint(0)]]));
-      expect(one.service).toEqual(newer.service);
+      expect(one.servers.service).toEqual(newer.service);
       applyFile(one, other);
-      expect(one.service).toEqual(other.service);
-      expect(one.meet(new Uint8Array(0), true)).toEqual(
+      expect(one.servers.service).toEqual(other.service);
+      expect(one.flow.meet(new Uint8Array(0), true)).toEqual(
         new Map([0, 1].map((index) => [index, endPoint(index)])),
       );
-      expect(one.meet(Buffer.from('{}'), true)).toBe(undefined);
+      expect(one.flow.meet(Buffer.from('{}'), true)).toBe(undefined);
       expect(warnings.join()).toContain('is not signed');
     });
   });
@@ -271,29 +273,29 @@ describe.each([
     /** The second server has executed its removal. The first has only received the file. */
     async function startBehind() {
       const one = await start(0);
-      one.meet(new Uint8Array(0), true);
-      one.receiver = {
+      one.flow.meet(new Uint8Array(0), true);
+      one.attach({
         traffic: { carriesRequest: (bytes) => Buffer.from(bytes).includes('request') },
-      };
+      });
       const file = fileOf(2, [0]);
       await connectWithHello(identity(4), { members: file.text });
-      await until(() => one.service.change !== undefined);
+      await until(() => one.servers.service.change !== undefined);
       const two = await start(1);
-      await until(() => one.reached.size === 1 && two.reached.size === 1);
+      await until(() => one.servers.reached.size === 1 && two.servers.reached.size === 1);
       return { one, two, file };
     }
 
     test('is a peer until the log removes it', async () => {
       const { one, file } = await startBehind();
-      expect(one.others).toEqual([]);
+      expect(one.servers.others).toEqual([]);
       applyFile(one, file);
-      expect(one.reached.size).toBe(0);
+      expect(one.servers.reached.size).toBe(0);
     });
 
     test('submits only requests once it has returned as a client', async () => {
       const { one, two, file } = await startBehind();
       await two.close();
-      await until(() => one.reached.size === 0);
+      await until(() => one.servers.reached.size === 0);
       applyFile(one, file);
       const removed = await connectWithHello(identity(1), {});
       for (const text of ['proposal', 'request'])
@@ -304,8 +306,8 @@ describe.each([
     test('takes part in the protocol, but submits no requests', async () => {
       const { one, two } = await startBehind();
       const onComparison = vi.fn();
-      one.onComparison = onComparison;
-      two.sendComparison(Buffer.from('checksum'));
+      one.servers.onComparison = onComparison;
+      two.servers.sendComparison(Buffer.from('checksum'));
       const relayed = { client: endPoint(4), bytes: Buffer.from('relayed'), isReply: false };
       two.send(endPoint(0), encodeRelayed([relayed]));
       for (const text of ['a request', 'a vote']) sendText(two, endPoint(0), text);
@@ -318,7 +320,7 @@ describe.each([
     const terms = { parameters: { compatible: false }, warn() {} };
     const one = await bench.start(0, { service: initial, terms });
     const two = await bench.start(1, { service: initial, terms });
-    await until(() => one.reached.size === 1 && two.reached.size === 1);
+    await until(() => one.servers.reached.size === 1 && two.servers.reached.size === 1);
     const { connectionsClosed } = two.counters;
     const hello = { parameters: { compatible: false }, process: 'clone', isOpening: true };
     for (let count = 0; count < 2 * DEFAULT_LIMITS.connectionsPerPeer; count++) {
@@ -335,10 +337,10 @@ describe.each([
   test('a message is dropped if it arrives with the hello that shows reverted data', async () => {
     const one = await start(0);
     const history = (start) => ({ starts: [start], lastLog: 1 });
-    one.knownStarts = { own: history('own'), peers: { historyOf: () => history('seen') } };
+    announceStarts(one, { own: history('own'), peers: { historyOf: () => history('seen') } });
     const hello = { parameters: { compatible: false }, process: 'reverted' };
     const { socket, hellos } = await connectWithHello(identity(1), { ...hello, isOpening: true });
-    await until(() => one.reached.size === 1);
+    await until(() => one.servers.reached.size === 1);
     const frames = [Buffer.from('a vote'), ...encodeHello({ ...hello, ...history('forked') })];
     socket.write(Buffer.concat(frames.map((frame) => encodeFrame(frame))));
     await until(() => hellos.some(({ isOutdated }) => isOutdated));
@@ -373,11 +375,11 @@ describe.each([
       const { one, file } = await startRenamed();
       await until(() => bench.log.some((line) => line.includes('its address is unknown')));
       expect(three.counters.connectionsOpened).toBe(0);
-      expect(one.service.servers.map(({ host }) => host)).not.toContain('127.0.0.1');
+      expect(one.servers.service.servers.map(({ host }) => host)).not.toContain('127.0.0.1');
       expect(warnings).toEqual([expect.stringContaining('uses only the given ones')]);
-      one.host = { status: () => ({}) };
+      one.announce.host({ status: () => ({}) });
       const receivedMembers = vi.fn();
-      one.join('local', { receivedMembers });
+      one.clients.join('local', { receivedMembers });
       // A client cannot vouch for it.
       const client = await connectWithHello(identity(4), { members: file.text });
       const administrator = await connectWithHello(identity(3), {});
@@ -391,7 +393,7 @@ describe.each([
       const { hellos } = await connectWithHello(identity(4), {});
       await start(2, file.service);
       await until(() => hellos.at(-1)?.members === file.text);
-      expect(one.service.servers[2]).toEqual(file.service.servers[2]);
+      expect(one.servers.service.servers[2]).toEqual(file.service.servers[2]);
     });
 
     test.each([
@@ -401,16 +403,16 @@ describe.each([
       const peers = { historyOf() {}, record() {}, recordVouched: vi.fn() };
       const own = { starts: [], lastLog: 0 };
       const { one, file } = await startRenamed();
-      one.knownStarts = { own, peers };
+      announceStarts(one, { own, peers });
       const three = await start(2, file.service);
       await until(() => peers.recordVouched.mock.lastCall?.[0] !== undefined);
       await Promise.all([one.close(), three.close()]);
       const { one: again } = await startRenamed(host);
-      again.knownStarts = {
+      announceStarts(again, {
         own,
         peers: { ...peers, vouched: peers.recordVouched.mock.lastCall[0] },
-      };
-      expect(again.service.servers[2].host === file.service.servers[2].host).toBe(isUsed);
+      });
+      expect(again.servers.service.servers[2].host === file.service.servers[2].host).toBe(isUsed);
     });
   });
 
@@ -444,9 +446,9 @@ describe.each([
       sendHello({ members: fileOf(1, [0, 2]).text.replace('"Test"', '"Tests"') });
       const forged = /Ignored a service file from .*: it does not match the signature of /;
       await until(() => bench.log.some((line) => forged.test(line)));
-      expect(one.service).toEqual(initial);
+      expect(one.servers.service).toEqual(initial);
       sendHello({ members: fileOf(1, [0, 2]).text });
-      await until(() => one.service !== initial);
+      await until(() => one.servers.service !== initial);
     });
 
     test('is exempt from the client limit if it is an administrator', async () => {
@@ -471,7 +473,7 @@ describe.each([
       const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
       onTestFinished(() => clock.mockRestore());
       const one = await start(0);
-      one.host = { health: () => ({ leads: 1 }) };
+      one.announce.host({ health: () => ({ leads: 1 }) });
       const { hellos } = await connectWithHello(identity(4), {});
       await until(() => hellos.length === 1);
       expect(hellos[0]?.health).toEqual({ leads: 1 });
@@ -480,7 +482,7 @@ describe.each([
     test('receives the host status for each hello if it is an administrator', async () => {
       const one = await start(0);
       let statusCalls = 0;
-      one.host = { status: () => ({ members: { voters: [statusCalls++] } }) };
+      one.announce.host({ status: () => ({ members: { voters: [statusCalls++] } }) });
       const client = await connectWithHello(identity(4), {});
       const administrator = await connectWithHello(identity(3), {});
       await until(() => administrator.hellos.length === 1 && client.hellos.length === 1);

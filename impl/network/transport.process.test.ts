@@ -60,7 +60,7 @@ describe.each([
     await nextPacket(to);
     const sendDelayable = (text: string): void => {
       from.send(endPoint(1), Buffer.from(text));
-      from.letWait(endPoint(1));
+      from.flow.letWait(endPoint(1));
       from.flush();
     };
     const { framesOut } = from.counters;
@@ -82,10 +82,10 @@ describe.each([
   test('dials a server on demand, and reports when it is connected', async () => {
     bench = new TransportFixture(identities, useSsl);
     const server = await bench.start(0);
-    expect(server.connect(endPoint(1))).toBe(false);
+    expect(server.flow.connect(endPoint(1))).toBe(false);
     await bench.start(1);
-    await until(() => server.connect(endPoint(1)));
-    expect([server.connect(endPoint(2)), server.connect('unknown')]).toEqual([false, false]);
+    await until(() => server.flow.connect(endPoint(1)));
+    expect([server.flow.connect(endPoint(2)), server.flow.connect('unknown')]).toEqual([false, false]);
   });
 
   test('answers a client on the connection that the client has opened', async () => {
@@ -179,7 +179,7 @@ describe('sending', () => {
     await bench.assignFreePort(1);
     sendText(server, endPoint(1), 'are you there?');
     await until(() => server.counters.dialsFailed > 1);
-    expect(server.isGone(endPoint(1))).toBe(false); // It has not started yet.
+    expect(server.flow.isGone(endPoint(1))).toBe(false); // It has not started yet.
     const peer = await bench.start(1);
     await nextPacket(peer);
     await peer.close();
@@ -187,11 +187,11 @@ describe('sending', () => {
     let woken = 0;
     server.onWaiting = () => woken++;
     sendText(server, endPoint(1), 'are you gone?');
-    await until(() => server.isGone(endPoint(1)));
+    await until(() => server.flow.isGone(endPoint(1)));
     expect(woken).toBe(1);
     const restarted = await bench.start(1);
     await nextPacket(restarted);
-    expect(server.isGone(endPoint(1))).toBe(false);
+    expect(server.flow.isGone(endPoint(1))).toBe(false);
   });
 
   test('tries another connection to an unresponsive server', async () => {
@@ -233,11 +233,11 @@ describe('sending', () => {
       const hello = encodeHello({ parameters, takesQuestions: true }, 16);
       for (const frame of hello) socket.write(encodeFrame(frame));
     });
-    await until(() => probes > 4 && server.reached.size === 1);
+    await until(() => probes > 4 && server.servers.reached.size === 1);
     isAnswering = false;
-    await until(() => server.reached.size === 0 && accepted.length > 1);
+    await until(() => server.servers.reached.size === 0 && accepted.length > 1);
     accepted.at(-1)?.write(encodeFrame(Uint8Array.of(1)));
-    await until(() => server.reached.size === 1);
+    await until(() => server.servers.reached.size === 1);
   });
 
   test('uses an incoming connection for messages that wait for a dial', async () => {

@@ -3,7 +3,8 @@ import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
 import { MAX_LOG_BYTES } from '../rsl/proposer.ts';
 import { Inboxes } from './flow/inboxes.ts';
-import { Loopback, shareAhead } from './transport.ts';
+import { Loopback } from './flow/loopback.ts';
+import { shareAhead } from './peers/shareAhead.ts';
 import { DEFAULT_LIMITS, FRAME_OVERHEAD, newCounters } from './transportLimits.ts';
 
 /** Capacity for ten ten-byte messages from peers, and three from the host to itself. */

@@ -46,7 +46,7 @@ async function connectPair(): Promise<[Transport, Transport, FaultyProxy]> {
     index === 1 ? { ...server, port: link.port } : server,
   );
   const sender = await bench.start(0, { terms, service: { ...bench.service, servers } });
-  await until(() => sender.reached.size === 1 && receiver.reached.size === 1);
+  await until(() => sender.servers.reached.size === 1 && receiver.servers.reached.size === 1);
   return [sender, receiver, link];
 }
 
@@ -60,7 +60,7 @@ test('a chunked message does not block others, and resumes after a broken connec
   let cuts = 0;
   while (reassembled === undefined) {
     await new Promise((resolve) => setTimeout(resolve, 10));
-    if (receiver.isReceivingLong) sendText(sender, endPoint(1), 'I pass');
+    if (receiver.flow.isReceivingLong) sendText(sender, endPoint(1), 'I pass');
     if (link.bytesForwarded - before > 3_000_000 * (cuts + 1) && cuts < 2) {
       cuts++;
       link.reset();
@@ -105,9 +105,9 @@ test('a message that the receiver discards frees the sender for another', async 
   const [sender, receiver, link] = await connectPair();
   link.limit(10_000_000);
   sender.sendChunked(endPoint(1), () => message(1000));
-  await until(() => receiver.isReceivingLong);
-  receiver.dropChunked();
-  expect(receiver.isReceivingLong).toBe(false);
+  await until(() => receiver.flow.isReceivingLong);
+  receiver.flow.dropChunked();
+  expect(receiver.flow.isReceivingLong).toBe(false);
   let begun = false;
   const begin = () => {
     begun = true;
@@ -128,7 +128,7 @@ test('a long message does not block short ones', async () => {
   const long = Buffer.alloc(10_000_000, 'long');
   sender.send(endPoint(1), long);
   sender.flush();
-  await until(() => receiver.transferOf(endPoint(0)).isReceiving);
+  await until(() => receiver.flow.transferOf(endPoint(0)).isReceiving);
   sendText(sender, endPoint(1), 'I pass');
   expect(textOf(await nextPacket(receiver))).toBe('I pass');
   expect(Buffer.compare((await nextPacket(receiver)).bytes, long)).toBe(0);
@@ -137,7 +137,7 @@ test('a long message does not block short ones', async () => {
 
 test('a long client message reaches the other servers before the local host', async () => {
   const [server, other, link] = await connectPair();
-  server.receiver = { traffic: { destinations: () => [endPoint(1)] } };
+  server.attach({ traffic: { destinations: () => [endPoint(1)] } });
   const client = bench.client({ me: await testCredentials() });
   const before = link.bytesForwarded;
   client.send(endPoint(0), Buffer.alloc(3_000_000, 'long'));

@@ -69,7 +69,7 @@ describe.each([
     const other = await bench.start(1);
     sendText(client, endPoint(0), 'first');
     expect(textOf(await nextPacket(server))).toBe('first');
-    server.hold(me.endPoint);
+    server.flow.hold(me.endPoint);
     const count = 4000; // More than the kernel's buffers hold.
     for (let index = 0; index < count; index++) {
       const bytes = Buffer.alloc(5000);
@@ -83,7 +83,7 @@ describe.each([
     }
     // A full inbox, and the chunk of 64 KiB that filled it.
     expect(server.counters.framesIn - 51).toBeLessThan((100_000 + 2 * 65_536) / 5000);
-    server.release(me.endPoint);
+    server.flow.release(me.endPoint);
     for (let index = 0; index < count; index++) {
       const { src, bytes } = await nextPacket(server);
       if (src !== me.endPoint || Buffer.from(bytes).readUInt32BE() !== index) {
@@ -99,7 +99,7 @@ describe('a client that is held', () => {
     bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
     const key = Buffer.from('client');
-    server.hold(endPointOf(key));
+    server.flow.hold(endPointOf(key));
     const socket = await bench.dialAs(key, server);
     socket.end(Buffer.concat(['one', 'two'].map((text) => encodeFrame(Buffer.from(text)))));
     await untilClosed(socket);
@@ -107,7 +107,7 @@ describe('a client that is held', () => {
     expect(server.waiting).toBe(0);
     let woken = 0;
     server.onWaiting = () => woken++;
-    server.release(endPointOf(key));
+    server.flow.release(endPointOf(key));
     expect([woken, server.waiting]).toEqual([1, 2]);
     expect([textOf(await nextPacket(server)), textOf(await nextPacket(server))]).toEqual([
       'one',
@@ -197,7 +197,7 @@ test('a host with a backlog takes no bulk request while it cannot reach a majori
   await bench.assignFreePort(1);
   const server = await bench.start(0);
   const host = { backlogBytes: 10_000_000 };
-  server.receiver = { traffic: host };
+  server.attach({ traffic: host });
   sendText(bench.client({ me }), endPoint(0), 'x'.repeat(500_000));
   await until(() => server.waiting > 0);
   expect(server.receive()).toBeUndefined();

@@ -30,11 +30,11 @@ export interface VersionedService {
 }
 
 export class VersionAgreement {
-  readonly #transport: Pick<Transport, 'others' | 'versions'>;
+  readonly #transport: Pick<Transport, 'servers' | 'announce'>;
   readonly #service: VersionedService;
   #required = 1;
 
-  constructor(transport: Pick<Transport, 'others' | 'versions'>, service: VersionedService) {
+  constructor(transport: Pick<Transport, 'servers' | 'announce'>, service: VersionedService) {
     this.#transport = transport;
     this.#service = service;
   }
@@ -45,7 +45,7 @@ export class VersionAgreement {
 
   get requiredByAll(): number {
     const { min = 1 } = this.#service.terms();
-    const required = this.#transport.others.map(({ hello }) =>
+    const required = this.#transport.servers.others.map(({ hello }) =>
       Math.max(min, requiredVersion(hello)),
     );
     return Math.min(this.#required, ...required);
@@ -55,14 +55,14 @@ export class VersionAgreement {
   announce(required = this.#required): void {
     this.#required = required;
     const { min = 1, ...terms } = this.#service.terms();
-    this.#transport.versions = { ...terms, required: Math.max(required, min) };
+    this.#transport.announce.versions({ ...terms, required: Math.max(required, min) });
   }
 
   /** Requires the latest version that all members allow, or that one of them requires. */
   check(print: (line: string) => void): void {
     const service = this.#service;
     const { known, allowed = known, min = 1, executed = 1 } = service.terms();
-    const { others } = this.#transport;
+    const { others } = this.#transport.servers;
     const allowedByOthers = others.map(({ hello, isReached }) =>
       isReached ? (hello?.allowsRequests ?? knownVersion(hello)) : 1,
     );

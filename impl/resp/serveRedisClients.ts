@@ -12,7 +12,7 @@ import type { ClientNetwork, NetworkListener } from '../client/network.ts';
 import { ServerLinks } from '../client/serverLinks.ts';
 import { Knob, Limit } from '../framework/probes.ts';
 import { systemTimers, type Timers } from '../framework/timers.ts';
-import type { PrivateIdentity } from '../identity/identity.ts';
+import type { PrivateIdentity, ServiceIdentity } from '../identity/identity.ts';
 import { transientIdentity } from '../identity/transientIdentity.ts';
 import type { Transport } from '../network/transport.ts';
 import { RslClient } from '../rsl/client/client.ts';
@@ -55,12 +55,12 @@ const CHECK_MS = 50;
 /** Each call of `connect` prepares the network of one more client of the service, with an identity of its own. */
 type OpenKeyspace = (
   connect: () => Promise<NetworkFactory>,
-  transport: Transport,
+  service: ServiceIdentity,
   forgottenEvents: ForgottenEvents | undefined,
 ) => Promise<KeyspaceOwner>;
 
 const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
-  async IronRSLStore(connect, { service }, forgottenEvents) {
+  async IronRSLStore(connect, service, forgottenEvents) {
     const clients = await storeClients(connect);
     // With `compatible=true`, the server has no extension for the store, so there are no watches or times to live.
     if (forgottenEvents === undefined) return new StoreKeyspace(clients);
@@ -68,7 +68,7 @@ const KEYSPACES: Readonly<Record<string, OpenKeyspace>> = {
     return new StoreKeyspace(clients, featuresOf(clients.reader, hasUsers, forgottenEvents));
   },
   IronRSLKV: async (connect) => new KeyValueKeyspace(await storeClients(connect)),
-  async IronSHT(connect, { service }) {
+  async IronSHT(connect, service) {
     const endPoints = service.servers.map(({ endPoint }) => endPoint);
     const options = { inFlight: MAX_IN_FLIGHT.value };
     return new ShtKeyspace(ShtClient.over(endPoints, await connect(), systemTimers, options));
@@ -148,7 +148,7 @@ async function openKeyspace(
   server: PrivateIdentity,
   forgottenEvents: ForgottenEvents | undefined,
 ): Promise<KeyspaceOwner> {
-  const { service } = transport;
+  const { service } = transport.servers;
   const open = KEYSPACES[service.serviceType];
   if (open === undefined) {
     throw new UsageError(
@@ -171,7 +171,7 @@ async function openKeyspace(
           ({ endPoint }, index, onServiceFile) =>
             endPoint === server.endPoint
               ? new InProcessLink(
-                  transport,
+                  transport.clients,
                   me.endPoint,
                   index,
                   systemTimers,
@@ -182,7 +182,7 @@ async function openKeyspace(
           { proof, isServerClient: true },
         );
     },
-    transport,
+    service,
     forgottenEvents,
   );
 }

@@ -75,13 +75,13 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
     clientLimit: () => currentClientLimit(settings, extension?.minCachedReplies?.()),
     onLimit: limitWarner(log),
   });
-  transport.gate = new KeyGate(transport); // The extension may set its own.
+  transport.clients.useGate(new KeyGate(transport.servers)); // The extension may set its own.
   const extension: ServerExtension | undefined = extensionOf(settings, transport);
   let monitor: ServerMonitor | undefined;
   let redis: RespServer | undefined;
   const close = async (): Promise<void> => {
     monitor?.close();
-    transport.leave();
+    transport.clients.rejectLocal();
     await Promise.all([redis?.close(), transport.close()]);
   };
   try {
@@ -101,7 +101,7 @@ export async function openPorts(settings: ServerSettings, wait: StartWait): Prom
               allow,
               maxClients: maxclients,
               storeBytes,
-              unreadReplies: transport.unreadReplies,
+              unreadReplies: transport.clients.unreadReplies,
             },
             transport,
             me,

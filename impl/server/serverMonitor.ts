@@ -103,7 +103,7 @@ export class ServerMonitor {
   #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return this.#startingReason;
-    if (this.#transport.tableConflict !== undefined) return this.#transport.tableConflict;
+    if (this.#transport.servers.tableConflict !== undefined) return this.#transport.servers.tableConflict;
     const stallSeconds = this.#disk?.stallSeconds ?? 0;
     if (stallSeconds > 0) return describeStall(stallSeconds);
     const reach = this.#reached();
@@ -120,12 +120,12 @@ export class ServerMonitor {
 
   #reached() {
     const { me, quorum } = this.#settings;
-    return countReachable(this.#transport, { me: me.endPoint, quorum, host: this.#host });
+    return countReachable(this.#transport.servers, { me: me.endPoint, quorum, host: this.#host });
   }
 
   #status(): object {
     const { service, me } = this.#settings;
-    const unreachable = unreachableServers(this.#transport, me.endPoint, this.#host);
+    const unreachable = unreachableServers(this.#transport.servers, me.endPoint, this.#host);
     const waitsFor = this.#notReadyReason();
     return {
       service: service.friendlyName,
@@ -136,7 +136,7 @@ export class ServerMonitor {
       pid: process.pid,
       isReady: waitsFor === undefined,
       ...(waitsFor !== undefined && { waitsFor }),
-      servers: this.#transport.service.servers.map(({ friendlyName }) => ({
+      servers: this.#transport.servers.service.servers.map(({ friendlyName }) => ({
         name: friendlyName,
         isReached: !unreachable.includes(friendlyName),
       })),

@@ -8,7 +8,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { marshal, parse } from '../framework/marshal.ts';
-import type { Transport } from '../network/transport.ts';
+import type { Servers } from '../network/servers.ts';
 import type { Replica } from '../rsl/replica.ts';
 import { COMPARISON_MESSAGE, type ComparisonMessage } from './comparisonMessages.ts';
 
@@ -21,7 +21,7 @@ const POLL_MS = 50;
 /** Answers are broadcast, so rounds have random numbers. */
 const ROUNDS = 2 ** 48;
 
-type Network = Pick<Transport, 'sendComparison' | 'onLogEndMessage'>;
+type Network = Pick<Servers, 'sendComparison' | 'onLogEndMessage'>;
 
 export class StateConfirmation {
   readonly #replica: Replica;

@@ -4,7 +4,7 @@
  * A server of 0.7.0 must not execute the switch of `undoingService.ts`. So servers send it once `impl/main/rsl/seqnoTracking.ts`
  * has shut those out. Clients wait for the switch, unless the server may still run beside one of 0.7.0.
  */
-import type { Transport } from '../network/transport.ts';
+import type { Clients } from '../network/clients.ts';
 import type { Replica } from '../rsl/replica.ts';
 import { LocalRequests } from '../store/localRequests.ts';
 import { SWITCH_BYTES, UndoingService } from './undoingService.ts';
@@ -15,7 +15,7 @@ const RETRY_MS = 1000;
 export class UndoSwitch {
   /** True while this server accepts requests that may be executed before the switch. */
   keepsFailedChanges = false;
-  readonly #transport: Transport;
+  readonly #clients: Clients;
   readonly #requests: LocalRequests;
   readonly #announce: () => void;
   #isDone = false;
@@ -23,11 +23,11 @@ export class UndoSwitch {
   #sentAt = Number.NEGATIVE_INFINITY;
 
   /** `announce` is called when {@link keepsFailedChanges} has changed. */
-  constructor(transport: Transport, announce: () => void) {
-    this.#transport = transport;
-    this.#requests = new LocalRequests(transport);
+  constructor(clients: Clients, announce: () => void) {
+    this.#clients = clients;
+    this.#requests = new LocalRequests(clients);
     this.#announce = announce;
-    transport.deferNewClients();
+    clients.deferNew();
   }
 
   /** Call before the first step, and after each batch of steps. */
@@ -37,9 +37,9 @@ export class UndoSwitch {
     if (app instanceof UndoingService && app.isSwitched) {
       this.#isDone = true;
       if (this.keepsFailedChanges) print('Failed calls are undone from now on');
-      this.#admitClients(false);
-    } else if (this.#transport.terms?.tracking === 'known') {
-      if (!this.keepsFailedChanges) this.#admitClients(true);
+      this.#admitDeferred(false);
+    } else if (this.#clients.terms?.tracking === 'known') {
+      if (!this.keepsFailedChanges) this.#admitDeferred(true);
     } else {
       // A follower's pending request also replaces a dead leader.
       this.#dueAt ??= performance.now() + RETRY_MS;
@@ -51,16 +51,16 @@ export class UndoSwitch {
   /** Sends the switch, if that is safe and was not done just now. After the first time, it is a no-op in the log. */
   send(): void {
     const now = performance.now();
-    if (now < this.#sentAt + RETRY_MS || this.#transport.terms?.tracking !== 'active') return;
+    if (now < this.#sentAt + RETRY_MS || this.#clients.terms?.tracking !== 'active') return;
     this.#sentAt = now;
     this.#requests.sendBytes(SWITCH_BYTES);
   }
 
-  #admitClients(keepsFailedChanges: boolean): void {
+  #admitDeferred(keepsFailedChanges: boolean): void {
     if (keepsFailedChanges !== this.keepsFailedChanges) {
       this.keepsFailedChanges = keepsFailedChanges;
       this.#announce();
     }
-    this.#transport.admitClients();
+    this.#clients.admitDeferred();
   }
 }

@@ -13,7 +13,7 @@ import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import { readInt32 } from '../apps/fields.ts';
 import { KeyGate, type KeyRole } from '../network/connection/keyGate.ts';
-import type { Transport } from '../network/transport.ts';
+import type { Servers } from '../network/servers.ts';
 import { HEADER_BYTES } from '../rsl/client/messages.ts';
 import { CASE_OFFSET, marshal, parse, READ_CASE } from '../rsl/messages.ts';
 import { readPoll } from '../rsl/pollFrames.ts';
@@ -40,16 +40,16 @@ export class StoreGate extends KeyGate {
 
   /** `currentStore` returns undefined while the users in this server's store may be out of date. */
   constructor(
-    transport: Pick<Transport, 'service'>,
+    servers: Pick<Servers, 'service'>,
     currentStore: () => StoreStateMachine | undefined,
     watchers: Pick<Watchers, 'add'>,
     beforeWrite: () => void,
   ) {
-    super(transport);
+    super(servers);
     this.#currentStore = currentStore;
     this.#watchers = watchers;
     this.#beforeWrite = beforeWrite;
-    this.#hasUsers = transport.service.clients !== undefined;
+    this.#hasUsers = servers.service.clients !== undefined;
   }
 
   /** A server whose user list may be stale treats any key as a user's. */

@@ -11,7 +11,7 @@ import {
   type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
 import type { InProcessClient } from '../network/peers/inProcessClient.ts';
-import type { Transport } from '../network/transport.ts';
+import type { Clients } from '../network/clients.ts';
 import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
 
 /** Only a leader replies, so requests to a follower time out. */
@@ -28,8 +28,8 @@ export class LocalRequests {
     | { readonly done: (isStored: boolean) => void; readonly timer: NodeJS.Timeout }
     | undefined;
 
-  constructor(transport: Pick<Transport, 'join' | 'terms'>) {
-    this.#client = transport.join(randomBytes(32).toString('hex'), {
+  constructor(clients: Pick<Clients, 'join' | 'terms'>) {
+    this.#client = clients.join(randomBytes(32).toString('hex'), {
       received: (message) => {
         const { seqno, reply = 0 } = readReply(message) ?? {};
         if (seqno !== this.#seqno || typeof reply === 'number') return;
@@ -37,7 +37,7 @@ export class LocalRequests {
         this.#settle(answer?.type === 'stored');
       },
       onHello: () => {
-        this.#firstSeqno = transport.terms?.firstSeqno ?? 0;
+        this.#firstSeqno = clients.terms?.firstSeqno ?? 0;
       },
       drained() {},
       overdrawn() {},

@@ -16,9 +16,8 @@ function follower({
   isBusy = false,
 }) {
   const network = {
-    reached: new Set(['peer', 'removed']),
-    deferNewClients: vi.fn(),
-    admitClients: vi.fn(),
+    servers: { reached: new Set(['peer', 'removed']) },
+    clients: { deferNew: vi.fn(), admitDeferred: vi.fn() },
   };
   const replica = {
     leads,
@@ -39,8 +38,8 @@ test.for([true, false])('clients are admitted once, if the setup is done: %s', (
   const { readiness, network } = follower({ isDone });
   readiness.check();
   expect([readiness.isServing, readiness.isCurrent]).toEqual([isDone, isDone]);
-  expect(network.deferNewClients).toHaveBeenCalledOnce();
-  expect(network.admitClients).toHaveBeenCalledTimes(+isDone);
+  expect(network.clients.deferNew).toHaveBeenCalledOnce();
+  expect(network.clients.admitDeferred).toHaveBeenCalledTimes(+isDone);
 });
 
 test.for([
@@ -80,7 +79,7 @@ test.for([
 });
 
 test('a server does not serve before its replica starts', () => {
-  const readiness = new Readiness({ deferNewClients() {} }, {}, {}, () => undefined);
+  const readiness = new Readiness({ clients: { deferNew() {} } }, {}, {}, () => undefined);
   readiness.check();
   expect([readiness.isServing, readiness.isCurrent]).toEqual([false, false]);
 });

@@ -22,7 +22,7 @@ const SETUP_TIMEOUT_MS = 1_000;
 /** From this version on, a store serves every call. A leader of 0.7.0 raises it further only when all members are up. */
 export const COMPLETE_VERSION = REQUESTS.enqueue.since;
 
-type Network = Pick<Transport, 'deferNewClients' | 'admitClients' | 'reached'>;
+type Network = Pick<Transport, 'clients' | 'servers'>;
 
 export class Readiness {
   #isServing = false;
@@ -46,7 +46,7 @@ export class Readiness {
     this.#requests = requests;
     this.#setup = setup;
     this.#replica = replica;
-    network.deferNewClients();
+    network.clients.deferNew();
   }
 
   get isServing(): boolean {
@@ -69,7 +69,7 @@ export class Readiness {
     if (this.#isServing || replica === undefined) return;
     const store = replica.executor.app as StoreStateMachine;
     this.#isServing = store.version >= COMPLETE_VERSION && this.#setup.isDone(store);
-    if (this.#isServing) this.#network.admitClients();
+    if (this.#isServing) this.#network.clients.admitDeferred();
     else this.#watchLeader(replica);
   }
 
@@ -90,7 +90,7 @@ export class Readiness {
   #hasCaughtUp({ constants, membership, executor, acceptor, retry }: Replica): boolean {
     const now = monotonicClock();
     const { operationsComplete } = executor;
-    const alive = [...this.#network.reached]
+    const alive = [...this.#network.servers.reached]
       .flatMap((server) => membership.indices.get(server) ?? [])
       .filter((index) => retry.isAlive(index, now));
     return (

@@ -24,7 +24,8 @@ Counters start at 0 with each process. The gauges of a host appear once it serve
 reports a size and has a budget. Servers also export the default metrics of \`prom-client\`, whose names begin with \`process_\` and \`nodejs_\`.`;
 
 function scrape(): Promise<string> {
-  const transport = { counters: newCounters(), waiting: 0, reached: new Set<string>() };
+  const servers = { reached: new Set<string>() };
+  const transport = { counters: newCounters(), waiting: 0, servers };
   const metrics = new Metrics(transport, { service: '', type: '', server: '' });
   const health = Object.fromEntries(Object.keys(GAUGE_HELP).map((name) => [name, 0]));
   metrics.addHost({ counters: { any: 0 } }, () => health);

@@ -83,7 +83,7 @@ export const AVAILABILITY_BUGS = {
   ],
   'a server keeps the connection on which its silent peer writes': [
     {
-      file: 'impl/network/peers/peer.ts',
+      file: 'impl/network/peers/serverPeer.ts',
       find: 'other.flow.quietMs >= STALE_MS',
       replace: 'false',
     },

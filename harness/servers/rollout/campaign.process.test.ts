@@ -56,7 +56,7 @@ const BUGS = {
   'a client whose calls throw is not paced': [
     'throwing',
     [CLAUSES.isolation],
-    ['impl/main/rsl/ownExtension.ts', 'transport.turns = pacer;', ''],
+    ['impl/main/rsl/ownExtension.ts', 'transport.clients.paceWith(pacer);', ''],
   ],
   'changed code keeps the state that it has replayed after a crash': [
     'crash',

@@ -9,7 +9,7 @@
  * A clean stop saves these notes in the file `absences`. They are valid only for the next start.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import type { Transport } from '../../network/transport.ts';
+import type { Servers } from '../../network/servers.ts';
 import { readCheckedFile, replaceCheckedFile } from '../../storage/checkedFile.ts';
 import { runStepsSync } from '../../storage/disk.ts';
 import type { DurableStore } from '../../storage/durableStore.ts';
@@ -28,12 +28,12 @@ interface AbsencesFile {
 }
 
 export class Absences {
-  readonly #network: Pick<Transport, 'others'>;
+  readonly #network: Pick<Servers, 'others'>;
   readonly #data: Pick<DurableStore, 'disk' | 'starts'>;
   /** `connections` is the number that had been opened when the absence began. */
   readonly #absent = new Map<EndPoint, Absence & { readonly connections: number }>();
 
-  constructor(network: Pick<Transport, 'others'>, data: Pick<DurableStore, 'disk' | 'starts'>) {
+  constructor(network: Pick<Servers, 'others'>, data: Pick<DurableStore, 'disk' | 'starts'>) {
     this.#network = network;
     this.#data = data;
     const file = readCheckedFile(data.disk, FILE);

@@ -24,7 +24,7 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { marshal, parse } from '../../framework/marshal.ts';
-import type { Transport } from '../../network/transport.ts';
+import type { Servers } from '../../network/servers.ts';
 import { lacksOperations } from '../../rsl/readiness.ts';
 import { CLEAN_STOP_ADVICE, formatRange } from '../../rsl/replayCheck.ts';
 import type { Replica } from '../../rsl/replica.ts';
@@ -81,7 +81,7 @@ export interface CodeChangeOptions {
 }
 
 type Network = Pick<
-  Transport,
+  Servers,
   'service' | 'others' | 'reached' | 'sendComparison' | 'onCodeReport'
 >;
 

@@ -19,7 +19,7 @@ import { extendChecksum, stateChecksum } from '../../apps/checksum.ts';
 import type { Service } from '../../apps/service.ts';
 import type { Administration } from '../../framework/administration.ts';
 import { marshal, parse } from '../../framework/marshal.ts';
-import type { Transport } from '../../network/transport.ts';
+import type { Servers } from '../../network/servers.ts';
 import type { ReplicaPolicy } from '../../rsl/policy.ts';
 import { COMPARISON_MESSAGE, type ComparisonMessage } from '../../server/comparisonMessages.ts';
 import { messageOf } from '../../trace/traceFile.ts';
@@ -68,7 +68,7 @@ interface ComparedReplica {
   readonly administration: Pick<Administration, 'transferLeadership'>;
 }
 
-interface ComparisonNetwork extends Pick<Transport, 'service' | 'reached'> {
+interface ComparisonNetwork extends Pick<Servers, 'service' | 'reached'> {
   sendComparison(message: Uint8Array): void;
   onComparison: (server: EndPoint, message: Uint8Array) => void;
 }

@@ -10,7 +10,7 @@
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { Tap } from '../../framework/probes.ts';
-import type { Transport } from '../../network/transport.ts';
+import type { Servers } from '../../network/servers.ts';
 import { formatRange, type OperationRange } from '../../rsl/replayCheck.ts';
 
 export const DIVERGENCE_FOUND = new Tap<[replicas: readonly EndPoint[], warning: string]>(
@@ -42,7 +42,7 @@ const WARNING_INTERVAL_MS = 60_000;
 
 export class DivergenceDetector {
   readonly #me: EndPoint;
-  readonly #network: Pick<Transport, 'service' | 'reached'>;
+  readonly #network: Pick<Servers, 'service' | 'reached'>;
   readonly #warn: (warning: string) => void;
   /** Oldest first. */
   readonly #tallies = new Map<string, Tally>();
@@ -61,7 +61,7 @@ export class DivergenceDetector {
 
   constructor(
     me: EndPoint,
-    network: Pick<Transport, 'service' | 'reached'>,
+    network: Pick<Servers, 'service' | 'reached'>,
     warn: (warning: string) => void,
   ) {
     this.#me = me;

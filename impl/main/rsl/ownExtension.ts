@@ -80,7 +80,7 @@ function ownExtension(
   let pacer: FailurePacer | undefined;
   let checkVersion = (): void => {};
   let checkUndo = (): void => {};
-  const undo = new UndoSwitch(transport, () => agreement.announce());
+  const undo = new UndoSwitch(transport.clients, () => agreement.announce());
   // A server allows no upgrade until its code has taken over: it may still need the previous code.
   let allowed = agreedVersion;
   const agreement: VersionAgreement = new VersionAgreement(transport, {
@@ -89,11 +89,11 @@ function ownExtension(
   });
   agreement.announce(agreedVersion);
   const versionOf = (server: EndPoint): number => {
-    const { hello } = transport.others.find(({ endPoint }) => endPoint === server) ?? {};
+    const { hello } = transport.servers.others.find(({ endPoint }) => endPoint === server) ?? {};
     return hello === undefined ? known : knownVersion(hello);
   };
   const rollbackReason = (): string | undefined => {
-    const isRollingOut = transport.others.some(({ endPoint }) => versionOf(endPoint) < known);
+    const isRollingOut = transport.servers.others.some(({ endPoint }) => versionOf(endPoint) < known);
     return isRollingOut && (data?.requestsVersion ?? known) < known
       ? `so that you can roll back: not all servers have requestsVersion ${known} yet`
       : undefined;
@@ -110,12 +110,12 @@ function ownExtension(
         data && journal?.hasChecksums
           ? new ExecutionRecord(data.disk, executor.operationsComplete, bootId())
           : undefined;
-      const absences = data && record && new Absences(transport, data);
+      const absences = data && record && new Absences(transport.servers, data);
       const advanceLog = (): void => undo.send();
       const options = { code, record, absences, advanceLog, warn, wake };
-      change = new CodeChange(replica, transport, options);
+      change = new CodeChange(replica, transport.servers, options);
       pacer = new FailurePacer(replica);
-      transport.turns = pacer;
+      transport.clients.paceWith(pacer);
       checkUndo = () => undo.check(replica, print);
       checkUndo();
       policy.versionOf = versionOf;

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { FIRST_TRACKED_SEQNO } from '../../../spec/replication/seqnos.ts';
 import { marshal } from '../../rsl/messages.ts';
 import { DEFAULT } from '../../rsl/parameters.ts';
@@ -16,7 +16,12 @@ function serverWith(
   peers: readonly string[],
   { isNew = false, format = 6, isFounder = true } = {},
 ) {
-  const transport = { others: peers.map(peerIn), clients: [], reportLimit() {} };
+  const transport = {
+    servers: { others: peers.map(peerIn) },
+    clients: { endPoints: [], validateWith: vi.fn() },
+    announce: { tracking: vi.fn() },
+    reportLimit() {},
+  };
   const data = {
     isNew,
     format,
@@ -34,7 +39,8 @@ function serverWith(
     cacheReply(replyCache, client, new EncodedReply(seqno, 0), parameters);
     tracking.check();
   };
-  return { transport, data, replyCache, execute };
+  const announced = () => transport.announce.tracking.mock.lastCall[0];
+  return { transport, announced, data, replyCache, execute };
 }
 
 const KNOWN = { tracking: 'known' };
@@ -54,23 +60,23 @@ test.each([
   [['0.7.0', 'down'], { isNew: true }, KNOWN],
   [['down', 'down'], { isNew: true, isFounder: false }, KNOWN],
 ])('beside %j, a server with %j announces %j', (peers, options, terms) => {
-  const { transport, data } = serverWith(peers, options);
-  expect(transport.tracking).toEqual(terms);
+  const { announced, data } = serverWith(peers, options);
+  expect(announced()).toEqual(terms);
   expect(data.format).toBe(terms === KNOWN ? 6 : TRACKING_FORMAT);
 });
 
 test.each([0, 30, 39])(
   'beside %i busy clients, the announced number is never forgotten by the next eviction',
   (count) => {
-    const { transport, replyCache, execute } = serverWith([]);
+    const { transport, announced, replyCache, execute } = serverWith([]);
     const busy = Array.from({ length: count }, (_, index) => `busy${index}`);
-    transport.clients = busy;
+    transport.clients.endPoints = busy;
     for (let visitor = 0; visitor < 500; visitor++) {
       for (const client of busy) {
         const next = (replyCache.get(client)?.seqno ?? 0) + 1;
-        execute(client, Math.max(next, transport.tracking.firstSeqno));
+        execute(client, Math.max(next, announced().firstSeqno));
       }
-      const { firstSeqno } = transport.tracking;
+      const { firstSeqno } = announced();
       expect(replyCache.mayHaveForgotten(`${visitor}`, firstSeqno)).toBe(false);
       execute(`${visitor}`, firstSeqno);
       expect(replyCache.forgotten).toBeLessThan(firstSeqno);
@@ -87,5 +93,6 @@ test.each([
   [['0.7.0'], FIRST_TRACKED_SEQNO, false],
 ])('beside %j, whether sequence number %i is accepted: %s', (peers, seqno, isValid) => {
   const request = marshal({ type: 'request', seqno, request: new Uint8Array(0) });
-  expect(serverWith(peers).transport.isFromClientValid(request)).toBe(isValid);
+  const [check] = serverWith(peers).transport.clients.validateWith.mock.lastCall;
+  expect(check(request)).toBe(isValid);
 });

@@ -35,7 +35,7 @@ const MAX_SEQNO_JUMP = 2 ** 20;
 
 type TrackedTransport = Pick<
   Transport,
-  'others' | 'tracking' | 'clients' | 'isFromClientValid' | 'reportLimit'
+  'servers' | 'clients' | 'announce' | 'reportLimit'
 >;
 type TrackedReplica = Pick<Replica, 'executor' | 'constants'>;
 type TrackedData = Pick<DurableStore, 'isNew' | 'format' | 'requireFormat'>;
@@ -62,7 +62,7 @@ export class SeqnoTracking {
   constructor(transport: TrackedTransport, isFounder: boolean) {
     this.#transport = transport;
     this.#isFounder = isFounder;
-    transport.isFromClientValid = (message) => this.#isValid(message);
+    transport.clients.validateWith((message) => this.#isValid(message));
     this.#announce();
   }
 
@@ -91,7 +91,7 @@ export class SeqnoTracking {
   /** Returns true if the stage has changed. */
   #advance({ executor }: TrackedReplica): boolean {
     const before = this.#stage;
-    const { others } = this.#transport;
+    const { others } = this.#transport.servers;
     const stages = others.map(({ hello, isReached }) => (isReached ? hello?.tracking : undefined));
     const isActive = isTracked(executor.replyCache.highestSeqno) || stages.includes('active');
     if (before === 'known') {
@@ -114,10 +114,10 @@ export class SeqnoTracking {
 
   /** A server that joins later may find servers of 0.7.0, and so may a founder that starts long after them. */
   get #foundsService(): boolean {
-    const isEarlier = ({ hello }: TrackedTransport['others'][number]): boolean =>
+    const isEarlier = ({ hello }: TrackedTransport['servers']['others'][number]): boolean =>
       hello !== undefined && hello.tracking === undefined;
     const isNew = this.#isFounder && (this.#data?.isNew ?? true);
-    return isNew && !this.#transport.others.some(isEarlier);
+    return isNew && !this.#transport.servers.others.some(isEarlier);
   }
 
   #isOutdated({ executor: { app, replyCache } }: TrackedReplica): boolean {
@@ -135,7 +135,7 @@ export class SeqnoTracking {
    */
   #nextAnnouncement({ executor: { app, replyCache }, constants }: TrackedReplica): Announcement {
     const capacity = Math.max(constants.parameters.maxCachedReplies, app.minCachedReplies ?? 0);
-    const inUse = this.#transport.clients.filter((client) => replyCache.has(client)).length;
+    const inUse = this.#transport.clients.endPoints.filter((client) => replyCache.has(client)).length;
     return {
       firstSeqno: Math.max(FIRST_TRACKED_SEQNO, replyCache.highestSeqno + 1),
       dueAt: replyCache.admissions + Math.max(1, (capacity - inUse) / HELLOS_PER_TURNOVER),
@@ -147,11 +147,11 @@ export class SeqnoTracking {
     const replica = this.#replica;
     if (replica !== undefined && this.#stage === 'active')
       this.#announced = this.#nextAnnouncement(replica);
-    this.#transport.tracking = {
+    this.#transport.announce.tracking({
       tracking: this.#stage,
       firstSeqno: this.#announced?.firstSeqno,
       isSeqnoPending: this.#isPending || undefined,
-    };
+    });
   }
 
   #isValid(message: Uint8Array): boolean {

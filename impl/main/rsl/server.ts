@@ -137,7 +137,7 @@ export async function runRslServer(
       createExtension: extension && ((transport) => extension(transport, restored)),
       ...(own && ownSettings(own, warn)),
       wrapExtension: parameters.compatible ? undefined : withSeqnoTracking(isFounder),
-      createConfirmation: (host, transport) => new StateConfirmation(host as Replica, transport),
+      createConfirmation: (host, { servers }) => new StateConfirmation(host as Replica, servers),
       watchHost:
         checksums && !parameters.compatible ? compareReplicas(own, comparestates) : undefined,
       minCachedReplies: extension && REPLY_CACHE.clients,
@@ -189,7 +189,7 @@ const compareReplicas =
   (own: OwnCode | undefined, comparesStates: boolean): ServerSettings['watchHost'] =>
   (host, transport, log, wake) => {
     const warn = (warning: string): void => log(`WARNING - ${warning}`);
-    return new ReplicaComparison(host as Replica, transport, warn, {
+    return new ReplicaComparison(host as Replica, transport.servers, warn, {
       mayBlock: own !== undefined,
       comparesStates,
       wake,

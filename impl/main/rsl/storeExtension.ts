@@ -62,9 +62,9 @@ function createExtension(
   // Looked up each time, because adopting a snapshot replaces the store object.
   const store = () => replica?.executor.app as StoreStateMachine | undefined;
   const leads = (): boolean => replica?.leads === true;
-  const isLeaderGone = (): boolean => transport.isGone(replica?.traffic.leader ?? '');
-  const requests = new LocalRequests(transport);
-  const setup = new StoreSetup(transport.service, restored);
+  const isLeaderGone = (): boolean => transport.flow.isGone(replica?.traffic.leader ?? '');
+  const requests = new LocalRequests(transport.clients);
+  const setup = new StoreSetup(transport.servers.service, restored);
   const upgrade = new Upgrade(transport, requests, { store, leads }, setup, version);
   const readiness = new Readiness(transport, requests, setup, () => replica);
   const isTrusted = (): boolean => replica !== undefined && !hasDiverged(replica);
@@ -72,7 +72,8 @@ function createExtension(
   const currentStore = () => (readiness.isCurrent ? store() : undefined);
   const timekeeper = new Timekeeper(requests, { store, leads, isLeaderGone }, systemTimers);
   const watchers = new Watchers(transport, servedStore);
-  transport.gate = new StoreGate(transport, currentStore, watchers, () => timekeeper.beforeWrite());
+  const beforeWrite = (): void => timekeeper.beforeWrite();
+  transport.clients.useGate(new StoreGate(transport.servers, currentStore, watchers, beforeWrite));
   return {
     opened(data) {
       upgrade.opened(data);
@@ -81,7 +82,7 @@ function createExtension(
     serves(host, print) {
       replica = host as Replica;
       // The start ids are on disk by now.
-      if (starts !== undefined) transport.starts = starts;
+      if (starts !== undefined) transport.announce.starts(starts);
       setup.warn = print;
       upgrade.begin(print);
       readiness.check();

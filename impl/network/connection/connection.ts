@@ -5,7 +5,7 @@
  * applies backpressure to the peer. Outgoing frames are batched into one write.
  *
  * `#deliver` dispatches each frame. Hellos (the peer's parameters and capabilities), chunks of long messages and
- * relayed messages go to the listener, which is `peer.ts`. Signals, such as pings, go to `connectionFlow.ts`.
+ * relayed messages go to the listener, which is its peer (`peer.ts`). Signals, such as pings, go to `connectionFlow.ts`.
  */
 import type { Socket } from 'node:net';
 import { type ChunkFrame, decodeChunk, isChunkFrame } from '../../framework/chunkedTransfer.ts';
@@ -28,19 +28,19 @@ const HELLO_WINDOW_MS = 1000;
 /** Callbacks for a connection's events. */
 export interface ConnectionListener {
   /** The peer's role in the service. */
-  readonly standing: PeerRole;
+  readonly role: PeerRole;
   /** Bytes arrived from the peer. */
-  heard(): void;
+  onData?(): void;
   /** The peer sent its first hello, or an updated one. */
   onHello(connection: PeerConnection, hello: Hello): void;
   /** The peer's first frame was a message instead of a hello. */
-  onMissingHello(): void;
+  onMissingHello?(): void;
   /** A chunk, or a reply to one, arrived. */
-  onChunk(connection: PeerConnection, chunk: ChunkFrame): void;
+  onChunk?(connection: PeerConnection, chunk: ChunkFrame): void;
   /** Messages arrived. Returns the ones to deliver to the host. */
-  hearMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
+  filterMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
   /** A frame of relayed messages arrived. */
-  hearRelayed(frame: Uint8Array): void;
+  onRelayed?(frame: Uint8Array): void;
   /** The peer exceeded a limit. Returns true if the listener has sent it the reason and is closing the connection. */
   closeWithReason?(connection: PeerConnection, reason: string): boolean;
   /** True if this side has announced that it takes signals. */
@@ -103,7 +103,7 @@ export class PeerConnection implements InboxOwner {
     this.#writer = new SocketWriter(opened.socket, () => performance.now());
     this.#helloReader = new HelloReader(inboxes.onLimit);
     this.#inboxes = inboxes;
-    this.#inbox = inboxes.open(opened.peer, listener.standing, this);
+    this.#inbox = inboxes.open(opened.peer, listener.role, this);
     this.#counters = counters;
     this.#listener = listener;
     this.flow = this.#createFlow();
@@ -116,7 +116,7 @@ export class PeerConnection implements InboxOwner {
   #createFlow(): ConnectionFlow {
     const listener = this.#listener;
     return new ConnectionFlow(this.#writer, {
-      isFromServer: listener.standing === 'server',
+      isFromServer: listener.role === 'server',
       isReading: () => this.isReading,
       maxBytes: () => this.#reader.limit,
       createQueue: () => listener.createQueue?.(this.#writer),
@@ -139,7 +139,7 @@ export class PeerConnection implements InboxOwner {
     this.#socket.on('data', (chunk: Uint8Array) => {
       if (this.#isRejected) return;
       this.flow.onReceived(chunk.length);
-      this.#listener.heard();
+      this.#listener.onData?.();
       this.#reader.feed(chunk);
       this.#deliver();
     });
@@ -279,7 +279,7 @@ export class PeerConnection implements InboxOwner {
     if (beginsWithoutHello) {
       this.#hasReceivedFrame = true;
       this.flow.begin(false);
-      this.#listener.onMissingHello();
+      this.#listener.onMissingHello?.();
     }
     this.#putInInbox();
     if (this.#reader.incomplete >= largeBytes()) this.flow.onBulkReceived();
@@ -299,15 +299,15 @@ export class PeerConnection implements InboxOwner {
   /** Dispatches a frame of relayed messages, or keeps any other for the inbox. */
   #collect(frame: Uint8Array): void {
     if (this.isMuted) return;
-    if (isRelayFrame(frame) && this.#listener.standing === 'server')
-      this.#listener.hearRelayed(frame);
+    if (isRelayFrame(frame) && this.#listener.role === 'server')
+      this.#listener.onRelayed?.(frame);
     else this.#messages.push(frame);
   }
 
   #putInInbox(): void {
     const messages = this.#messages;
     this.#messages = [];
-    const received = messages.length > 0 ? this.#listener.hearMessages(this, messages) : messages;
+    const received = messages.length > 0 ? this.#listener.filterMessages(this, messages) : messages;
     this.#inboxes.put(this.#inbox, received, this.#reader.incomplete + this.flow.incomplete);
   }
 
@@ -315,7 +315,7 @@ export class PeerConnection implements InboxOwner {
     const chunk = decodeChunk(frame);
     if (chunk === undefined || this.isMuted) return;
     if (chunk.kind === 'chunk' && chunk.bytes.length > 0) this.flow.onBulkReceived();
-    this.#listener.onChunk(this, chunk);
+    this.#listener.onChunk?.(this, chunk);
   }
 
   /** Returns false if no more frames should be processed. */
@@ -337,7 +337,7 @@ export class PeerConnection implements InboxOwner {
     }
     this.#helloCount++;
     // Any client that sends a hello accepts updated ones.
-    this.#acceptsUpdates = hello.takesNews === true || this.#listener.standing === 'client';
+    this.#acceptsUpdates = hello.takesNews === true || this.#listener.role === 'client';
     this.#listener.onHello(this, hello);
     if (!this.#isRejected && this.#helloCount === 1) {
       this.flow.begin(hello.takesSignals === true && this.#listener.takesSignals === true);

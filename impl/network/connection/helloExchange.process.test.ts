@@ -52,7 +52,7 @@ describe.each([
     bench = new TransportFixture(identities, useSsl);
     const warnings: string[] = [];
     const [one, two] = [await start(0, PARAMETERS, warnings), await start(1, PARAMETERS, warnings)];
-    await until(() => one.reached.size === 1 && two.reached.size === 1);
+    await until(() => one.servers.reached.size === 1 && two.servers.reached.size === 1);
     sendText(one, endPoint(1), 'to two');
     sendText(two, endPoint(0), 'to one');
     await expectReceived(two, 'to two');
@@ -79,8 +79,8 @@ describe.each([
     await until(() => warnings.every(({ length }) => length === 1));
     expect(warnings[0][0]).toContain(`it runs with ${theirs}, and this server with ${mine};`);
     expect(warnings[1][0]).toContain(`it runs with ${mine}, and this server with ${theirs};`);
-    expect(one.rejectionOf(endPoint(1))).toBe(`runs with ${theirs}, and this server with ${mine}`);
-    expect([one.reached.size, two.reached.size]).toEqual([0, 0]);
+    expect(one.flow.rejectionOf(endPoint(1))).toBe(`runs with ${theirs}, and this server with ${mine}`);
+    expect([one.servers.reached.size, two.servers.reached.size]).toEqual([0, 0]);
     sendText(one, endPoint(1), 'to two');
     sendText(two, endPoint(0), 'to one');
     for (const { counters } of [one, two]) {
@@ -96,11 +96,11 @@ describe('a server', () => {
     bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
+    await until(() => one.flow.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const right = await start(1, PARAMETERS);
-    await until(() => one.reached.size === 1 && right.reached.size === 1);
-    expect(one.rejectionOf(endPoint(1))).toBe(undefined);
+    await until(() => one.servers.reached.size === 1 && right.servers.reached.size === 1);
+    expect(one.flow.rejectionOf(endPoint(1))).toBe(undefined);
     sendText(one, endPoint(1), 'welcome');
     await expectReceived(right, 'welcome');
   });
@@ -109,7 +109,7 @@ describe('a server', () => {
     bench = new TransportFixture(identities, true);
     const one = await start(0, PARAMETERS);
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
+    await until(() => one.flow.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const original = await bench.start(1);
     sendText(original, endPoint(0), 'a message');
@@ -123,10 +123,10 @@ describe('a server', () => {
     const limits = { helloTimeoutMs: 300, redialRefusedMs: 10 };
     const one = await bench.start(0, { limits, terms: { parameters: PARAMETERS, warn: () => {} } });
     const wrong = await start(1, { ...PARAMETERS, window: 7 });
-    await until(() => one.rejectionOf(endPoint(1)) !== undefined);
+    await until(() => one.flow.rejectionOf(endPoint(1)) !== undefined);
     await wrong.close();
     const original = await bench.start(1);
-    await until(() => one.rejectionOf(endPoint(1)) === undefined);
+    await until(() => one.flow.rejectionOf(endPoint(1)) === undefined);
     sendText(one, endPoint(1), 'welcome');
     await expectReceived(original, 'welcome');
   });
@@ -233,7 +233,7 @@ describe('a client', () => {
     const silent = await bench.dialAs(Buffer.from('two'), server);
     await until(() => server.counters.connectionsOpened === 2);
     for (const name of ['one', 'two', 'unknown']) {
-      server.reject(endPointOf(Buffer.from(name)), 'the table is closed');
+      server.flow.reject(endPointOf(Buffer.from(name)), 'the table is closed');
     }
     await untilClosed(socket);
     expect(hellos[1]).toMatchObject({ refusal: 'the table is closed' });
@@ -290,12 +290,12 @@ test('a new store is admitted although the hello that confirms it is behind a fu
   const peer = await bench.start(1, options);
   const storesOf = (index) =>
     new PeerStores(new SimulatedDisk(), endPoint(index), { id: `${index}`, isNew: index === 0 });
-  peer.stores = storesOf(1);
-  await until(() => peer.reached.size === 1 && newcomer.reached.size === 1);
+  peer.announce.data({ stores: storesOf(1) });
+  await until(() => peer.servers.reached.size === 1 && newcomer.servers.reached.size === 1);
   sendText(peer, endPoint(0), 'x'.repeat(200));
   await until(() => newcomer.waiting > 0);
   const stores = storesOf(0);
   stores.onPeerReport = () => stores.admitBy([endPoint(1)]);
-  newcomer.stores = stores;
+  newcomer.announce.data({ stores: stores });
   await expect.poll(() => stores.isAdmitted, { timeout: 10_000 }).toBe(true);
 });

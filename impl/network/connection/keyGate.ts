@@ -21,12 +21,12 @@ const lists = (owners: readonly { readonly endPoint: EndPoint }[] | undefined, k
   owners?.some(({ endPoint }) => endPoint === key) === true;
 
 export class KeyGate implements Gate {
-  readonly #transport: { readonly service: ServiceIdentity };
+  readonly #servers: { readonly service: ServiceIdentity };
   /** The clients that have proved a key. Those of a removed server keep their role while they are connected. */
   readonly #roles = new Map<EndPoint, KeyRole>();
 
-  constructor(transport: { readonly service: ServiceIdentity }) {
-    this.#transport = transport;
+  constructor(servers: { readonly service: ServiceIdentity }) {
+    this.#servers = servers;
     GAUGES.emit(() => ({
       'roles of clients': [...this.#roles.values()].filter((role) => role !== 'server').length,
     }));
@@ -37,7 +37,7 @@ export class KeyGate implements Gate {
     const role = this.#roleOfKey(proofSigner(proof));
     // As a user, a removed server would get replies that mislead its Redis clients.
     if (isServerClient && role !== 'server') return NO_MEMBER;
-    if (role === undefined || !verifyProof(proof, client, this.#transport.service))
+    if (role === undefined || !verifyProof(proof, client, this.#servers.service))
       return UNKNOWN_KEY;
     this.#roles.set(client, role);
     return undefined;
@@ -62,18 +62,18 @@ export class KeyGate implements Gate {
   }
 
   protected isUserKey(key: EndPoint): boolean {
-    return lists(this.#transport.service.clients, key);
+    return lists(this.#servers.service.clients, key);
   }
 
   protected roleOf(client: EndPoint): KeyRole | undefined {
-    const { administrators, servers } = this.#transport.service;
+    const { administrators, servers } = this.#servers.service;
     const role = lists(administrators, client) ? 'administrator' : this.#roles.get(client);
     // The clients of a new server may have connected before this server knew that member.
     return typeof role === 'object' && lists(servers, role.user) ? 'server' : role;
   }
 
   #roleOfKey(key: EndPoint): KeyRole | undefined {
-    const { administrators, servers } = this.#transport.service;
+    const { administrators, servers } = this.#servers.service;
     if (lists(administrators, key)) return 'administrator';
     if (lists(servers, key)) return 'server';
     return this.isUserKey(key) ? { user: key } : undefined;

@@ -13,7 +13,7 @@ import {
 import { endPointOf, type PrivateIdentity } from '../../identity/identity.ts';
 import { UsageError } from '../../support/usageError.ts';
 import type { Routes } from '../addresses/listenAddresses.ts';
-import { TransportPeer } from '../peers/peer.ts';
+import { ClientPeer } from '../peers/clientPeer.ts';
 import { DEFAULT_LIMITS } from '../transportLimits.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { type ListenOptions, TcpListener } from './listener.ts';
@@ -276,15 +276,15 @@ describe('clients', () => {
   test('are admitted and removed without a scan of the other clients', async () => {
     bench = new TransportFixture(identities, false);
     const server = await bench.start(0);
-    const attach = vi.spyOn(TransportPeer.prototype, 'attach');
+    const attach = vi.spyOn(ClientPeer.prototype, 'attach');
     await bench.dialAs(key('a'), server);
     await until(() => attach.mock.contexts.length === 1);
-    const first = attach.mock.contexts[0] as TransportPeer;
+    const first = attach.mock.contexts[0] as ClientPeer;
     attach.mockRestore();
     const reads = [vi.spyOn(first, 'server', 'get'), vi.spyOn(first, 'isMember', 'get')];
     (await bench.dialAs(key('b'), server)).end();
     await until(() => server.counters.connectionsClosed === 1);
-    expect(server.reached.size).toBe(0);
+    expect(server.servers.reached.size).toBe(0);
     expect(reads.map(({ mock }) => mock.calls.length)).toEqual([0, 0]);
   });
 

@@ -92,7 +92,7 @@ interface QueuedFrame extends ReceivedPacket {
 interface Sender {
   readonly src: EndPoint;
   /** The role on its newest connection: a client can become a server. */
-  standing: PeerRole;
+  role: PeerRole;
   readonly frames: Fifo<QueuedFrame>;
   /** The inboxes that are not closed. */
   readonly open: Set<Inbox>;
@@ -162,7 +162,7 @@ export class Inboxes implements FlowControl {
   /** The incomplete messages of servers. They are kept for a while, because a transfer may resume. */
   #resumableBytes(): number {
     return [...this.#peers.values()]
-      .flatMap(({ standing, open }) => (standing === 'server' ? [...open] : []))
+      .flatMap(({ role, open }) => (role === 'server' ? [...open] : []))
       .reduce((sum, { incomplete }) => sum + incomplete, 0);
   }
 
@@ -191,7 +191,7 @@ export class Inboxes implements FlowControl {
         this.#hold(sender);
         this.#throttled.push(sender);
       }
-      if (sender.standing === 'client' && sender.holds === 0) this.#pace(sender);
+      if (sender.role === 'client' && sender.holds === 0) this.#pace(sender);
       const frame = sender.holds > 0 ? undefined : sender.frames.shift();
       if (frame === undefined) {
         this.#endTurn(); // The sender is empty, held or evicted.
@@ -234,7 +234,7 @@ export class Inboxes implements FlowControl {
   }
 
   #ration(sender: Sender): void {
-    if (sender.standing !== 'client' || sender.holds > 0 || sender.frames.length === 0) return;
+    if (sender.role !== 'client' || sender.holds > 0 || sender.frames.length === 0) return;
     if (!RATIONED.hitIf(this.isSaturated?.() === true)) return;
     this.#hold(sender);
     this.#rationed.push(sender);
@@ -254,7 +254,7 @@ export class Inboxes implements FlowControl {
   }
 
   #mustThrottle(sender: Sender): boolean {
-    if (sender.bufferedBytes < BULK_BYTES.value || sender.standing !== 'client') return false;
+    if (sender.bufferedBytes < BULK_BYTES.value || sender.role !== 'client') return false;
     if (sender.isAdmitted || sender.holds > 0 || sender.frames.length === 0) return false;
     const beginsTurn = this.#framesLeft === FRAMES_PER_TURN.value;
     const wouldOvertakeThrottled = beginsTurn && this.#throttled.length > 0;
@@ -317,7 +317,7 @@ export class Inboxes implements FlowControl {
   isFull(inbox: Inbox): boolean {
     const { inboxBytes } = this.#limits;
     const maxBytes =
-      inbox.sender.standing === 'client' ? perClient(inboxBytes, this.#limits) : inboxBytes;
+      inbox.sender.role === 'client' ? perClient(inboxBytes, this.#limits) : inboxBytes;
     return INBOX_BYTES.hitIf(inbox.cost >= maxBytes);
   }
 
@@ -335,7 +335,7 @@ export class Inboxes implements FlowControl {
     this.#counters.framesIn += frames.length;
     const waitingBefore = this.#waiting;
     if (sender.holds === 0) this.#markReady(sender, frames.length);
-    if (sender.standing === 'client') this.#shareLong(sender, frames);
+    if (sender.role === 'client') this.#shareLong(sender, frames);
     if (HELD_BYTES.hitIf(this.#totalBytes > this.#limits.heldBytes)) this.#evictUntilWithinLimit();
     if (waitingBefore === 0 && this.#waiting > 0) this.onWaiting();
   }
@@ -404,7 +404,7 @@ export class Inboxes implements FlowControl {
   #peer(src: EndPoint, role: PeerRole): Sender {
     const existing = this.#peers.get(src);
     if (existing) {
-      existing.standing = role;
+      existing.role = role;
       if (role === 'server' && this.#deferred?.delete(existing)) this.#release(existing);
       return existing;
     }
@@ -427,7 +427,7 @@ export class Inboxes implements FlowControl {
 
   #charge(sender: Sender, amount: number): void {
     sender.bufferedBytes += amount;
-    if (sender.standing !== 'self') this.#totalBytes += amount;
+    if (sender.role !== 'self') this.#totalBytes += amount;
   }
 
   #forgetIfGone(sender: Sender): void {
@@ -441,7 +441,7 @@ export class Inboxes implements FlowControl {
       `Received messages exceed the limit of ${this.#limits.heldBytes} bytes: the largest senders are disconnected`,
     );
     const holders = [...this.#peers.values()].filter(({ bufferedBytes }) => bufferedBytes > 0);
-    const rank = ({ standing }: Sender) => (standing === 'client' ? 0 : 1);
+    const rank = ({ role }: Sender) => (role === 'client' ? 0 : 1);
     holders.sort((a, b) => rank(a) - rank(b) || b.bufferedBytes - a.bufferedBytes);
     for (const sender of holders) {
       if (this.#totalBytes <= this.#limits.heldBytes) return;
@@ -463,9 +463,9 @@ export class Inboxes implements FlowControl {
   }
 }
 
-const newSender = (src: EndPoint, standing: PeerRole, holds: number): Sender => ({
+const newSender = (src: EndPoint, role: PeerRole, holds: number): Sender => ({
   src,
-  standing,
+  role,
   frames: new Fifo(),
   open: new Set(),
   bufferedBytes: 0,

@@ -2,8 +2,8 @@
  * # The peer table
  *
  * Holds all servers of the service, connected or not, and all connected clients. Admits or rejects new connections, and
- * logs the rejections. Peers call it through {@link PeerContext}, and the TCP listener through {@link ListenerOwner}.
- * Those interfaces document the callbacks.
+ * logs the rejections. Peers call it through {@link ServerContext} and {@link ClientContext}, and the TCP listener
+ * through {@link ListenerOwner}. Those interfaces document the callbacks.
  *
  * The membership may change at run time; see `impl/identity/signedService.ts`. A new server is dialled, and the state
  * and connections that it had as a client are discarded. A removed server is a peer until the host's log removes it, then
@@ -16,13 +16,12 @@ import { ChunkReceiver } from '../../framework/chunkedTransfer.ts';
 import { BACKLOGS, GAUGES, type Gauges } from '../../framework/probes.ts';
 import type { Traffic } from '../../framework/traffic.ts';
 import { describeEndPoint, type ServerIdentity } from '../../identity/identity.ts';
-import type { PeerStores } from '../../storage/peerStores.ts';
 import type { RateLimitedLog } from '../../support/rateLimitedLog.ts';
 import type { KnownService } from '../addresses/knownService.ts';
 import type { FileSender } from '../addresses/serverAddresses.ts';
 import { type Access, type Gate, KEY_REQUIRED, NOT_ALLOWED } from '../connection/gate.ts';
 import type { Handshake, HandshakeRejection } from '../connection/handshake.ts';
-import type { HelloExchange, RequestVersions } from '../connection/helloExchange.ts';
+import type { HelloExchange } from '../connection/helloExchange.ts';
 import type { ListenerOwner } from '../connection/listener.ts';
 import {
   type HandshakeFailure,
@@ -35,17 +34,19 @@ import type { Inboxes } from '../flow/inboxes.ts';
 import { ReplyPacer } from '../flow/replyPacer.ts';
 import { UnreadReplies } from '../flow/unreadReplies.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from '../transportLimits.ts';
-import { encodeHello, type TrackingTerms } from '../wire/hello.ts';
+import { type ClientContext, ClientPeer } from './clientPeer.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
-import { type PeerContext, TransportPeer } from './peer.ts';
+import type { InProcessClient } from './inProcessClient.ts';
+import type { Peer } from './peer.ts';
 import { ProgressReports } from './progressReports.ts';
 import { Relay } from './relay.ts';
 import { ServerClients } from './serverClients.ts';
+import { type ServerContext, ServerPeer } from './serverPeer.ts';
 
 /** Minimum interval between announcements of membership changes. */
 const ANNOUNCE_INTERVAL_MS = 100;
 
-export class PeerTable implements PeerContext, ListenerOwner {
+export class PeerTable implements ServerContext, ClientContext, ListenerOwner {
   readonly limits: TransportLimits;
   readonly counters: TransportCounters;
   readonly silenceTimes: FailureDetectorTimes;
@@ -56,6 +57,9 @@ export class PeerTable implements PeerContext, ListenerOwner {
   readonly handshake: Handshake;
   /** Builds and checks hellos. Its `initiates` is false with `compatible=true`. */
   readonly helloExchange: HelloExchange | undefined;
+  readonly known: KnownService;
+  /** The clients in this process, which are no peers. */
+  readonly localClients = new Map<EndPoint, InProcessClient>();
   readonly serverClients = new ServerClients((client) => this.#peers.has(client));
   readonly reports: ProgressReports;
   readonly unreadReplies: UnreadReplies;
@@ -63,29 +67,21 @@ export class PeerTable implements PeerContext, ListenerOwner {
   gate: Gate | undefined;
   access: Access | undefined;
   isFromClientValid: ((message: Uint8Array) => boolean) | undefined;
-  /** The receiving host. */
-  classifier: Pick<
-    Traffic,
-    'priorityOf' | 'identityOf' | 'prefersLossToDelay' | 'seqnoOf' | 'abandon' | 'carriesRequest'
-  > = {};
-  /** Called when {@link reached} or the servers themselves may have changed. */
-  onReachChanged: () => void = () => {};
-  onCodeReport: (server: EndPoint, message: Uint8Array) => void = () => {};
-  onLogEndMessage: (server: EndPoint, message: Uint8Array) => void = () => {};
+  traffic: Traffic = {};
+  /** Called when the servers or their reachability may have changed. */
+  reachChanged: () => void = () => {};
   onComparison: (server: EndPoint, message: Uint8Array) => void = () => {};
-  onServersChanged: () => void = () => {};
   onLimit: ((text: string) => void) | undefined;
   clientLimit = (): ClientLimit => this.limits;
   readonly #rejectedConnections: RejectedConnections;
   readonly #me: EndPoint;
-  readonly #known: KnownService;
   readonly #acceptClients: boolean;
   /** Whether to keep a connection with every other server at all times. */
   readonly #eager: boolean;
   readonly #log: RateLimitedLog;
-  readonly #peers = new Map<EndPoint, TransportPeer>();
+  readonly #peers = new Map<EndPoint, ServerPeer | ClientPeer>();
   /** The servers among the peers, so that finding them does not scan the clients. */
-  readonly #servers = new Map<EndPoint, TransportPeer>();
+  readonly #servers = new Map<EndPoint, ServerPeer>();
   /** Total bytes queued for clients. Computed on demand. */
   #queuedForClients: number | undefined;
   #announceTimer: NodeJS.Timeout | undefined;
@@ -96,7 +92,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   #onEmpty = (): void => {};
 
   constructor(
-    shared: Pick<PeerContext, 'limits' | 'counters' | 'inboxes' | 'handshake' | 'helloExchange'>,
+    shared: Pick<ServerContext, 'limits' | 'counters' | 'inboxes' | 'handshake' | 'helloExchange'>,
     known: KnownService,
     options: {
       readonly me: EndPoint;
@@ -117,13 +113,14 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.chunks = new ChunkReceiver(shared.limits.payloadBytes);
     this.relay = new Relay(shared, this.#peers);
     this.reports = new ProgressReports(this.#peers, shared.inboxes);
+    this.reports.localClients = this.localClients;
     this.reports.pacer = this.pacer;
     this.inboxes.pacer = this.pacer;
     this.handshake = shared.handshake;
     this.helloExchange = shared.helloExchange;
     this.#rejectedConnections = new RejectedConnections(shared.limits);
     this.#me = options.me;
-    this.#known = known;
+    this.known = known;
     this.#acceptClients = options.acceptClients;
     this.#eager = options.eager;
     this.#log = log;
@@ -137,11 +134,15 @@ export class PeerTable implements PeerContext, ListenerOwner {
     BACKLOGS.emit(() => this.#backlogs());
   }
 
-  get(endPoint: EndPoint): TransportPeer | undefined {
+  get(endPoint: EndPoint): ServerPeer | ClientPeer | undefined {
     return this.#peers.get(endPoint);
   }
 
-  takeSpareRoom(bytes: number): boolean {
+  getServer(endPoint: EndPoint): ServerPeer | undefined {
+    return this.#servers.get(endPoint);
+  }
+
+  reserveShared(bytes: number): boolean {
     const queued = this.#queuedForClients ?? this.#sumForClients();
     this.#queuedForClients = queued;
     if (queued >= this.limits.clientsOutboxBytes) {
@@ -157,40 +158,6 @@ export class PeerTable implements PeerContext, ListenerOwner {
   /** Invalidates the cached queue size after a flush. */
   flushed(): void {
     this.#queuedForClients = undefined;
-  }
-
-  /** Sends the store ids to the other servers, before any other message. */
-  announceStores(stores: PeerStores): void {
-    if (this.helloExchange === undefined) return;
-    this.helloExchange.stores = stores;
-    this.#announce();
-    for (const peer of this.others()) peer.recheckHellos();
-  }
-
-  /** Sends all peers the request versions that this server supports and requires. */
-  announceVersions(versions: RequestVersions): void {
-    if (this.helloExchange === undefined) return;
-    this.helloExchange.versions = versions;
-    this.helloExchange.refresh();
-    this.#announce();
-  }
-
-  /** Sends all clients the ids of the server's latest starts. */
-  announceStarts(starts: readonly string[]): void {
-    if (this.helloExchange === undefined) return;
-    this.helloExchange.starts = starts;
-    this.helloExchange.refresh();
-    this.#announce();
-  }
-
-  /** Sends all peers the new terms. A later stage may reject a server that is connected. */
-  announceTracking(terms: TrackingTerms): void {
-    if (this.helloExchange === undefined) return;
-    const isNewStage = terms.tracking !== this.helloExchange.tracking.tracking;
-    this.helloExchange.tracking = terms;
-    this.helloExchange.refresh();
-    this.#announce();
-    if (isNewStage) for (const peer of this.others()) peer.recheckHellos();
   }
 
   get clients(): readonly EndPoint[] {
@@ -211,27 +178,17 @@ export class PeerTable implements PeerContext, ListenerOwner {
     this.#livenessTimer = setInterval(() => setImmediate(check), this.silenceTimes.checkMs).unref();
   }
 
-  /** The other servers with which messages can be exchanged. */
-  get reached(): ReadonlySet<EndPoint> {
-    const reached = this.others().filter((peer) => peer.isReached);
-    return new Set(reached.map(({ endPoint }) => endPoint));
-  }
-
   get isRemoved(): boolean {
-    return this.#known.hasRemoved(this.#me);
+    return this.known.hasRemoved(this.#me);
   }
 
   isLeaving(server: EndPoint): boolean {
-    return this.#known.isLeaving(server);
+    return this.known.isLeaving(server);
   }
 
-  hearMembers(
-    peer: Pick<TransportPeer, 'endPoint'>,
-    file: string,
-    sender: FileSender = 'other',
-  ): void {
+  onServiceFile(peer: EndPoint, file: string, sender: FileSender): void {
     if (this.#closed || this.helloExchange?.initiates !== true) return;
-    const problem = this.#known.receiveFile(file, sender);
+    const problem = this.known.receiveFile(file, sender);
     if (problem === undefined) return;
     this.#log.line(`Ignored a service file from ${this.#nameOf(peer)}: it ${problem}`);
   }
@@ -242,8 +199,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
 
   /** Drops the client's queued requests below this sequence number. Notifies the host, which may have others. */
   requestsAbandoned(client: EndPoint, below: number): void {
-    const host = this.classifier;
-    this.inboxes.discardWhile(client, (bytes) => (host.seqnoOf?.(bytes) ?? Infinity) < below);
+    const { traffic } = this;
+    this.inboxes.discardWhile(client, (bytes) => (traffic.seqnoOf?.(bytes) ?? Infinity) < below);
     this.#notifyAbandoned(client, below);
   }
 
@@ -254,8 +211,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
   }
 
   #notifyAbandoned(client: EndPoint, below: number): void {
-    if (this.classifier.abandon === undefined) return;
-    this.classifier.abandon(client, below);
+    if (this.traffic.abandon === undefined) return;
+    this.traffic.abandon(client, below);
     this.inboxes.onWaiting(); // Wakes the host.
   }
 
@@ -263,16 +220,6 @@ export class PeerTable implements PeerContext, ListenerOwner {
   get majorityWindowBytes(): number {
     const windows = this.others().map(({ windowBytes }) => windowBytes);
     return windows.sort((a, b) => b - a)[Math.ceil(windows.length / 2) - 1] ?? Infinity;
-  }
-
-  reachChanged(): void {
-    this.onReachChanged();
-  }
-
-  /** Sends a client the reason and disconnects it, if it supports hellos. */
-  reject(client: EndPoint, reason: string): void {
-    const peer = this.#peers.get(client);
-    if (peer?.server === undefined) peer?.reject(encodeHello({ refusal: reason }));
   }
 
   /** Closes all connections gracefully, and destroys any that remain after a timeout. */
@@ -301,8 +248,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
   opened(connection: IdentifiedSocket): void {
     const known = this.#peers.get(connection.peer);
     const needsKey = this.access?.needsKey(connection.socket.remoteAddress ?? '') === true;
-    if (needsKey && !this.#known.service.useSsl) {
-      this.#rejectAddress(connection, known);
+    if (needsKey && !this.known.service.useSsl) {
+      this.#rejectAddress(connection);
       return;
     }
     const rejection = known ? undefined : this.#checkNewClient(connection.peer);
@@ -311,12 +258,12 @@ export class PeerTable implements PeerContext, ListenerOwner {
         if (hello.isServerClient) this.serverClients.add(connection.peer);
         // It may be a server that joined while this one was away. Its next connection is then admitted.
         if (hello.members !== undefined)
-          this.hearMembers({ endPoint: connection.peer }, hello.members);
+          this.onServiceFile(connection.peer, hello.members, 'other');
       });
       this.failed({ ...rejection, address: connection.address });
       return;
     }
-    const peer = known ?? new TransportPeer(connection.peer, undefined, this, false);
+    const peer = known ?? new ClientPeer(connection.peer, this);
     this.#peers.set(connection.peer, peer);
     peer.attach(connection, needsKey);
   }
@@ -325,21 +272,22 @@ export class PeerTable implements PeerContext, ListenerOwner {
    * Without TLS, anyone can claim to be a server. A dialled one is rejected too, so that a rolling restart with too
    * narrow an `allow=` stops at its first server.
    */
-  #rejectAddress(connection: IdentifiedSocket, known: TransportPeer | undefined): void {
+  #rejectAddress(connection: IdentifiedSocket): void {
     this.#rejectedConnections.reject(connection, NOT_ALLOWED);
     this.failed({ reason: 'unknownKey', detail: NOT_ALLOWED, address: connection.address });
-    if (known?.server === undefined) return;
+    const server = this.#servers.get(connection.peer);
+    if (server === undefined) return;
     this.onLimit?.(
       'A server is refused, because the service has no TLS: allow= must include the addresses of all servers',
     );
-    if (known.wantsConnection) known.dial();
+    if (server.wantsConnection) server.dial();
   }
 
   get hasClientKeys(): boolean {
-    return this.#known.service.clients !== undefined;
+    return this.known.service.clients !== undefined;
   }
 
-  refuseKeyless(client: TransportPeer): string {
+  rejectKeyless(client: EndPoint): string {
     const detail = this.hasClientKeys ? KEY_REQUIRED : NOT_ALLOWED;
     this.failed({ reason: 'unknownKey', detail, address: this.#nameOf(client) });
     return detail;
@@ -361,15 +309,15 @@ export class PeerTable implements PeerContext, ListenerOwner {
     );
   }
 
-  abandoned(peer: TransportPeer): void {
+  disconnected(peer: Peer): void {
     if (!peer.isMember) this.#remove(peer);
     this.gate?.noteGone(peer.endPoint);
     if (peer.server === undefined) this.#onClientGone(peer.endPoint);
     if (this.#closed) this.#checkEmpty();
   }
 
-  exceededLimit(peer: TransportPeer, reason: string): void {
-    this.#log.line(`Closed the connection with ${this.#nameOf(peer)}: ${reason}`);
+  exceededLimit(peer: Peer, reason: string): void {
+    this.#log.line(`Closed the connection with ${this.#nameOf(peer.endPoint)}: ${reason}`);
   }
 
   exhausted(error: Error): void {
@@ -384,7 +332,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
     const clients = this.#peers.size - this.#servers.size - this.serverClients.allowanceFor(client);
     const { clients: limit, reason = 'maxclients=' } = this.clientLimit();
     // Administrators are exempt: they are few, and a full service still needs them.
-    if (clients < limit || this.#known.isAdministrator(client)) return undefined;
+    if (clients < limit || this.known.isAdministrator(client)) return undefined;
     return {
       reason: 'tooManyClients',
       detail: `the limit of ${limit} clients is reached (${reason})`,
@@ -392,22 +340,22 @@ export class PeerTable implements PeerContext, ListenerOwner {
   }
 
   /** Returns the other servers, including joining ones. */
-  others(): TransportPeer[] {
+  others(): ServerPeer[] {
     return [...this.#servers.values()].filter(
       ({ isMember, endPoint }) => isMember && endPoint !== this.#me,
     );
   }
 
-  #addServer(server: ServerIdentity): TransportPeer {
+  #addServer(server: ServerIdentity): ServerPeer {
     const eager = this.#eager && server.endPoint !== this.#me;
-    const peer = new TransportPeer(server.endPoint, server, this, eager);
+    const peer = new ServerPeer(server, this, eager);
     this.#peers.set(server.endPoint, peer);
     this.#servers.set(server.endPoint, peer);
     return peer;
   }
 
   /** Removes a peer, unless it has already been replaced. */
-  #remove(peer: TransportPeer): void {
+  #remove(peer: Peer): void {
     if (this.#peers.get(peer.endPoint) !== peer) return;
     this.#peers.delete(peer.endPoint);
     this.serverClients.delete(peer.endPoint);
@@ -419,7 +367,7 @@ export class PeerTable implements PeerContext, ListenerOwner {
   /** The service file has been replaced by a newer one. */
   #serversChanged(): void {
     if (this.#closed) return;
-    const { servers } = this.#known;
+    const { servers } = this.known;
     for (const peer of this.#peers.values()) {
       if (!peer.isMember || servers.has(peer.endPoint)) continue;
       peer.retire();
@@ -432,16 +380,18 @@ export class PeerTable implements PeerContext, ListenerOwner {
       const peer = this.#addServer(server);
       if (this.#eager && server.endPoint !== this.#me) peer.dial();
     }
-    this.onReachChanged();
-    this.onServersChanged();
+    this.reachChanged();
+    for (const client of this.localClients.values())
+      client.announceMembers(this.known.fileForClients);
     this.helloExchange?.refresh();
     this.#announceTimer ??= setTimeout(
-      () => this.#announce(),
+      () => this.announce(),
       Math.max(0, this.#announcedAt + ANNOUNCE_INTERVAL_MS - performance.now()),
     );
   }
 
-  #announce(): void {
+  /** Sends every peer the current hello. */
+  announce(): void {
     clearTimeout(this.#announceTimer);
     this.#announceTimer = undefined;
     this.#announcedAt = performance.now();
@@ -450,8 +400,8 @@ export class PeerTable implements PeerContext, ListenerOwner {
     for (const peer of this.#peers.values()) peer.sendUpdatedHello(helloExchange);
   }
 
-  #nameOf({ endPoint }: Pick<TransportPeer, 'endPoint'>): string {
-    return describeEndPoint(this.#known.service, endPoint);
+  #nameOf(endPoint: EndPoint): string {
+    return describeEndPoint(this.known.service, endPoint);
   }
 
   #sumForClients(): number {

@@ -26,7 +26,7 @@ const ALIVE = encodeSignal('pong');
 
 interface ReportedPeer {
   readonly endPoint: EndPoint;
-  readonly standing: PeerRole;
+  readonly role: PeerRole;
   readonly connections: readonly PeerConnection[];
 }
 
@@ -67,11 +67,11 @@ export class ProgressReports {
     if (isRationing) this.start();
     const isWaiting = (client: EndPoint): boolean =>
       isRationing || paced?.has(client) || this.#isWaiting(client);
-    for (const { endPoint, standing, connections } of this.#peers.values()) {
+    for (const { endPoint, role, connections } of this.#peers.values()) {
       for (const { isReading, flow } of connections) {
         const { isReceiving, isSending } = flow;
         if (!isReading || isReceiving || isSending) this.start();
-        const isClient = standing === 'client';
+        const isClient = role === 'client';
         if (isReady && isClient && (isReceiving || isWaiting(endPoint))) {
           flow.signal(BUSY);
         } else if (!isReading || (isClient && isReceiving)) {

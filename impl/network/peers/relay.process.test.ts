@@ -46,14 +46,14 @@ async function start(limits: Partial<TransportLimits> = {}): Promise<void> {
   await bench.assignFreePort(1);
   [leader, follower] = (await bench.startAll({ terms: TERMS, limits })) as [Transport, Transport];
   for (const server of [leader, follower]) {
-    server.receiver = {
+    server.attach({
       traffic: {
         leader: endPoint(0),
         isForLeader: (bytes) => Buffer.from(bytes).toString().startsWith('read'),
       },
-    };
+    });
   }
-  await until(() => leader.reached.size + follower.reached.size === 2);
+  await until(() => leader.servers.reached.size + follower.servers.reached.size === 2);
 }
 
 /** Connects a client that collects the messages it receives as text. */
@@ -123,7 +123,7 @@ describe('a client that is relayed', () => {
     follower.flush();
     await nextPacket(leader);
     await follower.close();
-    await until(() => leader.reached.size === 0);
+    await until(() => leader.servers.reached.size === 0);
     sendText(leader, CLIENT, 'answer');
     await until(() => direct.received.length > 0);
   });
@@ -159,7 +159,7 @@ describe('a client that is relayed', () => {
     const [client, idle] = [await connect(follower), await connect(follower)];
     client.send('one');
     await nextPacket(follower);
-    follower.receiver = { traffic: { leader: endPoint(1) } };
+    follower.attach({ traffic: { leader: endPoint(1) } });
     follower.flush();
     await untilClosed(client.socket);
     expect(idle.socket.closed).toBe(true); // It is the same client.

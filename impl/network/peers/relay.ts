@@ -45,9 +45,10 @@ interface RelayPeer {
   readonly endPoint: EndPoint;
   readonly server: ServerIdentity | undefined;
   readonly queued: number;
-  readonly relayConnection: PeerConnection | undefined;
+  /** Only a server has one. */
+  readonly relayConnection?: PeerConnection | undefined;
   /** `wanted`: the client has opted in. `begun`: it has also sent requests, so a change of leader disconnects it. */
-  relaying: 'wanted' | 'begun' | undefined;
+  relaying?: 'wanted' | 'begun' | undefined;
   send(bytes: Uint8Array): boolean;
   flush(): void;
   destroy(): void;

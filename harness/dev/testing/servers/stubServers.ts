@@ -70,7 +70,7 @@ export class StubServers {
     const change = { number, first: fingerprint(service), founders: this.#founders };
     const administrator = this.#bench.identities.at(-1) as PrivateIdentity;
     const { text } = signService({ ...service, servers, change }, service, administrator);
-    for (const transport of this.#transports) transport?.meet(Buffer.from(text), true);
+    for (const transport of this.#transports) transport?.flow.meet(Buffer.from(text), true);
   }
 
   /** The number of open connections of all running servers, including those between servers. */
@@ -104,7 +104,7 @@ export class StubServers {
       terms: { parameters: {}, warn: () => {} },
     });
     this.#transports[server] = transport;
-    transport.host = { health: () => ({ leads: Number(server === this.leader) }) };
+    transport.announce.host({ health: () => ({ leads: Number(server === this.leader) }) });
     transport.onWaiting = () => setImmediate(() => this.#answer(server, transport));
   }
 

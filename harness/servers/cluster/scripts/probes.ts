@@ -18,7 +18,7 @@ import {
   type Tap,
 } from '../../../../impl/framework/probes.ts';
 import { DIVERGENCE_FOUND } from '../../../../impl/main/rsl/divergence.ts';
-import type { Transport } from '../../../../impl/network/transport.ts';
+import type { HostFlow } from '../../../../impl/network/hostFlow.ts';
 import { OUTBOX_BYTES } from '../../../../impl/network/transportLimits.ts';
 import { REQUEST_EXECUTED } from '../../../../impl/rsl/executor.ts';
 import { REPLICA_CREATED, type Replica } from '../../../../impl/rsl/replica.ts';
@@ -70,7 +70,7 @@ class Listener implements ProbeListener {
   readonly #onTransfer: ((probe: Probe) => void) | undefined;
   #isObserved = true;
   #isReady: boolean | undefined;
-  #transport: Partial<Transport> | undefined;
+  #flow: Partial<HostFlow> | undefined;
   #fileNumber = 0;
 
   constructor({ limits, twins, lastRelease, reportsChanges }: ProbeConfig, shell: Shell) {
@@ -153,7 +153,7 @@ class Listener implements ProbeListener {
   }
 
   #markNewFile(): void {
-    const number = this.#transport?.service?.change?.number ?? 0;
+    const number = this.#flow?.service?.change?.number ?? 0;
     if (number > this.#fileNumber) this.#shell.mark(NEW_FILE + number);
     this.#fileNumber = number;
   }
@@ -168,7 +168,7 @@ class Listener implements ProbeListener {
       this.#on(REQUEST_EXECUTED, (...args) => context.unobserved(() => twin.onExecuted(...args)));
     this.#on(REPLICA_CREATED, (replica, args, service) => {
       this.view.attachReplica(replica);
-      this.#transport = args[4]?.flow;
+      this.#flow = args[4]?.flow;
       if (twins !== 'hosts') return;
       // Only a durable host is ever rebuilt.
       if (replica.journal) attachTwin(replica, replicaPart(replica, args), context);
