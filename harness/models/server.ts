@@ -56,13 +56,12 @@ export async function runServer(
     ...allOptions,
     ...settingOptions,
   });
-  const parseServerOptions = (all: readonly string[]): OptionValues<typeof serverOptions> =>
-    Object.fromEntries(
-      Object.entries(parseKeyValues(all, allOptions)).filter(([key]) => key in serverOptions),
-    );
-  const preliminary = { ...parseServerOptions(options), ...(!isDurable && { data: MEMORY }) };
-  const finalOptions = await waitForFiles({ options, ...files }, preliminary, surroundings);
-  const common = commonSettings(serviceType, files, parseServerOptions(finalOptions));
+  const given: OptionValues<typeof serverOptions> = Object.fromEntries(
+    Object.entries(parseKeyValues(options, allOptions)).filter(([key]) => key in serverOptions),
+  );
+  const preliminary = { ...given, ...(!isDurable && { data: MEMORY }) };
+  const parsed = await waitForFiles({ options, ...files }, preliminary, surroundings);
+  const common = commonSettings(serviceType, files, parsed);
   const { service, me } = common;
   const chosenSettings = Object.fromEntries(
     Object.entries(settings).map(([name, [first]]) => [name, values[name] ?? first]),

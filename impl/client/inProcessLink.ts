@@ -5,9 +5,9 @@
  * server's inbox. If the server drops queued messages, the client sees a broken connection.
  */
 import type { Timers } from '../framework/timers.ts';
+import type { Clients } from '../network/clients.ts';
 import type { TransferProgress } from '../network/flow/socketWriter.ts';
 import type { InProcessClient } from '../network/peers/inProcessClient.ts';
-import type { Clients } from '../network/clients.ts';
 import type { NetworkListener } from './network.ts';
 import type { ClientLink } from './serverLinks.ts';
 

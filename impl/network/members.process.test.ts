@@ -62,6 +62,10 @@ function fileOf(
 const applyFile = (server: Transport, { text }: { readonly text: string }) =>
   server.flow.meet(Buffer.from(text), true);
 
+/** For the first server. */
+const announceStarts = (server: Transport, knownStarts: KnownStarts): void =>
+  server.announce.data({ stores: PeerStores.inMemory(endPoint(0)), knownStarts });
+
 /** Opens a raw connection to the first server, sends a hello, and collects the server's hellos. */
 async function connectWithHello(me: PrivateIdentity, hello: Hello) {
   const [server] = initial.servers;
@@ -182,7 +186,10 @@ describe.each([
         new Map([0, 1, 2].map((index) => [index, endPoint(index)])),
       );
       await until(
-        () => one.servers.reached.size === 2 && two.servers.reached.size === 2 && three.servers.reached.size === 2,
+        () =>
+          one.servers.reached.size === 2
+          && two.servers.reached.size === 2
+          && three.servers.reached.size === 2,
       );
       expect(two.servers.service).toEqual(file.service);
       sendText(two, endPoint(2), 'welcome');
@@ -337,7 +344,8 @@ describe.each([
   test('a message is dropped if it arrives with the hello that shows reverted data', async () => {
     const one = await start(0);
     const history = (start) => ({ starts: [start], lastLog: 1 });
-    announceStarts(one, { own: history('own'), peers: { historyOf: () => history('seen') } });
+    const peers = { historyOf: () => history('seen'), recordVouched() {} };
+    announceStarts(one, { own: history('own'), peers });
     const hello = { parameters: { compatible: false }, process: 'reverted' };
     const { socket, hellos } = await connectWithHello(identity(1), { ...hello, isOpening: true });
     await until(() => one.servers.reached.size === 1);

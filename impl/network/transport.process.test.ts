@@ -85,7 +85,10 @@ describe.each([
     expect(server.flow.connect(endPoint(1))).toBe(false);
     await bench.start(1);
     await until(() => server.flow.connect(endPoint(1)));
-    expect([server.flow.connect(endPoint(2)), server.flow.connect('unknown')]).toEqual([false, false]);
+    expect([server.flow.connect(endPoint(2)), server.flow.connect('unknown')]).toEqual([
+      false,
+      false,
+    ]);
   });
 
   test('answers a client on the connection that the client has opened', async () => {

@@ -103,7 +103,8 @@ export class ServerMonitor {
   #notReadyReason(): string | undefined {
     if (this.#signal.aborted) return 'This server is stopping';
     if (this.#host === undefined) return this.#startingReason;
-    if (this.#transport.servers.tableConflict !== undefined) return this.#transport.servers.tableConflict;
+    if (this.#transport.servers.tableConflict !== undefined)
+      return this.#transport.servers.tableConflict;
     const stallSeconds = this.#disk?.stallSeconds ?? 0;
     if (stallSeconds > 0) return describeStall(stallSeconds);
     const reach = this.#reached();

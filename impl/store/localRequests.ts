@@ -10,8 +10,8 @@ import {
   encodeManagement,
   type ManagementRequest,
 } from '../../spec/apps/storeMessages.ts';
-import type { InProcessClient } from '../network/peers/inProcessClient.ts';
 import type { Clients } from '../network/clients.ts';
+import type { InProcessClient } from '../network/peers/inProcessClient.ts';
 import { readReply, requestMessage, setSeqno } from '../rsl/client/messages.ts';
 
 /** Only a leader replies, so requests to a follower time out. */

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseServerOptions } from '../../../impl/main/rsl/serverOptions.ts';
+import { parametersOf, parseServerOptions } from '../../../impl/main/rsl/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import type { RslSettings } from './campaign.ts';
@@ -55,7 +55,7 @@ describe('campaigns on the replicated service', () => {
   });
 
   test('include the default server options', () => {
-    const { maxStateBytes, ...parameters } = parseServerOptions([]).parameters;
+    const { maxStateBytes, ...parameters } = parametersOf(parseServerOptions([]));
     const withDefaults = sampleConfigs({}).filter(({ parameters: { durable: _, ...generated } }) =>
       equals(generated, parameters),
     );

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual as equals } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseServerOptions } from '../../../impl/main/sht/serverOptions.ts';
+import { parametersOf, parseServerOptions } from '../../../impl/main/sht/serverOptions.ts';
 import { COMPATIBLE, DEFAULT, type Parameters } from '../../../protocol/sht/configuration.ts';
 import type { Parameter } from '../../../spec/framework/parameter.ts';
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
@@ -83,7 +83,7 @@ describe('campaigns on the hash table', () => {
   });
 
   test('include the default parameters of servers', () => {
-    const { parameters } = parseServerOptions([]);
+    const parameters = parametersOf(parseServerOptions([]));
     const defaults = configs({}).filter((config) => equals(config.parameters, parameters));
     expect(defaults.length).toBeGreaterThan(30);
   });

@@ -80,10 +80,7 @@ export interface CodeChangeOptions {
   wake(): void;
 }
 
-type Network = Pick<
-  Servers,
-  'service' | 'others' | 'reached' | 'sendComparison' | 'onCodeReport'
->;
+type Network = Pick<Servers, 'service' | 'others' | 'reached' | 'sendComparison' | 'onCodeReport'>;
 
 export class CodeChange {
   readonly #replica: Replica;

@@ -93,7 +93,9 @@ function ownExtension(
     return hello === undefined ? known : knownVersion(hello);
   };
   const rollbackReason = (): string | undefined => {
-    const isRollingOut = transport.servers.others.some(({ endPoint }) => versionOf(endPoint) < known);
+    const isRollingOut = transport.servers.others.some(
+      ({ endPoint }) => versionOf(endPoint) < known,
+    );
     return isRollingOut && (data?.requestsVersion ?? known) < known
       ? `so that you can roll back: not all servers have requestsVersion ${known} yet`
       : undefined;

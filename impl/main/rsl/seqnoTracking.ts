@@ -33,10 +33,7 @@ const HELLOS_PER_TURNOVER = 4;
 const MAX_ORDINARY_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 50;
 const MAX_SEQNO_JUMP = 2 ** 20;
 
-type TrackedTransport = Pick<
-  Transport,
-  'servers' | 'clients' | 'announce' | 'reportLimit'
->;
+type TrackedTransport = Pick<Transport, 'servers' | 'clients' | 'announce' | 'reportLimit'>;
 type TrackedReplica = Pick<Replica, 'executor' | 'constants'>;
 type TrackedData = Pick<DurableStore, 'isNew' | 'format' | 'requireFormat'>;
 
@@ -135,7 +132,9 @@ export class SeqnoTracking {
    */
   #nextAnnouncement({ executor: { app, replyCache }, constants }: TrackedReplica): Announcement {
     const capacity = Math.max(constants.parameters.maxCachedReplies, app.minCachedReplies ?? 0);
-    const inUse = this.#transport.clients.endPoints.filter((client) => replyCache.has(client)).length;
+    const inUse = this.#transport.clients.endPoints.filter((client) =>
+      replyCache.has(client),
+    ).length;
     return {
       firstSeqno: Math.max(FIRST_TRACKED_SEQNO, replyCache.highestSeqno + 1),
       dueAt: replyCache.admissions + Math.max(1, (capacity - inUse) / HELLOS_PER_TURNOVER),

@@ -4,8 +4,7 @@
  * Runs one replica of any service on the network. If its promises are only in memory, as the original's are, a restart
  * would break them. So such a server deletes its private key as soon as startup can no longer fail.
  *
- * The options are parsed three times: to wait for the files, to find the data folder, and with its state budget. Only
- * the store has an `extension`, and only a user's service has `own`.
+ * Only the store has an `extension`, and only a user's service has `own`.
  *
  * Follows Services/RSL/Program.cs of IronFleet, with its arguments and its output; departs from it in the options that
  * it adds, in that it fails with an exit code, and in that invalid arguments do not cause the key to be deleted.
@@ -51,7 +50,7 @@ import { ReplicaComparison } from './comparison.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
 import { withSeqnoTracking } from './seqnoTracking.ts';
-import { parseServerOptions } from './serverOptions.ts';
+import { parametersOf, parseServerOptions } from './serverOptions.ts';
 import { requireUsersKept, storeExtension } from './storeExtension.ts';
 import { limitWorkload } from './workload.ts';
 
@@ -96,19 +95,19 @@ export async function runRslServer(
 ): Promise<0 | 1> {
   const type = serviceTypeOf(serviceClass);
   const warn = announceStart(`${type}Server`, options, surroundings);
-  const initialOptions = parseServerOptions(options);
+  const given = parseServerOptions(options);
   // Before the first `await`, after which the program may load further modules.
   const code = isOwnService(serviceClass) ? codeIdOf(serviceClass) : undefined;
-  const finalArgs = await waitForFiles({ options, ...files }, initialOptions, surroundings);
-  const storedBudget = storedStateBytes(parseServerOptions(finalArgs).data);
-  const parsed = parseServerOptions(
-    finalArgs,
+  const parsed = await waitForFiles({ options, ...files }, given, surroundings);
+  const storedBudget = storedStateBytes(parsed.data);
+  const parameters = parametersOf(
+    parsed,
     serviceClass.limitedTo === undefined ? NO_BUDGET : (storedBudget ?? defaultStateBytes()),
   );
-  const limitedClass = withBudget(serviceClass, parsed.parameters, storedBudget, warn);
+  const limitedClass = withBudget(serviceClass, parameters, storedBudget, warn);
   const common = commonSettings(type, files, parsed);
   const { service, me, data } = common;
-  const { parameters, progress = false, checksums = true, comparestates = true } = parsed;
+  const { progress = false, checksums = true, comparestates = true } = parsed;
   const replicas = endPointsByIndex(service);
   const members = membersOf(service, parameters);
   // A founder is one of the service's initial members. Later ones get their state from the others, not from a backup.

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { COMPATIBLE, DEFAULT, NO_BUDGET, PARAMETERS } from '../../rsl/parameters.ts';
 import { asOptions } from '../../server/sharedOptions.ts';
 import { UsageError } from '../../support/usageError.ts';
-import { optionsFor, parseServerOptions } from './serverOptions.ts';
+import { optionsFor, parametersOf, parseServerOptions } from './serverOptions.ts';
 
 test('the default shared options equal those of release 0.2, which allows a rolling upgrade', () => {
   expect(asOptions(DEFAULT, PARAMETERS)).toEqual({
@@ -28,7 +28,7 @@ test('optionsFor lists the non-default options, and always the budget', () => {
     members: true,
   };
   expect(optionsFor(reported)).toEqual(['window=8', `storebytes=${DEFAULT.maxStateBytes}`]);
-  expect(parseServerOptions(optionsFor(reported)).parameters).toEqual({
+  expect(parametersOf(parseServerOptions(optionsFor(reported)))).toEqual({
     ...DEFAULT,
     maxLogLength: 8,
   });
@@ -36,24 +36,27 @@ test('optionsFor lists the non-default options, and always the budget', () => {
 
 describe('the options of a server', () => {
   test('yield the default parameters if none are given', () => {
-    expect(parseServerOptions([])).toEqual({ parameters: DEFAULT });
+    expect(parseServerOptions([])).toEqual({});
+    expect(parametersOf({})).toEqual(DEFAULT);
   });
 
   test('with compatible=true are the original’s parameters', () => {
-    expect(parseServerOptions(['compatible=true']).parameters).toEqual(COMPATIBLE);
-    expect(parseServerOptions(['compatible=false']).parameters).toEqual(DEFAULT);
+    expect(parametersOf(parseServerOptions(['compatible=true']))).toEqual(COMPATIBLE);
+    expect(parametersOf(parseServerOptions(['compatible=false']))).toEqual(DEFAULT);
   });
 
   test('each set their parameter', () => {
     const args = ['window=1', 'batch=2', 'batchbytes=3', 'batchdelay=4', 'ViewTimeout=5'];
-    const { parameters } = parseServerOptions([
-      ...args,
-      'heartbeat=6',
-      'RETRY=7',
-      'cachedreplies=8',
-      'cachedbytes=9',
-      'storebytes=10MiB',
-    ]);
+    const parameters = parametersOf(
+      parseServerOptions([
+        ...args,
+        'heartbeat=6',
+        'RETRY=7',
+        'cachedreplies=8',
+        'cachedbytes=9',
+        'storebytes=10MiB',
+      ]),
+    );
     expect(parameters).toMatchObject({
       maxLogLength: 1,
       maxBatchSize: 2,
@@ -71,22 +74,20 @@ describe('the options of a server', () => {
   });
 
   test('default to the computed budget, or to none in compatible mode', () => {
-    expect(parseServerOptions([], 7).parameters.maxStateBytes).toBe(7);
-    expect(parseServerOptions(['storebytes=9'], 7).parameters.maxStateBytes).toBe(9);
-    expect(parseServerOptions(['compatible=true'], 7).parameters.maxStateBytes).toBe(NO_BUDGET);
+    expect(parametersOf(parseServerOptions([]), 7).maxStateBytes).toBe(7);
+    expect(parametersOf(parseServerOptions(['storebytes=9']), 7).maxStateBytes).toBe(9);
+    expect(parametersOf(parseServerOptions(['compatible=true']), 7).maxStateBytes).toBe(NO_BUDGET);
   });
 
   test('can override parameters in compatible mode, within the limits of the original', () => {
     const args = ['compatible=true', 'window=3', 'batch=100', 'batchdelay=0', 'heartbeat=10'];
-    expect(parseServerOptions([...args, 'viewtimeout=100000'])).toMatchObject({
-      parameters: {
-        ...COMPATIBLE,
-        maxLogLength: 3,
-        maxBatchSize: 100,
-        maxBatchDelay: 0,
-        heartbeatPeriod: 10,
-        baselineViewTimeout: 100_000,
-      },
+    expect(parametersOf(parseServerOptions([...args, 'viewtimeout=100000']))).toMatchObject({
+      ...COMPATIBLE,
+      maxLogLength: 3,
+      maxBatchSize: 100,
+      maxBatchDelay: 0,
+      heartbeatPeriod: 10,
+      baselineViewTimeout: 100_000,
     });
   });
 

@@ -21,7 +21,13 @@ import {
   withOptions,
 } from '../../server/sharedOptions.ts';
 import { MIN_VERSION } from '../../store/upgrade.ts';
-import { flag, parseKeyValues, text, wholeNumber } from '../../support/keyValue.ts';
+import {
+  flag,
+  type OptionValues,
+  parseKeyValues,
+  text,
+  wholeNumber,
+} from '../../support/keyValue.ts';
 import { option } from '../../support/optionHelp.ts';
 
 export const ORIGINAL = {
@@ -92,13 +98,9 @@ const OPTIONS = {
 
 export const SERVER_KEYS = Object.keys(OPTIONS);
 
-/**
- * Parses a server's `key=value` options. `stateBytes` is the default state budget. Throws a {@link UsageError} for
- * invalid options.
- */
-export function parseServerOptions(args: readonly string[], stateBytes = DEFAULT.maxStateBytes) {
+/** Parses a server's `key=value` options. Throws a {@link UsageError} for invalid options. */
+export function parseServerOptions(args: readonly string[]) {
   const parsedOptions = parseKeyValues(args, OPTIONS);
-  const base = parsedOptions.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
   const folder = parsedOptions.data === MEMORY ? undefined : parsedOptions.data;
   if (parsedOptions.compatible)
     requireOriginal({ ...parsedOptions, data: folder }, PARAMETERS, [
@@ -106,7 +108,16 @@ export function parseServerOptions(args: readonly string[], stateBytes = DEFAULT
       'restore',
       'restored',
     ]);
-  return { ...parsedOptions, parameters: withOptions(base, parsedOptions, PARAMETERS) };
+  return parsedOptions;
+}
+
+/** The replica's parameters that the options set. `stateBytes` is the default state budget. */
+export function parametersOf(
+  options: OptionValues<typeof OPTIONS>,
+  stateBytes = DEFAULT.maxStateBytes,
+) {
+  const base = options.compatible ? COMPATIBLE : { ...DEFAULT, maxStateBytes: stateBytes };
+  return withOptions(base, options, PARAMETERS);
 }
 
 /**

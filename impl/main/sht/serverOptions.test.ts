@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { asOptions } from '../../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
 import { UsageError } from '../../support/usageError.ts';
-import { parseServerOptions } from './serverOptions.ts';
+import { parametersOf, parseServerOptions } from './serverOptions.ts';
 
 test('the shared options match those of release 0.2, so that a rolling upgrade works', () => {
   expect(asOptions(DEFAULT, PARAMETERS)).toEqual({
@@ -24,20 +24,23 @@ test('the shared options match those of release 0.2, so that a rolling upgrade w
 
 describe('server options', () => {
   test('default to the default parameters', () => {
-    expect(parseServerOptions([])).toEqual({ parameters: DEFAULT });
+    expect(parseServerOptions([])).toEqual({});
+    expect(parametersOf({})).toEqual(DEFAULT);
   });
 
   test('select the original’s parameters with compatible=true', () => {
-    expect(parseServerOptions(['compatible=true']).parameters).toEqual(COMPATIBLE);
-    expect(parseServerOptions(['compatible=false']).parameters).toEqual(DEFAULT);
+    expect(parametersOf(parseServerOptions(['compatible=true']))).toEqual(COMPATIBLE);
+    expect(parametersOf(parseServerOptions(['compatible=false']))).toEqual(DEFAULT);
   });
 
   test('each set the corresponding parameter', () => {
-    const { parameters } = parseServerOptions([
-      'storebytes=12',
-      ...['valuebytes=1', 'DelegationKeys=2', 'delegationbytes=3', 'underway=4', 'orders=5'],
-      ...['ranges=6', 'unacked=7', 'unackedbytes=8', 'peers=9', 'resend=10', 'resent=11'],
-    ]);
+    const parameters = parametersOf(
+      parseServerOptions([
+        'storebytes=12',
+        ...['valuebytes=1', 'DelegationKeys=2', 'delegationbytes=3', 'underway=4', 'orders=5'],
+        ...['ranges=6', 'unacked=7', 'unackedbytes=8', 'peers=9', 'resend=10', 'resent=11'],
+      ]),
+    );
     expect(parameters).toEqual({
       ...DEFAULT,
       maxStoreBytes: 12,
@@ -56,7 +59,8 @@ describe('server options', () => {
   });
 
   test('use the process’s store budget unless storebytes is set', () => {
-    const budgetOf = (...args: string[]) => parseServerOptions(args, 99).parameters.maxStoreBytes;
+    const budgetOf = (...args: string[]) =>
+      parametersOf(parseServerOptions(args), 99).maxStoreBytes;
     expect(budgetOf()).toBe(99);
     expect(budgetOf('compatible=true')).toBe(99);
     expect(budgetOf('storebytes=1k')).toBe(1_024);
@@ -64,7 +68,7 @@ describe('server options', () => {
 
   test('can be changed in compatible mode, within the original’s limits', () => {
     const args = ['compatible=true', 'valuebytes=100', 'delegationkeys=10', 'resend=50'];
-    expect(parseServerOptions(args).parameters).toEqual({
+    expect(parametersOf(parseServerOptions(args))).toEqual({
       ...COMPATIBLE,
       maxValueBytes: 100,
       maxDelegationKeys: 10,

@@ -9,7 +9,7 @@ import { RESP_OPTIONS } from '../../resp/options.ts';
 import { COMMON_OPTIONS, DATA, ORIGINAL_OPTIONS, PROFILE } from '../../server/commonOptions.ts';
 import { requireOriginal, sharedOptions, withOptions } from '../../server/sharedOptions.ts';
 import { COMPATIBLE, DEFAULT, PARAMETERS } from '../../sht/parameters.ts';
-import { parseKeyValues } from '../../support/keyValue.ts';
+import { type OptionValues, parseKeyValues } from '../../support/keyValue.ts';
 
 export const ORIGINAL = { ...ORIGINAL_OPTIONS, ...PROFILE };
 
@@ -29,13 +29,18 @@ const OPTIONS = { ...ORIGINAL, ...OTHERS, ...SHARED };
 
 export const SERVER_KEYS = Object.keys(OPTIONS);
 
-/**
- * Parses `key=value` arguments. Throws a {@link UsageError} if they are invalid. `storeBytes` is the default budget of
- * the table.
- */
-export function parseServerOptions(args: readonly string[], storeBytes = DEFAULT.maxStoreBytes) {
+/** Parses `key=value` arguments. Throws a {@link UsageError} if they are invalid. */
+export function parseServerOptions(args: readonly string[]) {
   const parsed = parseKeyValues(args, OPTIONS);
   if (parsed.compatible) requireOriginal(parsed, PARAMETERS);
-  const base = { ...(parsed.compatible ? COMPATIBLE : DEFAULT), maxStoreBytes: storeBytes };
-  return { ...parsed, parameters: withOptions(base, parsed, PARAMETERS) };
+  return parsed;
+}
+
+/** The host's parameters that the options set. `storeBytes` is the default budget of the table. */
+export function parametersOf(
+  options: OptionValues<typeof OPTIONS>,
+  storeBytes = DEFAULT.maxStoreBytes,
+) {
+  const base = { ...(options.compatible ? COMPATIBLE : DEFAULT), maxStoreBytes: storeBytes };
+  return withOptions(base, options, PARAMETERS);
 }

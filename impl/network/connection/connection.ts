@@ -38,7 +38,10 @@ export interface ConnectionListener {
   /** A chunk, or a reply to one, arrived. */
   onChunk?(connection: PeerConnection, chunk: ChunkFrame): void;
   /** Messages arrived. Returns the ones to deliver to the host. */
-  filterMessages(connection: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[];
+  filterMessages(
+    connection: PeerConnection,
+    messages: readonly Uint8Array[],
+  ): readonly Uint8Array[];
   /** A frame of relayed messages arrived. */
   onRelayed?(frame: Uint8Array): void;
   /** The peer exceeded a limit. Returns true if the listener has sent it the reason and is closing the connection. */
@@ -299,8 +302,7 @@ export class PeerConnection implements InboxOwner {
   /** Dispatches a frame of relayed messages, or keeps any other for the inbox. */
   #collect(frame: Uint8Array): void {
     if (this.isMuted) return;
-    if (isRelayFrame(frame) && this.#listener.role === 'server')
-      this.#listener.onRelayed?.(frame);
+    if (isRelayFrame(frame) && this.#listener.role === 'server') this.#listener.onRelayed?.(frame);
     else this.#messages.push(frame);
   }
 

@@ -79,7 +79,9 @@ describe.each([
     await until(() => warnings.every(({ length }) => length === 1));
     expect(warnings[0][0]).toContain(`it runs with ${theirs}, and this server with ${mine};`);
     expect(warnings[1][0]).toContain(`it runs with ${mine}, and this server with ${theirs};`);
-    expect(one.flow.rejectionOf(endPoint(1))).toBe(`runs with ${theirs}, and this server with ${mine}`);
+    expect(one.flow.rejectionOf(endPoint(1))).toBe(
+      `runs with ${theirs}, and this server with ${mine}`,
+    );
     expect([one.servers.reached.size, two.servers.reached.size]).toEqual([0, 0]);
     sendText(one, endPoint(1), 'to two');
     sendText(two, endPoint(0), 'to one');

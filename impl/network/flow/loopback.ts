@@ -5,7 +5,11 @@
  * difference.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { FRAME_OVERHEAD, type TransportCounters, type TransportLimits } from '../transportLimits.ts';
+import {
+  FRAME_OVERHEAD,
+  type TransportCounters,
+  type TransportLimits,
+} from '../transportLimits.ts';
 import type { Inbox, Inboxes } from './inboxes.ts';
 
 export class Loopback {
