@@ -1,4 +1,4 @@
-/** # What an operator may ask of a host */
+/** # Operator requests to a host */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
 /** Offered by the hosts of a replicated service, each of which holds the complete state. */

@@ -2,7 +2,7 @@
  * # Hosts
  *
  * A host takes a step when a packet arrives or its deadline passes, and shows its state to a trace. That is all that
- * it must do. A server asks for more only through the optional parts, each of which has its own file.
+ * it must do. Anything else that a server uses is in the optional parts, each with its own file.
  */
 import type { Administration } from './administration.ts';
 import type { Io, WakeReason } from './io.ts';

@@ -1,5 +1,5 @@
 /**
- * # What the network asks a host about messages
+ * # The network's queries about a host's messages
  *
  * To the network, messages are opaque bytes. A host's answers let it queue, route and throttle them well. All are
  * optional.

@@ -1,4 +1,4 @@
-/** # What an operator may ask of a replica */
+/** # Operator requests to a replica */
 import { snapshotOf } from '../apps/snapshots.ts';
 import type { Administration } from '../framework/administration.ts';
 import { distrustReason } from './distrust.ts';
