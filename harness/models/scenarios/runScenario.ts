@@ -4,6 +4,7 @@
  * The simulator takes the scenario's steps. For a waypoint, the explorer follows the steps so far and searches breadth
  * first from there; the simulator then takes the steps that it has found.
  */
+import { explain } from '../../../spec/framework/verdict.ts';
 import { showCount } from '../../../impl/support/counts.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
@@ -53,6 +54,9 @@ export interface ScenarioRun {
 }
 
 const MAX_WAYPOINT_STATES = 500_000;
+
+/** The explorer stops at a violation, so a waypoint counts as one. */
+const REACHED = { failed: 'the waypoint is not reached' };
 
 /** Throws a UsageError if the scenario has an unknown name. */
 export function runScenario(
@@ -193,7 +197,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
       fingerprint: (s) => s,
       isSame: () => true,
       checkStep: () => model.checkStep(),
-      checkState: (s) => model.checkState(s) ?? (isReached(s) ? { failed: 'reached' } : undefined),
+      checkState: (s) => model.checkState(s) ?? (isReached(s) ? REACHED : undefined),
     };
     const { counterexample, complete, depth } = explore(search, { maxStates: MAX_WAYPOINT_STATES });
     if (complete) throw new BlockedError('The explorer cannot reach this from here.');
@@ -209,5 +213,8 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
         follower.wait(model.wholeOf(state).ghost.world.time - this.#world.time);
       else if (step) follower.take(patternOf({ ...hostStep(step), clock: times?.clock }));
     }
+    // Only the explorer checks the packets in flight in every state.
+    if (counterexample.violation !== REACHED)
+      throw new BlockedError(`The explorer found a violation on the way:\n${explain(counterexample.violation, '  ')}`);
   }
 }
