@@ -97,7 +97,7 @@ export class DescribedProtocol {
   /** The choices that hosts make in `initial`. If undefined, they take the first options. */
   protected readonly beginning: InitialChoiceIndices | undefined;
   /** Client names. The last client joins once the network has healed. */
-  protected readonly clients: readonly string[];
+  readonly clients: readonly string[];
   /** The senders other than hosts whose messages are accepted. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
   /** The requests that clients have made in a scenario. */
@@ -141,7 +141,7 @@ export class DescribedProtocol {
   }
 
   /** The clients that make requests before the network heals. */
-  get firstClients(): readonly string[] {
+  protected get firstClients(): readonly string[] {
     return this.clients.slice(0, -1);
   }
 

@@ -359,8 +359,13 @@ export class SystemInstance extends DescribedProtocol {
     if (clients === undefined && eventually === undefined) return undefined;
     // `states` belongs to the monitor, which keeps it up to date.
     return (states, clock, monitor) =>
-      progressOf(this.description, this.configuration.hosts, this.clients.at(-1), states, () =>
-        this.#snapshot(states, clock.time, monitor?.ghost),
+      progressOf(
+        this.description,
+        this.configuration.hosts,
+        this.clients.at(-1),
+        states,
+        () => this.#snapshot(states, clock.time, monitor?.ghost),
+        this.progress,
       );
   }
 }

@@ -13,7 +13,7 @@ import { GoalTracker } from '../simulator/goals/goalTracker.ts';
 import type { BoundedLiveness } from '../simulator/liveness.ts';
 import { Random } from '../simulator/random.ts';
 import type { AnyDescription } from './description.ts';
-import { RetryingClient } from './retryingClient.ts';
+import { type ClientsProgress, RetryingClient } from './retryingClient.ts';
 
 const DEFAULT_DEADLINE_MS = 10_000;
 
@@ -27,6 +27,7 @@ export function progressOf(
   client: string | undefined,
   states: readonly HandlerHostState[],
   takeSnapshot: () => AnySnapshot,
+  progress: ClientsProgress,
 ): BoundedLiveness<AnyMessage> {
   return {
     silent: 0,
@@ -36,7 +37,7 @@ export function progressOf(
       goals.evaluate(atHealing, atHealing);
       const newClient =
         clients && client !== undefined
-          ? new RetryingClient(client, clients, hosts, new Random(0))
+          ? new RetryingClient(client, clients, hosts, new Random(0), progress[client])
           : undefined;
       const actionCounts = hosts.map(() => new Map<string, number>());
       const missing = (): readonly string[] => [

@@ -80,7 +80,7 @@ export function runScenario(
     clients: {},
   });
   const driver: Driver = (world) => {
-    const follower = new ScenarioFollower(world, system, instance.firstClients);
+    const follower = new ScenarioFollower(world, system, instance.clients);
     const interpreter = new Interpreter(world, follower, system, instanceAfter);
     end = () => {
       const { taken, clocks, clients } = follower;
@@ -94,7 +94,7 @@ export function runScenario(
     };
     try {
       const { snapshot } = follower.ghost;
-      forEachLine((command) => requireKnownNames(system, command, snapshot, instance.firstClients));
+      forEachLine((command) => requireKnownNames(system, command, snapshot, instance.clients));
       forEachLine((command) => interpreter.run(command));
       world.checkAll();
     } catch (error) {
@@ -166,6 +166,11 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
       throw new UsageError(
         '`heal` checks `eventually` and `clients`, and the description has neither',
       );
+    const lastClient = this.#instanceAfter({}).clients.at(-1) ?? '';
+    if (lastClient in this.#follower.clients)
+      throw new UsageError(
+        `\`heal\` needs ${lastClient} as a new client, so use the others before it`,
+      );
     const simulation = new Simulation(this.#world, { seed: 0, steps: 0, faults: NO_FAULTS });
     simulation.heal({ seed, clocks: this.#follower.clocks, silent: [] });
     if (simulation.livenessResult === 'undecided')
@@ -215,6 +220,8 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
     }
     // Only the explorer checks the packets in flight in every state.
     if (counterexample.violation !== REACHED)
-      throw new BlockedError(`The explorer found a violation on the way:\n${explain(counterexample.violation, '  ')}`);
+      throw new BlockedError(
+        `The explorer found a violation on the way:\n${explain(counterexample.violation, '  ')}`,
+      );
   }
 }

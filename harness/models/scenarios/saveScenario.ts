@@ -86,7 +86,7 @@ function stepsOf(
       event(event) {
         clock = hasClocks && event.type === 'step' ? event.clock : undefined;
         if (event.type !== 'send') return;
-        if (!instance.firstClients.includes(event.packet.src))
+        if (!instance.clients.includes(event.packet.src))
           throw new UsageError(
             'a scenario cannot have the messages of strangers, so keep the failure file',
           );

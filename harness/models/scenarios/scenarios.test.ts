@@ -62,6 +62,7 @@ describe('a scenario as a test', () => {
     [started('expect not "a goal"'), 'there is no goal "a goal"'],
     [started('c start'), 'there is no host "c"'],
     [started('a receives read(id'), /:3:.*`\)` is missing/s],
+    [started('client3 sends read to a', 'heal'), '`heal` needs client3 as a new client'],
     [started('heal', 'a start'), '`heal` must be last'],
     [started('hosts: 2'), 'the header must precede the steps'],
     [lines('settings: recovery sloppy', 'a start'), 'recovery must be one of careful, careless'],
@@ -134,7 +135,12 @@ describe('a scenario as a start', () => {
   });
 
   test('continues the calls of clients, and an implementation', () => {
-    const from = started('client1 sends write to a', 'deliver', 'client1 sends read to a');
+    const from = started(
+      'client1 sends write to a',
+      'deliver',
+      'client1 sends read to a',
+      'client3 sends write to b',
+    );
     const options = { steps: 40, settings: { from } };
     expect(runBatch(campaignAt(diskless), { seed: 1, runs: 20, options })).toMatchObject({
       failure: undefined,
