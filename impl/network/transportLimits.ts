@@ -36,7 +36,7 @@ export interface TransportLimits {
   readonly clientOutboxBytes: number;
   /**
    * Bytes queued for all clients together. Below this, a client may exceed its own quota, since the replies to one
-   * burst of requests may be long. It is also the limit of `unreadReplies.ts`.
+   * burst of requests may be long. It is also the limit of `flow/unreadReplies.ts`.
    */
   readonly clientsOutboxBytes: number;
   /** Maximum number of connected clients. */
@@ -198,7 +198,7 @@ export type PeerRejectionReason = keyof PeerRejections;
 export interface TransportCounters {
   framesIn: number;
   framesOut: number;
-  /** Messages of clients that were passed on to the leader's server; see `relay.ts`. */
+  /** Messages of clients that were passed on to the leader's server; see `peers/relay.ts`. */
   relayed: number;
   connectionsOpened: number;
   connectionsClosed: number;

@@ -29,11 +29,13 @@ async function serve(service = {}, forgottenEvents = () => [], isCompatible = fa
     return marshal({ type: 'reply', seqno, reply: store.handleRequest(request) });
   };
   const transport = {
-    service: { ...SERVICE, servers: SERVERS.slice(0, 2), useSsl: false, ...service },
-    join: vi.fn((_, { received }) => ({
-      send: (frame) => Promise.resolve(answer(frame)).then(received),
-      close() {},
-    })),
+    servers: { service: { ...SERVICE, servers: SERVERS.slice(0, 2), useSsl: false, ...service } },
+    clients: {
+      join: vi.fn((_, { received }) => ({
+        send: (frame) => Promise.resolve(answer(frame)).then(received),
+        close() {},
+      })),
+    },
   };
   const me = { ...ADMINISTRATOR, endPoint: SERVERS[0].endPoint };
   const settings = { address: { host: '127.0.0.1', port: 1 } };
@@ -70,7 +72,7 @@ test('in a service with users, clients log in', async () => {
 test('the Redis port connects to a new member that only its own server announces', async () => {
   const { transport, joining, send } = await serve(SERVICE);
   expect(joining.clientHello).toBeUndefined();
-  for (const [, listener] of transport.join.mock.calls)
+  for (const [, listener] of transport.clients.join.mock.calls)
     listener.receivedMembers(fileWithMembers(0, 3));
   await send();
   expect(joining.clientHello).toMatchObject({ isServerClient: true });

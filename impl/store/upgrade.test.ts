@@ -6,9 +6,13 @@ import { MIN_VERSION, Upgrade } from './upgrade.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
+const transportWith = (others) => ({ servers: { others }, announce: { versions: vi.fn() } });
+
+const announcedBy = (transport) => transport.announce.versions.mock.lastCall[0];
+
 /** A server whose only peer is down. */
 function server({ leads = true, isBusy = false, canWrite = true, version = 1, isDone = true }) {
-  const transport = { others: [{ hello: undefined, isReached: false }] };
+  const transport = transportWith([{ hello: undefined, isReached: false }]);
   const store = { version };
   const print = vi.fn();
   const requests = { isBusy, submit: vi.fn() };
@@ -27,9 +31,9 @@ test('a new store has the latest version, which the last release knows', () => {
 });
 
 test('a server requires the version in its first hello', () => {
-  const transport = { others: [] };
+  const transport = transportWith([]);
   new Upgrade(transport, {}, {}, {});
-  expect(transport.versions).toMatchObject({ required: MIN_VERSION, executed: 1 });
+  expect(announcedBy(transport)).toMatchObject({ required: MIN_VERSION, executed: 1 });
 });
 
 test.for([
@@ -43,7 +47,7 @@ test.for([
   store.version = MIN_VERSION;
   done();
   upgrade.check();
-  expect([sent.length, transport.versions.executed, vi.getTimerCount()]).toEqual([
+  expect([sent.length, announcedBy(transport).executed, vi.getTimerCount()]).toEqual([
     1,
     MIN_VERSION,
     0,

@@ -1,7 +1,7 @@
 /**
  * # Address rotation
  *
- * The known service files may list several addresses for one server; see serverAddresses.ts. They are dialled in turn
+ * The known service files may list several addresses for one server; see ../addresses/serverAddresses.ts. They are dialled in turn
  * until one presents the server's key. That address is tried first the next time.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';

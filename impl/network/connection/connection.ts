@@ -5,7 +5,8 @@
  * applies backpressure to the peer. Outgoing frames are batched into one write.
  *
  * `#deliver` dispatches each frame. Hellos (the peer's parameters and capabilities), chunks of long messages and
- * relayed messages go to the listener, which is its peer (`peer.ts`). Signals, such as pings, go to `connectionFlow.ts`.
+ * relayed messages go to the listener, which is its peer (`../peers/peer.ts`). Signals, such as pings, go to
+ * `../flow/connectionFlow.ts`.
  */
 import type { Socket } from 'node:net';
 import { type ChunkFrame, decodeChunk, isChunkFrame } from '../../framework/chunkedTransfer.ts';
@@ -66,7 +67,7 @@ export class PeerConnection implements InboxOwner {
   /** When it was opened, by `performance.now()`. */
   readonly openedAt = performance.now();
   readonly flow: ConnectionFlow;
-  /** If true, only hellos and signals pass; see `serverProcesses.ts`. */
+  /** If true, only hellos and signals pass; see `../peers/serverProcesses.ts`. */
   isMuted = false;
   /** True if a client's messages pass only once it has proved a key. */
   needsKey = false;

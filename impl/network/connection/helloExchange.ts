@@ -1,7 +1,7 @@
 /**
  * # Building a server's hellos and checking those of other servers
  *
- * A *hello* announces a program's parameters and capabilities on a connection (`hello.ts`). A peer sends what
+ * A *hello* announces a program's parameters and capabilities on a connection (`../wire/hello.ts`). A peer sends what
  * `helloFor` returns, and passes incoming hellos to `checkHello` or `checkClientHello`.
  *
  * All servers of a service must run with the same parameters, except for timeouts and the like. A server with different

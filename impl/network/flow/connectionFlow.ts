@@ -2,9 +2,9 @@
  * # The flow control of one connection
  *
  * Each `PeerConnection` writes its messages through this class, and passes it the *signals* that arrive: control frames
- * such as pings (`signals.ts`). If both ends support those, it answers pings and reassembles split messages. Messages
- * to a server then pass through a send queue, and the connection is watched for silence. Otherwise all is written
- * directly.
+ * such as pings (`../wire/signals.ts`). If both ends support those, it answers pings and reassembles split messages.
+ * Messages to a server then pass through a send queue, and the connection is watched for silence. Otherwise all is
+ * written directly.
  */
 import { systemTimers } from '../../framework/timers.ts';
 import { decodeSignal, encodeSignal, PartReader, type Signal } from '../wire/signals.ts';

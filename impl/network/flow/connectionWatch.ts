@@ -3,7 +3,7 @@
  *
  * A firewall or NAT may forget one connection while new ones work. TCP then retransmits for a quarter of an hour. So
  * clients and servers ping a server that has not responded to their messages, and dial it again if it stays silent. A
- * server that is not reading sends pongs by itself; see `progressReports.ts`.
+ * server that is not reading sends pongs by itself; see `../peers/progressReports.ts`.
  *
  * The watch counts checks instead of time, so a pause of this process is not mistaken for silence. It has no timer while
  * nothing is expected.

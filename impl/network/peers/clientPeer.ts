@@ -2,7 +2,7 @@
  * # A client as a peer
  *
  * A client is never dialled, and is a peer only while it is connected. Its hello and its messages must pass the gate
- * (`gate.ts`), and the messages may be relayed to the leader (`relay.ts`).
+ * (`../connection/gate.ts`), and the messages may be relayed to the leader (`relay.ts`).
  */
 
 import type { EndPoint } from '../../../spec/framework/environment.ts';

@@ -2,7 +2,7 @@
  * # Chunked transfers to and from one server
  *
  * `serverPeer.ts` sends and receives two kinds of messages in chunks. A *chunked* message, such as a snapshot, is serialised
- * while it is sent (`impl/framework/chunkedTransfer.ts`). A *long* one is already in memory (`longMessage.ts`).
+ * while it is sent (`impl/framework/chunkedTransfer.ts`). A *long* one is already in memory (`../flow/longMessage.ts`).
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { isLong } from '../../framework/allocate.ts';

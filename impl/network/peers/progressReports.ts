@@ -4,9 +4,9 @@
  * A peer cannot tell a slow server from a failed one. So while data is in transit, or a connection is not being read, the
  * server reports that a few times a second:
  *
- * - `busy` to a client whose requests wait for that data, or for their turn in `replyPacer.ts`, and to all clients of a
- *   saturated host. The client then resends nothing. A server that is not ready never claims this, so that its clients
- *   try the others.
+ * - `busy` to a client whose requests wait for that data, or for their turn in `../flow/replyPacer.ts`, and to all
+ *   clients of a saturated host. The client then resends nothing. A server that is not ready never claims this, so that
+ *   its clients try the others.
  * - `pong` to any other peer whose pings cannot be read yet, so that it keeps the connection.
  *
  * Otherwise no timer runs.

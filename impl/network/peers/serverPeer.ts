@@ -8,8 +8,8 @@
  * parameters is rejected. It is still dialled occasionally, but is sent no messages until its hello has the right
  * parameters. Only one process of a server is accepted at a time; see `serverProcesses.ts`.
  *
- * Between servers that take *signals*, the frames for flow control (`signals.ts`), each connection also has a *send
- * queue* (`sendQueue.ts`). *Long* messages are sent in chunks: they are those that `#transfers` accepts.
+ * Between servers that take *signals*, the frames for flow control (`../wire/signals.ts`), each connection also has a
+ * *send queue* (`../flow/sendQueue.ts`). *Long* messages are sent in chunks: they are those that `#transfers` accepts.
  */
 
 import type { EndPoint } from '../../../spec/framework/environment.ts';

@@ -64,7 +64,7 @@ export interface Hello extends TrackingTerms {
   readonly takesLinks?: boolean | undefined;
   /** The sender accepts signals; see `signals.ts`. */
   readonly takesSignals?: boolean | undefined;
-  /** The server relays client messages and accepts relayed ones; see `relay.ts`. */
+  /** The server relays client messages and accepts relayed ones; see `../peers/relay.ts`. */
   readonly takesRelayed?: boolean | undefined;
   /** The client wants the server to relay its requests to the leader. */
   readonly wantsRelay?: boolean | undefined;
@@ -74,7 +74,7 @@ export interface Hello extends TrackingTerms {
   readonly stores?: Readonly<Record<string, string>> | undefined;
   /** The newest service file, if the servers have changed; see `impl/identity/signedService.ts`. */
   readonly members?: string | undefined;
-  /** True if the server does not use the addresses in that file; see `serverAddresses.ts`. */
+  /** True if the server does not use the addresses in that file; see `../addresses/serverAddresses.ts`. */
   readonly hasMoved?: boolean | undefined;
   /** The server's health, as named gauges. */
   readonly health?: Readonly<Record<string, number>> | undefined;
@@ -88,7 +88,7 @@ export interface Hello extends TrackingTerms {
   readonly transferRefusal?: string | undefined;
   /** The host's status, sent only to administrators. */
   readonly status?: Readonly<Record<string, unknown>> | undefined;
-  /** The latest version of the service's requests that the server knows; see `versionAgreement.ts`. */
+  /** The latest version of the service's requests that the server knows; see `../versionAgreement.ts`. */
   readonly knowsRequests?: number | undefined;
   /** The latest version to which the server lets the store upgrade. Default: the one that it knows. */
   readonly allowsRequests?: number | undefined;
@@ -100,13 +100,13 @@ export interface Hello extends TrackingTerms {
   readonly starts?: readonly string[] | undefined;
   /** The number of the last log after the latest of them. */
   readonly lastLog?: number | undefined;
-  /** A random id of the server's process; see `serverProcesses.ts`. */
+  /** A random id of the server's process; see `../peers/serverProcesses.ts`. */
   readonly process?: string | undefined;
   /** True until the server has opened its data. It sends no messages until then. */
   readonly isOpening?: boolean | undefined;
   /** Proof that the client holds a key other than its connection's; see `impl/identity/proof.ts`. */
   readonly proof?: string | undefined;
-  /** True for a client that a server runs for `resp=`; see `serverClients.ts`. */
+  /** True for a client that a server runs for `resp=`; see `../peers/serverClients.ts`. */
   readonly isServerClient?: boolean | undefined;
   /** If set, the reason why the peer is rejected. The connection then closes. */
   readonly refusal?: string | undefined;

@@ -14,7 +14,7 @@
  * | `busy` | a server | the client's requests wait for data in transit, so resending them would not help |
  * | `abandon` | a client | it no longer waits for requests whose sequence numbers are below the value |
  * | `compare` | a replica | the payload is a message of `impl/main/rsl/comparison.ts` |
- * | `challenge` | a server | requests a `response` with the same value; see `serverProcesses.ts` |
+ * | `challenge` | a server | requests a `response` with the same value; see `../peers/serverProcesses.ts` |
  * | `response` | a server | the process was running after that challenge was sent |
  *
  * A signal of an unknown kind is ignored.
