@@ -76,7 +76,7 @@ function* runJob(job: PreparationJob, signal: CancelSignal): Coroutine<PreparedD
   writeFileSync(join(workFolder, FILES.job), JSON.stringify({ job, env: process.env }), {
     mode: 0o600,
   });
-  const entry = entryUrlOf('./preparation/main.js').href;
+  const entry = entryUrlOf('../databases/preparation/main.js').href;
   const node = [process.execPath, '--eval', 'import(process.argv[1])', entry];
   // The child has its own process group. It exits when its standard input closes, so also when this process is killed.
   const child = spawn('/bin/sh', ['-c', WRAPPER, 'ironfleet-prepare', ...node], {
