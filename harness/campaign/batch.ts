@@ -23,6 +23,7 @@ import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { addWaivable, waivableOf } from './coverage/waivableChecks.ts';
+import { addDeepTally, emptyDeepTally } from './phases/deepSearch.ts';
 import { type SearchRequest, search, unlessStopped } from './search.ts';
 import { type AnyCampaignService, defaultConfigFor, type TestCase } from './services.ts';
 
@@ -40,6 +41,8 @@ export interface BatchRequest extends SearchRequest {
    */
   readonly signal?: StopSignal;
   readonly shrinkSignal?: StopSignal;
+  /** If set, the batch ends with the campaign's deep search of this number. */
+  readonly deepSearch?: number | undefined;
   /** Called after each behaviour with the totals so far. */
   readonly onBehaviour?: (tally: CampaignTally) => void;
   /**
@@ -133,8 +136,15 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     if (failure !== undefined) failures.push(failure);
     request.onInterim?.(resultWith(failures));
     if (failure === undefined) continue;
-    if (known === undefined) break;
+    if (known === undefined) return resultWith(failures);
     known.add(key);
+  }
+  const { deepSearch: index } = request;
+  if (index !== undefined && service.searchDeep !== undefined && !request.signal?.aborted) {
+    request.onInterim?.(resultWith(failures));
+    const result = service.searchDeep({ ...request, index, known, randomSteps: tally.steps });
+    tally.deep = result.tally;
+    if (result.failure !== undefined) failures.push(result.failure);
   }
   return resultWith(failures);
 }
@@ -324,5 +334,6 @@ export function addTally(into: CampaignTally, from: CampaignTally): void {
   addWaivable(into, from.waivable);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
+  if (from.deep) into.deep = addDeepTally(into.deep ?? emptyDeepTally(), from.deep);
   addCoverage(into, from);
 }

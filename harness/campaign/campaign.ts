@@ -17,6 +17,7 @@ import { CorpusGuide } from './corpusGuide.ts';
 import { ViolationSet } from './counterexamples/violationSet.ts';
 import { type CampaignTally, neverHappened } from './coverage/coverage.ts';
 import type { CampaignOptions } from './generation/settings.ts';
+import { deepSearchOf } from './phases/deepSearch.ts';
 import type { SystematicSearch } from './services.ts';
 import { type CampaignSpeed, SpeedMeter } from './speed.ts';
 import { type BatchPlan, SystematicBatches } from './systematicSearch.ts';
@@ -61,6 +62,8 @@ export interface CampaignRequest {
   readonly batch?: number | undefined;
   /** True if the programs have probes. Later batches then prefer pairs of probe and fault that have not been tried. */
   readonly hasProbes?: boolean | undefined;
+  /** True if batches also search for deep violations. */
+  readonly searchesDeep?: boolean | undefined;
   /** Cuts behaviours short once they stop reaching rare states. */
   readonly guided?: boolean | undefined;
 }
@@ -181,6 +184,7 @@ class BatchPlanner {
   runNext(run: (job: BatchJob) => Promise<BatchResult>): Promise<BatchResult> {
     const request = this.#request;
     const index = this.next++;
+    const deepSearch = request.searchesDeep ? deepSearchOf(index) : undefined;
     const job: BatchJob = {
       system: request.module ?? request.service,
       level: request.level,
@@ -188,6 +192,7 @@ class BatchPlanner {
       seed: seedOf(request.seed, index),
       runs: Math.min(this.#batchSize, this.#runs - index * this.#batchSize),
       ...(index === 0 && request.batch !== undefined && { repeatsFirst: true }),
+      ...(deepSearch !== undefined && { deepSearch }),
     };
     const runPlan = async (plan: BatchPlan): Promise<BatchResult> =>
       plan.runs === 0 ? { tally: emptyTally(), failure: undefined } : run({ ...job, ...plan });

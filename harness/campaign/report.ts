@@ -36,6 +36,7 @@ import {
 } from './coverage/gaps.ts';
 import { formatShare, shareOf, type WaivableChecks } from './coverage/waivableChecks.ts';
 import { firstItems } from './firstItems.ts';
+import { formatDeepTally } from './phases/deepSearch.ts';
 import { isLoneConfig, type ProgramSupport } from './services.ts';
 import { type Assessment, assess, hasFixedOption, isDefaultCampaign } from './verdict.ts';
 import { failureVerdictLine } from './verdictLine.ts';
@@ -369,7 +370,9 @@ export function conclusion(
   const assessment = assess(request, result);
   const { scope, tally } = result;
   const maxGoals = isBrief ? MAX_BRIEF_REASONS : Number.POSITIVE_INFINITY;
-  const limits = result.failure ? [] : [...(scope ?? []), ...formatLimits(tally.exercised)];
+  const limits = result.failure
+    ? []
+    : [...(scope ?? []), ...formatDeepTally(tally.deep), ...formatLimits(tally.exercised)];
   const isUndetected = request.mistake !== undefined && assessment.verdict !== 'refused';
   return [
     ...formatVerdict(request, result, assessment, maxGoals),

@@ -2,7 +2,7 @@
  * # The search for a violation, within one batch of a campaign
  *
  * Generates behaviours from a seed and runs them sequentially. A guided search cuts a behaviour short when it has
- * reached no rare state for a while, which leaves more time for others.
+ * reached no rare state for a while, which leaves more time for others. Descriptions have the deep search instead.
  *
  * Guided search is not the default, because it kills mutants no sooner: it runs more
  * behaviours in the same number of steps, but reaches hardly more states, and recording them slows each step.
@@ -98,7 +98,10 @@ export function* search(
       : request.planned?.[index];
     // The systematic search comes first, then the corpus (at odd indexes), then a random test case.
     const testCase = planned ?? saved ?? service.programs?.steer?.(generated, aimed) ?? generated;
-    const isFullRun = saved !== undefined || (testCase.plan.seed >>> 0) % FULL_RUN_EVERY === 0;
+    const isFullRun =
+      saved !== undefined
+      || service.searchDeep !== undefined
+      || (testCase.plan.seed >>> 0) % FULL_RUN_EVERY === 0;
     coverage?.begin(isFullRun);
     // Planned test cases share one seed, so the generated one decides whether they are repeated.
     const repeatSeed = (planned ? generated : testCase).plan.seed >>> 0;

@@ -17,6 +17,7 @@ import type {
   CampaignSettings,
   SettingDefinitions,
 } from './generation/settings.ts';
+import type { DeepSearchRequest, DeepSearchResult } from './phases/deepSearch.ts';
 
 /** A configuration of a service and a plan of faults. Together they determine a behaviour. */
 export interface TestCase<Config> {
@@ -142,6 +143,8 @@ export interface CampaignService<
 /** A service with its types erased. Configurations and setting names are validated at run time. */
 export interface AnyCampaignService extends ServiceInfo<CampaignSettings> {
   readonly usual?: unknown;
+  /** Only for a user's description: searches for deep violations, after the random behaviours of a batch. */
+  searchDeep?(request: DeepSearchRequest): DeepSearchResult;
   /** A default campaign also runs one behaviour of this service per `every` of its own: see `loneHosts.ts`. */
   readonly loneHosts?: { readonly service: AnyCampaignService; readonly every: number };
   shapes(options: CampaignOptions): Arbitrary<TestCase<unknown>>;

@@ -83,7 +83,9 @@ export function assess(request: Requirements, result: Findings): Assessment {
   const gaps = [
     ...gapsIn(tally.exercised),
     ...undecidedChecks(request, tally, needsAllGoals),
-    ...(explorationGap === undefined ? [] : [{ text: explorationGap, isFatal: false }]),
+    ...[explorationGap ?? [], Object.keys(tally.deep?.gaps ?? {})]
+      .flat()
+      .map((text) => ({ text, isFatal: false })),
   ];
   const requiredGoals = never.filter(isRequired);
   const unchecked = [

@@ -5,18 +5,14 @@
  * because the verdict depends on that.
  */
 
-import type { CampaignOptions } from '../campaign/generation/settings.ts';
 import {
+  type ExplorationRequest,
   type ExplorationResult,
   HANG_TIMEOUT_MS,
   HUNG_EXPLORATION,
 } from '../campaign/phases/exploration.ts';
 import type { AnyCampaignService } from '../campaign/services.ts';
-import {
-  AttemptTimeoutError,
-  NonTerminationError,
-  TimedAttempts,
-} from '../simulator/supervision/stepTimeout.ts';
+import { NonTerminationError, withHeartbeat } from '../simulator/supervision/stepTimeout.ts';
 import type { ExploreOptions } from './engine/breadthFirst.ts';
 import type { SystemExploration } from './exploration.ts';
 import { DEFAULT_MAX_STATES, firstStates } from './firstStates.ts';
@@ -24,47 +20,45 @@ import { DEFAULT_MAX_STATES, firstStates } from './firstStates.ts';
 /** A medium-sized system explores this many states in less than a quarter of a second. */
 const STATES_PER_SECOND_OF_CAMPAIGN = 2_000;
 
+/** With a deep search to follow, a model that breadth first cannot finish gets only this many states. */
+const STATES_BEFORE_DEEP_SEARCH = 10_000;
+
 /** `maxSeconds` is the time limit of the whole campaign, which also lowers the limit of states. */
 export function exploreForCampaign(
   exploration: SystemExploration,
   protocol: AnyCampaignService,
-  options: CampaignOptions,
+  { options, searchesDeep }: ExplorationRequest,
   limits: Omit<ExploreOptions, 'maxStates'>,
 ): ExplorationResult {
   const { maxSeconds = Number.POSITIVE_INFINITY } = limits;
   const maxStates = Math.min(DEFAULT_MAX_STATES, maxSeconds * STATES_PER_SECOND_OF_CAMPAIGN);
   // Random behaviours cover the other sizes and settings, except for these checks.
   const allInstances = Boolean(protocol.explorerChecks?.(options).length);
+  const givesUpAfter = searchesDeep && !allInstances ? STATES_BEFORE_DEEP_SEARCH : maxStates;
   try {
-    return firstStates(exploration, protocol, options, { ...limits, maxStates, allInstances });
+    return firstStates(exploration, protocol, options, {
+      ...limits,
+      maxStates,
+      givesUpAfter,
+      allInstances,
+    });
   } catch (error) {
     return { explored: [], error: String(Object(error).message ?? error).split('\n')[0] ?? '' };
   }
 }
 
-/** Without a watchdog in another thread, a timeout interrupts the search. It starts again unless one state hung. */
+/** Without a watchdog in another thread, a timeout interrupts the search. */
 export function exploreInThisThread(
   exploration: SystemExploration,
   protocol: AnyCampaignService,
-  options: CampaignOptions,
+  request: ExplorationRequest,
 ): ExplorationResult {
-  for (const attempts = new TimedAttempts(2 * HANG_TIMEOUT_MS); ; ) {
-    const progress = { steps: 0, at: performance.now() };
-    const signal = {
-      get aborted() {
-        progress.steps++;
-        progress.at = performance.now();
-        return false;
-      },
-    };
-    try {
-      return attempts.run(
-        () => exploreForCampaign(exploration, protocol, options, { signal }),
-        () => progress,
-      );
-    } catch (error) {
-      if (error instanceof NonTerminationError) return HUNG_EXPLORATION;
-      if (!(error instanceof AttemptTimeoutError)) throw error;
-    }
+  try {
+    return withHeartbeat(HANG_TIMEOUT_MS, (signal) =>
+      exploreForCampaign(exploration, protocol, request, { signal }),
+    );
+  } catch (error) {
+    if (error instanceof NonTerminationError) return HUNG_EXPLORATION;
+    throw error;
   }
 }

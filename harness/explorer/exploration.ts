@@ -30,8 +30,15 @@ export interface SystemExploration {
   readonly sizes?: readonly number[];
   /** Adds the settings that others imply, as a scenario implies its size. */
   fixed?(settings: CampaignSettings): CampaignSettings;
-  /** The instances to explore. Throws a UsageError if there are none with these settings. */
-  instances(settings: CampaignSettings): readonly ExploredInstance[];
+  /**
+   * The instances to explore. Throws a UsageError if there are none with these settings. `isSampled` is for a search
+   * that only samples behaviours: a description's model then keeps as close to the simulator as it can, and leaves the
+   * checks of purity and of order to the other searches.
+   */
+  instances(
+    settings: CampaignSettings,
+    options?: { readonly isSampled?: boolean },
+  ): readonly ExploredInstance[];
   /** Returns how many further instances were omitted because there are too many. */
   leftOut?(settings: CampaignSettings): number;
 }
@@ -90,6 +97,8 @@ export interface SimulatedInstance<State> {
   /** The configuration for the initial state with index `start`, if there are several. */
   configAt?(start: number): unknown;
   readonly hasClients: boolean;
+  /** Encodes a client's message for the implementation. */
+  readonly encode: (message: unknown) => Uint8Array;
   /** Returns the global time and the host's clock reading, if time is part of the hosts' states. */
   readonly timesOf?: ((host: State) => HostTimes) | undefined;
 }

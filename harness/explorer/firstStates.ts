@@ -6,14 +6,7 @@
  * than a time, so that the result is the same on every machine.
  */
 
-import { actionOfHandler } from '../../protocol/framework/described/names.ts';
-import {
-  type CampaignFailure,
-  NO_PLAN,
-  serialiseViolation,
-} from '../campaign/behaviour/failure.ts';
 import type { FirstStates } from '../campaign/campaign.ts';
-import { shrinkAll } from '../campaign/counterexamples/shrink.ts';
 import {
   type CampaignOptions,
   type CampaignSettings,
@@ -22,7 +15,6 @@ import {
 import type { ExplorationResult } from '../campaign/phases/exploration.ts';
 import type { AnyCampaignService } from '../campaign/services.ts';
 import { type Exploration, type ExploreOptions, explore } from './engine/breadthFirst.ts';
-import type { Behaviour, Model } from './engine/model.ts';
 import {
   type ExploredInstance,
   type SimulatedInstance,
@@ -30,7 +22,7 @@ import {
   settingsBySize,
 } from './exploration.ts';
 import { violationReport } from './results/report.ts';
-import { type PathStep, simulatePath } from './simulatedPath.ts';
+import { failureOf, pathOf, simulatePath } from './simulatedPath.ts';
 import type { Variant } from './variant.ts';
 
 /** Two or three seconds of work for a medium-sized system. */
@@ -75,13 +67,14 @@ export function firstStates(
     const share = 1 / variants.length / (index === 0 ? 1 : instances.length - 1);
     return variants.map((variant) => ({ instance, simulated, variant, share, flags }));
   });
-  const { maxSeconds, clock = () => performance.now() / 1_000 } = limits;
+  const { givesUpAfter, maxSeconds, clock = () => performance.now() / 1_000 } = limits;
   const startedAt = clock();
   let total: FirstStatesResult = { explored: [] };
   for (const search of searches) {
     const result = runSearch(search, protocol, {
       ...limits,
       maxStates: Math.ceil(maxStates * search.share),
+      ...(givesUpAfter !== undefined && { givesUpAfter: givesUpAfter * search.share }),
       ...(maxSeconds !== undefined && { maxSeconds: maxSeconds - (clock() - startedAt) }),
     });
     total = { ...result, explored: [...total.explored, ...result.explored] };
@@ -141,14 +134,11 @@ function runSearch(
   let needsTimerOrder = false;
   try {
     const path = pathOf(model, counterexample.behaviour, timesOf);
-    const { failure, isBlocked } = replay(
-      protocol,
-      configAt?.(start) ?? config,
-      path,
-      limits.signal,
-    );
+    const startConfig = configAt?.(start) ?? config;
+    const outcome = simulatePath(protocol.behaviours(startConfig), path);
+    const failure = outcome && failureOf(protocol, startConfig, outcome, limits.signal);
     if (failure !== undefined) return { explored: [summary], failure };
-    needsTimerOrder = isBlocked === true && timesOf === undefined;
+    needsTimerOrder = outcome?.isBlocked === true && timesOf === undefined;
   } catch {
     // The violation stands, even if the simulator cannot run its path.
   }
@@ -157,52 +147,4 @@ function runSearch(
     explored: [{ ...summary, isRefused: true }],
     exploredViolation: { verdict, report: lines.join('\n'), flags, needsTimerOrder },
   };
-}
-
-export function pathOf(
-  { hosts }: Model<unknown, unknown>,
-  { initial, steps }: Behaviour<unknown, unknown>,
-  timesOf: SimulatedInstance<unknown>['timesOf'],
-): readonly PathStep[] {
-  const states = [initial, ...steps.map(({ state }) => state)];
-  return steps.flatMap(({ label }, index) => {
-    const step = hosts?.stepOf(label, states[index]);
-    if (step === undefined) return [];
-    const arrivals = (step.arrived ?? []).map((packet) => ({
-      ...step,
-      host: hosts?.protocol.hosts.indexOf(packet.dst) ?? -1,
-      action: actionOfHandler(String(Object(packet.msg).type)),
-      packet,
-      choice: undefined,
-    }));
-    return [step, ...arrivals].map((each) => {
-      const host = hosts?.statesOf(states[index])[each.host];
-      return { ...each, times: host === undefined ? undefined : timesOf?.(host) };
-    });
-  });
-}
-
-/** Replays the path in the simulator and shrinks it. There is no failure if it causes no violation there. */
-function replay(
-  protocol: AnyCampaignService,
-  config: unknown,
-  path: readonly PathStep[],
-  signal: ExploreOptions['signal'],
-): { readonly failure?: CampaignFailure; readonly isBlocked?: boolean | undefined } {
-  const outcome = simulatePath(protocol.behaviours(config), path);
-  const { violation, schedule, isBlocked } = outcome ?? {};
-  if (violation === undefined || schedule === undefined) return { isBlocked };
-  const shrunk = shrinkAll(protocol, { config }, schedule, violation, signal);
-  const failure: CampaignFailure = {
-    version: 1,
-    service: protocol.name,
-    level: protocol.level,
-    config: shrunk.config,
-    plan: NO_PLAN,
-    schedule: shrunk.schedule,
-    refusal: serialiseViolation(shrunk.outcome.violation ?? violation),
-    length: shrunk.schedule.events.length,
-    ...(shrunk.endedEarly && { endedEarly: true }),
-  };
-  return { failure };
 }

@@ -8,23 +8,82 @@
 
 import { toJson } from '../../impl/framework/json.ts';
 import { TICK } from '../../protocol/framework/described/discreteTime.ts';
+import { actionOfHandler } from '../../protocol/framework/described/names.ts';
 import { guardOf } from '../../protocol/framework/steps.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { Behaviours } from '../campaign/behaviour/behaviour.ts';
 import type { Driver } from '../campaign/behaviour/behaviourRun.ts';
+import {
+  type CampaignFailure,
+  NO_PLAN,
+  serialiseViolation,
+} from '../campaign/behaviour/failure.ts';
 import type { BehaviourOutcome } from '../campaign/behaviour/outcome.ts';
+import { shrinkAll } from '../campaign/counterexamples/shrink.ts';
+import type { AnyCampaignService } from '../campaign/services.ts';
 import type { AnyProtocol } from '../simulator/mutation/protocolChanges.ts';
+import { isTerminationClause } from '../simulator/supervision/stepTimeout.ts';
 import type { SimWorld } from '../simulator/world.ts';
 import type { SimPacket } from '../simulator/worldEvent.ts';
 import type { ViewedStep } from './engine/hostsView.ts';
-import type { HostTimes } from './exploration.ts';
+import type { Behaviour, Model } from './engine/model.ts';
+import type { HostTimes, SimulatedInstance } from './exploration.ts';
 
 const MAX_WAIT_MS = 2 ** 50;
 
 /** A step, with its time if known. */
 export interface PathStep extends ViewedStep {
   readonly times: HostTimes | undefined;
+}
+
+export function pathOf<State, Label>(
+  { hosts }: Model<State, Label>,
+  { initial, steps }: Behaviour<State, Label>,
+  timesOf: SimulatedInstance<unknown>['timesOf'],
+): readonly PathStep[] {
+  return steps.flatMap(({ label }, index) => {
+    const from = steps[index - 1]?.state ?? initial;
+    const step = hosts?.stepOf(label, from);
+    if (step === undefined) return [];
+    const arrivals = (step.arrived ?? []).map((packet) => ({
+      ...step,
+      host: hosts?.protocol.hosts.indexOf(packet.dst) ?? -1,
+      action: actionOfHandler(String(Object(packet.msg).type)),
+      packet,
+      choice: undefined,
+    }));
+    return [step, ...arrivals].map((each) => {
+      const host = timesOf && hosts?.statesOf(from)[each.host];
+      return { ...each, times: host === undefined ? undefined : timesOf?.(host) };
+    });
+  });
+}
+
+/** Shrinks a path's outcome to a failure, if it has a violation. A step that hangs would hang the shrinker, too. */
+export function failureOf(
+  service: AnyCampaignService,
+  config: unknown,
+  outcome: BehaviourOutcome,
+  signal?: Pick<AbortSignal, 'aborted'>,
+  onShrink?: (events: number) => void,
+): CampaignFailure | undefined {
+  const { violation, schedule } = outcome;
+  if (violation === undefined || schedule === undefined) return undefined;
+  const shrunk = isTerminationClause(violation.clause)
+    ? { config, schedule, outcome, endedEarly: true }
+    : shrinkAll(service, { config }, schedule, violation, signal, onShrink);
+  return {
+    version: 1,
+    service: service.name,
+    level: service.level,
+    config: shrunk.config,
+    plan: NO_PLAN,
+    schedule: shrunk.schedule,
+    refusal: serialiseViolation(shrunk.outcome.violation ?? violation),
+    length: shrunk.schedule.events.length,
+    ...(shrunk.endedEarly && { endedEarly: true }),
+  };
 }
 
 /** Replays the path up to the first disabled step. Returns the outcome with its schedule, and whether a step was disabled. */

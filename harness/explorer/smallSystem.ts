@@ -39,6 +39,7 @@ export interface SmallSystemDescription<State, Message, Ghost, Spec, Extra = unk
   small(
     hosts: readonly string[],
     settings: CampaignSettings,
+    isSampled: boolean,
   ): SmallSystem<State, Message, Ghost, Spec> & Extra;
   /** The names of a number of hosts; by default a, b, c and so on. */
   namesOf?(hosts: number): readonly string[];
@@ -76,7 +77,7 @@ export const explorationOf = <State, Message, Ghost, Spec, Extra>(
   ...(description.fixed && { fixed: description.fixed }),
   leftOut: (fixed) =>
     Math.max(0, countCombinations(unfixedSettings(description, fixed)) - MAX_INSTANCES),
-  instances(options) {
+  instances(options, { isSampled = false } = {}) {
     const { hosts = description.hosts[0], ...fixed } = description.fixed?.(options) ?? options;
     if (typeof hosts !== 'number' || !description.hosts.includes(hosts)) {
       throw new UsageError(`${description.name} has ${description.hosts.join(' or ')} hosts`);
@@ -85,7 +86,7 @@ export const explorationOf = <State, Message, Ghost, Spec, Extra>(
     const about = `${description.name}, ${plural(hosts, 'host')}`;
     return combinations(unfixedSettings(description, fixed), MAX_INSTANCES).map((chosen) => {
       const settings = { ...fixed, ...chosen };
-      const system = description.small(names, settings);
+      const system = description.small(names, settings, isSampled);
       return smallInstance(nameWith(about, chosen), description, system, { hosts, ...settings });
     });
   },

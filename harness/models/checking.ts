@@ -118,7 +118,8 @@ class PropertyCampaign {
     options: PropertyOptions,
     exploration: SystemExploration | undefined,
   ) {
-    this.#campaign = new TestCampaign(system, exploration, options);
+    // It runs one behaviour at a time, so it has no deep search.
+    this.#campaign = new TestCampaign(system, exploration, { ...options, runs: 1 });
     const { service, request } = this.#campaign;
     this.testCases = toLocalArbitrary(service.shapes(request.options));
     this.#search = service.programs?.systematicSearch(FALLBACK_SEED, request.options);

@@ -32,6 +32,7 @@ import {
 } from '../campaign/generation/settings.ts';
 import { type AnyCampaignService, anyService, type CampaignService } from '../campaign/services.ts';
 import { combinations, countCombinations, nameWith } from '../explorer/combinations.ts';
+import { withDeepSearch } from '../explorer/deep/campaignSearch.ts';
 import { DescribedModel } from '../explorer/described/describedModel.ts';
 import { startingAfter } from '../explorer/described/leadIn.ts';
 import { explorationOf } from '../explorer/smallSystem.ts';
@@ -87,8 +88,9 @@ export interface DescribedSystem<Definition> extends System {
   /** The original description, from which variants of the system can be derived. */
   readonly description: Definition;
   /**
-   * Runs a campaign in a test suite: explores up to 50,000 states, and then runs random behaviours. Throws an Error with
-   * the shrunk counterexample of the first violation, or with what the description names and no behaviour checked.
+   * Runs a campaign in a test suite: explores the shortest behaviours, and then runs random ones and deep searches.
+   * Throws an Error with the shrunk counterexample of the first violation, or with what the description names and no
+   * behaviour checked.
    */
   check(options?: SystemCheckOptions): void;
   /**
@@ -181,13 +183,13 @@ export function defineSystem<
     fixed: (settings) => scenarios.fixed(settings),
     values: variedSettings(system),
     namesOf: (hosts) => hostNames(system, hosts),
-    small: (hosts, settings) => smallSystemOf(system, scenarios, hosts, settings),
+    small: (...args) => smallSystemOf(system, scenarios, ...args),
     modelOf: (refinement, options) => new DescribedModel(refinement, options),
   });
   const described: DescribedSystem<never> = {
     name: system.name,
     about: system.about ?? system.name,
-    campaigns,
+    campaigns: withDeepSearch(campaigns, exploration, variedSettings(system)),
     exploration: async () => exploration,
     ...(canBeInductive(system) && { induction: () => inductionOf(system) }),
     ...(system.implementation && {
@@ -219,6 +221,7 @@ function smallSystemOf(
   scenarios: Scenarios,
   hosts: readonly string[],
   options: CampaignSettings,
+  isSampled: boolean,
 ) {
   const [restricted, others] = restrictedByFaults(system, options);
   const { settings = {} } = scenarios.hasOption
@@ -226,10 +229,10 @@ function smallSystemOf(
     : { settings: others };
   const leadIn = scenarios.leadIn(hosts.length, options);
   const small = new SystemInstance(restricted, hosts, resolveSettings(system, settings), {
-    purity: new PurityCheck(system.name, 'explorer'),
+    ...(!isSampled && { purity: new PurityCheck(system.name, 'explorer') }),
     initial: leadIn?.initial,
     progress: leadIn?.clients,
-  }).smallSystem();
+  }).smallSystem(isSampled);
   if (leadIn === undefined || small.named === undefined) return small;
   return {
     ...small,

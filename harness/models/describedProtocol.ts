@@ -5,6 +5,7 @@
  */
 
 import { fromJson } from '../../impl/framework/json.ts';
+import { encode } from '../../impl/framework/messageBytes.ts';
 import { showCount } from '../../impl/support/counts.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { forEveryChoice } from '../../protocol/framework/described/choices.ts';
@@ -81,7 +82,7 @@ export const channelsIn = (
 
 export type RefinementOptions = Pick<
   HandlerOptions,
-  'timed' | 'ignores' | 'rests' | 'timeOf' | 'begins'
+  'timed' | 'samplesTimers' | 'ignores' | 'rests' | 'timeOf' | 'begins'
 >;
 
 type LivenessPredicate = (now: AnySnapshot, then: AnySnapshot) => boolean;
@@ -191,14 +192,17 @@ export class DescribedProtocol {
   }
 
   /** Returns the system for the explorer, in which each client makes one request, besides those of a scenario. */
-  smallSystem(): SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown> & DescribedOptions {
+  smallSystem(
+    isSampled = false,
+  ): SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown> & DescribedOptions {
     const { clients, eventually, sometimes = {} } = this.description;
     const { hosts } = this.configuration;
     const ticks = this.#ticks();
     const exploreWhile = this.description.exploreWhile ?? (ticks && withinDefaultTicks(ticks));
     const livenessChecks = Object.entries(eventually ?? {}) as [string, LivenessPredicate][];
     return {
-      ...this.#explorerSetup(ticks),
+      ...this.#explorerSetup(ticks, isSampled),
+      ...this.#samplingOptions(isSampled),
       purity: this.#purity,
       mayViewChange: hasChecks(this.description.spec?.next),
       notChecked: notExploredIn(this.description, this.configuration),
@@ -255,14 +259,39 @@ export class DescribedProtocol {
     };
   }
 
+  /** Returns what a search needs that takes single moves. */
+  #samplingOptions(
+    isSampled: boolean,
+  ): Pick<DescribedOptions, 'isSampled' | 'eagerActions' | 'hasQuorums' | 'callers'> {
+    const { actions = {}, collects = [], clients } = this.description;
+    return {
+      isSampled,
+      eagerActions: Object.entries(actions)
+        .filter(([, action]) => typeof action === 'function')
+        .map(([name]) => actionOfHandler(name)),
+      hasQuorums: collects.length > 0,
+      ...(clients && {
+        callers: {
+          names: this.firstClients,
+          request: (name, { id, choose }) =>
+            clients.request({ id: id + (this.progress[name]?.id ?? 0), choose }) as AnyMessage,
+          serves: (host, request) => this.#serves(host, request),
+        },
+      }),
+    };
+  }
+
   /** Returns the explorer's initial states and network, and the equivalent campaign configuration. */
-  #explorerSetup(ticks: TickOptions | undefined) {
+  #explorerSetup(ticks: TickOptions | undefined, isSampled: boolean) {
     const { channels, configuration, description } = this;
     const initials = new InitialStates(description, configuration)
       .all()
       .filter((each) => this.beginning === undefined || equal(each.indicesByHost, this.beginning));
     const begins = initials[0]?.indicesByHost;
-    const handlers = this.#handlers({ timed: false, rests: true, begins }, ticks);
+    const handlers = this.#handlers(
+      { timed: false, rests: true, begins, samplesTimers: isSampled },
+      ticks,
+    );
     const refinement = this.#refinementOf(handlers, ticks);
     const {
       collects = [],
@@ -316,6 +345,7 @@ export class DescribedProtocol {
           const initial = (initials[start] ?? initials[0])?.chosen ?? {};
           return Object.keys(initial).length > 0 ? { ...config, initial } : config;
         },
+        encode: (message: unknown) => encode(description.messages, message as never),
         hasClients: description.clients !== undefined,
         ...(ticks && { timesOf: (host: HandlerHostState) => timesOf(host, ticks.length) }),
       },

@@ -4,7 +4,7 @@ import { plural } from '../../impl/support/counts.ts';
 import { terminalText } from '../../impl/support/terminalText.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { addTally, type BatchResult, emptyTally } from '../campaign/batch.ts';
-import type { CampaignFailure } from '../campaign/behaviour/failure.ts';
+import { type CampaignFailure, isPlanned } from '../campaign/behaviour/failure.ts';
 import type { CampaignRequest, CampaignResult } from '../campaign/campaign.ts';
 import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
 import { type CampaignTally, neverHappened } from '../campaign/coverage/coverage.ts';
@@ -110,11 +110,17 @@ export class TestCampaign {
   }
 
   runRandom(
-    { seed, runs }: Pick<CampaignRequest, 'seed' | 'runs'>,
+    { seed, runs, searchesDeep }: Pick<CampaignRequest, 'seed' | 'runs' | 'searchesDeep'>,
     isDone?: (tally: CampaignTally) => boolean,
   ): void {
-    const result = runInThisThread(this.service, { ...this.request, seed, runs }, isDone);
-    const options = { seed, runs: result.tally.behaviours, ...this.#options };
+    const result = runInThisThread(
+      this.service,
+      { ...this.request, seed, runs, searchesDeep },
+      isDone,
+    );
+    // Fewer runs might have no deep search.
+    const isDeep = result.failure !== undefined && !isPlanned(result.failure);
+    const options = { seed, runs: isDeep ? runs : result.tally.behaviours, ...this.#options };
     this.add(result, `Repeat it with check(${show(options)}).`);
   }
 
@@ -141,7 +147,7 @@ export class TestCampaign {
   #explore(): ExplorationResult {
     if (this.#exploration === undefined) return NOTHING_EXPLORED;
     const protocol = campaignAt(this.#system, 'protocol');
-    this.#explored ??= exploreInThisThread(this.#exploration, protocol, this.request.options);
+    this.#explored ??= exploreInThisThread(this.#exploration, protocol, this.request);
     return this.#explored;
   }
 

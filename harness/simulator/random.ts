@@ -35,4 +35,11 @@ export class Random {
   pick<T>(items: readonly T[]): T {
     return items[this.below(items.length)] as T;
   }
+
+  /** Returns a copy of a list in a random order. */
+  shuffled<T>(items: readonly T[]): T[] {
+    const result: T[] = [];
+    for (const item of items) result.splice(this.below(result.length + 1), 0, item);
+    return result;
+  }
 }

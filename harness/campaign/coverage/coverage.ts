@@ -67,6 +67,21 @@ export interface CampaignTally extends Coverage {
   exercised?: ExerciseCounts;
   /** Only for programs with probes. */
   aimed?: AimCounts;
+  /** Only for described systems. No other field includes the steps of deep searches. */
+  deep?: DeepTally;
+}
+
+export interface DeepTally {
+  steps: number;
+  situations: number;
+  /** The behaviours that were also run against the implementation. */
+  implementationPaths: number;
+  /** The number of searches, by their number of hosts. */
+  readonly sizes: Record<string, number>;
+  /** Why searches could not go on, with how often. */
+  readonly errors: Record<string, number>;
+  /** Signs of a bug that have no counterexample, with how often. They make the campaign NOT GREEN. */
+  readonly gaps: Record<string, number>;
 }
 
 /** How often a fault was injected at a probe, by probe and by kind of fault. */

@@ -1,8 +1,8 @@
 /**
  * # The phases of a campaign
  *
- * A campaign replays the failures in its corpus, explores the shortest behaviours, runs random ones, and confirms the
- * failures that it has found. The command and the checks in tests share these steps, and differ only in their runner.
+ * A campaign replays the failures in its corpus, explores the shortest behaviours, runs random ones in turn with deep
+ * searches, and confirms the failures that it has found. The command and the checks in tests share these steps, and differ only in their runner.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { emptyTally } from '../batch.ts';
@@ -80,12 +80,13 @@ function* exploreAndRun(
 ): Task<CombinedResult> {
   const startedAt = performance.now();
   const exploration = yield* awaited(runner.explore(request));
-  const { explored, failure, exploredViolation, impurity, error } = exploration;
+  const { explored, failure, exploredViolation, impurity, error, abortedBy } = exploration;
   const elapsed = (performance.now() - startedAt) / 1_000;
   const { known = [], seconds: limit, keepGoing } = request;
   const fewRuns = Math.min(request.runs ?? RUNS_AFTER_FINDING, RUNS_AFTER_FINDING);
+  const brief = { runs: fewRuns, searchesDeep: false };
   if (impurity !== undefined) {
-    const result = yield* awaited(runner.run({ ...request, runs: fewRuns, keepGoing: false }));
+    const result = yield* awaited(runner.run({ ...request, ...brief, keepGoing: false }));
     if (result.failure === undefined) throw new UsageError(impurity);
     return result;
   }
@@ -94,7 +95,9 @@ function* exploreAndRun(
     runner.note(`The shortest behaviours were not explored first: ${error}`);
   const remaining = {
     ...request,
-    ...(exploredViolation && !keepGoing && { runs: fewRuns }),
+    ...(exploredViolation && !keepGoing && brief),
+    // The deep search uses the explorer's model, too.
+    ...((error !== undefined || abortedBy === 'hang') && { searchesDeep: false }),
     known: failure ? [...known, violationKey(failure.refusal)] : known,
     seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
   };

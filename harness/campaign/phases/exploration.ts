@@ -5,7 +5,9 @@
  * implements it.
  */
 import type { CampaignFailure } from '../behaviour/failure.ts';
-import type { ExploredViolation, FirstStates } from '../campaign.ts';
+import type { CampaignRequest, ExploredViolation, FirstStates } from '../campaign.ts';
+
+export type ExplorationRequest = Pick<CampaignRequest, 'options' | 'searchesDeep'>;
 
 export interface ExplorationResult {
   readonly explored: readonly FirstStates[];

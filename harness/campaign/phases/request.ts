@@ -4,6 +4,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 import type { CampaignRequest } from '../campaign.ts';
 import type { CampaignOptions } from '../generation/settings.ts';
 import type { AnyCampaignService } from '../services.ts';
+import { isLongEnoughToSearch } from './deepSearch.ts';
 
 /** The choices that do not affect which configurations are generated. */
 export interface RunChoices {
@@ -57,6 +58,8 @@ export function requestFor(
     // Only programs with probes, which mark rare states in their code, have the method `steer`.
     hasProbes: service.programs?.steer && true,
     keepGoing: choices.keepGoing ?? hasCorpus,
-    guided: choices.guided || hasCorpus,
+    searchesDeep: (service.searchDeep && isLongEnoughToSearch(runs, options)) || undefined,
+    // The deep search does for a description what `guided` attempts. A corpus still needs its coverage.
+    guided: (choices.guided === true && service.searchDeep === undefined) || hasCorpus,
   };
 }

@@ -4,6 +4,7 @@ import { addTally, type BatchRequest, type BatchResult, emptyTally, runBatch } f
 import { BATCH_SIZE, type CampaignRequest, seedOf } from '../campaign.ts';
 import type { CampaignTally } from '../coverage/coverage.ts';
 import type { AnyCampaignService } from '../services.ts';
+import { deepSearchOf } from './deepSearch.ts';
 
 const NEVER_ABORTED = { aborted: false };
 
@@ -20,7 +21,12 @@ export const runBatchInThisThread = (
  */
 export function runInThisThread(
   service: AnyCampaignService,
-  { options, seed, runs = service.runs }: Pick<CampaignRequest, 'options' | 'seed' | 'runs'>,
+  {
+    options,
+    seed,
+    runs = service.runs,
+    searchesDeep,
+  }: Pick<CampaignRequest, 'options' | 'seed' | 'runs' | 'searchesDeep'>,
   isDone?: (tally: CampaignTally) => boolean,
 ): BatchResult {
   const isOfPrograms = service.programs !== undefined;
@@ -38,6 +44,7 @@ export function runInThisThread(
       seed: isOfPrograms ? seed : seedOf(seed, index),
       runs: Math.min(batchSize, runs - index * batchSize),
       repeatsFirst: isOfPrograms,
+      deepSearch: searchesDeep ? deepSearchOf(index) : undefined,
       signal,
       ...(isDone && { onBehaviour }),
     });

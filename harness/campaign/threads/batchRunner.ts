@@ -14,7 +14,15 @@ import type { StopFlag } from './stopFlag.ts';
 export interface BatchJob
   extends Pick<
     BatchRequest,
-    'options' | 'seed' | 'runs' | 'known' | 'again' | 'planned' | 'aimed' | 'repeatsFirst'
+    | 'options'
+    | 'seed'
+    | 'runs'
+    | 'known'
+    | 'again'
+    | 'planned'
+    | 'aimed'
+    | 'repeatsFirst'
+    | 'deepSearch'
   > {
   /** The name of a built-in system, or the absolute path of a user's module. */
   readonly system: string;

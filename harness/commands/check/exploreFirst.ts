@@ -25,7 +25,7 @@ const POLL_MS = 100;
 
 /** Built-in systems are not explored. */
 export async function exploreFirst(
-  { service, module, options, seconds }: CampaignRequest,
+  { service, module, options, searchesDeep, seconds }: CampaignRequest,
   showsProgress: boolean,
 ): Promise<ExplorationResult> {
   if (module === undefined) return NOTHING_EXPLORED;
@@ -46,6 +46,7 @@ export async function exploreFirst(
   const task = {
     system: module,
     options,
+    searchesDeep,
     maxSeconds: seconds,
     stop: stop.shared,
     live: counts.shared,

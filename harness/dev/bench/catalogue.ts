@@ -5,6 +5,7 @@ import { BURST } from './burst.ts';
 import { CAMPAIGNS } from './campaigns.ts';
 import { COMPARED_STATE } from './comparedState.ts';
 import { DEAD_CONNECTION } from './deadConnection.ts';
+import { DEEP_BUGS } from './deepBugs.ts';
 import { CLIENTS, DEFAULT_DATA } from './deployed/cluster.ts';
 import { CONNECTING } from './deployed/connecting.ts';
 import { HIGHEST_RATES, LATENCY } from './deployed/rates.ts';
@@ -71,7 +72,7 @@ export const RESULT_PAGE: Page = {
       heading: "The original's services, in memory",
       benchmarks: [LOCK, WRITES_IN_MEMORY, HASH_TABLE],
     },
-    { heading: 'Checks', benchmarks: [CAMPAIGNS, PROGRAMS, EXPLORER, TRACES] },
+    { heading: 'Checks', benchmarks: [CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, TRACES] },
   ],
 };
 

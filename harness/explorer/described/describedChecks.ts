@@ -82,6 +82,8 @@ export class DescribedChecks {
   /** The violation of the specification, if any, in the last call of {@link memoryAfter}. */
   violation: Verdict;
   hasViewChanged = false;
+  /** The number of packets in flight, and of their pairs, that have been checked. */
+  packetChecks = 0;
   /** What could not be checked, each as a noun phrase. */
   readonly gaps = new Set<string>();
   readonly goals: GoalTracker<[globalState: DescribedGlobalState]>;
@@ -240,6 +242,7 @@ export class DescribedChecks {
   /** Checks that the packet invariants still hold for the packets in flight. */
   checkInFlight(s: CheckedState, packets: readonly InternedPacket[]): Verdict {
     if (!this.#hasPacketInvariants) return undefined;
+    this.packetChecks += packets.length;
     const globalState = this.#buildGlobalState(s);
     return forAll(packets, ({ value }) =>
       checkInvariants(this.#packetInvariants, value, globalState),
@@ -253,6 +256,7 @@ export class DescribedChecks {
     const { hosts, describe } = this.#refinement.protocol;
     const globalState = this.#buildGlobalState(s);
     const sent = packets.filter(({ value }) => hosts.includes(value.src));
+    this.packetChecks += sent.length ** 2;
     for (const [i, first] of sent.entries()) {
       for (const [j, second] of sent.entries()) {
         const isPair = i === j ? first.stays : i < j || first.channel !== second.channel;

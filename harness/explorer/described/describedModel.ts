@@ -13,7 +13,7 @@ import type {
   ChoiceIndices,
   HandlerHostState,
 } from '../../../protocol/framework/described/handlerRunner.ts';
-import type { Configuration } from '../../../protocol/framework/described/handlers.ts';
+import type { Chooser, Configuration } from '../../../protocol/framework/described/handlers.ts';
 import { actionOfHandler, handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { ViewGhost, ViewRefinement } from '../../../refinement/framework/viewRefinement.ts';
@@ -60,6 +60,20 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
     model: DescribedModel,
     initial: DescribedState,
   ) => Behaviour<DescribedState, DescribedMove>;
+  /** Whether a search takes single moves. See `SystemExploration.instances`. */
+  readonly isSampled: boolean;
+  /** The actions without a timer or a delay. */
+  readonly eagerActions: readonly string[];
+  /** Whether hosts collect messages for `quorum`. */
+  readonly hasQuorums: boolean;
+  /** Clients that make any number of requests, if the system has clients. */
+  readonly callers?: {
+    readonly names: readonly string[];
+    /** `id` counts from the end of the scenario, if there is one. */
+    request(name: string, client: Chooser & { readonly id: number }): AnyMessage;
+    /** False if the host's role ignores this request. */
+    serves(host: string, request: AnyMessage): boolean;
+  };
   /** Whether time passes. */
   readonly hasTicks: boolean;
   /** For each initial state, what the hosts choose: the indices of the options, and their values by host. */
@@ -142,6 +156,9 @@ export class DescribedState implements Fingerprint {
   }
 }
 
+/** The options of a sampled model. It takes few moves twice, so the cache is small. */
+const SAMPLED = { collects: [], checksOrder: false, keepsOrder: true, maxRemembered: 2 ** 15 };
+
 /** A packet index that means that no packet is removed from the network. */
 const NO_REMOVAL = -1;
 
@@ -170,7 +187,7 @@ export class DescribedModel
     this.name = options.name ?? protocol.name;
     this.#refinement = refinement;
     this.#options = options;
-    this.#moves = new DescribedMoves(protocol, options);
+    this.#moves = new DescribedMoves(protocol, { ...options, ...(options.isSampled && SAMPLED) });
     const goals = options.sometimes ?? {};
     this.#checks = new DescribedChecks(refinement, configuration, this.#moves, goals);
     this.actions = [
@@ -212,9 +229,7 @@ export class DescribedModel
     packet: Packet<AnyMessage>,
   ): BehaviourStep<DescribedState, DescribedMove> {
     const label = this.#moves.externalMove(CLIENT_SENDS, undefined, [this.#moves.packet(packet)]);
-    this.#expanded++;
-    for (const each of s.inFlight.all) each.lastExpansion = this.#expanded;
-    return { action: CLIENT_SENDS, label, state: this.#applyMove(s, label, NO_REMOVAL) };
+    return { action: CLIENT_SENDS, label, state: this.take(s, label) };
   }
 
   #initialStates(): Iterable<DescribedState> {
@@ -330,6 +345,101 @@ export class DescribedModel
     return failureModel.allows(host, states, ghost);
   }
 
+  // Single moves, for a search that takes one of them at a time. The model must have `isSampled`.
+
+  /** The actions that need no packet, including those of clients. */
+  get spontaneousActions(): readonly string[] {
+    const { actions } = this.#refinement.protocol;
+    const receives = actions.filter(({ takes }) => takes === 'packet').map(({ name }) => name);
+    return this.actions.filter((action) => !receives.includes(action));
+  }
+
+  get eagerActions(): readonly string[] {
+    return this.#options.eagerActions;
+  }
+
+  get hasQuorums(): boolean {
+    return this.#options.hasQuorums;
+  }
+
+  get clientNames(): readonly string[] {
+    return this.#options.callers?.names ?? [];
+  }
+
+  get createdMoves(): number {
+    return this.#moves.createdMoves;
+  }
+
+  /** How often an invariant of packets has been evaluated in {@link checkState}. */
+  get packetChecks(): number {
+    return this.#checks.packetChecks;
+  }
+
+  /** If time passes, it must do so for all hosts in their order, without other moves in between. */
+  movesOfAction(s: DescribedState, host: number, action: string): readonly DescribedMove[] {
+    if (action === RESTART && !this.mayCrash(s, host)) return [];
+    this.#moves.clearIfFull();
+    return this.#moves.movesOfAction(s.hosts[host] as InternedHost, action);
+  }
+
+  /** The moves that deliver a packet. If others precede it in its channel, those that deliver or lose the first. */
+  movesTowards(s: DescribedState, packet: InternedPacket): readonly DescribedMove[] {
+    const host = s.hosts[packet.destination];
+    if (host === undefined) return [];
+    if (packet.stays) return this.#moves.movesOnPacket(host, packet);
+    const { all } = s.inFlight;
+    const head = all.find(({ channel }) => channel === packet.channel);
+    if (head === undefined || !all.includes(packet)) return [];
+    const moves = this.#moves.movesOnPacket(host, head);
+    return head === packet || this.#options.channels?.isReliable
+      ? moves
+      : [...moves, this.#lossOf(head)];
+  }
+
+  /** True if the packet would change the state of its host, were it delivered now. */
+  changesReceiver(s: DescribedState, packet: InternedPacket): boolean {
+    const host = s.hosts[packet.destination];
+    if (host === undefined) return false;
+    return this.#moves
+      .movesOnPacket(host, packet)
+      .some(({ after }) => after.seenLo !== host.seenLo);
+  }
+
+  /** The moves in which a client sends its open request to a host. If it has none, `client` makes a new one. */
+  requestMoves(
+    s: DescribedState,
+    src: string,
+    client: Chooser & { readonly id: number },
+  ): readonly DescribedMove[] {
+    const { callers } = this.#options;
+    if (callers === undefined) return [];
+    const moves = this.#moves;
+    const msg = s.memory.value.calls?.open[src] ?? callers.request(src, client);
+    return this.#refinement.protocol.hosts
+      .filter((dst) => callers.serves(dst, msg))
+      .map((dst) => moves.externalMove(CLIENT_SENDS, undefined, [moves.packet({ src, dst, msg })]));
+  }
+
+  /** Returns the state after one of these moves. {@link checkStep} then has its verdict. */
+  take(s: DescribedState, move: DescribedMove): DescribedState {
+    const { all } = s.inFlight;
+    const { packet, sends } = move;
+    this.#expanded++;
+    for (const sent of sends) if (all.includes(sent)) sent.lastExpansion = this.#expanded;
+    return this.#applyMove(s, move, packet?.stays === false ? all.indexOf(packet) : NO_REMOVAL);
+  }
+
+  /** Like {@link checkState}, but without the invariants of the packets in flight. */
+  checkHosts(s: DescribedState): Verdict {
+    return this.#checks.checkState(s);
+  }
+
+  #lossOf(packet: InternedPacket): DescribedMove {
+    const loss = this.#losses[packet.id] ?? this.#moves.externalMove(LOSES, packet, []);
+    this.#losses[packet.id] = loss;
+    return loss;
+  }
+
   /** Visits the steps that deliver or lose the packet at `index`. */
   #deliver(s: DescribedState, index: number, visit: Visit<DescribedState, DescribedMove>): void {
     const { all } = s.inFlight;
@@ -343,8 +453,7 @@ export class DescribedModel
       }
     }
     if (packet.stays || this.#options.channels?.isReliable) return;
-    const loss = this.#losses[packet.id] ?? this.#moves.externalMove(LOSES, packet, []);
-    this.#losses[packet.id] = loss;
+    const loss = this.#lossOf(packet);
     visit(loss, this.#applyMove(s, loss, index));
   }
 

@@ -46,8 +46,9 @@ export interface InternedHost extends Fingerprint {
   readonly seen: HostSnapshot<HandlerHostState['state']>;
   readonly seenHi: number;
   readonly seenLo: number;
-  /** Cached moves: local ones, and those on a packet by its id. */
+  /** Cached moves: local ones, and those of one local action by its name, and those on a packet by its id. */
   moves: readonly DescribedMove[] | undefined;
+  ofAction: Map<string, readonly DescribedMove[]> | undefined;
   onPacket: Map<number, readonly DescribedMove[]> | undefined;
   /** The number of known collected packets when the moves were cached. */
   collected: number;
@@ -117,7 +118,7 @@ const ORDER_CHECK_WARM_UP = 1_024;
 const MAX_ORDER_CHECK_INTERVAL = 64;
 
 const NONE: readonly never[] = [];
-const NOT_COMPUTED = { moves: undefined, onPacket: undefined };
+const NOT_COMPUTED = { moves: undefined, ofAction: undefined, onPacket: undefined };
 const identity: ReorderingCopy = (value) => value;
 
 export class DescribedMoves {
@@ -125,6 +126,8 @@ export class DescribedMoves {
   readonly orders = new IterationOrders(this.prints);
   /** True if a move was found to depend on the order of elements. */
   readsOrder = false;
+  /** The number of moves so far, without those that came from the cache. */
+  createdMoves = 0;
   /** All packets, indexed by id. */
   readonly packets: InternedPacket[] = [];
   /** The types of the messages that count as delivered as soon as they are sent. */
@@ -173,6 +176,7 @@ export class DescribedMoves {
       seenHi: fingerprinter.hi,
       seenLo: fingerprinter.lo,
       moves: undefined,
+      ofAction: undefined,
       onPacket: undefined,
       collected: 0,
     };
@@ -277,6 +281,18 @@ export class DescribedMoves {
     return moves;
   }
 
+  /** Returns the local moves of one action, without running the others. There must be no {@link collectedTypes}. */
+  movesOfAction(host: InternedHost, action: string): readonly DescribedMove[] {
+    const cached = host.ofAction?.get(action);
+    if (cached !== undefined) return cached;
+    const moves = this.#runActions(identity, host, undefined, this.packets, action);
+    this.#moveCount += 1 + moves.length;
+    if (!this.#usesCache) return moves;
+    host.ofAction ??= new Map();
+    host.ofAction.set(action, moves.length === 0 ? NONE : moves);
+    return moves;
+  }
+
   movesOnPacket(host: InternedHost, packet: InternedPacket): readonly DescribedMove[] {
     const cached = host.onPacket?.get(packet.id);
     if (cached !== undefined) return cached;
@@ -375,12 +391,13 @@ export class DescribedMoves {
     moves.push({ ...step, violation });
   }
 
-  /** Computes the moves from copies of the host and the packet, given the packets in `sent`. */
+  /** Computes the moves from copies of the host and the packet, given the packets in `sent`. `only` selects an action. */
   #runActions(
     copy: ReorderingCopy,
     host: InternedHost,
     packet: InternedPacket | undefined,
     sent = this.packets as readonly InternedPacket[],
+    only?: string,
   ): DescribedMove[] {
     const moves: DescribedMove[] = [];
     const base = copy(host.value);
@@ -389,6 +406,7 @@ export class DescribedMoves {
       collected === base.collected ? base : ({ ...base, collected } as HandlerHostState);
     const input = { packet: copy(packet?.value), now: 0 };
     for (const action of packet === undefined ? this.#localActions : this.#packetActions) {
+      if (only !== undefined && only !== action.name) continue;
       for (const choice of choicesOf(action, state, input)) {
         if (guardOf(action, state, input, choice) !== undefined) continue;
         const step: HandlerStep = stepOf(action, state, input, choice);
@@ -398,7 +416,8 @@ export class DescribedMoves {
       }
     }
     const { restart, mayRestart } = this.#protocol;
-    if (packet === undefined && restart !== undefined && mayRestart?.(state.me) !== false) {
+    const includesRestart = packet === undefined && (only ?? RESTART) === RESTART;
+    if (includesRestart && restart !== undefined && mayRestart?.(state.me) !== false) {
       moves.push(
         this.#createMove(RESTART, host, undefined, undefined, unchanged(restart(state)), state),
       );
@@ -420,6 +439,7 @@ export class DescribedMoves {
     step: HandlerStep,
     from: HandlerHostState,
   ): DescribedMove {
+    this.createdMoves++;
     const after =
       step.state === from
         ? before
@@ -477,7 +497,7 @@ export const areEquivalentMoves = (a: DescribedMove, b: DescribedMove): boolean 
   && a.sends.length === b.sends.length
   && a.sends.every((packet, index) => packet === b.sends[index]);
 
-const changesSomething = ({ before, after, sends }: DescribedMove): boolean =>
+export const changesSomething = ({ before, after, sends }: DescribedMove): boolean =>
   before !== after || sends.length > 0;
 
 /** Packets on different channels may be sent in any order. */

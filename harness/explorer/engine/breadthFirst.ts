@@ -18,6 +18,8 @@ import { collisionProbability, StateTable } from './stateTable.ts';
 export interface ExploreOptions {
   /** Stop after this many distinct states. */
   readonly maxStates?: number;
+  /** Beyond this many states, stop as at `maxStates` if most of them are not expanded yet: the end is then far off. */
+  readonly givesUpAfter?: number;
   /** Do not expand states that are this many steps from an initial state. */
   readonly maxDepth?: number;
   readonly maxSeconds?: number;
@@ -268,7 +270,10 @@ class BreadthFirstSearch<State, Label> {
     const { maxStates = Number.POSITIVE_INFINITY, maxSeconds = Number.POSITIVE_INFINITY } =
       this.#options;
     const { maxMemory = Number.POSITIVE_INFINITY } = this.#options;
-    if (this.#table.size >= maxStates) return 'maxStates';
+    const { givesUpAfter = Number.POSITIVE_INFINITY } = this.#options;
+    const { size } = this.#table;
+    const unexpanded = this.#level.length - index + this.#nextLevel.length;
+    if (size >= maxStates || (size >= givesUpAfter && 2 * unexpanded > size)) return 'maxStates';
     if (this.#table.bytes > maxMemory / 2) return 'maxMemory';
     if (this.#level.isCut || this.#nextLevel.isCut) return 'disk';
     if (this.#options.signal?.aborted) return 'signal';

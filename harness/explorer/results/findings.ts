@@ -11,8 +11,8 @@ import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { type ContainerEntry, contentsOf, mapParts } from '../../simulator/mutation/contents.ts';
 import type { InstanceResult } from '../exploreInstance.ts';
-import { pathOf } from '../firstStates.ts';
 import type { PathStep } from '../simulatedPath.ts';
+import { pathOf } from '../simulatedPath.ts';
 import { recordOfExplored } from './modelRecorder.ts';
 import {
   type BriefInstanceReport,

@@ -6,7 +6,7 @@
  */
 import type { Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
-import { distinctValue, shuffled, sweeps } from '../../simulator/clients/sweeps.ts';
+import { distinctValue, sweeps } from '../../simulator/clients/sweeps.ts';
 import type { Random } from '../../simulator/random.ts';
 import type { ClientProfile, NextShtRequest } from './client.ts';
 import { keysOf } from './keys.ts';
@@ -30,7 +30,7 @@ function* sweepRequests(all: readonly Key[], random: Random): Generator<NextShtR
 
 /** Returns a few adjacent ranges, each with a host. */
 function randomMoves(keys: readonly Key[], hosts: readonly EndPoint[], random: Random) {
-  const chosen = shuffled(keys, random).slice(0, 2 + random.below(MAX_RANGES_AWAY));
+  const chosen = random.shuffled(keys).slice(0, 2 + random.below(MAX_RANGES_AWAY));
   const bounds = keys.filter((key) => chosen.includes(key));
   return bounds.slice(1).map((high, index) => ({
     range: { low: bounds[index] as Key, high },
@@ -59,8 +59,8 @@ export function fillingProfiles(
     while (requestCount < keyCount) yield { content: { type: 'get', key: 0n }, host: root };
     for (;;) {
       const moves = randomMoves(keys, hosts.slice(1), random);
-      for (const { range, host } of shuffled(moves, random)) yield* move(range, root, host);
-      for (const { range, host } of shuffled(moves, random)) yield* move(range, host, root);
+      for (const { range, host } of random.shuffled(moves)) yield* move(range, root, host);
+      for (const { range, host } of random.shuffled(moves)) yield* move(range, host, root);
     }
   }
 

@@ -24,15 +24,9 @@ export function* sweeps<Key>(all: readonly Key[], random: Random): Generator<Swe
     const from = random.below(all.length - length + 1);
     const density = random.pick(DENSITIES);
     const ascending = all.slice(from, from + length).filter(() => random.happens(density));
-    const keys = random.pick([ascending, ascending.toReversed(), shuffled(ascending, random)]);
+    const keys = random.pick([ascending, ascending.toReversed(), random.shuffled(ascending)]);
     yield { keys, isFilling: count % 2 === 0 };
   }
-}
-
-export function shuffled<T>(items: readonly T[], random: Random): readonly T[] {
-  const result: T[] = [];
-  for (const item of items) result.splice(random.below(result.length + 1), 0, item);
-  return result;
 }
 
 /** A value of up to one of these lengths. Its bytes differ from those of other values throughout. */

@@ -106,10 +106,32 @@ export class TimedAttempts {
  * Returns the result of `work`, which may be run several times. Throws {@link NonTerminationError} if it exceeds
  * `maxMs` of processor time.
  */
-export function withinProcessorTime<Result>(maxMs: number, work: () => Result): Result {
+export const withinProcessorTime = <Result>(maxMs: number, work: () => Result): Result =>
+  withHeartbeat(maxMs, () => work());
+
+/**
+ * Returns the result of `work`, which may be run several times. Throws {@link NonTerminationError} if it computes for
+ * `maxMs` without polling its signal, which is aborted when `outer` is.
+ */
+export function withHeartbeat<Result>(
+  maxMs: number,
+  work: (signal: Pick<AbortSignal, 'aborted'>) => Result,
+  outer?: Pick<AbortSignal, 'aborted'>,
+): Result {
   for (const attempts = new TimedAttempts(2 * maxMs); ; ) {
+    const progress = { steps: 0, at: performance.now() };
+    const signal = {
+      get aborted() {
+        progress.steps++;
+        progress.at = performance.now();
+        return outer?.aborted === true;
+      },
+    };
     try {
-      return attempts.run(work);
+      return attempts.run(
+        () => work(signal),
+        () => progress,
+      );
     } catch (error) {
       if (error instanceof NonTerminationError || !(error instanceof AttemptTimeoutError))
         throw error;

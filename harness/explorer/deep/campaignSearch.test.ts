@@ -1,0 +1,190 @@
+import { expect, test } from 'vitest';
+import { decode, encode } from '../../../impl/framework/messageBytes.ts';
+import type { NetworkModel } from '../../../protocol/framework/described/network.ts';
+import { emptyTally } from '../../campaign/batch.ts';
+import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts';
+import type { CampaignOptions } from '../../campaign/generation/settings.ts';
+import { addDeepTally, emptyDeepTally, formatDeepTally } from '../../campaign/phases/deepSearch.ts';
+import { requestFor } from '../../campaign/phases/request.ts';
+import { verdictOf } from '../../campaign/verdict.ts';
+import lease from '../../examples/lease.ts';
+import mutex from '../../examples/mutex.ts';
+import { defineSystem } from '../../models/defineSystem.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+
+function search(system: System, options: CampaignOptions = {}, index = 0) {
+  const result = campaignAt(system).searchDeep?.({ index, seed: 1, options, randomSteps: 0 });
+  if (result === undefined) throw new Error('the system has no deep search');
+  return result;
+}
+
+/** The clause that the simulator reports for the search's counterexample. */
+function replayedClause(system: System, options?: CampaignOptions, index?: number) {
+  const { failure, tally } = search(system, options, index);
+  expect([tally.errors, tally.gaps]).toEqual([{}, {}]);
+  return failure && explainFailure(campaignAt(system, failure.level), failure).violation?.clause;
+}
+
+/** One host counts to 12, and the others record what arrives. */
+const counting = (network: NetworkModel, holds: (seen: readonly number[]) => boolean) =>
+  defineSystem({
+    name: 'counting',
+    hosts: [2, 3],
+    network,
+    messages: { count: { value: 'number' } },
+    initial: () => ({ sent: 0, seen: [] as number[] }),
+    actions: {
+      send({ state: { sent }, me, hosts, others, send, update }) {
+        if (me !== hosts[0] || sent === 12) return;
+        update({ sent: sent + 1 });
+        send(others, { type: 'count', value: sent });
+      },
+    },
+    on: {
+      count({ state: { seen }, message, update }) {
+        if (seen.length < 4) update({ seen: [...seen, message.value] });
+      },
+    },
+    invariants: { holds: ({ hosts }) => hosts.every(({ state }) => holds(state.seen)) },
+  });
+
+const hasNoDuplicate = (seen: readonly number[]) => new Set(seen).size === seen.length;
+const isSorted = (seen: readonly number[]) => seen.every((value, i) => value >= (seen[i - 1] ?? 0));
+const hasNoGap = (seen: readonly number[]) => seen.every((value, i) => value === i);
+
+test.each([
+  ['lossy', [true, true, true]],
+  ['reliable', [false, true, true]],
+  ['in order', [false, false, true]],
+  [
+    ['reliable', 'in order'],
+    [false, false, false],
+  ],
+] as const)('the network %j has exactly its faults', (network, expected) => {
+  const found = [hasNoDuplicate, isSorted, hasNoGap].map(
+    (holds) => replayedClause(counting(network, holds)) !== undefined,
+  );
+  expect(found).toEqual(expected);
+});
+
+test('searches rotate through the sizes, unless an option fixes one', () => {
+  const system = counting(['reliable', 'in order'], hasNoGap);
+  const tally = [0, 1]
+    .map((index) => search(system, {}, index).tally)
+    .reduce(addDeepTally, emptyDeepTally());
+  expect(formatDeepTally(tally)).toEqual([expect.stringMatching(/situations of 2 or 3 hosts\.$/)]);
+  expect(search(system, { hosts: 3 }).tally.sizes).toEqual({ 3: 1 });
+});
+
+test('a search does not depend on those before it', () => {
+  const first = search(mutex);
+  expect(first.tally.steps).toBeGreaterThan(1_000);
+  search(mutex, {}, 1);
+  expect(search(mutex)).toEqual(first);
+});
+
+test('time passes', () => {
+  expect(replayedClause(lease, { settings: { wrong: 'pause' } })).toContain('latest lease');
+  expect(replayedClause(lease)).toBeUndefined();
+});
+
+const COUNTER_MESSAGES = {
+  add: { id: 'number' },
+  added: { id: 'number', count: 'number' },
+} as const;
+
+/** Counts requests. The description loses the count from `breaksAt` on, and the implementation from `implBreaksAt`. */
+const counter = (breaksAt: number, implBreaksAt: number) =>
+  defineSystem({
+    name: 'counter',
+    hosts: 1,
+    messages: COUNTER_MESSAGES,
+    initial: () => ({ count: 0, id: 0 }),
+    on: {
+      add({ state, message: { id }, from, send, update }) {
+        if (id <= state.id) return;
+        const count = (state.count + 1) % breaksAt;
+        update({ count, id });
+        send(from, { type: 'added', id, count });
+      },
+    },
+    clients: {
+      count: 1,
+      sends: ['add'],
+      request: ({ id }) => ({ type: 'add', id }),
+      answers: (message, { id }) => message.type === 'added' && message.id === id,
+      machine: {
+        initial: 0,
+        handle: (count, { id }) => ({
+          state: count + 1,
+          reply: { type: 'added', id, count: count + 1 },
+        }),
+      },
+    },
+    implementation: {
+      create: () => ({
+        state: { count: 0, id: 0 },
+        receive(from, bytes, world) {
+          const { id } = decode(COUNTER_MESSAGES, bytes) ?? { id: 0 };
+          if (id <= this.state.id) return;
+          this.state = { count: (this.state.count + 1) % implBreaksAt, id };
+          world.send(from, encode(COUNTER_MESSAGES, { type: 'added', ...this.state }));
+        },
+      }),
+      state: ({ state }) => state,
+    },
+  });
+
+test('a client makes one request after another', () => {
+  expect(replayedClause(counter(3, 3))).toContain('one machine could have given every answer');
+});
+
+test('the implementation runs the paths of its model', () => {
+  expect(search(counter(1e9, 2)).failure).toMatchObject({
+    level: 'impl',
+    refusal: { boundary: 'B1' },
+  });
+  const { failure, tally } = search(counter(1e9, 1e9));
+  expect(failure).toBeUndefined();
+  expect(tally.implementationPaths).toBeGreaterThan(0);
+});
+
+test('the failure model restricts the restarts', () => {
+  const booting = (restarts: number) =>
+    defineSystem({
+      name: 'booting',
+      hosts: 2,
+      messages: {},
+      initial: () => ({ boots: 0, isUp: false }),
+      durable: ['boots'],
+      faults: { restarts },
+      actions: {
+        boot({ state, update }) {
+          if (!state.isUp) update({ boots: state.boots + 1, isUp: true });
+        },
+      },
+      invariants: { 'few boots': ({ hosts }) => hosts.every(({ state }) => state.boots < 4) },
+    });
+  expect(replayedClause(booting(2))).toBeUndefined();
+  expect(replayedClause(booting(3))).toContain('few boots');
+});
+
+test('a violation that the simulator does not reproduce is NOT GREEN', () => {
+  let calls = 0;
+  const { failure, tally: deep } = search(counting('lossy', () => ++calls !== 10));
+  expect(failure).toBeUndefined();
+  const tally = { ...emptyTally(), behaviours: 1, steps: 1, specSteps: 1 };
+  const verdicts = [tally, { ...tally, deep }].map((each) =>
+    verdictOf({}, { tally: each, failure, never: [] }),
+  );
+  expect(verdicts).toEqual(['green', 'incomplete']);
+});
+
+test('only a campaign of some length searches, and `guided` adds nothing to it', () => {
+  const service = campaignAt(mutex);
+  const searches = [{}, { time: 5 }, { runs: 300 }, { runs: 299 }].map(
+    (choices) => requestFor(service, {}, choices).searchesDeep === true,
+  );
+  expect(searches).toEqual([true, true, true, false]);
+  expect(requestFor(service, {}, { guided: true }).guided).toBe(false);
+});

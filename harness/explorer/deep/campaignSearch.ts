@@ -1,0 +1,197 @@
+/**
+ * # One deep search of a campaign
+ *
+ * Chooses an instance and the limits, searches, and has the simulator confirm a violation. Each search has a new model,
+ * so that its memory is bounded, and its result does not depend on what its thread has run before.
+ */
+import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import type { Violation } from '../../../spec/framework/verdict.ts';
+import { type CampaignFailure, violationKey } from '../../campaign/behaviour/failure.ts';
+import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
+import type { CampaignSettings } from '../../campaign/generation/settings.ts';
+import {
+  type DeepSearchRequest,
+  type DeepSearchResult,
+  emptyDeepTally,
+} from '../../campaign/phases/deepSearch.ts';
+import { HANG_TIMEOUT_MS } from '../../campaign/phases/exploration.ts';
+import type { AnyCampaignService } from '../../campaign/services.ts';
+import { Random } from '../../simulator/random.ts';
+import { NonTerminationError, withHeartbeat } from '../../simulator/supervision/stepTimeout.ts';
+import { DescribedModel, type DescribedState } from '../described/describedModel.ts';
+import type { DescribedMove } from '../described/describedMoves.ts';
+import { type Behaviour, withLeadIn } from '../engine/model.ts';
+import { type SimulatedInstance, type SystemExploration, settingsBySize } from '../exploration.ts';
+import { failureOf, pathOf, simulatePath } from '../simulatedPath.ts';
+import { DeepSearch } from './deepSearch.ts';
+import { implementationDriver } from './implementationPath.ts';
+
+interface SearchedSystem {
+  readonly exploration: SystemExploration;
+  /** The values of the settings that a campaign varies. */
+  readonly varied: Readonly<Record<string, readonly SettingValue[]>>;
+  readonly protocol: AnyCampaignService;
+  /** Present if the campaign checks an implementation. */
+  readonly implementation?: AnyCampaignService | undefined;
+}
+
+/** With these limits, a search takes somewhat less time than the two batches of random behaviours around it. */
+const WORK_PER_RANDOM_STEP = 1.6;
+const MIN_WORK = 25_000;
+const MAX_WORK = 80_000;
+
+/** A search that sees stale packets has more situations to get through. It gets more work, and the others less. */
+const WORK_FACTORS = { withStalePackets: 1.4, without: 0.7 };
+
+const HUNG =
+  'the deep search hung, because a function of the description does not return in some state';
+
+/** Adds the deep search to the campaigns of a description, of which one is at the level of the protocol. */
+export function withDeepSearch(
+  campaigns: readonly AnyCampaignService[],
+  exploration: SystemExploration,
+  varied: SearchedSystem['varied'],
+): readonly AnyCampaignService[] {
+  const protocol = campaigns.find(({ level }) => level === 'protocol') as AnyCampaignService;
+  return campaigns.map((campaign) => {
+    const implementation = campaign === protocol ? undefined : campaign;
+    const system = { exploration, varied, protocol, implementation };
+    return { ...campaign, searchDeep: (request) => new CampaignSearch(system, request).run() };
+  });
+}
+
+/** The end of a search, before the simulator has seen its behaviours. */
+interface Finished {
+  readonly model: DescribedModel;
+  readonly simulated: SimulatedInstance<unknown>;
+  readonly violation: Violation | undefined;
+  /** The one that leads to the violation, or else those for the implementation. */
+  readonly behaviours: readonly Behaviour<DescribedState, DescribedMove>[];
+}
+
+class CampaignSearch {
+  readonly #system: SearchedSystem;
+  readonly #request: DeepSearchRequest;
+  readonly #tally = emptyDeepTally();
+
+  constructor(system: SearchedSystem, request: DeepSearchRequest) {
+    this.#system = system;
+    this.#request = request;
+  }
+
+  run(): DeepSearchResult {
+    const { signal, stepTimeoutMs } = this.#request;
+    const tally = this.#tally;
+    let finished: Finished | undefined;
+    try {
+      finished =
+        stepTimeoutMs === undefined
+          ? this.#search(signal)
+          : withHeartbeat(HANG_TIMEOUT_MS, (heartbeat) => this.#search(heartbeat), signal);
+    } catch (error) {
+      if (error instanceof NonTerminationError) tally.gaps[HUNG] = 1;
+      else tally.errors[String(Object(error).message ?? error).split('\n')[0] ?? ''] = 1;
+    }
+    if (finished === undefined) return { tally };
+    const { violation } = finished;
+    const failure = violation
+      ? this.#confirm(finished, violation)
+      : this.#runImplementation(finished);
+    return { tally, failure };
+  }
+
+  #search(signal: DeepSearchRequest['signal']): Finished | undefined {
+    const { exploration, implementation } = this.#system;
+    const { index, seed, randomSteps } = this.#request;
+    const [instance] = exploration.instances(this.#settings(), { isSampled: true });
+    const model = instance?.model();
+    const simulated = instance?.simulated;
+    if (!(model instanceof DescribedModel) || simulated === undefined) return undefined;
+    const { timesOf } = simulated;
+    // The sizes alternate, so this alternates in pairs: no, yes, yes, no, no, and so on.
+    const seesStalePackets = (index + 1) % 4 >= 2;
+    const work = Math.min(MAX_WORK, Math.max(MIN_WORK, WORK_PER_RANDOM_STEP * randomSteps));
+    const search = new DeepSearch(model, {
+      seed,
+      maxWork: work * (seesStalePackets ? WORK_FACTORS.withStalePackets : WORK_FACTORS.without),
+      seesStalePackets,
+      clockOf: timesOf && (({ value }) => timesOf(value).clock),
+      signal,
+    });
+    const violation = search.run();
+    const forImplementation = () => (implementation ? search.recentBehaviours() : []);
+    const behaviours = violation ? [search.latestBehaviour()] : forImplementation();
+    this.#tally.steps = search.steps;
+    this.#tally.situations = search.situations;
+    this.#tally.sizes[model.hosts.protocol.hosts.length] = 1;
+    return { model, simulated, violation, behaviours };
+  }
+
+  /** Every second search has the first size, and the other sizes take turns. Settings that are not fixed are random. */
+  #settings(): CampaignSettings {
+    const { exploration, varied } = this.#system;
+    const { index, seed, options } = this.#request;
+    const { hosts, settings } = options;
+    const [first, ...others] = settingsBySize(exploration, {
+      ...settings,
+      ...(hosts !== undefined && { hosts }),
+    });
+    const fixed =
+      (index % 2 === 0 ? first : others[Math.floor(index / 2) % others.length]) ?? first;
+    const random = new Random(~seed);
+    const chosen = Object.entries(varied).map(([name, values]) => [
+      name,
+      fixed?.[name] ?? random.pick(values),
+    ]);
+    return { ...fixed, ...Object.fromEntries(chosen) };
+  }
+
+  #confirm(finished: Finished, { failed }: Violation): CampaignFailure | undefined {
+    const { protocol } = this.#system;
+    for (const { config, path } of pathsOf(finished)) {
+      const outcome = simulatePath(protocol.behaviours(config), path);
+      if (outcome?.violation !== undefined) return this.#failureOf(protocol, config, outcome);
+    }
+    this.#tally.gaps[
+      `the deep search violated "${failed}", which the simulator did not reproduce`
+    ] = 1;
+    return undefined;
+  }
+
+  #runImplementation(finished: Finished): CampaignFailure | undefined {
+    const { implementation } = this.#system;
+    const { signal, stepTimeoutMs } = this.#request;
+    for (const { config, path } of pathsOf(finished)) {
+      if (implementation === undefined || signal?.aborted) break;
+      const driver = implementationDriver(path, finished.simulated.encode);
+      const outcome = implementation
+        .behaviours(config)
+        .drive?.(driver, { schedule: true, stepTimeoutMs });
+      this.#tally.implementationPaths++;
+      if (outcome?.violation !== undefined) return this.#failureOf(implementation, config, outcome);
+    }
+    return undefined;
+  }
+
+  /** Returns `undefined` if there is no violation, or if the campaign has its counterexample already. */
+  #failureOf(
+    service: AnyCampaignService,
+    config: unknown,
+    outcome: BehaviourOutcome,
+  ): CampaignFailure | undefined {
+    const { known, signal, shrinkSignal = signal, onShrink } = this.#request;
+    if (outcome.violation === undefined || known?.has(violationKey(outcome.violation)))
+      return undefined;
+    const failure = failureOf(service, config, outcome, shrinkSignal, onShrink);
+    onShrink?.(0);
+    return failure;
+  }
+}
+
+function* pathsOf({ model, simulated, behaviours }: Finished) {
+  const initials = [...model.initial()];
+  for (const behaviour of behaviours) {
+    const config = simulated.configAt?.(initials.indexOf(behaviour.initial)) ?? simulated.config;
+    yield { config, path: pathOf(model, withLeadIn(model, behaviour), simulated.timesOf) };
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * # The search for deep violations
+ *
+ * A deep bug needs several unlikely events in a row, and a random behaviour has the product of their probabilities.
+ * This search keeps the shortest behaviour for each situation (`situations.ts`), returns to one that it has rarely
+ * seen, and continues it for a few episodes (`episodes.ts`). So each unlikely event needs luck only once.
+ *
+ * Returning comes from Go-Explore (Ecoffet and others, 2019). Episodes come from Twins (Bano and others, 2021), and
+ * from testing with communication closure (Drăgoi and others, 2020).
+ */
+import type { Verdict } from '../../../spec/framework/verdict.ts';
+import { Random } from '../../simulator/random.ts';
+import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
+import type { DescribedMove, InternedHost } from '../described/describedMoves.ts';
+import type { Behaviour, BehaviourStep } from '../engine/model.ts';
+import { Archive } from './archive.ts';
+import { Episodes, type Position, startAt } from './episodes.ts';
+import { drawProjections } from './projections.ts';
+import { Situations } from './situations.ts';
+
+export interface DeepSearchOptions {
+  readonly seed: number;
+  /** The limit of steps, handler runs and packet checks together. It bounds both time and memory. */
+  readonly maxWork: number;
+  /** Whether situations include stale packets. That finds bugs in recovery, and slows the search for others. */
+  readonly seesStalePackets: boolean;
+  /** Reads a host's clock, if the model has time. */
+  readonly clockOf?: ((host: InternedHost) => number) | undefined;
+  /** Polled before each continuation, which also serves as a heartbeat. */
+  readonly signal?: Pick<AbortSignal, 'aborted'> | undefined;
+}
+
+const EPISODES_PER_CONTINUATION = 3;
+
+/** With fewer situations than this, they reveal little about the model. The search then also returns to rare states. */
+const FEW_SITUATIONS = 1_000;
+
+const RECENT_BEHAVIOURS = 100;
+
+/** Longer behaviours are not continued. */
+const MAX_DEPTH = 300;
+
+/** The work of running a handler and of checking a packet, where a step is 1. */
+const MOVE_COST = 1;
+const PACKET_CHECK_COST = 0.2;
+
+/** The probability of a new start from an initial state, if there are several. */
+const STARTS_AFRESH = 0.05;
+
+/** A small model is exhausted once this many continuations have found no new situation and no new move. */
+const MAX_FRUITLESS_CONTINUATIONS = 1_000;
+
+/** Invariants of packets take time for each packet in flight, so they are checked at this share of the ends. */
+const CHECKS_PACKETS = 0.25;
+
+export class DeepSearch {
+  readonly #model: DescribedModel;
+  readonly #options: DeepSearchOptions;
+  readonly #random: Random;
+  readonly #initials: readonly DescribedState[];
+  readonly #situations: Situations;
+  readonly #archives: readonly Archive[];
+  /** Keyed by the exact states of the hosts. See {@link FEW_SITUATIONS}. */
+  readonly #exactStates = new Archive();
+  readonly #episodes: Episodes;
+  readonly #recentEnds: Position[] = [];
+  #continuations = 0;
+  #situationCount = 0;
+
+  /** The result depends on what the model has cached, so the model must be new. */
+  constructor(model: DescribedModel, options: DeepSearchOptions) {
+    const random = new Random(options.seed);
+    this.#model = model;
+    this.#options = options;
+    this.#random = random;
+    this.#initials = [...model.initial()];
+    const start = startAt(random.pick(this.#initials));
+    const projections = drawProjections(start.state.hosts, random, {
+      clockOf: options.clockOf,
+      hasQuorums: model.hasQuorums,
+    });
+    this.#situations = new Situations(
+      projections,
+      start.state,
+      options.seesStalePackets ? model : undefined,
+    );
+    this.#archives = projections.map(() => new Archive());
+    this.#episodes = new Episodes(model, random, start, (position) => this.#record(position));
+    this.#record(start);
+  }
+
+  get steps(): number {
+    return this.#episodes.steps;
+  }
+
+  get work(): number {
+    const { createdMoves, packetChecks } = this.#model;
+    return this.steps + MOVE_COST * createdMoves + PACKET_CHECK_COST * packetChecks;
+  }
+
+  get situations(): number {
+    return this.#situationCount;
+  }
+
+  /** Searches up to the limit of work, or to the first violation, which {@link latestBehaviour} then leads to. */
+  run(): Verdict {
+    const model = this.#model;
+    const episodes = this.#episodes;
+    const { maxWork, signal } = this.#options;
+    let fruitless = 0;
+    while (this.work < maxWork && fruitless < MAX_FRUITLESS_CONTINUATIONS) {
+      if (signal?.aborted) break;
+      const foundBefore = this.#situationCount + model.createdMoves;
+      episodes.run(this.#pickStart(), EPISODES_PER_CONTINUATION);
+      this.#recentEnds[this.#continuations++ % RECENT_BEHAVIOURS] = episodes.position;
+      if (episodes.violation !== undefined) return episodes.violation;
+      const violation =
+        this.#random.happens(CHECKS_PACKETS) && model.checkState(episodes.position.state);
+      if (violation) return violation;
+      fruitless = this.#situationCount + model.createdMoves > foundBefore ? 0 : fruitless + 1;
+    }
+    return undefined;
+  }
+
+  latestBehaviour(): Behaviour<DescribedState, DescribedMove> {
+    return this.#behaviourTo(this.#episodes.position);
+  }
+
+  /** The behaviours of the latest continuations. Each passes through a rare situation. */
+  recentBehaviours(): readonly Behaviour<DescribedState, DescribedMove>[] {
+    return this.#recentEnds.map((position) => this.#behaviourTo(position));
+  }
+
+  #pickStart(): Position {
+    const random = this.#random;
+    if (this.#initials.length > 1 && random.happens(STARTS_AFRESH))
+      return startAt(random.pick(this.#initials));
+    if (this.#situationCount < FEW_SITUATIONS && random.happens(0.5))
+      return this.#exactStates.visitRare(random);
+    return random.pick(this.#archives).visitRare(random);
+  }
+
+  #record(position: Position): void {
+    if (position.depth > MAX_DEPTH) return;
+    if (this.#situationCount < FEW_SITUATIONS) {
+      const hash = position.state.hosts.reduce((sum, { lo }) => (sum + lo) | 0, 0);
+      this.#exactStates.record(hash, position, this.#continuations);
+    }
+    const situations = this.#situations;
+    situations.observe(position);
+    let index = 0;
+    for (const archive of this.#archives) {
+      const situation = situations.hashes[index++] as number;
+      if (archive.record(situation, position, this.#continuations)) this.#situationCount++;
+    }
+  }
+
+  #behaviourTo({ initial, trail }: Position): Behaviour<DescribedState, DescribedMove> {
+    const moves: DescribedMove[] = [];
+    for (let rest = trail; rest !== undefined; rest = rest.previous) moves.push(rest.move);
+    const steps: BehaviourStep<DescribedState, DescribedMove>[] = [];
+    let state = initial;
+    for (const move of moves.reverse()) {
+      state = this.#model.take(state, move);
+      steps.push({ action: move.action, label: move, state });
+    }
+    return { initial, steps };
+  }
+}

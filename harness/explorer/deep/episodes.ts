@@ -1,0 +1,320 @@
+/**
+ * # Episodes
+ *
+ * An episode is one spontaneous step, such as a timeout, a restart, a request or a late packet, and the messages that
+ * it causes within a random group of hosts. They are delivered wave by wave, and the episode may end before any wave.
+ * All other packets stay delayed. A few episodes thus make the partial elections and partial writes that a deep bug
+ * needs, where independent random deliveries would need luck at every step.
+ */
+import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
+import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import type { Verdict } from '../../../spec/framework/verdict.ts';
+import type { Random } from '../../simulator/random.ts';
+import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
+import {
+  changesSomething,
+  type DescribedMove,
+  type InternedHost,
+  type InternedPacket,
+} from '../described/describedMoves.ts';
+import { CLIENT_SENDS, OUTSIDE } from '../hosts/hostSteps.ts';
+
+/** A behaviour, from its last move backwards. It keeps no states, which would take much memory. */
+export interface Trail {
+  readonly move: DescribedMove;
+  readonly previous: Trail | undefined;
+}
+
+/** A packet that has not arrived. */
+export interface DelayedPacket {
+  readonly packet: InternedPacket;
+  /** The sender's state after it has sent the packet. */
+  readonly sender: InternedHost;
+  /** A cache for `situations.ts`: a later state of the sender, and a bit for each field that has regressed there. */
+  comparedWith: InternedHost;
+  regressed: number;
+}
+
+/** The end of a behaviour, from which the search can continue. */
+export interface Position {
+  readonly initial: DescribedState;
+  readonly trail: Trail | undefined;
+  readonly state: DescribedState;
+  /** The number of moves, without those in which time passes. */
+  readonly depth: number;
+  readonly delayed: readonly DelayedPacket[];
+  /** The number of requests that each client has made. */
+  readonly requests: Readonly<Record<string, number>>;
+}
+
+export const startAt = (initial: DescribedState): Position => ({
+  initial,
+  trail: undefined,
+  state: initial,
+  depth: 0,
+  delayed: [],
+  requests: {},
+});
+
+const ARRIVES_LATE = 'a packet arrives late';
+
+/** The weights of the kinds of spontaneous steps; 1 for an action. A timer's period plays no part. */
+const WEIGHTS: Readonly<Record<string, number>> = {
+  [ARRIVES_LATE]: 1.5,
+  [RESTART]: 0.5,
+  [TICK]: 2,
+};
+
+/** Each continuation multiplies or divides each weight by up to e to this power, as in swarm testing. */
+const WEIGHT_SPREAD = 2;
+
+const JOINS_GROUP = 0.7;
+const KEEPS_GROUP = 0.5;
+/** Some episodes run to their end, so that a protocol of many rounds gets through them. */
+const RUNS_TO_END = 0.3;
+const ENDS_BEFORE_WAVE = 0.4;
+const FOLLOWS_UP = 0.9;
+/** The probability that a late packet is one that has not arrived before. */
+const IS_FIRST_DELIVERY = 0.7;
+const MAX_WAVES = 12;
+/** Bounds a wave in which every message causes a broadcast. */
+const MAX_WAVE_SIZE = 32;
+const MAX_FOLLOW_UPS = 3;
+const MAX_DELAYED = 32;
+const MAX_TICKS = 32;
+const LATE_PACKET_ATTEMPTS = 8;
+
+/** Called after each move that may lead to another situation. */
+type OnChange = (position: Position) => void;
+
+export class Episodes {
+  position: Position;
+  /** Once it is set, the position no longer changes. */
+  violation: Verdict;
+  steps = 0;
+  readonly #model: DescribedModel;
+  readonly #random: Random;
+  readonly #onChange: OnChange;
+  readonly #kinds: readonly string[];
+  readonly #indices: readonly number[];
+  #weights: number[] = [];
+  #group: readonly boolean[] = [];
+  #nextWave: InternedPacket[] = [];
+
+  constructor(model: DescribedModel, random: Random, start: Position, onChange: OnChange) {
+    this.position = start;
+    this.#model = model;
+    this.#random = random;
+    this.#onChange = onChange;
+    this.#kinds = [...model.spontaneousActions, ARRIVES_LATE];
+    this.#indices = start.state.hosts.map((_, index) => index);
+  }
+
+  /** Continues from a position with new weights. */
+  run(from: Position, episodes: number): void {
+    const random = this.#random;
+    this.position = from;
+    this.#weights = this.#kinds.map(
+      (kind) => (WEIGHTS[kind] ?? 1) * Math.exp(WEIGHT_SPREAD * (2 * random.fraction() - 1)),
+    );
+    for (let count = 0; count < episodes && this.violation === undefined; count++) {
+      this.#nextWave = [];
+      const hostIndex = this.#takeSpontaneousStep();
+      if (hostIndex === undefined) return;
+      this.#spreadFrom(hostIndex);
+    }
+  }
+
+  #spreadFrom(origin: number): void {
+    const random = this.#random;
+    if (!this.#group[origin] || !random.happens(KEEPS_GROUP))
+      this.#group = this.#indices.map(
+        (hostIndex) => hostIndex === origin || random.happens(JOINS_GROUP),
+      );
+    const runsToEnd = random.happens(RUNS_TO_END);
+    for (let wave = 0; wave < MAX_WAVES && this.#nextWave.length > 0; wave++) {
+      if (!runsToEnd && random.happens(ENDS_BEFORE_WAVE)) return;
+      const packets = this.#nextWave.filter(({ destination }) => this.#group[destination]);
+      this.#nextWave = [];
+      for (const packet of random.shuffled(packets).slice(0, MAX_WAVE_SIZE)) this.#deliver(packet);
+    }
+  }
+
+  /** Draws kinds of steps by weight until one is possible. Returns the host that has stepped. */
+  #takeSpontaneousStep(): number | undefined {
+    const weights = [...this.#weights];
+    for (let left = weights.length; left > 0; left--) {
+      const index = weightedIndex(weights, this.#random);
+      weights[index] = 0;
+      const hostIndex = this.#takeKind(this.#kinds[index] as string);
+      if (hostIndex !== undefined) return hostIndex;
+    }
+    return undefined;
+  }
+
+  #takeKind(kind: string): number | undefined {
+    if (kind === ARRIVES_LATE) return this.#deliverLatePacket();
+    if (kind === CLIENT_SENDS) return this.#sendRequest();
+    if (kind === TICK) return this.#wait();
+    return this.#random.shuffled(this.#indices).find((hostIndex) => {
+      const move = this.#pickMove(hostIndex, kind);
+      if (move !== undefined) this.#takeAndFollowUp(move);
+      return move !== undefined;
+    });
+  }
+
+  #pickMove(hostIndex: number, action: string): DescribedMove | undefined {
+    const moves = this.#model.movesOfAction(this.position.state, hostIndex, action);
+    return moves.length === 0 ? undefined : this.#random.pick(moves.filter(changesSomething));
+  }
+
+  /** Lets time pass for all hosts. Short waits are the most likely. */
+  #wait(): number {
+    const length = Math.floor(MAX_TICKS ** (this.#random.fraction() ** 2));
+    for (let tick = 0; tick < length; tick++) {
+      for (const hostIndex of this.#indices) {
+        const move = this.#pickMove(hostIndex, TICK);
+        if (move !== undefined) this.#take(move);
+      }
+    }
+    if (this.violation === undefined) this.#onChange(this.position);
+    return this.#random.pick(this.#indices);
+  }
+
+  /** A client makes its next request, or retries its open one, at a host that reacts to it. */
+  #sendRequest(): number | undefined {
+    const random = this.#random;
+    const { state, requests } = this.position;
+    const client = random.pick(this.#model.clientNames);
+    const isOpen = state.memory.value.calls?.open[client] !== undefined;
+    const id = (requests[client] ?? 0) + (isOpen ? 0 : 1);
+    const moves = this.#model.requestMoves(state, client, {
+      id,
+      choose: (all) => random.pick(all),
+    });
+    for (const move of random.shuffled(moves)) {
+      const packet = move.sends[0] as InternedPacket;
+      if (!this.#model.movesTowards(state, packet).some(changesSomething)) continue;
+      this.position = { ...this.position, requests: { ...requests, [client]: id } };
+      this.#take(move);
+      this.#nextWave = [];
+      this.#deliver(packet);
+      return packet.destination;
+    }
+    return undefined;
+  }
+
+  #deliverLatePacket(): number | undefined {
+    const { state } = this.position;
+    for (let attempt = 0; attempt < LATE_PACKET_ATTEMPTS; attempt++) {
+      const packet = this.#pickLatePacket();
+      if (packet === undefined) return undefined;
+      const moves = this.#model.movesTowards(state, packet);
+      if (!moves.some(({ before, after }) => before !== after || !packet.stays)) continue;
+      this.#deliver(packet);
+      return packet.destination;
+    }
+    return undefined;
+  }
+
+  /** Prefers a packet that has not arrived yet, and else a recent one. */
+  #pickLatePacket(): InternedPacket | undefined {
+    const random = this.#random;
+    const { state, delayed, depth } = this.position;
+    if (delayed.length > 0 && random.happens(IS_FIRST_DELIVERY)) return random.pick(delayed).packet;
+    let { trail } = this.position;
+    let back = Math.floor((depth + 1) * random.fraction() ** 2);
+    while (trail && (back-- > 0 || trail.move.sends.length === 0)) trail = trail.previous;
+    const recent = trail && random.pick(trail.move.sends);
+    const { all } = state.inFlight;
+    if (recent !== undefined && (recent.stays || all.includes(recent))) return recent;
+    return random.pick(all);
+  }
+
+  /** In an ordered channel, the earlier packets arrive first, or are lost. */
+  #deliver(packet: InternedPacket): void {
+    while (this.violation === undefined) {
+      const moves = this.#model.movesTowards(this.position.state, packet);
+      if (moves.length === 0) return;
+      const move = this.#random.pick(moves);
+      if (!packet.stays || changesSomething(move)) this.#takeAndFollowUp(move);
+      if (move.packet === packet) return;
+    }
+  }
+
+  /** A host usually goes on at once with what a step has enabled, unless that has a delay. */
+  #takeAndFollowUp(first: DescribedMove): void {
+    let move: DescribedMove | undefined = first;
+    for (let count = 0; move !== undefined && count <= MAX_FOLLOW_UPS; count++) {
+      const before = this.position.state;
+      this.#take(move);
+      if (move.before === move.after || this.violation !== undefined) return;
+      move = this.#followUpOf(move, before);
+    }
+  }
+
+  #followUpOf(move: DescribedMove, before: DescribedState): DescribedMove | undefined {
+    const model = this.#model;
+    const hostIndex = move.before.place;
+    if (model.eagerActions.length === 0 && move.timeouts.length === 0) return undefined;
+    const timers = move.timeouts.filter(({ delay }) => delay === 0);
+    const actions = [...model.eagerActions, ...timers.map(({ action }) => actionOfHandler(action))];
+    if (actions.length === 0 || !this.#random.happens(FOLLOWS_UP)) return undefined;
+    for (const action of this.#random.shuffled(actions)) {
+      const next = action === move.action ? undefined : this.#pickMove(hostIndex, action);
+      if (next === undefined) continue;
+      const isTimer = !model.eagerActions.includes(action);
+      // An action that was enabled all along stands for a spontaneous event, such as a timeout.
+      if (isTimer || !model.movesOfAction(before, hostIndex, action).some(changesSomething))
+        return next;
+    }
+    return undefined;
+  }
+
+  #take(move: DescribedMove): void {
+    if (this.violation !== undefined) return;
+    const model = this.#model;
+    const { initial, trail: previous, state: before, depth, delayed, requests } = this.position;
+    const state = model.take(before, move);
+    const isTick = move.action === TICK;
+    this.steps++;
+    this.violation = model.checkStep() ?? model.checkHosts(state);
+    for (const packet of move.sends)
+      if (packet.destination !== OUTSIDE) this.#nextWave.push(packet);
+    this.position = {
+      initial,
+      trail: { move, previous },
+      state,
+      depth: isTick ? depth : depth + 1,
+      delayed: delayedAfter(delayed, move),
+      requests,
+    };
+    const isChanged = move.before !== move.after || state.memory !== before.memory;
+    if (isChanged && !isTick && this.violation === undefined) this.#onChange(this.position);
+  }
+}
+
+/** Removes the packet that a move has received or lost, and adds those that it has sent to hosts. */
+function delayedAfter(
+  before: readonly DelayedPacket[],
+  { packet: received, after: sender, sends }: DescribedMove,
+): readonly DelayedPacket[] {
+  if (received === undefined && sends.length === 0) return before;
+  const delayed = before.filter(({ packet }) => packet !== received && !sends.includes(packet));
+  for (const packet of sends) {
+    if (packet.destination !== OUTSIDE)
+      delayed.push({ packet, sender, comparedWith: sender, regressed: 0 });
+  }
+  return delayed.length > MAX_DELAYED ? delayed.slice(-MAX_DELAYED) : delayed;
+}
+
+/** At least one weight must be positive. */
+function weightedIndex(weights: readonly number[], random: Random): number {
+  let rest = random.fraction() * weights.reduce((sum, weight) => sum + weight, 0);
+  for (const [index, weight] of weights.entries()) {
+    rest -= weight;
+    if (rest < 0) return index;
+  }
+  return weights.findLastIndex((weight) => weight > 0);
+}

@@ -1,0 +1,246 @@
+/**
+ * # Situations: system states without their numbers and names
+ *
+ * A situation records how the hosts compare in the fields of a projection: whose number is greater, whose list is a
+ * prefix, which lists diverge. It may also record which hosts have *stale* packets: delayed ones that would still have an
+ * effect, although their sender has regressed since. The hosts of such a state look harmless.
+ *
+ * A situation does not depend on the order of the hosts.
+ */
+import type { DescribedModel, DescribedState } from '../described/describedModel.ts';
+import type { InternedHost } from '../described/describedMoves.ts';
+import { mix } from '../described/fingerprinter.ts';
+import type { DelayedPacket, Position } from './episodes.ts';
+import type { Comparison, Field, Projection } from './projections.ts';
+import { hasRegressed, magnitudeOf, relationOf } from './relations.ts';
+
+/** Strings beyond this number are data rather than phases, and all look the same. */
+const MAX_STRINGS = 64;
+
+/**
+ * With more hosts than this, there are too many ways in which they can relate. Most projections then record only which
+ * relations occur, and one in `COUNTS_EVERY` also how often.
+ */
+const MAX_COUNTED_HOSTS = 3;
+const COUNTS_EVERY = 8;
+
+const TAGS = { other: 0, me: 1, host: 2, true: 3, false: 4, absent: 5, firstString: 6 };
+
+/** One comparison between all hosts, in the latest state. */
+class RelationMatrix {
+  /** Row by row. The diagonal describes the host itself. */
+  readonly cells: Int32Array;
+  /** A random odd factor for hashes. */
+  readonly factor: number;
+  hasChanged = true;
+  readonly #left: Field;
+  readonly #right: Field;
+  readonly #lefts: unknown[];
+  readonly #rights: unknown[];
+
+  constructor([left, right]: Comparison, index: number, hosts: number) {
+    this.cells = new Int32Array(hosts * hosts);
+    this.factor = mix(index + 1) | 1;
+    this.#left = left;
+    this.#right = right;
+    this.#lefts = Array.from({ length: hosts }, () => Number.NaN);
+    this.#rights = [...this.#lefts];
+  }
+
+  /** Recomputes a host's row and column. `describe` returns the diagonal for a single field. */
+  update(host: InternedHost, describe: Describe, hasViewChanged: boolean): void {
+    const hostIndex = host.place;
+    const isSingleField = this.#left === this.#right;
+    const left = isSingleField ? this.#left.read(host) : magnitudeOf(this.#left.read(host));
+    const right = isSingleField ? left : magnitudeOf(this.#right.read(host));
+    const lefts = this.#lefts;
+    const rights = this.#rights;
+    const { length } = lefts;
+    if (left !== lefts[hostIndex] || right !== rights[hostIndex]) {
+      lefts[hostIndex] = left;
+      rights[hostIndex] = right;
+      for (let other = 0; other < length; other++) {
+        if (other === hostIndex) continue;
+        this.#set(hostIndex * length + other, relate(left, rights[other]));
+        this.#set(other * length + hostIndex, relate(lefts[other], right));
+      }
+    } else if (!hasViewChanged) return;
+    this.#set(
+      hostIndex * length + hostIndex,
+      isSingleField ? describe(left, host) : relate(left, right),
+    );
+  }
+
+  #set(index: number, relation: number): void {
+    if (this.cells[index] === relation) return;
+    this.cells[index] = relation;
+    this.hasChanged = true;
+  }
+}
+
+type Describe = (value: unknown, host: InternedHost) => number;
+
+/** The diagonal has strings and booleans by value. A field that a role lacks relates to nothing. */
+const relate = (a: unknown, b: unknown): number =>
+  b === undefined || !(typeof a === 'number' || typeof a === 'object') ? 0 : relationOf(a, b);
+
+type Receivers = Pick<DescribedModel, 'changesReceiver'>;
+
+interface Projected {
+  readonly matrices: readonly RelationMatrix[];
+  /** The bits of its fields in {@link DelayedPacket.regressed}. */
+  readonly mask: number;
+  readonly countsPairs: boolean;
+  hostsHash: number;
+}
+
+export class Situations {
+  /** The situation of the latest position, for each projection. */
+  readonly hashes: Int32Array;
+  readonly #projected: readonly Projected[];
+  readonly #matrices: readonly RelationMatrix[];
+  readonly #fields: readonly Field[];
+  readonly #receivers: Receivers | undefined;
+  readonly #names: ReadonlySet<string>;
+  readonly #strings = new Map<string, number>();
+  readonly #sums: Int32Array;
+  #hosts: readonly InternedHost[] = [];
+  #view: unknown;
+
+  /** Without `receivers`, situations do not include stale packets. */
+  constructor(
+    projections: readonly Projection[],
+    { hosts }: DescribedState,
+    receivers: Receivers | undefined,
+  ) {
+    const fields = [...new Set(projections.flat(2))];
+    const matrices = new Map<number, RelationMatrix>();
+    const matrixOf = (comparison: Comparison): RelationMatrix => {
+      const key = fields.indexOf(comparison[0]) * fields.length + fields.indexOf(comparison[1]);
+      const matrix = matrices.get(key) ?? new RelationMatrix(comparison, key, hosts.length);
+      matrices.set(key, matrix);
+      return matrix;
+    };
+    this.#projected = projections.map((projection, index) => ({
+      matrices: projection.map(matrixOf),
+      mask: projection.reduce((mask, [field]) => mask | bitOf(fields.indexOf(field)), 0),
+      countsPairs: hosts.length <= MAX_COUNTED_HOSTS || index % COUNTS_EVERY === 0,
+      hostsHash: 0,
+    }));
+    this.#receivers = receivers;
+    this.#fields = fields;
+    this.#matrices = [...matrices.values()];
+    this.#names = new Set(hosts.map(({ seen }) => seen.name));
+    this.#sums = new Int32Array(hosts.length ** 2);
+    this.hashes = new Int32Array(projections.length);
+  }
+
+  /** Updates {@link hashes}. Only the fields that differ from the previous position are compared again. */
+  observe(position: Position): void {
+    const { state } = position;
+    const { view } = state.memory.value;
+    const hasViewChanged = view !== this.#view;
+    this.#view = view;
+    for (const host of state.hosts) {
+      if (host === this.#hosts[host.place] && !hasViewChanged) continue;
+      for (const matrix of this.#matrices) matrix.update(host, this.#describe, hasViewChanged);
+    }
+    this.#hosts = state.hosts;
+    const stale = this.#staleFields(position);
+    const callsHash = this.#hashOfCalls(state);
+    let index = 0;
+    for (const projected of this.#projected) {
+      if (projected.matrices.some(hasChanged)) projected.hostsHash = this.#hashOfHosts(projected);
+      const staleHash = stale?.reduce((sum, fields) => sum + mix(fields & projected.mask), 0) ?? 0;
+      // Open calls multiply the situations, so only every second projection has them.
+      this.hashes[index] = projected.hostsHash + staleHash + (index % 2) * callsHash;
+      index++;
+    }
+    for (const matrix of this.#matrices) matrix.hasChanged = false;
+  }
+
+  /** Hashes each ordered pair of hosts: how the two relate, and what each is by itself. */
+  #hashOfHosts({ matrices, countsPairs }: Projected): number {
+    const sums = this.#sums.fill(0);
+    for (const { cells, factor } of matrices) {
+      for (let index = 0; index < sums.length; index++)
+        sums[index] = (sums[index] as number) + Math.imul(cells[index] as number, factor);
+    }
+    const count = this.#hosts.length;
+    const seen: number[] = [];
+    let hash = 0;
+    for (let host = 0; host < count; host++) {
+      const own = Math.imul(mix((sums[host * count + host] as number) + 1), 3);
+      let row = 0;
+      for (let other = 0; other < count; other++) {
+        const theirs = mix((sums[other * count + other] as number) + 1);
+        const relation = other === host ? 1 : (sums[host * count + other] as number);
+        const pair = mix((own + mix((theirs + relation) | 0)) | 0) >> 1;
+        if (!countsPairs && seen.includes(pair)) continue;
+        if (!countsPairs) seen.push(pair);
+        row = (row + pair) | 0;
+      }
+      hash = (hash + (countsPairs ? mix(row) : row)) | 0;
+    }
+    return hash;
+  }
+
+  /** For each host, the fields in which it has regressed since it sent a stale packet. */
+  #staleFields({ state, delayed }: Position): readonly number[] | undefined {
+    if (this.#receivers === undefined) return undefined;
+    let fields: number[] | undefined;
+    for (const each of delayed) {
+      const hostIndex = each.sender.place;
+      const added = this.#regressedFields(each) & ~(fields?.[hostIndex] ?? 0);
+      if (added === 0 || !this.#receivers.changesReceiver(state, each.packet)) continue;
+      fields ??= state.hosts.map(() => 0);
+      fields[hostIndex] = (fields[hostIndex] as number) | added;
+    }
+    return fields;
+  }
+
+  #hashOfCalls({ memory }: DescribedState): number {
+    const open = memory.value.calls?.open;
+    let sum = 0;
+    for (const client in open) sum += mix(this.#tagOfString(open[client]?.type ?? ''));
+    return sum | 0;
+  }
+
+  #regressedFields(delayed: DelayedPacket): number {
+    const { sender } = delayed;
+    const now = this.#hosts[sender.place];
+    if (now === undefined || now === delayed.comparedWith) return delayed.regressed;
+    let regressed = 0;
+    let index = 0;
+    for (const { read } of this.#fields) {
+      if (hasRegressed(read(sender), read(now))) regressed |= bitOf(index);
+      index++;
+    }
+    delayed.comparedWith = now;
+    delayed.regressed = regressed;
+    return regressed;
+  }
+
+  /** A list is compared with the view. The name of a host is only that of the host itself, or another. */
+  readonly #describe: Describe = (value, { seen }) => {
+    if (typeof value === 'boolean') return value ? TAGS.true : TAGS.false;
+    if (value === undefined || value === null) return TAGS.absent;
+    if (Array.isArray(value))
+      return Array.isArray(this.#view) ? relationOf(value, this.#view) : TAGS.other;
+    if (typeof value !== 'string') return TAGS.other;
+    if (this.#names.has(value)) return value === seen.name ? TAGS.me : TAGS.host;
+    return this.#tagOfString(value);
+  };
+
+  #tagOfString(text: string): number {
+    const strings = this.#strings;
+    if (!strings.has(text) && strings.size < MAX_STRINGS)
+      strings.set(text, TAGS.firstString + strings.size);
+    return strings.get(text) ?? TAGS.other;
+  }
+}
+
+const hasChanged = (matrix: RelationMatrix): boolean => matrix.hasChanged;
+
+/** Fields may share a bit, which only merges some situations. */
+const bitOf = (field: number): number => 1 << (field % 30);
