@@ -57,6 +57,11 @@ export interface BehaviourRunOptions {
    * can go backwards without a restart.
    */
   readonly asWritten?: boolean;
+  /**
+   * Replays a schedule leniently. For each event it has a payload from `received`, and the event receives the packet
+   * that is most like it. Hosts wait for timers that are not yet due.
+   */
+  readonly wanted?: readonly unknown[] | undefined;
   /** Records which states are reached, and may cut the behaviour short. */
   readonly coverage?: StateCoverage | undefined;
   /** Aborts the run, which then throws `Stopped` instead of returning an outcome. */
@@ -78,6 +83,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   readonly #events: ScheduledEvent[] | undefined;
   /** For each event of a replayed schedule, the links on which it sent packets. */
   #sent: string[][] | undefined;
+  #received: unknown[] | undefined;
   readonly #recorder: BehaviourRecorder<Payload, P> | undefined;
   readonly #stepsBefore: number[] = [];
   #anyStateSteps = 0;
@@ -125,12 +131,19 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
 
   replay(schedule: Schedule): BehaviourOutcome {
     this.#sent = this.#events && [];
+    this.#received = this.#events && [];
     let liveness: LivenessResult | undefined;
     const violation = this.#catchViolation(() => {
       const onHeal = (fairness: HealPlan) => this.#recordHeal(fairness);
       const onSent = ({ src, dst }: P) => this.#sent?.at(-1)?.push(linkOf(src, dst));
-      const { signal, asWritten } = this.#options;
-      liveness = replaySchedule(this.#world, schedule, { onHeal, onSent, signal, asWritten });
+      const { signal, asWritten, wanted } = this.#options;
+      liveness = replaySchedule(this.#world, schedule, {
+        onHeal,
+        onSent,
+        signal,
+        asWritten,
+        wanted,
+      });
     });
     return this.#outcome(endOf(violation, liveness), emptyFaultCounts());
   }
@@ -225,6 +238,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
           ? this.#scheduleAtHeal
           : this.#events && { events: this.#events },
       ...(this.#sent && { sent: this.#sent }),
+      ...(this.#received && { received: this.#received }),
       ...(this.#events && record && { stepsBefore: this.#stepsBefore }),
       transcript: this.#options.transcript && record ? transcriptOf(record) : [],
       ...(record && { record, roles: this.#roles(record) }),
@@ -260,6 +274,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         this.#events?.push(toScheduledEvent(event, world));
         if (recorder !== undefined) this.#stepsBefore.push(recorder.count);
         this.#sent?.push([]);
+        this.#received?.push(event.type === 'step' ? event.packet?.msg : undefined);
         if (event.type === 'send') digest?.packet(event.packet);
         recorder?.event(event);
       },

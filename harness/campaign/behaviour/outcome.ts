@@ -96,6 +96,8 @@ interface BehaviourOutputs {
   readonly schedule: Schedule | undefined;
   /** For each event of a replayed schedule, the links on which it sent packets. */
   readonly sent?: readonly SentLinks[];
+  /** For each event of a replayed schedule, the payload of the packet that it received, if any. */
+  readonly received?: readonly unknown[];
   /** The complete behaviour. */
   readonly record?: BehaviourRecord;
   /** For each event of the schedule, the number of the record's steps before it. */

@@ -26,7 +26,8 @@ import { type HealPlan, healPlan } from '../../simulator/faults/plan.ts';
 import { type MachineFault, machineFault, PLAIN_FAULT } from '../../simulator/hosts/machine.ts';
 import { Simulation } from '../../simulator/simulation.ts';
 import type { SimWorld } from '../../simulator/world.ts';
-import type { SimPacket, WorldEvent } from '../../simulator/worldEvent.ts';
+import type { ActionChoice, SimPacket, WorldEvent } from '../../simulator/worldEvent.ts';
+import { substitutePacket } from './substitutePacket.ts';
 
 const back = z.int().min(0);
 
@@ -133,6 +134,7 @@ interface ReplayOptions<P> {
   readonly onSent: (packet: P) => void;
   readonly signal: Pick<AbortSignal, 'aborted'> | undefined;
   readonly asWritten: boolean | undefined;
+  readonly wanted?: readonly unknown[] | undefined;
 }
 
 /**
@@ -142,10 +144,12 @@ interface ReplayOptions<P> {
 export function replaySchedule<Payload, P extends SimPacket<Payload>>(
   world: SimWorld<Payload, P>,
   { events, thenFair, healsAt }: Schedule,
-  { onHeal, onSent, signal, asWritten = false }: ReplayOptions<P>,
+  { onHeal, onSent, signal, asWritten = false, wanted }: ReplayOptions<P>,
 ): Simulation<Payload, P>['livenessResult'] {
   const replayer = new Replayer(world, onSent, asWritten);
-  for (const event of events) replayer.apply(event);
+  // The clock readings after healing are fixed, so a wait would put timers beyond them.
+  replayer.waitsForTimers = wanted !== undefined && thenFair === undefined;
+  for (const [index, event] of events.entries()) replayer.apply(event, wanted?.[index]);
   world.checkAll();
   if (thenFair === undefined) return undefined;
   const fairness = healsAt === undefined ? thenFair : replayer.advanceTo(healsAt, thenFair);
@@ -172,16 +176,25 @@ export function replayStart<Payload, P extends SimPacket<Payload>>(
   );
 }
 
+/** How long a host waits for a timer. Round numbers keep the clock readings legible. */
+const WAITS_MS = [100, 1_000, 10_000, 100_000, 1_000_000];
+
 class Replayer<Payload, P extends SimPacket<Payload>> {
   readonly arrived = new Set<P>();
   readonly #world: SimWorld<Payload, P>;
   /** The packets sent on each link, oldest first. */
   readonly #channels = new Map<string, P[]>();
+  /** The packets sent on all links, oldest first. */
+  readonly #packets: P[] = [];
 
   /** The hosts' clocks, if the specification refers to time. */
   readonly #clocks: readonly ClockConstraints[];
   readonly #onSent: (packet: P) => void;
   readonly #asWritten: boolean;
+  /** If true, a host whose timer is not yet due waits for it, unless the specification refers to time. */
+  waitsForTimers = false;
+  /** How long each host has waited. All its later clock readings are later by that much. */
+  readonly #waited = new Map<number, number>();
 
   constructor(world: SimWorld<Payload, P>, onSent: (packet: P) => void, asWritten: boolean) {
     this.#world = world;
@@ -193,7 +206,8 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
     if (machines !== undefined) machines.losable = world.expect()?.silent ?? 0;
   }
 
-  apply(event: ScheduledEvent): void {
+  /** With a `wanted` payload, a step receives the packet that is most like it. */
+  apply(event: ScheduledEvent, wanted?: unknown): void {
     const world = this.#world;
     if ('restart' in event) {
       this.#restart(world.names.indexOf(event.restart), event.fault);
@@ -212,25 +226,49 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
       const original = this.#channel(src, dst).at(-1 - back);
       if (original !== undefined) this.#post(world.repeat(event.from, event.to, original));
     } else {
-      this.#step(event);
+      this.#step(event, wanted);
     }
   }
 
-  #step(event: z.infer<typeof step>): void {
+  #step(event: z.infer<typeof step>, wanted: unknown): void {
     const { step: name, action, clock, time, receives } = event;
     const host = this.#world.names.indexOf(name);
-    const packet = receives && this.#channel(receives.src, name).at(-1 - receives.back);
+    const packet = receives && this.#packetFor(name, receives, wanted);
     if (host < 0 || (receives !== undefined && packet === undefined)) return;
     if (time !== undefined) this.#world.time = time;
-    const reading = time === undefined ? clock : this.#clockReading(host, clock);
+    const waited = this.#waited.get(host) ?? 0;
+    const reading = time === undefined ? clock + waited : this.#clockReading(host, clock);
     const choice = 'choice' in event ? { choice: fromJson(event.choice) } : {};
     const names = storedActionNames(this.#world.protocol.name);
     const move = action === undefined ? undefined : { action: names.decode(action), ...choice };
-    const sent = this.#world.again(host, packet, reading, move);
+    let sent = this.#world.again(host, packet, reading, move);
+    if (sent === undefined && move && !packet && time === undefined && this.waitsForTimers)
+      sent = this.#stepAfterWait(host, reading, move);
     if (sent !== undefined && time !== undefined) this.#clocks[host]?.read(reading, time);
     if (packet !== undefined) this.arrived.add(packet);
     for (const each of sent ?? []) this.#post(each);
     this.#resetClockIfRestarted(host);
+  }
+
+  #stepAfterWait(host: number, clock: number, move: ActionChoice): readonly P[] | undefined {
+    for (const wait of WAITS_MS) {
+      const sent = this.#world.again(host, undefined, clock + wait, move);
+      if (sent === undefined) continue;
+      this.#waited.set(host, (this.#waited.get(host) ?? 0) + wait);
+      return sent;
+    }
+    return undefined;
+  }
+
+  #packetFor(
+    dst: string,
+    { src, back }: { readonly src: string; readonly back: number },
+    wanted: unknown,
+  ): P | undefined {
+    const scheduled = this.#channel(src, dst).at(-1 - back);
+    if (wanted === undefined) return scheduled;
+    const inbox = this.#packets.filter((packet) => packet.dst === dst);
+    return substitutePacket(this.#world, inbox, { src, payload: wanted, scheduled });
   }
 
   #restart(host: number, fault: MachineFault | undefined): void {
@@ -272,6 +310,7 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
 
   #post(packet: P): void {
     this.#onSent(packet);
+    this.#packets.push(packet);
     this.#channel(packet.src, packet.dst).push(packet);
   }
 }

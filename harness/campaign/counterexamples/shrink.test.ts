@@ -73,14 +73,16 @@ describe('shrinking', () => {
     expect([endedEarly(false), endedEarly(true)]).toEqual([false, true]);
   });
 
-  test('stops when it stalls, and says so', () => {
-    const needed = 60;
+  test.each([
+    [40, false],
+    [80, true],
+  ])('with %i events that are all needed, ending early is %s', (needed, isEarly) => {
     const { behaviours, eventsReplayed } = fakeService((clocks) =>
       equal(clocks.slice(0, needed), upTo(needed)) ? VIOLATION : undefined,
     );
     const { schedule, endedEarly } = shrink(behaviours, scheduleOf(upTo(2 * needed)), VIOLATION);
-    expect([clocksOf(schedule), endedEarly]).toEqual([upTo(needed), true]);
-    expect(eventsReplayed()).toBeLessThan(45_000);
+    expect([clocksOf(schedule), endedEarly]).toEqual([upTo(needed), isEarly]);
+    expect(eventsReplayed()).toBeLessThan(60_000);
   });
 
   test('returns an empty schedule if no event is needed', () => {

@@ -4,7 +4,8 @@
  * Reduces a failing schedule to events that are all needed, by removing ever smaller parts and keeping each result that
  * still fails for the same reason. This is delta debugging (Zeller and Hildebrandt, 2002), without its search through
  * subsets alone, which never helps here. Before that, entire groups of events are removed: all events of one host,
- * action or sender. Clocks are frozen where possible, so that no host acts on a timeout.
+ * action or sender. Clocks are frozen where possible, so that no host acts on a timeout. Then the
+ * rewrites of `rewrites.ts` remove detours, which the removal of events alone cannot.
  *
  * The configuration is moved as close to the default as possible, with the fewest hosts and clients. `shrinkAll`
  * alternates between that (`simplerConfig`) and the removal of events (`Shrinker.cut`), until no event is removed.
@@ -16,23 +17,27 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { neededSteps } from '../../record/dependencies.ts';
 import type { Plan } from '../../simulator/faults/plan.ts';
 import type { Behaviours } from '../behaviour/behaviour.ts';
+import type { BehaviourRunOptions } from '../behaviour/behaviourRun.ts';
 import type { BehaviourOutcome } from '../behaviour/outcome.ts';
 import type { Schedule, ScheduledEvent } from '../behaviour/schedule.ts';
 import { EventList, withNamesSwapped, withoutNumbered } from '../behaviour/shrinkEvents.ts';
 import type { AnyCampaignService, TestCase } from '../services.ts';
+import {
+  type Rewrite,
+  withChoiceChanged,
+  withHostsSwapped,
+  withoutSpontaneousPair,
+} from './rewrites.ts';
 
 /**
  * The maximum number of events and steps replayed while shrinking: about a minute's work. It is not a time limit,
  * so that the result does not depend on the machine's load.
  */
 const EVENT_BUDGET = 1_000_000;
-/**
- * The fine pass stops once it has made this many attempts and replayed this many events and steps, and removed nothing.
- * Its cost is cubic in the number of events.
- */
-const STALL = { attempts: 100, events: 25_000 };
-/** A protocol round takes several steps, so windows of up to this many events are removed at every offset. */
-const MAX_WINDOW = 24;
+/** Up to this many events, every window and every pair is tried. The cost of that is cubic in the number of events. */
+const MAX_EXHAUSTIVE_EVENTS = 24;
+/** Up to this many events, rewrites are tried, at a quadratic cost. Above it, shrinking ends early. */
+const MAX_FINE_EVENTS = 64;
 
 /** Above this number of events, it pays to compute which ones the violation depends on. */
 const DEPENDENCY_THRESHOLD = 30;
@@ -109,7 +114,7 @@ export function shrinkAll(
   }
   return {
     ...shrinker.best,
-    endedEarly: shrinker.isExhausted || shrinker.hasSkippedAttempts,
+    endedEarly: shrinker.isExhausted || shrinker.size > MAX_FINE_EVENTS,
     config: simple,
   };
 }
@@ -175,18 +180,19 @@ const hasSameInvariant = (found: ShrinkTarget, wanted: ShrinkTarget): boolean =>
 /** The outermost clause, which for an invariant is its number. */
 const invariantOf = (clause: string): string => clause.split(': ', 1)[0] ?? clause;
 
+interface Attempt extends Pick<BehaviourRunOptions, 'wanted'> {
+  /** Changes to the schedule besides its events. */
+  readonly changes?: Partial<Schedule>;
+}
+
 class Shrinker {
   best: ShrinkResult;
   accepts: (found: ShrinkTarget) => boolean = () => true;
-  /** True if the latest fine pass stalled. */
-  hasSkippedAttempts = false;
   #behaviours: Behaviours;
   #events: EventList;
   readonly #signal: Signal | undefined;
   readonly #onProgress: ((events: number) => void) | undefined;
   #budget = EVENT_BUDGET;
-  #sinceRemoval = { attempts: 0, events: 0 };
-  #isFinePass = false;
   /** The violations of the schedules that were rejected, by digest. Passes repeat many attempts. */
   #rejected = new Map<string, ShrinkTarget | undefined>();
 
@@ -204,11 +210,9 @@ class Shrinker {
     this.#events = eventsOf(schedule, outcome);
   }
 
-  /** True if no attempt may be made. A stall ends only the fine pass; the budget and the signal end all shrinking. */
+  /** True if no attempt may be made. */
   get isExhausted(): boolean {
-    const { attempts, events } = this.#sinceRemoval;
-    const hasStalled = this.#isFinePass && attempts >= STALL.attempts && events >= STALL.events;
-    return hasStalled || this.#budget <= 0 || this.#signal?.aborted === true;
+    return this.#budget <= 0 || this.#signal?.aborted === true;
   }
 
   get size(): number {
@@ -233,6 +237,7 @@ class Shrinker {
       for (let index = 0; index < this.size; index++) {
         this.#tryIf(withoutWait(this.#events.all, index));
       }
+      if (this.size === before && before > MAX_EXHAUSTIVE_EVENTS) this.#cutSenders();
     }
     this.#cutFinely();
     for (let index = 0; index < this.size; index++) {
@@ -240,18 +245,49 @@ class Shrinker {
     }
   }
 
-  /** Removes every small window and every pair, until nothing changes. */
+  /** Runs the finer passes until none removes an event. After a removal it starts again with the first. */
   #cutFinely(): void {
-    this.#isFinePass = true;
-    for (let before = -1; before !== this.size; ) {
+    // After healing each host continues with its own clock, so the hosts of a liveness violation keep their parts.
+    const hosts = this.best.schedule.thenFair ? [] : (this.#behaviours.hosts ?? []);
+    const isShort = (): boolean => this.size <= MAX_EXHAUSTIVE_EVENTS;
+    const passes = [
+      () => this.#cutAllWindows(isShort() ? this.size : 1),
+      () => this.#simplifyFaults(),
+      () => this.#cutNumbered(),
+      () => isShort() && this.#cutPairs(),
+      () => this.#cutSenders(),
+      () => this.#rewrite((events, index) => withHostsSwapped(events, index, hosts)),
+      () => this.#rewrite(withChoiceChanged),
+      () => isShort() || this.#rewrite(withoutSpontaneousPair),
+    ];
+    for (let before = -1; before !== this.size && this.size <= MAX_FINE_EVENTS; ) {
       before = this.size;
-      for (let size = Math.min(MAX_WINDOW, before); size >= 1; size--) this.#cutWindows(size, 1);
-      if (this.size === before) this.#simplifyFaults();
-      if (this.size === before) this.#cutNumbered();
-      if (this.size === before) this.#cutPairs();
+      for (const pass of passes) if (this.size === before) pass();
     }
-    this.hasSkippedAttempts = this.isExhausted;
-    this.#isFinePass = false;
+  }
+
+  /** A protocol round takes several steps, so windows of up to `maxSize` events are removed at every offset. */
+  #cutAllWindows(maxSize: number): void {
+    for (let size = maxSize; size >= 1; size--) this.#cutWindows(size, 1);
+  }
+
+  /** Tries to remove each event, while the receivers of its packets get substitutes. */
+  #cutSenders(): void {
+    this.#rewrite((events, index) => [events.toSpliced(index, 1)]);
+  }
+
+  /** Tries the rewrites at each event, from the last to the first. */
+  #rewrite(rewritesAt: (events: Rewrite, index: number) => Iterable<Rewrite>): void {
+    for (let index = this.size - 1; index >= 0 && !this.isExhausted; index--) {
+      if (index >= this.size) continue;
+      const { received = [] } = this.best.outcome;
+      const current = this.#events.all.map((event, i) => ({ event, received: received[i] }));
+      for (const rewrite of rewritesAt(current, index)) {
+        const events = rewrite.map(({ event }) => event);
+        const wanted = rewrite.map((each) => each.received);
+        if (this.#try(events, { wanted })) break;
+      }
+    }
   }
 
   /** Removes, in one attempt, all steps that the violation does not depend on. */
@@ -261,7 +297,9 @@ class Shrinker {
     while (DEPENDENCY_THRESHOLD < this.size && this.size < before) {
       if (protocol === undefined || this.isExhausted) return;
       before = this.size;
-      const { record, stepsBefore = [] } = this.#replay(this.#scheduleOf(this.#events.all), true);
+      const { record, stepsBefore = [] } = this.#replay(this.#scheduleOf(this.#events.all), {
+        record: true,
+      });
       if (record === undefined || record.omitted > 0) return;
       const needed = neededSteps(record, protocol, refinement);
       this.#keep((_, event) => {
@@ -344,7 +382,7 @@ class Shrinker {
     const { healsAt = 0 } = this.best.schedule;
     const last = this.#events.all.findLast((event) => 'step' in event);
     const time = last !== undefined && 'step' in last ? (last.time ?? 0) : 0;
-    if (time < healsAt) this.#try(this.#events.all, { healsAt: time });
+    if (time < healsAt) this.#try(this.#events.all, { changes: { healsAt: time } });
   }
 
   /** Tries to replace machine faults with plain process kills. */
@@ -376,12 +414,9 @@ class Shrinker {
     return { ...this.best.schedule, events: [...events] };
   }
 
-  #replay(schedule: Schedule, record = false): BehaviourOutcome {
-    const outcome = this.#behaviours.replay(schedule, { schedule: true, record });
-    const events = schedule.events.length + outcome.seen.steps;
-    this.#budget -= events;
-    this.#sinceRemoval.attempts++;
-    this.#sinceRemoval.events += events;
+  #replay(schedule: Schedule, options: BehaviourRunOptions): BehaviourOutcome {
+    const outcome = this.#behaviours.replay(schedule, { ...options, schedule: true });
+    this.#budget -= schedule.events.length + outcome.seen.steps;
     return outcome;
   }
 
@@ -390,15 +425,15 @@ class Shrinker {
   }
 
   /** Adopts these events if their violation is accepted and the schedule does not grow. */
-  #try(events: readonly ScheduledEvent[], changes: Partial<Schedule> = {}): boolean {
+  #try(events: readonly ScheduledEvent[], { changes, wanted }: Attempt = {}): boolean {
     if (this.isExhausted) return false;
     const schedule = { ...this.#scheduleOf(events), ...changes };
-    const key = hash('sha1', JSON.stringify(schedule), 'base64');
+    const key = hash('sha1', JSON.stringify([schedule, wanted !== undefined]), 'base64');
     const isAccepted = (found?: ShrinkTarget): boolean =>
       found !== undefined && this.accepts(found);
     // A rejected schedule is replayed only if `accepts` has since been relaxed to allow its violation.
     if (this.#rejected.has(key) && !isAccepted(this.#rejected.get(key))) return false;
-    const outcome = this.#replay(schedule);
+    const outcome = this.#replay(schedule, { wanted });
     const { violation: found } = outcome;
     if (!isAccepted(found)) {
       this.#rejected.set(
@@ -410,10 +445,7 @@ class Shrinker {
     // Keep only the events that occurred; the replay skipped the others as impossible.
     const remaining = eventsOf(schedule, outcome);
     if (remaining.all.length > this.size) return false;
-    if (remaining.all.length < this.size) {
-      this.#sinceRemoval = { attempts: 0, events: 0 };
-      this.#onProgress?.(remaining.all.length);
-    }
+    if (remaining.all.length < this.size) this.#onProgress?.(remaining.all.length);
     this.#events = remaining;
     this.best = { schedule: { ...schedule, ...outcome.schedule }, outcome };
     return true;
