@@ -125,7 +125,10 @@ export const repeatPromise: RoleReceiver<AcceptorContext> = fromReplica('1a', {
   step: (r, _, src) => ({ state: r, sends: [send(r.constants, src, promiseOf(r.acceptor))] }),
 });
 
-/** `2b`: votes for a proposal, unless a higher ballot is promised, and sends the vote to all replicas. */
+/**
+ * Votes for a proposal, unless a higher ballot is promised. The vote is a `2b` to all replicas, or an `accepted` to the
+ * leader alone if the leader announces what is chosen.
+ */
 export const vote: RoleReceiver<AcceptorContext> = fromReplica('2a', {
   name: 'vote',
   isTaken: isAnyReplica,

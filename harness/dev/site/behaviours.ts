@@ -47,7 +47,7 @@ export function renderWalkthrough(
   site: SiteContext,
 ): string {
   const { record, shown } = walkthrough.run(stepsOf(walkthrough));
-  return `Select a step to see what it changes, and its source. Scroll the diagram for later steps.
+  return `Select a step to see what it changes, and its source.
 
 ${renderDiagram(`${record.system} ${page}`, record, site, shown)}`;
 }

@@ -11,6 +11,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 import { wholeNumber } from '../../commands/keyValueArguments.ts';
 import { requireFree } from '../../tools/local/ports.ts';
 import { buildSite, SITE } from './buildSite.ts';
+import { missingPages } from './missingPages.ts';
 
 interface Options {
   readonly build?: boolean;
@@ -34,6 +35,12 @@ async function serve(port: number, base: string): Promise<void> {
     base,
     appType: 'mpa',
     root: dirname(SITE),
+    plugins: [
+      {
+        name: 'missing-pages',
+        configurePreviewServer: ({ middlewares }) => void middlewares.use(missingPages(SITE, base)),
+      },
+    ],
     build: { outDir: basename(SITE) },
     preview: { host: '127.0.0.1', port, strictPort: true },
   });

@@ -12,17 +12,26 @@ const miniSearch = {
       const text = html.replace(/&#?\w+;/g, ' ');
       return [/--\w[\w-]*|\b\w+=/g, /[\p{L}\p{N}]+/gu].flatMap((term) => text.match(term) ?? []);
     },
+    // A heading names a property by its noun, such as "linearizability", and readers search for the adjective.
+    processTerm: (term: string): readonly string[] => {
+      const word = term.toLowerCase();
+      return [...new Set([word, word.replace(/(?<=[ai])bility$/, 'ble')])];
+    },
   },
   searchOptions: {
+    processTerm: (term: string): string => term.toLowerCase(),
     tokenize: (query: string): readonly string[] =>
       query.match(/--\w[\w-]*|\w+=|[\p{L}\p{N}]+/gu) ?? [],
     prefix: (_: string, index: number, terms: readonly string[]) => index === terms.length - 1,
     fuzzy: (term: string) => (/^\p{L}{6,}$/u.test(term) ? 1 : false),
     boost: { title: 3, text: 2, titles: 0.5 },
-    // The manual ranks above the sources, and an option's definition above its uses.
+    // The manual ranks above the sources, and a definition above its uses. An option is in a long table, whose
+    // matches count little, and even less if the query lacks the option's `=`.
     boostDocument: (page: string, term: string) => {
       if (/\/(?:spec|protocol|refinement|impl|harness)\//.test(page)) return 0.1;
-      return /^--|=$/.test(term) && /\/commands\/.*#.*options/.test(page) ? 3 : 1;
+      if (page.includes('/glossary.')) return 2.5;
+      if (!/\/commands\/.*#.*options/.test(page)) return 1;
+      return term.endsWith('=') ? 8 : term.startsWith('--') ? 3 : 1;
     },
   },
 };

@@ -159,6 +159,38 @@ test('an option, an error or a line of output is found in the manual, among the 
   }
 });
 
+test('the guide or the definition is the first result', async () => {
+  const page = await open('');
+  await page.getByRole('button', { name: 'Search' }).click();
+  const first = page.locator('.results > li:first-child .result');
+  for (const [query, link] of [
+    ['linearizable', /histories|glossary/],
+    ['storebytes', /commands\/.*#options/],
+  ] as const) {
+    await page.getByRole('searchbox').fill(query);
+    await expect.poll(() => first.getAttribute('href'), { timeout: 60_000 }).toMatch(link);
+  }
+});
+
+test('a diagram is shown from its first step, and the details of a selected step are in view', async () => {
+  const page = await open('life/rsl.html', { viewport: { width: 1280, height: 800 } });
+  await page.getByRole('option', { name: 'C vote' }).click();
+  const { y = 800 } = (await page.locator('#details h2').boundingBox()) ?? {};
+  expect(y).toBeLessThan(600);
+  await page.goto(`${address}why/highest-vote.html`);
+  const hiddenHeight = await page
+    .locator('.scroller')
+    .evaluate(({ scrollHeight, clientHeight }) => scrollHeight - clientHeight);
+  expect(hiddenHeight).toBeLessThan(20);
+});
+
+test("a folder's address leads to its index, and an unknown address to the site's own page", async () => {
+  expect((await fetch(`${address}why`)).url).toBe(`${address}why/`);
+  const response = await fetch(`${address}no/such/page`);
+  expect(response.status).toBe(404);
+  expect(await response.text()).toContain('IronFleet in TypeScript');
+});
+
 test('a port in use is reported, and Ctrl-C stops the server', async () => {
   const portHolder = createServer().listen(0, '127.0.0.1');
   await once(portHolder, 'listening');

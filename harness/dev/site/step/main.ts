@@ -11,11 +11,16 @@ const SYSTEMS: Readonly<Record<'lock' | 'paxos', () => Promise<SteppedSystem>>> 
   paxos: async () => (await import('./paxos.ts')).paxos,
 };
 
+/** The site changes pages without a reload, so a reader who comes back finds the same steps. */
+const views = new Map<keyof typeof SYSTEMS, StepView>();
+
 /** Renders a stepper for the system into `container`. */
 export async function startStepping(
   container: HTMLElement,
   system: keyof typeof SYSTEMS,
 ): Promise<void> {
   const root = container.shadowRoot ?? container.attachShadow({ mode: 'open' });
-  new StepView(root, await SYSTEMS[system]());
+  const view = views.get(system) ?? new StepView(await SYSTEMS[system]());
+  views.set(system, view);
+  view.showIn(root);
 }

@@ -127,3 +127,22 @@ test('with a wrong rule, Paxos chooses two values', async () => {
   expect(await specification.isVisible()).toBe(true);
   expect(errors).toEqual([]);
 });
+
+test('a double click is one step, the steps outlast the page, and the end of the example is neutral', async () => {
+  const [page, errors] = await open('paxos');
+  await press(page, 'lead ballot 2');
+  const packets = nextStepsPanel(page).getByRole('listitem');
+  const sent = await packets.count();
+  await page.getByRole('button', { name: 'lose' }).first().dblclick();
+  expect(await packets.count()).toBe(sent - 1);
+  await page.evaluate(() => {
+    const container = document.createElement('div');
+    document.body.replaceChildren(container);
+    return (Object(globalThis) as Global).step.startStepping(container, 'paxos');
+  });
+  expect(await packets.count()).toBe(sent - 1);
+  const suggested = page.locator('.suggested');
+  while ((await suggested.count()) > 0) await suggested.dispatchEvent('click');
+  expect(await page.getByRole('status').first().textContent()).toContain('no rule was violated');
+  expect(errors).toEqual([]);
+});

@@ -98,6 +98,13 @@ export class Stepper {
     return before === after ? [before] : [before, after];
   }
 
+  /** True if the selected mistake can leave the hosts stuck. */
+  get breaksLiveness(): boolean {
+    const [, , breaksLiveness = false] =
+      this.#system.mutations.find(([name]) => name === this.#rule) ?? [];
+    return breaksLiveness;
+  }
+
   /** True if every enabled step is a restart or ignores its packet. */
   get isDeadEnd(): boolean {
     const { state, violation } = this.#current;
@@ -207,9 +214,7 @@ export class Stepper {
    */
   example(): readonly Step[] {
     if (this.#rule === NO_MUTATION) return this.#shortestPath((hosts) => this.#system.goal(hosts));
-    const [, , breaksLiveness = false] =
-      this.#system.mutations.find(([name]) => name === this.#rule) ?? [];
-    if (!breaksLiveness) return this.#shortestPath();
+    if (!this.breaksLiveness) return this.#shortestPath();
     const loseAll = (): void => {
       for (const [packet, count] of this.inFlight) {
         for (let copy = 0; copy < count; copy++) this.lose(packet);

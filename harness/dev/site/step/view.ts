@@ -20,6 +20,12 @@ import { type Choice, Stepper } from './stepper.ts';
 /** The delay between the steps of a demonstration. */
 const DEMO_INTERVAL_MS = 1_200;
 
+/** Without a mistake that breaks liveness, the steps end only because the example is bounded. */
+const ENDS = {
+  stopped: 'No host can make progress.',
+  finished: 'This small example has no further steps, and no rule was violated.',
+};
+
 type Step = () => void;
 
 export class StepView {
@@ -46,7 +52,7 @@ export class StepView {
   /** Schedules the next step of a running demonstration. */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(root: ShadowRoot, system: SteppedSystem) {
+  constructor(system: SteppedSystem) {
     this.#system = system;
     this.#rules = element(
       'select',
@@ -61,6 +67,15 @@ export class StepView {
       ),
     );
     this.#stepper = this.#newStepper();
+    // A step replaces the buttons, so the second click of a double click would hit another one.
+    this.#nextSteps.addEventListener(
+      'click',
+      (event) => event.detail > 1 && event.stopPropagation(),
+      { capture: true },
+    );
+  }
+
+  showIn(root: ShadowRoot): void {
     const sheet = new CSSStyleSheet();
     sheet.replaceSync(`${pageStyle}\n${stepStyle}`);
     root.adoptedStyleSheets = [sheet];
@@ -83,7 +98,7 @@ export class StepView {
         'p',
         { class: 'specification' },
         element('span', { class: 'quiet' }, 'Specification: '),
-        system.specificationLabel,
+        this.#system.specificationLabel,
         this.#specification,
       ),
       this.#diagram,
@@ -142,9 +157,9 @@ export class StepView {
     this.#diagram.hidden = behaviour.steps.length === 0;
     if (!this.#diagram.hidden) showBehaviour(this.#diagram, behaviour);
     const violated = violation && clausesOf(violation)[0];
-    this.#status.className = violated !== undefined ? 'refused' : isDeadEnd ? 'stopped' : '';
-    const verdict =
-      violated !== undefined ? `✗ Violated: ${violated}.` : 'No host can make progress.';
+    const end = this.#stepper.breaksLiveness ? 'stopped' : 'finished';
+    this.#status.className = violated !== undefined ? 'refused' : isDeadEnd ? end : '';
+    const verdict = violated !== undefined ? `✗ Violated: ${violated}.` : ENDS[end];
     this.#status.replaceChildren(
       this.#formatLastEvent(behaviour),
       ...(this.#status.className === ''
