@@ -13,7 +13,7 @@ import { type Boundary, formatBoundary } from '../../refinement/framework/violat
 import { equal } from '../../spec/framework/equal.ts';
 import type { TranscriptLine } from '../record/foldTranscript.ts';
 import { wrap } from '../record/formatSessions.ts';
-import { effectsHeading, formatStepDetails } from '../record/transcript.ts';
+import { effectsHeading, stepDetailLines } from '../record/transcript.ts';
 import type { Level } from '../simulator/simulatedLevel.ts';
 import type { CampaignFailure } from './behaviour/failure.ts';
 import type {
@@ -185,15 +185,21 @@ function tables(request: CampaignRequest, tally: CampaignTally): readonly string
   ];
 }
 
-function formatWaivable(checks: WaivableChecks): readonly string[] {
+export const WAIVABLE_HEADING = 'Checks that can be waived, and how often they applied';
+
+const formatWaivable = (checks: WaivableChecks): readonly string[] => [
+  `${WAIVABLE_HEADING}:`,
+  table(waivableRows(checks)),
+];
+
+export function waivableRows(checks: WaivableChecks): readonly Row[] {
   const sorted = Object.entries(checks).sort(([a], [b]) => (a < b ? -1 : 1));
-  const rows = sorted.flatMap(([name, check]) => [
+  return sorted.flatMap(([name, check]) => [
     [name, showCount(check.applied), formatShare(shareOf(check))] as const,
     ...Object.entries(check.waived)
       .sort()
       .map(([when, count]) => [`  waived if ${when}`, showCount(count)] as const),
   ]);
-  return ['Checks that can be waived, and how often they applied:', table(rows)];
 }
 
 function formatAims(aimed: AimCounts): string {
@@ -286,7 +292,7 @@ export function formatExploredViolation(
   ].join('\n');
 }
 
-type Row = readonly [string, string, string?];
+export type Row = readonly [string, string, string?];
 
 function boundaryRows({ level }: CampaignRequest, tally: CampaignTally): readonly Row[] {
   const { checked, kept, undecided, unclear } = tally;
@@ -500,10 +506,12 @@ export function reportJson(request: CampaignRequest, result: CampaignResult): st
 /** A column of text is not made narrower than this. */
 const MIN_WRAP_WIDTH = 20;
 
+const widthOf = (cell: string): number => Math.max(...cell.split('\n').map(({ length }) => length));
+
 /** Wraps the last two columns, so that the table fits into `maxWidth`. The wider of them is narrowed first. */
 function fitRows(head: readonly string[], rows: readonly string[][], maxWidth: number): string[][] {
   const widths = head.map((_, index) =>
-    [head, ...rows].reduce((max, row) => Math.max(max, row[index]?.length ?? 0), 0),
+    [head, ...rows].reduce((max, row) => Math.max(max, widthOf(row[index] ?? '')), 0),
   );
   const [details = 0, spec = 0] = widths.splice(-2);
   const gaps = head.length * NO_BORDERS.middle.length;
@@ -511,7 +519,12 @@ function fitRows(head: readonly string[], rows: readonly string[][], maxWidth: n
   const specWidth = Math.min(spec, Math.max(available - details, Math.floor(available / 2)));
   widths.push(available - specWidth, specWidth);
   return rows.map((row) =>
-    row.map((cell, index) => wrap(cell, Math.max(MIN_WRAP_WIDTH, widths[index] ?? 0)).join('\n')),
+    row.map((cell, index) =>
+      cell
+        .split('\n')
+        .flatMap((line) => wrap(line, Math.max(MIN_WRAP_WIDTH, widths[index] ?? 0)))
+        .join('\n'),
+    ),
   );
 }
 
@@ -531,7 +544,7 @@ export function formatStepTable(steps: readonly TranscriptLine[], level?: Level)
       `${host} ${action}`.trimEnd(),
       `${clock ?? ''}`,
       ...(hasSources ? [source] : []),
-      formatStepDetails(each),
+      stepDetailLines(each).join('\n'),
       spec ?? '✗ violation',
     ];
   });

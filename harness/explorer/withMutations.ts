@@ -4,7 +4,12 @@
  * Every service lists mutations of its protocol, to show that the checkers kill the mutants. They also show what each
  * rule of a protocol is for: `ironfleet explore sht --wrong still-has-what-it-hands-on`.
  */
-import { type AnyMutation, findMutation, toSlug } from '../campaign/generation/mutation.ts';
+import {
+  type AnyMutation,
+  findMutation,
+  labelledChange,
+  toSlug,
+} from '../campaign/generation/mutation.ts';
 import { type CampaignSettings, LIST } from '../campaign/generation/settings.ts';
 import type { ExploredInstance, SystemExploration } from './exploration.ts';
 
@@ -43,8 +48,10 @@ export const withMutations = (
 
 function mutateInstance(
   { model, liveness, ...instance }: ExploredInstance,
-  { name, change, survives }: AnyMutation,
+  mutation: AnyMutation,
 ): ExploredInstance {
+  const { name, survives } = mutation;
+  const change = labelledChange(mutation);
   return {
     ...instance,
     about: [

@@ -55,6 +55,7 @@ import { checkHandlers, withPureFunctions } from './pureFunctions.ts';
 import type { PurityCheck } from './purityCheck.ts';
 import type { ClientsProgress } from './retryingClient.ts';
 import { type AnyConfiguration, configurationOf, programOf } from './roles.ts';
+import { plantedMistakeIn } from './wrongRule.ts';
 
 const DEFAULT_CLIENTS = 2;
 
@@ -152,7 +153,19 @@ export class DescribedProtocol {
   }
 
   #handlers(options: RefinementOptions, ticks?: TickOptions): HandlerProtocol {
-    return handlerProtocol(this.description.name, this.description, this.configuration, {
+    const mistake = plantedMistakeIn(this.description, this.configuration, (configuration) => {
+      const correct = this.#handlersIn(configuration, options, ticks);
+      return ticks ? withTicks(correct, ticks) : correct;
+    });
+    return { ...this.#handlersIn(this.configuration, options, ticks), ...(mistake && { mistake }) };
+  }
+
+  #handlersIn(
+    configuration: AnyConfiguration,
+    options: RefinementOptions,
+    ticks: TickOptions | undefined,
+  ): HandlerProtocol {
+    return handlerProtocol(this.description.name, this.description, configuration, {
       begins: this.beginning,
       consumes: this.channels !== undefined,
       ...(ticks && { hasTicks: true, timeOf: (host) => timesOf(host, ticks.length).time }),

@@ -7,3 +7,10 @@ test('the slice of a liveness violation includes all steps before the network he
   expect(nearestSteps(causalSlice(record as never))).toEqual([0, 1, 2, 29]);
   expect(nearestSteps(causalSlice({ ...record, violation: { step: 29 } } as never))).toEqual([29]);
 });
+
+test('the slice follows the fields that guards read', () => {
+  const steps = [[], [], [{ field: 'promises', steps: [0], onlyGuard: true }]].map((dependsOn) => ({
+    dependsOn,
+  }));
+  expect(nearestSteps(causalSlice({ steps, violation: { step: 2 } } as never))).toEqual([0, 2]);
+});

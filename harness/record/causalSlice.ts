@@ -16,8 +16,8 @@ export interface CausalSlice {
 
 /**
  * Returns the transitive dependencies of the violation, or of the last step if there is none. Distance counts the
- * fields on the path, each written by one step and read by a later one; a packet adds no distance. Guard-only
- * dependencies are not followed. Programs have no fields, so there each packet and each timer counts.
+ * fields on the path, each written by one step and read by a later one; a packet adds no distance. A field
+ * counts whether the step's guard or its effect read it. Programs have no fields, so there each packet and each timer counts.
  *
  * For a liveness violation, all steps before the network healed are included if they are few. A restart writes nothing
  * that a later step reads, yet without it the other steps would have had their effect.
@@ -39,15 +39,18 @@ export function dependencySlice({
     for (let index = frontier.pop(); index !== undefined; index = frontier.pop()) {
       if (distances.has(index) || index < 0) continue;
       distances.set(index, distance);
-      for (const { field, steps: earlier, onlyGuard } of steps[index]?.dependsOn ?? []) {
-        if (!onlyGuard)
-          (field === undefined && !isProgramLevel ? frontier : nextFrontier).push(...earlier);
+      for (const { field, steps: earlier } of steps[index]?.dependsOn ?? []) {
+        (field === undefined && !isProgramLevel ? frontier : nextFrontier).push(...earlier);
       }
     }
     frontier = nextFrontier;
   }
   if (step === undefined && healed <= MAX_NEAR_STEPS && !isProgramLevel) {
     for (let index = 0; index < healed; index++) distances.set(index, 0);
+  }
+  // A cause at which a planted mistake takes effect is always shown.
+  for (const [index, distance] of distances) {
+    if (steps[index]?.mistake !== undefined) distances.set(index, Math.min(distance, 1));
   }
   const sorted = [...distances.values()].sort((a, b) => a - b);
   const next = sorted[isProgramLevel ? MAX_NEAR_PROGRAM_STEPS : MAX_NEAR_STEPS];

@@ -26,6 +26,7 @@ import {
 } from './cells.ts';
 import { explainStep, takenStepAt } from './explainStep.ts';
 import { findLostStep } from './findLostStep.ts';
+import { withMistakeMarked } from './plantedMistake.ts';
 import type { BehaviourRecord, Dependency, RecordedStep, RecordedViolation } from './record.ts';
 
 /** The analysis is slow, so it covers at most this many steps. */
@@ -35,7 +36,8 @@ const MAX_WORK = 10_000_000;
 
 /**
  * Returns the record with `dependsOn` filled in: first for the steps that led to the violation, then for the latest
- * others. With `refinement`, it also finds the causes of a clause that refers to all hosts.
+ * others. With `refinement`, it also finds the causes of a clause that refers to all hosts. It marks the steps of a
+ * planted mistake, too.
  */
 export function withDependencies(
   record: BehaviourRecord,
@@ -46,9 +48,10 @@ export function withDependencies(
   const analysis = new DependencyAnalysis(record, protocol, refinement);
   const { byStep, violationDependencies } = analysis;
   analysis.analyse(steps.map((_, index) => steps.length - 1 - index));
+  const marked = withMistakeMarked(record, protocol);
   return {
-    ...record,
-    steps: steps.map((step, index) => ({ ...step, dependsOn: byStep.get(index) ?? [] })),
+    ...marked,
+    steps: marked.steps.map((step, index) => ({ ...step, dependsOn: byStep.get(index) ?? [] })),
     ...(violation && {
       violation: {
         ...violation,

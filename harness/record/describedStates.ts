@@ -47,28 +47,32 @@ function formatAssignments(path: string, from: unknown, to: unknown): readonly s
   return [`${path} = ${show(to, MAX_VALUE_CHARS)}`];
 }
 
+/** Names every changed field. If the text would be too long, the longest assignments lose their values. */
 function formatChanges(before: unknown, after: unknown): string {
-  try {
-    return diffFields(before, after)
-      .flatMap(({ path, from, to }) => formatAssignments(path.slice(1), from, to))
-      .join(', ');
-  } catch (error) {
-    // A handler may have stored something that cannot be compared.
-    if (error instanceof TypeError) return show(after);
-    throw error;
+  const fields = diffFields(before, after)
+    // States distinguish -0 from 0, but readers do not.
+    .filter(({ from, to }) => from !== to)
+    .map(({ path, from, to }) => ({
+      name: path.slice(1),
+      text: formatAssignments(path.slice(1), from, to === 0 ? 0 : to).join(', '),
+    }));
+  const joined = (): string => fields.map(({ text }) => text).join(', ');
+  for (const field of fields.toSorted((a, b) => b.text.length - a.text.length)) {
+    const excess = joined().length - MAX_CHANGES_CHARS;
+    const length = Math.max(field.text.length - excess - 1, `${field.name} = `.length);
+    if (length + 1 < field.text.length) field.text = `${field.text.slice(0, length)}…`;
   }
+  return joined();
 }
 
 /**
- * Formats a step's changes, such as `at = 2, isDirty = false`. Returns `undefined` if its packets and the
- * specification's state already explain it, or if the implementation deviated from its description.
+ * Formats a step's changes, such as `at = 2, isDirty = false`. Returns `undefined` if there are none, or if the
+ * implementation deviated from its description.
  */
 export function changedFields(record: BehaviourRecord, step: RecordedStep): string | undefined {
   const before = fieldsOf(step.before);
   const after = fieldsOf(step.after);
   if (before === undefined || after === undefined) return undefined;
-  const showsSpecState = record.initial.text !== '';
-  if (showsSpecState && step.sent.length > 0) return undefined;
   const { step: violatingStep = -1, boundary = '' } = record.violation ?? {};
   if (record.steps[violatingStep] === step && IMPLEMENTATION_BOUNDARY.test(boundary))
     return undefined;
@@ -89,9 +93,13 @@ export function ghostRecorder(monitor: {
 }
 
 export function truncatedChanges(before: unknown, after: unknown): string | undefined {
-  const text = formatChanges(before, after);
-  if (text === '') return undefined;
-  return text.length > MAX_CHANGES_CHARS ? `${text.slice(0, MAX_CHANGES_CHARS - 1)}…` : text;
+  try {
+    return formatChanges(before, after) || undefined;
+  } catch (error) {
+    // A handler may have stored something that cannot be compared.
+    if (error instanceof TypeError) return show(after, MAX_CHANGES_CHARS);
+    throw error;
+  }
 }
 
 /** Formats a step's choices, such as `1, "red"`. */

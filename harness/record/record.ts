@@ -20,6 +20,8 @@ export interface BehaviourRecord {
   readonly source: 'simulation' | 'trace' | 'explorer' | 'prover';
   /** The configuration under which the behaviour ran, if any. */
   readonly config?: unknown;
+  /** The name of the mistake that `--wrong` has planted in the protocol, if any. */
+  readonly mistake?: string | undefined;
   /** The hosts in the order of the configuration, and then clients and strangers that sent something. */
   readonly participants: readonly Participant[];
   /** In execution order. For traces, in a causally consistent order. */
@@ -95,6 +97,8 @@ export interface RecordedStep {
   readonly ghost?: string | undefined;
   /** A free-form annotation. */
   readonly note?: string | undefined;
+  /** How the step would differ without the planted mistake. Absent if it would not. */
+  readonly mistake?: string | undefined;
   /** The inputs that determined the step's effect. */
   readonly dependsOn: readonly Dependency[];
 }

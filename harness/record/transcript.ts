@@ -96,22 +96,32 @@ export const effectsHeading = (steps: readonly Partial<TranscriptStep>[]): strin
   steps.some((step) => formatEffects(step).length > 0) ? 'what it does' : 'packets';
 
 /** Formats a step's note, packets, effects and output as one line. */
-export const formatStepDetails = ({
+export const formatStepDetails = (step: TranscriptStep): string => detailsOf(step).join(', ');
+
+/** Longer details of a step that sets fields are split into lines. */
+const MAX_DETAILS_CHARS = 100;
+
+/** Like {@link formatStepDetails}, but if that is long, what the step receives, sets and sends each get a line. */
+export function stepDetailLines(step: TranscriptStep): readonly string[] {
+  const line = formatStepDetails(step);
+  return step.changed !== undefined && line.length > MAX_DETAILS_CHARS ? detailsOf(step) : [line];
+}
+
+const detailsOf = ({
   received,
   sent,
   lostFor,
   output = [],
   note,
   ...effects
-}: TranscriptStep): string =>
-  [
-    ...(note === undefined ? [] : [note]),
-    ...(received === undefined ? [] : [`receives ${received}`]),
-    ...formatEffects(effects),
-    ...output,
-    ...sent.map((packet) => `sends ${packet}`),
-    ...(lostFor === undefined ? [] : [`lost for ${lostFor}`]),
-  ].join(', ');
+}: TranscriptStep): readonly string[] => [
+  ...(note === undefined ? [] : [note]),
+  ...(received === undefined ? [] : [`receives ${received}`]),
+  ...formatEffects(effects),
+  ...output,
+  ...sent.map((packet) => `sends ${packet}`),
+  ...(lostFor === undefined ? [] : [`lost for ${lostFor}`]),
+];
 
 /** Merges consecutive packets with the same message into one entry that lists the receivers. */
 function formatSent(record: BehaviourRecord, sent: readonly RecordedPacket[]): readonly string[] {

@@ -39,6 +39,11 @@ export interface AnyMutation
   readonly change: AnyProtocolChange;
 }
 
+/** Returns the mutation's change, which also labels the protocol with the mistake. */
+export const labelledChange =
+  ({ name, change }: AnyMutation): AnyProtocolChange =>
+  (protocol) => ({ ...change(protocol), mistake: { name, correctProtocol: () => protocol } });
+
 export interface Survival {
   readonly class: 'equivalent' | 'masked' | 'out of scope';
   readonly reason: string;

@@ -11,7 +11,7 @@ import { changesSteps } from '../../simulator/mutation/protocolChanges.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
 import type { AnyCampaignService } from '../services.ts';
 import { toLocalArbitrary } from './arbitrary.ts';
-import { type AnyMutation, findMutation, toSlug } from './mutation.ts';
+import { type AnyMutation, findMutation, labelledChange, toSlug } from './mutation.ts';
 import {
   type CampaignOptions,
   fixesNothing,
@@ -126,7 +126,7 @@ export const withWrongSetting = (
     const { wrong, ...others } = Object(config);
     const mutation = catalogue.find(wrong);
     if (mutation === undefined) return service.behaviours(config);
-    const mutant = service.behaviours(others).changed?.(mutation.change);
+    const mutant = service.behaviours(others).changed?.(labelledChange(mutation));
     if (mutant === undefined)
       throw new RangeError(`the protocol of ${service.name} cannot be changed`);
     return mutant;

@@ -11,12 +11,11 @@
  */
 import { IDLE } from '../../../protocol/framework/action.ts';
 import { stepsOf } from '../../../protocol/framework/steps.ts';
-import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import { equal } from '../../../spec/framework/equal.ts';
 import { causalSlice, nearestSteps } from '../../record/causalSlice.ts';
 import type { AnyRefinement } from '../../record/causes.ts';
 import { withDependencies } from '../../record/dependencies.ts';
-import { explainStep, takenStepAt } from '../../record/explainStep.ts';
+import { takenStepAt } from '../../record/explainStep.ts';
+import { isStepOf } from '../../record/plantedMistake.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import type { AnyProtocol } from '../../simulator/mutation/protocolChanges.ts';
 
@@ -44,13 +43,7 @@ export function causeShownIn(
 function conformsTo(record: BehaviourRecord, index: number, protocol: AnyProtocol): boolean {
   const recorded = takenStepAt(record, index);
   // If the implementation caused the violation, the recorded state after the step is the protocol's.
-  if (recorded === undefined || recorded.action === IDLE) return true;
-  if (recorded.action === RESTART)
-    return equal(protocol.restart?.(recorded.before), recorded.after);
-  const { step } = explainStep(protocol, recorded) ?? {};
-  return (
-    step !== undefined && equal(step.sends, recorded.sends) && equal(step.state, recorded.after)
-  );
+  return recorded === undefined || recorded.action === IDLE || isStepOf(protocol, recorded);
 }
 
 function violatingOrStuckSteps(

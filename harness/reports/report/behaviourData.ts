@@ -33,6 +33,7 @@ import type {
   ValueChange,
 } from './pageData.ts';
 import { commentedNames, noteAt } from './sourceNotes.ts';
+import { stepAnchors } from './stepAnchors.ts';
 
 export function behaviourData(
   original: BehaviourRecord,
@@ -51,6 +52,7 @@ export function behaviourData(
     system,
     level,
     source,
+    mistake: record.mistake,
     faults,
     omitted,
     healed,
@@ -79,7 +81,8 @@ function stepsOf(record: BehaviourRecord): readonly PageStep[] {
   const { participants, steps, initial } = record;
   const states = participants.map((participant) => participant.initial);
   let spec = initial;
-  return steps.map((recorded) => {
+  const anchors = stepAnchors(record);
+  return steps.map((recorded, index) => {
     const { before, after, spec: nextSpec, choice, chose, waitsFor, ...step } = recorded;
     const effects = formatEffects(effectsOf(record, recorded));
     const changed = after === undefined ? [] : diffValues(states[step.participant], after);
@@ -92,6 +95,7 @@ function stepsOf(record: BehaviourRecord): readonly PageStep[] {
     const isNextStateUnknown = before !== undefined && after === undefined;
     return {
       ...step,
+      anchor: anchors[index] ?? '',
       ...(waitsFor && { output: outputOf(record, recorded) }),
       ...(chosen !== undefined && { choice: toPageValue(shownChoice) }),
       ...(effects.length > 0 && { effects }),
@@ -103,6 +107,8 @@ function stepsOf(record: BehaviourRecord): readonly PageStep[] {
   });
 }
 
+const isClauseLine = (line: string): boolean => /^\s*✗/.test(line);
+
 function violationData(
   { step, boundary, place: location, reason, message }: RecordedViolation,
   level: string,
@@ -111,18 +117,20 @@ function violationData(
   // For a liveness violation, `host` names the properties that were awaited, so their source can be found.
   const awaited = boundary === 'liveness' ? location?.host : undefined;
   const clause = findClause(sources, reason, awaited);
+  const clauses = clausesOf(withoutRepetition(reason)).toReversed();
+  // The innermost clause of a missed deadline is not the property, but says who missed it.
+  const isDeadline = awaited !== undefined && clauses.length > 1;
+  const lines = message.split('\n').slice(1);
+  const missed = isDeadline ? lines.filter(isClauseLine).slice(-1) : [];
   return {
     step,
     boundary,
     between: describeBoundary(boundary as Boundary, level),
     boundaryLabel: boundary && formatBoundary(boundary, { level }),
-    clauses: clausesOf(withoutRepetition(reason)).toReversed(),
+    clauses: isDeadline ? clauses.slice(0, -1) : clauses,
     // The printed violation, without its headline and its clauses (marked ✗), which the page shows separately.
-    facts: message
-      .split('\n')
-      .slice(1)
-      .filter((line) => !/^\s*✗/.test(line))
-      .map((line) => line.trim())
+    facts: [...missed, ...lines.filter((line) => !isClauseLine(line))]
+      .map((line) => line.replace(/^\s*✗/, '').trim())
       .join('\n'),
     note: clause && noteAt(clause),
   };

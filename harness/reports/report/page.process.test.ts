@@ -281,3 +281,52 @@ test('statements appear, escaped, in the session table and on the lanes of their
     expect(events).toEqual([]);
   }
 });
+
+test('the address has the number that the step shows', async () => {
+  const { steps, ...record } = tokenPassing(4);
+  const renumbered = steps.map((step, index) => ({
+    ...step,
+    number: index === 0 ? undefined : index - 1,
+  }));
+  const [page] = await open({ behaviour: { ...record, steps: renumbered } });
+  expect(page.url()).toMatch(/#2$/);
+  await page.evaluate(() => Object.assign(location, { hash: '#1' }).hash);
+  await expect.poll(() => selectedStep(page).textContent()).toMatch(/^1A pass/);
+  await page.getByRole('button', { name: 'All steps' }).click();
+  await page.keyboard.press('Home');
+  expect(page.url()).toMatch(/#event-0$/);
+});
+
+test('a planted mistake is named and marked as text, and on a phone the verdict has its own line', async () => {
+  const { steps, ...record } = tokenPassing(3);
+  const marked = steps.map((step, index) => (index === 2 ? { ...step, mistake: MARKUP } : step));
+  const [page, events] = await open({ behaviour: { ...record, steps: marked, mistake: MARKUP } });
+  await page.setViewportSize({ width: 360, height: 740 });
+  expect(await page.getByRole('banner').textContent()).toContain(`planted mistake: ${MARKUP}`);
+  expect(await page.getByRole('option').filter({ hasText: 'planted mistake' }).count()).toBe(1);
+  const gap = () =>
+    selectedStep(page).evaluate((row) => {
+      const [text, verdict] = ['.did', '.spec'].map((part) =>
+        row.querySelector(part)?.getBoundingClientRect(),
+      );
+      return (verdict?.top ?? 0) - (text?.bottom ?? 1);
+    });
+  await expect.poll(gap).toBeGreaterThanOrEqual(0);
+  expect(await page.locator('img').count()).toBe(0);
+  expect(events).toEqual([]);
+});
+
+test('a reply has an arrow to its client', async () => {
+  const { participants, packets, steps, ...record } = tokenPassing(2);
+  const reply = { from: 1, to: 2, message: {}, text: 'reply', sentBy: 1, receivedBy: [] };
+  const [page] = await open({
+    behaviour: {
+      ...record,
+      participants: [...participants, { name: 'client1', kind: 'client' }],
+      packets: [...packets, reply],
+      steps: steps.map((step, index) => (index === 1 ? { ...step, sent: [1] } : step)),
+    },
+  });
+  expect(await page.locator('#lanes span').allTextContents()).toContain('client1');
+  expect(await page.locator('#steps .arrow.reply').count()).toBe(1);
+});

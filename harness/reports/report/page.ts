@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { plural } from '../../../impl/support/counts.ts';
 import { terminalText } from '../../../impl/support/terminalText.ts';
 import type { CampaignRequest, CampaignResult } from '../../campaign/campaign.ts';
+import { verdictOf } from '../../campaign/verdict.ts';
 import { initialStates } from '../../record/describedStates.ts';
 import type { HistoryRecord } from '../../record/history.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
@@ -47,7 +48,7 @@ export function renderPage(report: ReportContent): string {
 <style>${verbatim(style)}</style>
 </head>
 <body>
-<header>${content}${behaviour && initialStatesOf(behaviour)}<nav id="sections" aria-label="Parts of the report"></nav></header>
+<header>${content}${mistakeNote(report)}${behaviour && initialStatesOf(behaviour)}<nav id="sections" aria-label="Parts of the report"></nav></header>
 <main>
 ${sessions && html`<section id="sessions" aria-label="Statements" tabindex="0">${sessions}</section>`}${
   behaviour
@@ -77,6 +78,15 @@ ${
 </body>
 </html>
 `.text;
+}
+
+/** Names a planted mistake, so that a reader does not take its violation for a bug of the real protocol. */
+function mistakeNote({ behaviour, campaign }: ReportContent): Markup | undefined {
+  const name = behaviour?.mistake ?? campaign?.request.mistake;
+  if (name === undefined) return undefined;
+  const isUndetected = campaign && verdictOf(campaign.request, campaign.result) !== 'refused';
+  const suffix = isUndetected ? ' It was not detected in these behaviours.' : '';
+  return html`<p class="planted">The protocol has a planted mistake: <strong>${name}</strong>.${suffix}</p>`;
 }
 
 /** More hosts than this would push the steps off the screen. */
@@ -179,7 +189,7 @@ function headingOfBehaviour(behaviour: PageBehaviour): Heading {
 
 function headingOfHistory(history: HistoryRecord): Heading {
   const { service, calls, omitted, partitions, isVacuous } = history;
-  const subtitle = `${service}: ${calls.length + omitted} calls of clients`;
+  const subtitle = `${service}: ${plural(calls.length + omitted, 'call')} of clients`;
   if (isVacuous) return createHeading(service, subtitle, 'Nothing was checked');
   const verdicts = new Set(partitions.map(({ verdict }) => verdict));
   const summary = verdicts.has('refused')

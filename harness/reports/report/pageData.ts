@@ -38,6 +38,7 @@ export interface PageBehaviour
     | 'system'
     | 'level'
     | 'source'
+    | 'mistake'
     | 'faults'
     | 'omitted'
     | 'healed'
@@ -69,6 +70,8 @@ export interface PageParticipant extends Omit<Participant, 'initial'> {
 
 export interface PageStep
   extends Omit<RecordedStep, 'before' | 'after' | 'spec' | 'choice' | 'chose' | 'waitsFor'> {
+  /** The URL fragment that selects the step. */
+  readonly anchor: string;
   readonly choice?: PageValue;
   /** The choices and updates of a described system's step, as text. */
   readonly effects?: readonly string[];

@@ -2,6 +2,7 @@
 import type { BehaviourRecord, RecordedStatement } from '../../record/record.ts';
 import { type SessionRow, sessionTableOf } from '../../record/sessionTable.ts';
 import { html, type Markup } from './markup.ts';
+import { stepAnchors } from './stepAnchors.ts';
 
 const MAX_COLUMNS = 5;
 
@@ -23,10 +24,11 @@ export function sessionSection(record: BehaviourRecord): Markup | undefined {
   const table = sessionTableOf(record, MAX_COLUMNS);
   if (table === undefined) return undefined;
   const { headers, note } = table;
+  const anchors = stepAnchors(record);
   const rows = table.rows.map((row) => {
     const { step = -1, column, kind, source } = row;
     const { label, number = label, clock } = record.steps[step] ?? {};
-    const link = number === undefined ? undefined : html`<a href="#${step}">${number}</a>`;
+    const link = number === undefined ? undefined : html`<a href="#${anchors[step]}">${number}</a>`;
     const cells =
       column === undefined
         ? html`<td colspan="${headers.length}">${renderCell(row)}</td>`

@@ -1,4 +1,5 @@
 /** # A behaviour as a static table, for browsers without JavaScript */
+import { plural } from '../../../impl/support/counts.ts';
 import { withConnectionLanes } from '../../record/connections.ts';
 import { withDisplayNames } from '../../record/displayNames.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
@@ -21,7 +22,7 @@ export function stepTable(original: BehaviourRecord): Markup {
 `;
   });
   return html`<pre>${record.violation?.message ?? 'Every step is allowed.'}</pre>
-${omitted > 0 ? html`<p>${omitted} earlier steps are left out.</p>` : undefined}
+${omitted > 0 ? html`<p>Left out: ${plural(omitted, 'earlier step')}.</p>` : undefined}
 <table><thead><tr><th>step</th><th>action</th>${hasClock ? html`<th>clock</th>` : undefined}<th>${effectsHeading(lastSteps)}</th><th>specification</th></tr></thead>
 <tbody>${rows}</tbody></table>`;
 }

@@ -16,6 +16,13 @@ export interface AnyProtocol
     'name' | 'hosts' | 'actions' | 'init' | 'describe' | 'mayRestart' | 'failureModel'
   > {
   restart?(state: unknown): unknown;
+  /** The mistake that `--wrong` has planted, for reports. */
+  readonly mistake?: PlantedMistake;
+}
+
+export interface PlantedMistake {
+  readonly name: string;
+  correctProtocol(): AnyProtocol;
 }
 
 export type ProtocolChange<State, Message> = (

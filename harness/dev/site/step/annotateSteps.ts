@@ -2,7 +2,8 @@
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../../../spec/framework/equal.ts';
 import type { Source } from '../../../campaign/counterexamples/sourceLocation.ts';
-import { explainStep, type TakenStep, takenStepAt } from '../../../record/explainStep.ts';
+import { type TakenStep, takenStepAt } from '../../../record/explainStep.ts';
+import { isStepOf } from '../../../record/plantedMistake.ts';
 import type { BehaviourRecord } from '../../../record/record.ts';
 import type {
   PageBehaviour,
@@ -40,10 +41,10 @@ export function annotateSteps(
     ...page.notes.actions,
     [RESTART]: sources.flatMap(restartNotes),
   };
-  const steps = page.steps.map(({ note: _, ...step }, index): PageStep => {
+  const steps = page.steps.map(({ note: _, mistake: __, ...step }, index): PageStep => {
     const taken = takenStepAt(record, index);
     if (taken === undefined) return step;
-    if (!allows(correctProtocol, taken)) return { ...step, note: 'against the rule' };
+    if (!isStepOf(correctProtocol, taken)) return { ...step, note: 'against the rule' };
     if (!isIgnored(taken)) return step;
     const { type = taken.action } = page.packets[step.received ?? -1] ?? {};
     const action = `${IGNORED_PREFIX}${type}`;
@@ -53,18 +54,11 @@ export function annotateSteps(
     const note = `it ${reasons.map(({ text }) => text).join(' and ')}`;
     return { ...step, action, ...(reasons.length > 0 && { note }) };
   });
-  return { ...page, steps, notes: { ...page.notes, actions } };
+  return { ...page, mistake: undefined, steps, notes: { ...page.notes, actions } };
 }
 
 /** Finds the code that defines what survives a restart: a protocol's `restart` or a description's `durable` list. */
 function restartNotes(source: Source): readonly SourceNote[] {
   const line = source.lines.findIndex((text) => /^export const restart\b|^ {2}durable:/.test(text));
   return line < 0 ? [] : [noteAt({ source, line })];
-}
-
-function allows(protocol: AnyProtocol, taken: TakenStep): boolean {
-  const { action, before, after, sends } = taken;
-  if (action === RESTART) return equal(protocol.restart?.(before), after);
-  const step = explainStep(protocol, taken)?.step;
-  return step !== undefined && equal(step.sends, sends) && equal(step.state, after);
 }

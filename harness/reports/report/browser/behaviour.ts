@@ -5,7 +5,7 @@ import { Diagram } from './diagram.ts';
 import { element, svgElement } from './dom.ts';
 import { arrow, line, lostArrow, type StepMark, stepMark } from './marks.ts';
 import { sourceOf } from './statements.ts';
-import { summariseStep, titleOf } from './stepText.ts';
+import { countOf, summariseStep, titleOf } from './stepText.ts';
 
 export interface ViewOptions {
   /** The initially selected step. Default: the violating step, or else the last. */
@@ -143,7 +143,10 @@ export class BehaviourView {
       button.setAttribute('aria-pressed', String(isOn));
     }
     this.#depth.disabled = !this.#onlyCauses || query !== '';
-    this.#status.textContent = `${this.#shown.length} of ${steps.length} steps`;
+    this.#status.textContent =
+      this.#shown.length === steps.length
+        ? countOf(steps.length, 'step')
+        : `${this.#shown.length} of ${countOf(steps.length, 'step')}`;
     this.#diagram.show({
       shown: this.#shown,
       chosen: this.#selected,
@@ -161,7 +164,7 @@ export class BehaviourView {
   /** Returns the steps on which the selected step directly depends. */
   #directCauses(): ReadonlySet<number> {
     const { dependsOn = [] } = this.#behaviour.steps[this.#selected] ?? {};
-    return new Set(dependsOn.flatMap(({ steps, onlyGuard }) => (onlyGuard ? [] : steps)));
+    return new Set(dependsOn.flatMap(({ steps }) => steps));
   }
 
   select(step: number): void {
@@ -211,11 +214,8 @@ export class BehaviourView {
         return this.#shown[index + 1];
       case 'ArrowLeft': {
         const sender = received === undefined ? undefined : packets[received]?.sentBy;
-        return (
-          sender
-          ?? dependsOn.find(({ steps: [from], onlyGuard }) => !onlyGuard && from !== undefined)
-            ?.steps[0]
-        );
+        const causes = dependsOn.filter(({ steps: earlier }) => earlier.length > 0);
+        return sender ?? (causes.find(({ onlyGuard }) => !onlyGuard) ?? causes[0])?.steps[0];
       }
       case 'ArrowRight': {
         const arrivals = sent.flatMap((packet) => packets[packet]?.receivedBy ?? []);

@@ -55,7 +55,8 @@ export function detailsOf(
       {},
       element('h2', {}, titleOf(behaviour, stepIndex)),
       element('span', { class: 'facts' }, facts.join(', ')),
-      comment !== undefined && showProse(comment),
+      step.mistake !== undefined && mistakeBox(behaviour, step.mistake),
+      comment !== undefined && step.mistake === undefined && showProse(comment),
     ),
     element(
       'div',
@@ -77,6 +78,16 @@ export function detailsOf(
     ),
   ];
 }
+
+/** Takes the place of the action's comment, which describes the correct rule. */
+const mistakeBox = ({ mistake }: PageBehaviour, difference: string): HTMLElement =>
+  element(
+    'p',
+    { class: 'planted' },
+    'Planted mistake: ',
+    element('strong', {}, mistake),
+    `. ${difference}`,
+  );
 
 const mutedText = (text: string): HTMLElement => element('p', { class: 'quiet' }, text);
 
@@ -211,6 +222,10 @@ function protocolSection(
       && sourceExcerpt(
         note,
         violation?.step === stepIndex && !isWithinExcerpt(violation.note, note),
+        // The mistakes of the built-in protocols are planted from outside.
+        step.mistake !== undefined && note.file.startsWith('protocol/')
+          ? 'Source, without the mistake'
+          : 'Source',
       ),
     action !== undefined
       && lazyDetails(
@@ -308,11 +323,15 @@ const isWithinExcerpt = (
 };
 
 /** Renders source lines, with one highlighted. */
-const sourceExcerpt = ({ file, line, lines, marked }: SourceNote, isOpen = false): HTMLElement =>
+const sourceExcerpt = (
+  { file, line, lines, marked }: SourceNote,
+  isOpen = false,
+  title = 'Source',
+): HTMLElement =>
   element(
     'details',
     { class: 'source', open: isOpen },
-    element('summary', {}, 'Source ', element('code', {}, `${file}:${line + marked}`)),
+    element('summary', {}, `${title} `, element('code', {}, `${file}:${line + marked}`)),
     element(
       'pre',
       {},

@@ -18,7 +18,7 @@ import {
   stubArrow,
 } from './marks.ts';
 import { drawLabels, drawWaits, sourceOf } from './statements.ts';
-import { summariseStep } from './stepText.ts';
+import { countOf, summariseStep } from './stepText.ts';
 import { type DrawnRows, VirtualList } from './virtualList.ts';
 
 const ROW_HEIGHT = 30;
@@ -30,10 +30,14 @@ const GAP_HEIGHT = 16;
 const NARROW_WIDTH = 800;
 const MAX_LINES = 6;
 const LINE_HEIGHT = 17;
+/** There the verdict on the violating step gets a line, too. */
+const VERDICT_HEIGHT = 23;
 /** For the narrow layout: an upper bound on the average character width, and the space beside the text. */
 const CHAR_WIDTH = 7;
 const TEXT_MARGINS = 54;
 const TIME_COLUMN_WIDTH = 44;
+
+const MISTAKE_MARK = 'planted mistake';
 
 /** Returns the number of lines that `text` needs when wrapped, at spaces where possible. */
 function countWrappedLines(text: string, charsPerLine: number): number {
@@ -124,13 +128,12 @@ export class Diagram {
     this.#layout = layout;
     this.#layOutLanes();
     const { isShort = false } = view;
-    const isUnclipped =
-      isShort
-      || (view.shown.length <= MAX_UNCLIPPED_STEPS && this.#list.clientWidth > NARROW_WIDTH);
+    const isFew = isShort || view.shown.length <= MAX_UNCLIPPED_STEPS;
+    const isUnclipped = isShort || (isFew && this.#list.clientWidth > NARROW_WIDTH);
     this.#list.classList.toggle('short', isShort);
     this.#list.classList.toggle('whole', isUnclipped);
     const heights = layout.map((row) => (row.isGap ? GAP_HEIGHT : this.#heightOf(row.first)));
-    this.#rows.layOut(heights, isUnclipped);
+    this.#rows.layOut(heights, isFew);
     this.select(view.chosen, view.used);
   }
 
@@ -149,8 +152,10 @@ export class Diagram {
     const charsPerLine = Math.floor((clientWidth - this.#width - margins) / CHAR_WIDTH);
     const text =
       `${sourceOf(this.#behaviour, index) ?? ''} ${summariseStep(this.#behaviour, step)}`.trimStart();
-    const lines = countWrappedLines(text, charsPerLine);
-    return ROW_HEIGHT + LINE_HEIGHT * Math.min(lines, MAX_LINES);
+    const mark = step.mistake === undefined ? '' : `${MISTAKE_MARK} `;
+    const lines = Math.min(countWrappedLines(mark + text, charsPerLine), MAX_LINES);
+    const verdictHeight = this.#behaviour.violation?.step === index ? VERDICT_HEIGHT : 0;
+    return ROW_HEIGHT + LINE_HEIGHT * lines + verdictHeight;
   }
 
   #layOutLanes(): void {
@@ -160,10 +165,13 @@ export class Diagram {
       isShort && participants[participant]?.kind === 'host';
     const present = new Set([...participants.keys()].filter(isPresent));
     for (const index of shown) {
-      const { participant, received } = steps[index] ?? {};
+      const { participant, received, sent = [] } = steps[index] ?? {};
       if (participant !== undefined) present.add(participant);
       const from = received === undefined ? undefined : packets[received]?.from;
       if (from !== undefined) present.add(from);
+      for (const { to } of sent.flatMap((packet) => packets[packet] ?? [])) {
+        if (isClient(participants, to)) present.add(to);
+      }
     }
     const share = this.#behaviour.statements === undefined ? 0.36 : 0.48;
     const availableWidth =
@@ -258,7 +266,7 @@ export class Diagram {
 
   #drawGap(first: number, last: number): HTMLElement {
     const count = last - first + 1;
-    const label = `show ${count} other ${count === 1 ? 'step' : 'steps'}`;
+    const label = `show ${countOf(count, 'other step')}`;
     return element(
       'button',
       {
@@ -306,6 +314,7 @@ export class Diagram {
           `${this.#behaviour.participants[step.participant]?.name ?? ''} ${step.action ?? ''}`,
         ),
         ' ',
+        step.mistake !== undefined && element('mark', {}, MISTAKE_MARK),
         source !== undefined && element('code', {}, `${source} `),
         summary,
       ),
@@ -377,6 +386,9 @@ interface Geometry {
   laneOf(participant: number): number | undefined;
 }
 
+const isClient = (participants: PageBehaviour['participants'], to: number | string): to is number =>
+  typeof to === 'number' && ['client', 'administrator'].includes(participants[to]?.kind ?? '');
+
 /** Longer arrows are drawn as two stubs, because many long lines would obscure the diagram. */
 const MAX_ARROW_HEIGHT = 360;
 
@@ -402,7 +414,12 @@ export function drawPackets(
     const kind = [isForged && 'forged', isSelected && 'chosen'].filter(Boolean).join(' ');
     const target = typeof to === 'number' ? geometry.laneOf(to) : undefined;
     if (receiver === undefined) {
-      if (start === undefined || fate === undefined) return [];
+      if (start === undefined) return [];
+      if (fate === undefined) {
+        // A client's receipt of a reply is not a step, so the arrow ends at its lane.
+        if (target === undefined || !isClient(participants, to)) return [];
+        return [arrow(start, { x: target, y: start.y + ROW_HEIGHT / 2 }, `reply ${kind}`)];
+      }
       if (fate === 'in flight') return [inFlightArrow(start, target ?? start.x + 60, kind)];
       return [
         lostArrow(start, target ?? start.x + 60, `${fate === 'lost' ? 'lost' : 'cut'} ${kind}`),

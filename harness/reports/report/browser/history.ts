@@ -7,6 +7,7 @@
 import type { HistoryRecord } from '../../../record/history.ts';
 import { byId, element, svgElement } from './dom.ts';
 import { onLayoutChange } from './printing.ts';
+import { countOf } from './stepText.ts';
 import { type DrawnRows, VirtualList } from './virtualList.ts';
 
 const CALL_ROW_HEIGHT = 28;
@@ -73,7 +74,7 @@ export class HistoryView {
       this.#shown = [...calls.keys()].filter(isVisible);
       this.#rows.layOut(this.#shown.map(() => CALL_ROW_HEIGHT));
       this.#rows.paint();
-      count.textContent = `${this.#shown.length} of ${calls.length + this.#history.omitted} calls`;
+      count.textContent = `${this.#shown.length} of ${countOf(calls.length + this.#history.omitted, 'call')}`;
     };
     const count = element('span', { role: 'status', class: 'quiet' });
     select.addEventListener('change', show);

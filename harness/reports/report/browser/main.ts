@@ -32,7 +32,8 @@ function showInPage(behaviour: PageBehaviour): void {
   let updatesUrl = document.getElementById('sessions') === null;
   const view = new BehaviourView(behaviour, byId('diagram'), {
     chosen: stepInUrl(behaviour),
-    onChoose: (step) => updatesUrl && history.replaceState(null, '', `#${step}`),
+    onChoose: (step) =>
+      updatesUrl && history.replaceState(null, '', `#${behaviour.steps[step]?.anchor}`),
     hasFilters: true,
   });
   updatesUrl = true;
@@ -47,8 +48,8 @@ function showInPage(behaviour: PageBehaviour): void {
 
 /** Returns the step in the URL fragment, as in `report.html#12`. */
 function stepInUrl({ steps }: PageBehaviour): number | undefined {
-  const step = /^#(\d+)$/.exec(location.hash)?.[1];
-  return step !== undefined && Number(step) < steps.length ? Number(step) : undefined;
+  const step = steps.findIndex(({ anchor }) => `#${anchor}` === location.hash);
+  return step < 0 ? undefined : step;
 }
 
 /** Adds tabs that show one section at a time. A link to a step opens the diagram. */

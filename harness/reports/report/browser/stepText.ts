@@ -1,6 +1,10 @@
 /** # Text descriptions of steps */
 import type { PageBehaviour, PagePacket, PageStep } from '../pageData.ts';
 
+/** Formats a count with its noun, such as `1 step` or `2 steps`. */
+export const countOf = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? '' : 's'}`;
+
 /** Returns the name of a participant. A receiver that took no step has no index, and is passed by name. */
 export const nameOf = ({ participants }: PageBehaviour, participant: number | string): string =>
   typeof participant === 'string' ? participant : (participants[participant]?.name ?? '');

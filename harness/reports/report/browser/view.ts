@@ -33,10 +33,18 @@ export function showBehaviour(container: HTMLElement, behaviour: PageBehaviour):
   root.adoptedStyleSheets = [sheet];
   const app = element('div', { class: 'app', id: 'diagram' });
   root.replaceChildren(app);
+  let isDrawn = false;
   const view = new BehaviourView(behaviour, app, {
+    onChoose() {
+      if (!isDrawn) return;
+      // The details now stay at the bottom of the window, where they must not cover the selected step.
+      app.classList.add('inspected');
+      app.querySelector('[aria-selected="true"]')?.scrollIntoView({ block: 'nearest' });
+    },
     chosen: behaviour.shown?.[0],
     hasFilters: behaviour.shown === undefined && behaviour.steps.length > MAX_UNFILTERED_STEPS,
   });
+  isDrawn = true;
   app.addEventListener('keydown', (event) => {
     view.onKeyDown(event);
     // The page may have its own shortcuts, such as one for search.

@@ -4,6 +4,7 @@
  * Only the visible rows are in the DOM, so ten thousand rows are as fast as ten.
  */
 import { isPrinting, slicePicture } from './printing.ts';
+import { countOf } from './stepText.ts';
 
 /** How far beyond the viewport rows are drawn, in pixels. */
 const OVERSCAN = 400;
@@ -43,7 +44,8 @@ export class VirtualList {
     delete this.#scroller.dataset['omitted'];
     if (!isPrinting() && !fitText) return;
     const first = isPrinting() ? this.#firstPrintedRow : 0;
-    if (first > 0) this.#scroller.dataset['omitted'] = `${first} earlier rows are not printed.`;
+    if (first > 0)
+      this.#scroller.dataset['omitted'] = `Not printed: ${countOf(first, 'earlier row')}.`;
     const { rows } = this.#show(first, heights.length);
     const measured = rows.map((row) => row.getBoundingClientRect().height);
     this.#setHeights(heights.map((_, row) => measured[row - first] ?? 0));
