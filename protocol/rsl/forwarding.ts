@@ -21,13 +21,14 @@ import { dropQueued, type Proposer } from './proposerState.ts';
 import type { RoleAction } from './role.ts';
 
 interface ForwardingContext extends ElectionContext {
+  /** By client, the last sequence number that this replica has forwarded, and so must reply to. */
   readonly forwarded: ReadonlyMap<EndPoint, number>;
   readonly proposer: Proposer;
 }
 
 /**
- * How far the recipient may be ahead. This many batches have fewer than `maxCachedReplies` clients. So if one of them
- * has the request, the recipient still has its client in the reply cache, and does not execute it again.
+ * How many operations the recipient may be ahead. That many batches have fewer than `maxCachedReplies` clients. So if
+ * it has executed the request in one of them, it still has the client in its reply cache, and skips the request.
  */
 const operationsWithoutEviction = ({ maxCachedReplies }: Parameters): number =>
   Math.floor((maxCachedReplies - 1) / MAX_BATCH_ON_WIRE);

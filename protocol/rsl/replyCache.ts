@@ -9,10 +9,11 @@
  * evicted. The application's state may raise the limit of `maxCachedReplies` clients. It is replicated too, so all
  * replicas enlarge their caches at the same request.
  *
- * Of all evicted clients, replicas keep one number: `forgotten`, the highest of their tracked sequence numbers. A request
- * of an unknown client with this number or a lower one may be an old copy, so it is never executed. Therefore **a
- * request with a tracked number is executed at most once**. A new client begins above the numbers of all cached
- * clients. Untracked numbers cannot be refused in this way, because their clients all begin at 0.
+ * A sequence number is *tracked* if it is at least 2⁵²; lower ones are for clients that count from 0. Of all evicted
+ * clients, replicas keep one number: `forgotten`, the highest of their tracked sequence numbers. A request of an
+ * unknown client with this number or a lower one may be an old copy, so it is never executed. Therefore **a request
+ * with a tracked number is executed at most once**. A new client begins above the numbers of all cached clients.
+ * Untracked numbers cannot be refused in this way, because their clients all begin at 0.
  *
  * Replies can be long, so `maxCachedBytes` limits their total length. Beyond it, only the lengths of the oldest
  * replies are kept. Their requests still count as executed: a client that repeats one learns that it was executed,
@@ -47,8 +48,8 @@ export interface ClientTable {
 }
 
 /**
- * Whether this request may have been executed before its client was evicted. A cached tracked number is above all
- * earlier ones of its client, so it decides instead. An untracked one implies nothing about them.
+ * Whether this request may have been executed before its client was evicted. If the cache has a tracked number for the
+ * client, `isSettled` decides instead: that number is above all its earlier ones. An untracked one proves nothing.
  */
 export const isForgotten = (
   { replyCache, forgotten }: ClientTable,

@@ -45,10 +45,10 @@ const MAX_ANSWER_BYTES = 256 * 1024;
 /** Exactly one of these actions handles a request, if a sequence number is left for the answer. */
 const REQUEST_ACTIONS = [get, setWithoutEcho, redirect, refuse];
 
-/** Deletes a missing key, and reports that by a `reply` without a value. */
+/** Used instead to delete a missing key if the batch has `REPORT_MISSING`: `set` answers with `reply`, not `done`. */
 const REPORTING_ACTIONS = [set, redirect, refuse];
 
-/** None of them reads the clock or makes a choice. */
+/** A dummy input: none of these actions reads the clock or makes a choice. */
 const NO_INPUT = { now: 0, choice: undefined };
 
 /** Executes a client's next request as if it had arrived individually. */

@@ -38,7 +38,7 @@ export function requireNoMore(name: ApiFunction, further: unknown): void {
   );
 }
 
-/** As {@link requireNoMore}, for one parameter. As a callback, such a function also gets an index or the collection. */
+/** As {@link requireNoMore}, for one parameter. Allows the extra arguments that `forEach` passes to a callback. */
 export function requireOnlyOne(name: ApiFunction, second: unknown, third: unknown): void {
   if (third === undefined && typeof second !== 'number') requireNoMore(name, second);
 }

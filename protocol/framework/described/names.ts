@@ -1,8 +1,8 @@
 /**
  * # The names in a description
  *
- * A description may call its handlers what it likes. Checkers, traces and reports recognise the kind of a step by the
- * name of its action. So a handler never gets the name of a built-in kind, and only those names mean anything to them.
+ * A user's description may give its handlers any names. But checkers, traces and reports recognise built-in steps, such
+ * as `restart`, by the name of the action. So the action of a handler with a reserved name gets a suffix.
  */
 
 /** The steps that are not handlers. */
@@ -31,7 +31,7 @@ export const actionOfHandler = (name: string): string => (isReserved(name) ? nam
 export const handlerOfAction = (action: string): string =>
   action.endsWith(SUFFIX) ? action.slice(0, -SUFFIX.length) : action;
 
-/** Looks up a name that the description has chosen. What every object inherits is no entry. */
+/** Looks up a name that the user has chosen. Inherited properties, such as `constructor`, count as absent. */
 export function entryOf<Entry>(
   table: Readonly<Record<string, Entry>> | undefined,
   name: string,
