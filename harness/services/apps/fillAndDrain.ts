@@ -1,8 +1,9 @@
 /**
  * # Sequences that fill and drain a store
  *
- * Entries, timers, waiters and changes grow to many pages, blocks and segments, and shrink again. Snapshots are read
- * meanwhile. Restores are rare, because they rebuild what a long history may have damaged.
+ * A sequence consists of *sweeps*, which alternately set and delete a run of keys. So the store's entries, timers, lock
+ * queues and change log grow over many of its internal pages, and shrink again. Snapshots are read meanwhile. Restores
+ * are rare, because they rebuild the structures that a long history may have damaged, and would hide the bug.
  */
 import { ofBytes } from '../../../refinement/framework/byteStrings.ts';
 import type { Application } from '../../../spec/apps/application.ts';
@@ -48,7 +49,7 @@ function* snapshotEvents(chunkRate: number, bytes: number, random: Random): Iter
     yield { type: 'restore', method: random.pick(RESTORE_METHODS) };
 }
 
-/** Without `store`, the sequence has only the requests of the key-value service. */
+/** `store` is the store's specification, which tracks the state. Without it, only `set`, `delete` and `get` occur. */
 export function fillAndDrain(
   pageBytes: number,
   random: Random,

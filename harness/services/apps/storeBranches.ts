@@ -1,8 +1,10 @@
 /**
  * # The branches of the store's specification
  *
- * The branches are derived from the message tables: each reply to each request, with all values of their flags, in each
- * context where the request can occur; each condition both true and false; and each read of a restored store.
+ * A *branch* is a named case of the specification, which tests count as a coverage goal. `STORE_BRANCHES` lists all,
+ * and `storeBranches` returns those that one request took. They are derived from the tables of message types: each
+ * reply to each request, with all values of their flags, in each context where the request can occur; each condition
+ * both true and false; and each read of a restored store.
  */
 import { LONG_BYTES } from '../../../impl/framework/allocate.ts';
 import type { StoreState } from '../../../spec/apps/store.ts';
@@ -80,7 +82,7 @@ export const storeBranches = (exchange: HandledRequest, isRestored: boolean): re
   ...queueBranches(exchange),
 ];
 
-/** No reply reports a handover or the expiry of a waiter. */
+/** Finds the waiters that left a key's queue, by getting the key (a *handover*) or expiring. No reply reports these. */
 function queueBranches({ before, request, after }: HandledRequest): readonly string[] {
   const { waiters, entries } = after.state as StoreState;
   return (before as StoreState).waiters

@@ -1,9 +1,9 @@
 /**
  * # Random store requests, generated from the message tables and the current state
  *
- * A request is built from any row of the specification's tables. Each field gets the value in the state that it will be
- * compared with, a near miss of that value, or any value of its kind. So a new row needs no change here, unless it has
- * a new kind of field.
+ * The *tables* of `spec/apps/storeMessages.ts` have one *row* for each message type, which gives the *kind* (the type)
+ * of each field. A request is built from a random row. Each field gets the value in the state that it will be compared
+ * with, a near miss of that value, or any value of its kind. So only a new kind of field needs a change here.
  */
 import type { StoreState } from '../../../spec/apps/store.ts';
 import { lastForgottenRevision } from '../../../spec/apps/storeChanges.ts';
@@ -48,7 +48,9 @@ const NUMBERS = {
   count: [0, 1, 2, 3, 100, 2 ** 31 - 1, -1],
 } as const;
 
-/** The values in the state that a field is compared with, by the field's kind and name. `key` is the message's key. */
+/**
+ * The values in the state that a field is compared with, by `'kind name'`. `undefined` selects any value of the kind.
+ */
 const RELEVANT_VALUES: Readonly<
   Record<
     string,
@@ -95,9 +97,9 @@ const overflowAmounts = (value = ''): readonly bigint[] =>
 const FROM_STATE = 0.8;
 /** The probability that it then becomes a near miss. */
 const NEAR_MISS = 0.2;
-/** The same for a value. */
+/** The same probability for a field of the kind `value`. */
 const VALUE_NEAR_MISS = 0.5;
-/** The probability that a part of an `each` is truncated. */
+/** The probability of truncating a *part*: one of the encoded requests that an `each` request contains. */
 const MALFORMED_PART = 0.05;
 
 /** A key expires only after an `expire` and two ticks, and a batch has the most branches. */
@@ -153,7 +155,7 @@ export function storeRequests(
     return typeof candidate === 'bigint' ? candidate + BigInt(step) : Math.max(0, candidate + step);
   }
 
-  /** A part of a part is never executed, so it is short. */
+  /** An `each` inside an `each` never executes its parts, so those are a fixed short request. */
   function randomPart(state: StoreState): Bytes {
     if (isInPart) return tables.encodeRequest({ type: 'status' });
     isInPart = true;

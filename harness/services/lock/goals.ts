@@ -26,7 +26,7 @@ class Transfers {
   }
 }
 
-/** The goals that a configuration can meet. */
+/** The reachable goals, each with a predicate by action name. `recordSend` only observes, so it returns false. */
 export function goalsOf(
   { hosts, compatible }: Ring,
   transfers = new Transfers(),

@@ -51,20 +51,20 @@ const IDLE_ACTIONS = [IDLE, 'sendHeartbeat', 'onHeartbeat', 'startEpoch'];
 /** A timer may wake an idle replica this often for each heartbeat or epoch. */
 const STEPS_PER_TIMER = 3;
 
-/** What replicas keep doing and holding for a vote that the new leader has not learned of (`hasOrphanedVote`). */
+/** An *orphaned* vote is one that the new leader never learned of. It keeps these actions and backlog items alive. */
 const ORPHAN_ACTIONS = ['requestVotes', 'repeatVotes', 'requestSnapshot'];
 const ORPHAN_BACKLOG = /retry timer|unfinished vote count/;
 
 type Check = LivenessCheck<Message>;
 
-/** `states` and `monitor` are always current. */
+/** The simulator updates `states` and `monitor` in place, so they always show the current step. */
 export interface AuditedService {
   readonly config: RslConfig;
   readonly states: readonly Replica[];
   readonly monitor: { readonly ghost: RslGhost };
 }
 
-/** Adds the audit to a liveness property whose client writes. Quiet phases, and client libraries, need only the audit. */
+/** Runs the audit before or after a liveness check that writes; alone in quiet phases and with client libraries. */
 export const withAudit = (
   { silent, begin }: BoundedLiveness<Message>,
   service: AuditedService,
@@ -233,7 +233,7 @@ function hasOrphanedVote({ acceptor, learner, election, executor }: Replica): bo
   );
 }
 
-/** Each view doubles a timeout, so `liveness.ts` allows for far fewer. In a round, each replica may lead once. */
+/** In a *round*, each replica leads one view. Timeouts double with each view, so this many rounds mean a livelock. */
 const MAX_ROUNDS_OF_VIEWS = 200;
 
 export function watchViews(states: readonly Replica[]): () => string | undefined {

@@ -30,14 +30,14 @@ interface Execution {
   readonly service: ServiceClass;
   readonly state: Bytes;
   readonly request: Bytes;
-  /** False before the switch of `spec/apps/undoSwitch.ts`. */
+  /** Whether a request that throws leaves the state unchanged. Old logs differ; see `spec/apps/undoSwitch.ts`. */
   readonly undoes: boolean;
   /** Absent if the class threw an exception that stops a server. */
   result?: HandleResult<Bytes>;
 }
 
 export interface UserApplication extends Application {
-  /** The application before the switch, if it differs. */
+  /** The application that keeps the changes of a request that throws, as old logs need. Absent if it is the same. */
   readonly beforeUndo?: Application;
 }
 
@@ -46,7 +46,7 @@ const RECENT_EXECUTIONS = 32;
 /** The reply to a request that throws. Only its length is read, so the runtime need not allocate it. */
 const FAILURE_REPLY = '\0'.repeat(FAILURE_REPLY_BYTES);
 
-/** A user's specification throws where the class does. The state then stays unchanged. */
+/** Wraps a user's specification: a request on which it throws gets `FAILURE_REPLY`, and leaves the state unchanged. */
 export const withFailures = (spec: Application): Application =>
   Object.assign(
     withHandler(spec, (state, request) => {

@@ -69,7 +69,7 @@ function boundsOf(
   const timeToSuspect = STARTUP_TIMEOUTS * silenceTimeout + 2 * slack;
   // A healed link is trusted after three heartbeats: one arrives, the next reports that, and a third tells the others.
   const timeToTrust = 3 * (idleInterval + latency);
-  // A leader whose log is full waits for the checkpoints of a quorum. Behaviours fill only a lowered limit.
+  // A leader with a full log waits for a quorum's checkpoints. A log fills only if the campaign has lowered its limit.
   const mayFillLog = MAX_LOG_BYTES.value < MAX_LOG_BYTES.standard;
   const timeToTruncate =
     catchUpBound(replicas.length, IMPL_TIMING, parameters, healed) + 2 * timeToTrust;
@@ -81,7 +81,8 @@ function boundsOf(
       startEpoch: baselineViewTimeout + slack,
       changeView: timeToSuspect + timeToTrust,
       requestVotes: 2 ** MAX_DOUBLINGS * retryPeriod + slack,
-      // A write begins after a heartbeat, and is repeated after two more if its packet is lost.
+      // A disk write begins after a heartbeat, and is repeated after two more if the replica's packet to itself is
+      // lost.
       beginCheckpoint: timeToTrust,
       beginTruncation: timeToTrust,
     },
@@ -101,7 +102,7 @@ const pendingAt = ({ election }: Replica): readonly Request[] => [
   ...election.receivedThisEpoch,
 ];
 
-/** Values for the theorems' constants that name no host or request. So no replica is excused as the client's contact. */
+/** A theorem has constants, such as its client and the replica that it contacts. These dummies match no real ones. */
 const PLACEHOLDERS = {
   contact: '',
   client: '',
@@ -121,7 +122,7 @@ const PLACEHOLDERS = {
 /** Returns the constants for which a step is checked. `dropRequests` is checked once for each pending request. */
 function constantsIn(world: World<Setting>, states: readonly Replica[]) {
   const anyRequest = { ...world, ...PLACEHOLDERS };
-  // These clients may have seemed to give up during the faults.
+  // A replica may rightly drop the requests of clients that were pending during the faults: they seemed to give up.
   const earlierClients = states.map((r) => new Set(pendingAt(r).map(({ client }) => client)));
   return ({ host, action, before }: Step): readonly RslLiveness['constants'][] =>
     action === 'dropRequests'

@@ -1,4 +1,10 @@
-/** # Coverage goals of the replicated service. */
+/**
+ * # Coverage goals of the replicated service
+ *
+ * A goal is a situation that some behaviour of a campaign must reach. It maps action names to predicates on their
+ * steps, or is `false` if the configuration cannot reach it. A predicate that always returns false only records the
+ * step for another predicate. In the goals' names, an *order* is an administrator's membership command.
+ */
 import { isDeepStrictEqual as equals } from 'node:util';
 import { isSame, showBallot } from '../../../protocol/rsl/ballot.ts';
 import {

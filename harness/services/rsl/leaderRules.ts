@@ -23,8 +23,8 @@ export function leaderRules(
     const mayHandOver = handOver.guard(before, { now: 0, choice: undefined }) === undefined;
     return clause(HANDS_OVER, action === handOver.name || action === nominate.name || !mayHandOver);
   }
-  // If the first operation were lost with its leader, the second would settle requests that were never executed.
-  // Only a gap before a voted operation is filled immediately.
+  // If a client's first operation were lost with its leader, executing its second would mark the first one's requests
+  // as executed. The exception is a gap before a voted operation, which is filled immediately.
   if (action !== 'proposeBatch' || hasLaterVote(before)) return undefined;
   const { requestQueue } = before.proposer;
   const batch = requestQueue.slice(

@@ -1,8 +1,9 @@
 /**
  * # A member that has missed changes needs only one current member
  *
- * The other checks leave most replicas running, also the removed ones, so a lagging member can usually choose its source.
- * This check cuts all links but one: from that member to the one that joined last, which it is least likely to know.
+ * Two liveness checks for membership changes. `expectJoinWithoutOne` adds a replica while a member is cut off, so that
+ * this member misses a change. `expectRejoin` requires such a member to catch up over a single link: to the member that
+ * joined last, which it is least likely to know. Other checks would let it choose among many sources.
  */
 
 import { isBelow } from '../../../protocol/rsl/ballot.ts';
@@ -94,7 +95,10 @@ function expectJoinWithoutOne(
 
 const configurationNumber = (r: Replica): number => lastConfiguration(r)?.number ?? -1;
 
-/** The source must know the member. It refuses requests until its view has reached the ballots that it has executed. */
+/**
+ * Whether `member` has missed a change, and `source` can supply it. `source` must know `member` and be ahead of it. It
+ * refuses state requests until its view has reached the ballots that it has executed.
+ */
 const canHelp = (source: Replica, member: Replica): boolean =>
   configurationNumber(member) < configurationNumber(source)
   && member.constants.index < (lastConfiguration(source)?.next ?? 0)

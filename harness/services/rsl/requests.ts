@@ -96,7 +96,7 @@ function randomValue(random: Random, mix?: RequestMix): string {
   return value + '.'.repeat(random.below(mix.maxValueBytes + 1));
 }
 
-/** Returns a read as often as the mix demands one. */
+/** Returns a read with probability `mix.readRate`, or else `undefined`. A *mix* biases all clients of a behaviour. */
 export function mixedRead(
   name: ApplicationName,
   random: Random,
@@ -255,10 +255,12 @@ export const clientProtocolFor = (
   answered: (msg) => (msg.type === 'reply' ? msg.seqno : undefined),
 });
 
-/** Strangers can raise the forgotten number to the highest that there is. Clients do not follow beyond this one. */
+/**
+ * A `forgotten` message makes a client skip past its number. Strangers can inflate that, so higher ones are ignored.
+ */
 const MAX_REJECTED_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 40;
 
-/** The same requests with tracked sequence numbers. */
+/** The same requests with *tracked* sequence numbers, which are executed at most once even after a cache eviction. */
 const trackedFormat = (format: RequestFormat<Message>): RequestFormat<Message> => ({
   ask: (seqno, random) =>
     ({ ...format.ask(seqno, random), seqno: FIRST_TRACKED_SEQNO + seqno }) as Message,

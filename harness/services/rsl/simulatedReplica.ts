@@ -2,7 +2,7 @@
 import { Replica } from '../../../impl/rsl/replica.ts';
 import { SimulatedFlow } from '../../simulator/hosts/simulatedFlow.ts';
 
-/** Its batches appear slow at times, so that a leader alternates between both kinds of proposal. */
+/** Its batches appear slow at times. Votes on those go to all replicas instead of the leader, so both routes occur. */
 export function simulatedReplica(...args: ConstructorParameters<typeof Replica>): Replica {
   const replica = new Replica(...args);
   const { flow, policy } = replica;

@@ -1,9 +1,10 @@
 /**
  * # What varies between behaviours of running replicas
  *
- * Small limits hide each other's bugs: a short log is soon replaced by a snapshot, and a short timeout ends every wait.
- * Frequent writes do the same. So some behaviours have the servers' defaults with a few tight parameters, and nearly all draw
- * their mix of requests. The plan's seed decides.
+ * Each `with…` function turns some test cases of `campaign.ts` into a special kind, selected by the plan's seed. Small
+ * limits hide each other's bugs: a short log is soon replaced by a snapshot, and a short timeout ends every wait.
+ * Frequent writes do the same. So some behaviours have the servers' defaults with a few tight parameters, and nearly
+ * all draw their mix of requests.
  */
 import { DEFAULT, type Parameters } from '../../../protocol/rsl/configuration.ts';
 import { LIBRARY_EVERY } from '../../campaign/generation/clientLibrary.ts';
@@ -84,7 +85,10 @@ function roomyService({ config, plan }: RslTestCase, random: Random): RslTestCas
   };
 }
 
-/** Tracked requests, if the reply cache may evict a client: for all client libraries, and half of the other behaviours. */
+/**
+ * If the reply cache may evict a client, selects *tracked* sequence numbers, which are still executed at most once: for
+ * all seeds of client libraries, and half of the others.
+ */
 export function withTracking({ config, plan }: RslTestCase): RslTestCase {
   const random = new Random(plan.seed ^ STREAMS.tracking);
   const isChosen = plan.seed % LIBRARY_EVERY === 0 || random.happens(0.5);
@@ -92,7 +96,7 @@ export function withTracking({ config, plan }: RslTestCase): RslTestCase {
   return { config: isChosen && mayEvict ? { ...config, tracked: true } : config, plan };
 }
 
-/** Strangers and auditors count from 0, so their requests could make the history of evicted callers wrong. */
+/** Drops strangers and the audit if client libraries are tracked: an evicted untracked request may execute twice. */
 export function withOnlyTrackedCallers({ config, plan }: RslTestCase): RslTestCase {
   if (!(config.tracked && config.clientLibrary)) return { config, plan };
   const { audit: _, ...unaudited } = config;

@@ -1,7 +1,8 @@
 /**
  * # The audit of the hosts
  *
- * After healing, in this order:
+ * Liveness checks that look for lasting damage once the faults have stopped. A `Stage` starts a chain of such checks,
+ * and a *waiver* records that one was skipped. In this order:
  *
  * 1. All moves finish, with no request to help, except those that wait for a full host.
  * 2. A new client reads every key through every host, before any write can repair one.
@@ -45,7 +46,7 @@ export const CLIENTS_SERVED =
 const MAX_READ_MESSAGES = 24;
 /** How long a host may throttle the client for one request. */
 const THROTTLE_MS = 50;
-/** A request may get a `beginAfter`, and may overtake an acknowledgement, before it is answered. */
+/** A request may need three sends: one is told to renumber (`beginAfter`), and one overtakes an acknowledgement. */
 const MAX_ATTEMPTS = 3;
 
 /** An idle window outlasts several periods of any timer of a host. */
@@ -118,7 +119,7 @@ function readAll(config: ShtConfig, auditor: Auditor, states: readonly Host[]): 
   );
 }
 
-/** Repeats itself, because keys that were in flight may fill a host again. */
+/** Deletes all keys while a host is over its budget. It repeats, because keys in flight may fill a host again. */
 function relieveFullHosts(
   auditor: Auditor,
   states: readonly Host[],

@@ -143,7 +143,7 @@ export class Availability {
     };
   }
 
-  /** The moves that let the keys rest, inject the faults, and leave a request pending for an unavailable key. */
+  /** A caller's script: wait until the keys have rested, inject the faults, and request an unavailable key. */
   #movesInto(
     { caller, conditions, unavailableKey }: Outage,
     random: Random,

@@ -1,9 +1,10 @@
 /**
  * # The audit of the hash table's client libraries
  *
- * Extends the audit of the hosts. Pending calls must end before any new request is made. After the hosts' audit, each
- * open client reads and writes at each owner, and then libraries and hosts become idle. Availability is checked last,
- * because its faults stay.
+ * Extends the liveness checks that follow the faults (`audit.ts`) to *callers*: simulated programs that use the real
+ * client library. Pending calls must end before any new request is made. After the hosts' audit, each open client reads
+ * and writes at each owner, and then libraries and hosts become idle. Availability is checked last, because its faults
+ * stay.
  */
 import type { ShtClient } from '../../../impl/sht/client/client.ts';
 import { AnswerLostError } from '../../../impl/sht/client/errors.ts';
@@ -72,8 +73,8 @@ export function withCallerAudit(
 }
 
 /**
- * The clients that must acknowledge all answers of a host. They have called only owners since the network works. Another
- * host may have lost its last acknowledgement: unlike TCP, this network loses packets without breaking the connection.
+ * The clients that must acknowledge all answers of `h`. There are none if `h` owns no key, since the audit calls only
+ * owners. Its last acknowledgement may then stay lost: unlike TCP, this network loses packets on an open connection.
  */
 const acknowledging = ({ config, all }: AuditedCallers, h: Host): readonly EndPoint[] =>
   ownedKeys(config, h).length === 0

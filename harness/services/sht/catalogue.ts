@@ -3,7 +3,7 @@ import { MutationCatalogue } from '../../campaign/generation/wrongSetting.ts';
 import { shtProtocolCampaign } from './campaign.ts';
 import { MUTATIONS } from './mistakes.ts';
 
-/** The mutations that take the correct step whenever the correct guard holds. */
+/** Mutations that only allow extra steps. Correct code takes none of those, so only the protocol level uses them. */
 const PERMISSIVE = [
   'accepts while another message is waiting',
   'knows too many clients',

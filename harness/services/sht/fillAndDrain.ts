@@ -1,8 +1,9 @@
 /**
  * # Clients that fill and drain a table
  *
- * One client sweeps over the keys in batches. Once the table is full, an administrator moves inner ranges to other
- * hosts and back. So whole blocks leave, change, and return between others.
+ * The *writer* alternately sets and deletes runs of keys, in batches, always at the first host. Once the table is full,
+ * the *mover* shards inner ranges to other hosts and back. A host stores its table in sorted blocks, so whole blocks
+ * leave, and return between others that have changed.
  */
 import type { Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -56,6 +57,7 @@ export function fillingProfiles(
   }
 
   function* roundTrips(): Generator<NextShtRequest> {
+    // Idle with reads until the writer has made as many requests as there are keys.
     while (requestCount < keyCount) yield { content: { type: 'get', key: 0n }, host: root };
     for (;;) {
       const moves = randomMoves(keys, hosts.slice(1), random);

@@ -1,4 +1,10 @@
-/** # Coverage goals of the hash table */
+/**
+ * # Coverage goals of the hash table
+ *
+ * A goal is a situation that some behaviour of a campaign must reach. It maps action names to predicates on their
+ * steps, or is `false` if the configuration cannot reach it. In the goals' names, an *order* is a shard command, a
+ * *piece* is one chunk of its range, an *ask* is a batch of requests, and to *hand on* is to delegate.
+ */
 import { isHost } from '../../../protocol/sht/configuration.ts';
 import { ownerOf } from '../../../protocol/sht/delegationMap.ts';
 import { type Host, mayDelegate, peerAt } from '../../../protocol/sht/host.ts';
@@ -20,7 +26,7 @@ type Step = GoalStep<Host, Message>;
 type ShtGoals = StepGoals<Host, Message, Ghost>;
 type ShtMetBy = GoalPredicates<Host, Message, Ghost>;
 
-/** No client leaves more messages unacknowledged, and no map has more ranges. */
+/** A limit above this counts as unreachable, such as one on unacknowledged messages or on the ranges of a map. */
 const MANY = 100;
 /** Behaviours are expected to exceed only a limit on values of at most this length. */
 const LONG_BYTES = 2_000;
@@ -33,6 +39,7 @@ export const goalsOf = (config: ShtConfig, mayDecline = true): ShtGoals => ({
   ...rejectionGoals(config, mayDecline),
 });
 
+/** `numDelegations` starts at 1 and must be below `maxDelegations - 2`, so a limit of 3 allows no move. */
 const keysCanMove = ({ hosts, parameters }: ShtConfig): boolean =>
   hosts > 1 && parameters.maxDelegations > 3;
 

@@ -12,7 +12,7 @@ export const INHERITED_NAMES = [
 const { defineProperty, deleteProperty, get } = Reflect;
 const { is, keys } = Object;
 
-/** Saves the objects that those keys lead to. Returns a function that restores them, and returns a changed key. */
+/** Saves the built-ins that those keys reach. The returned function restores them, and returns one changed key. */
 export function saveBuiltIns(): () => string | undefined {
   const inherited = INHERITED_NAMES.map((name): object => get({}, name));
   const saved = [...inherited, Function.prototype, Array, Array.prototype].map((owner) => ({

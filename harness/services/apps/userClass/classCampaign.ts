@@ -57,7 +57,7 @@ export const asDeployed = ({ service }: UserClass): GuardedClass =>
   new GuardedClass(service.limitedTo?.(DEFAULT_STATE_BYTES) ?? service);
 
 const SEQUENCES_IN_OTHER_PROCESS = 200;
-/** Sequences with edge cases are short, and few of them show a locale. So they are added up to this total. */
+/** Edge-case sequences are sampled too, up to this total. They are short, and few expose a dependence on the locale. */
 const MAX_SAMPLES = 700;
 
 /** Versions are compared only in every n-th run, because a comparison costs several times as much. */
@@ -68,16 +68,18 @@ const BURST_INTERVAL = 50;
 
 export class ClassCampaign {
   readonly tally = { sequences: 0, requests: 0, malformed: 0, restarts: 0, comparisons: 0 };
-  /** Up to two different states, and as many replies. One alone suggests that the service rejects all requests. */
+  /** Up to two distinct final states, and two replies. Only one of each suggests that all requests are rejected. */
   readonly seen = { states: new Set<string>(), replies: new Set<string>() };
-  /** A new request that the previous version executes, too, with another reply. */
+  /** A request of the new generator that changes the previous version's state too, but gets another reply there. */
   ambiguousRequest: Uint8Array | undefined;
   readonly current: Version;
   readonly previous: Version | undefined;
   readonly #subjects: readonly [current: GuardedClass, previous: GuardedClass];
   readonly #otherProcess: OtherProcess;
   readonly #findings = new Map<string, Finding>();
+  /** The first sequences in which a second instance read fewer, or more, times and random numbers than the first. */
   readonly #repeats: { fewer?: Sequence; more?: Sequence } = {};
+  /** The sequences that `compareProcesses` repeats. */
   readonly #samples: Sequence[] = [];
 
   constructor(
@@ -104,7 +106,7 @@ export class ClassCampaign {
     );
   }
 
-  /** New requests normally add state that old code lacks. That alone is no failure, if servers refuse the old code. */
+  /** `lateRollback` (old code loses state of new requests) is no failure if a raised version blocks that rollback. */
   get hasFailed(): boolean {
     return this.findings.some(({ check }) => check !== 'lateRollback' || !this.#isVersionRaised);
   }

@@ -32,8 +32,9 @@ const MEMORY_TIMEOUTS_MS = [200, 400, 800];
 const MAX_GROWTH_BYTES = 128 * 2 ** 20;
 
 /**
- * Returns the result of `run`, which may be repeated. A loop up to a huge number can exhaust the memory before it times
- * out, and that would end the process. So a long call that allocates much counts as one that hangs.
+ * Returns the result of `run`. A loop up to a huge number in a request can exhaust the memory before it times out,
+ * which would end the process. So such sequences first run with short timeouts, starting over each time. If one call
+ * was slow and the heap grew much, that call counts as one that hangs.
  */
 export function withinMemory<Result>(
   subject: GuardedClass,
@@ -79,7 +80,7 @@ export function attempt(
       attempts.run(() => check(events), progress);
       return undefined;
     } catch (error) {
-      // Terminated code and specifications are not checked for pollution.
+      // `GuardedClass` undoes prototype pollution after each call, but not after a timeout or in a specification.
       for (const subject of subjects) subject.restoreBuiltIns();
       if (error instanceof ApplicationViolation) return { violation: error, events };
       if (!(error instanceof AttemptTimeoutError)) throw error;

@@ -9,10 +9,11 @@ import type { OutsideCall } from '../../../simulator/supervision/outsideCalls.ts
 import { currentSource } from './source.ts';
 
 export interface Conditions {
-  /** The date at which a method is called, without the steps. `request` is the latest one. */
+  /** The date at the start of a method call, before `stepMs` is added. `request` is the latest request. */
   dateMs(random: Random, request: Uint8Array): number;
   /** How far all clocks advance at each read. */
   stepMs(random: Random): number;
+  /** The next random number, from 0 up to 1. */
   fraction(random: Random): number;
   readonly locale: string;
   /** If true, callbacks of `nextTick` and `setImmediate` run after the sequence, instead of after each call. */
@@ -26,9 +27,9 @@ export const LONG_STEP_MS = 34_582_261_001;
 const MAX_ELAPSED_MS = 7_000 * YEAR_MS;
 /** After this many reads in one call, clocks tick and numbers vary, so that busy waits and retries end. */
 const MAX_CONSTANT_READS = 16;
-/** Further bytes always vary, because libraries cut many ids from one buffer. */
+/** Random bytes beyond this many always vary, because libraries cut many unique ids from one buffer. */
 const MAX_CONSTANT_BYTES = 8;
-/** Stack traces are slow. So the first reads of each function are located, and then every n-th. */
+/** Finding a read's source line is slow. It is done for the first n reads of each function, and then every n-th. */
 const LOCATING_INTERVAL = 199;
 
 const BASELINE: Conditions = {
@@ -39,7 +40,7 @@ const BASELINE: Conditions = {
   delaysCallbacks: false,
 };
 
-/** Azerbaijani sorts x before i, has a dotless lower case of I, and writes 1.000,5. */
+/** Far from `BASELINE` in every value. Azerbaijani sorts x before i, lowers I to a dotless i, and writes 1.000,5. */
 export const OPPOSITE: Conditions = {
   ...BASELINE,
   dateMs: () => Date.UTC(2200, 6, 6, 1),

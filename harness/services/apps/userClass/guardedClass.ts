@@ -45,7 +45,7 @@ export class GuardedClass {
   readonly serviceClass: ServiceClass;
   readonly environment = new Environment();
   readonly restoreBuiltIns = saveBuiltIns();
-  /** True if a request of this sequence has an inherited name. Only then are the built-ins checked, which is slow. */
+  /** True if a request contains a name such as `__proto__`. Only then is the slow check for prototype pollution run. */
   mayPollute = false;
   /** The number of the current event, from 1. It is 0 for the initial state. */
   step = 0;
@@ -53,7 +53,7 @@ export class GuardedClass {
   method = 'initialize';
   /** When the call that has not returned yet began. */
   calledAt: number | undefined;
-  /** The latest reply and the latest state, each with a copy. */
+  /** By method, the array that it returned last and a copy, to detect that the service changes the array later. */
   readonly #returned = new Map<string, readonly [Uint8Array, Bytes]>();
 
   constructor(serviceClass: ServiceClass) {

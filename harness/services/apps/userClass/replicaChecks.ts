@@ -157,10 +157,12 @@ function checkVariations(
 }
 
 const REPEATED_EVENTS = 8;
-/** A sum or XOR of the entries' checksums is acceptable, although two changes of equal length may cancel out. */
+/** This many states may share a checksum: in an acceptable sum or XOR, two changes of equal length may cancel out. */
 const MAX_COLLIDING_STATES = 3;
 
-/** Compares the checksums of the final state, and of those that one repeated request leads to. */
+/**
+ * Detects a weak checksum. Compares the final state, and the states that each of the last requests leads to from it.
+ */
 function checkChecksumDiffers(subject: GuardedClass, events: Sequence, finalState: Bytes): void {
   const byChecksum = new Map<number, readonly Bytes[]>();
   for (const event of [undefined, ...events.slice(-REPEATED_EVENTS)]) {
@@ -169,7 +171,7 @@ function checkChecksumDiffers(subject: GuardedClass, events: Sequence, finalStat
     const state = subject.serialize(service);
     const checksum = subject.checksum(service)();
     const others = byChecksum.get(checksum) ?? [];
-    // Ignoring the order is the purpose of `checksumInSteps`.
+    // States that differ only in order may collide: ignoring the order is the purpose of `checksumInSteps`.
     if (others.some((other) => other === state || sortedBytes(other).equals(sortedBytes(state))))
       continue;
     for (const other of others) {

@@ -1,7 +1,8 @@
 /**
  * # Exploring the replicated service
  *
- * Each part has one or more instances. If a part specifies its network, liveness is checked too, without symmetry
+ * The protocol is too large to explore at once. A *part* (`parts.ts`) is a subset of its actions with an initial state,
+ * and an *instance* is a part at one size. If a part specifies its network, liveness is checked too, without symmetry
  * reduction: requests must eventually be executed.
  */
 import { UsageError } from '../../../../impl/support/usageError.ts';
@@ -32,7 +33,7 @@ import {
 } from './model.ts';
 import { type NetworkAssumption, PARTS, type RslPart } from './parts.ts';
 
-/** Instances that are known to expose particular mutations. */
+/** Instances that are known to expose particular mutations. Sizes are `(replicas, operations, ballots, restarts)`. */
 export const KILLING_INSTANCES: readonly (readonly [
   part: string,
   size: InstanceSize,

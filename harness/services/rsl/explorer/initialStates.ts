@@ -1,8 +1,9 @@
 /**
  * # Initial states of instances
  *
- * Each exported setup runs a scripted sequence of steps, then selects the sent packets that may still arrive. All other
- * packets are lost.
+ * An *instance* is a bounded model for the explorer. Each exported setup scripts the steps that lead to its initial
+ * state: `run.act` and `run.receive` make the replica at an index take the named actions. `run.end` selects the sent
+ * packets that may still arrive. All other packets are lost.
  */
 import { type Ballot, FIRST_VIEW, isSame } from '../../../../protocol/rsl/ballot.ts';
 import type { MembershipOptions } from '../../../../protocol/rsl/configuration.ts';
@@ -278,7 +279,7 @@ function advanceToLastView(run: RslSetupRun, size: InstanceSize): void {
   const last = size.ballots - 1;
   for (const [leader, view] of ballotsOf(size).slice(0, last).entries()) {
     for (const index of allBut(leader)) {
-      // All others have waited since the first view.
+      // Each replica needs an overdue request once: replica 0 after it has led, the others in the first view.
       if (leader === 0 || index === 0) makeRequestOverdue(run, size, index);
       run.act(index, 'suspect', 'sendHeartbeat');
     }

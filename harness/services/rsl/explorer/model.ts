@@ -1,7 +1,8 @@
 /**
  * # The explorer's model of the replicated service
  *
- * Builds the model of one part at one size. Pass a different refinement to explore a mutated protocol.
+ * Builds the model of one *part* (a subset of the actions with an initial state; see `parts.ts`) at one size. Pass a
+ * different refinement to explore a mutated protocol.
  */
 
 import { type Ballot, isSame, NO_BALLOT, showBallot } from '../../../../protocol/rsl/ballot.ts';
@@ -71,6 +72,7 @@ export interface RslModelOptions {
   readonly symmetry?: boolean;
   /** Whether to reduce replicas to their `normalForm`. Default: true. */
   readonly normal?: boolean;
+  /** Whether each stuttering step is a transition of its own, as the liveness check needs. Default: false. */
   readonly separate?: boolean;
 }
 

@@ -1,4 +1,10 @@
-/** # RSL's models for the search for counterexamples to induction */
+/**
+ * # RSL's models for the search for counterexamples to induction
+ *
+ * The search looks for a state that satisfies all invariants, reachable or not, and a step from it that breaks one. The
+ * models are so small that random values often fit together: two or three replicas, a window of two operations, and a
+ * few ballots, clients and requests.
+ */
 
 import type { Protocol } from '../../../../protocol/framework/action.ts';
 import { compareBallots } from '../../../../protocol/rsl/ballot.ts';
@@ -28,9 +34,6 @@ import {
   withPackets,
 } from '../../../induction/systemState.ts';
 import type { Random } from '../../../simulator/random.ts';
-
-// The instances are so small that random values often fit together: two or three replicas, a window of two operations,
-// and a few ballots, clients and requests.
 
 export type RslProtocol = Protocol<Replica, Message>;
 
@@ -163,6 +166,7 @@ export function rslModel(
       const requests = Array.from({ length: 6 }, () => request(random));
       const from = withPackets(initialState(protocol), requests);
       const generate = () => runSeveralBallots(protocol, from, random);
+      // Half of the starts retry, a limited number of times, until a leader has conflicting votes to choose from.
       let s = generate();
       for (
         let tries = random.pick([0, 40]);

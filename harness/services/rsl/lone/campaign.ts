@@ -32,13 +32,13 @@ const COUNTER: ReplicatedApplication = {
   },
 };
 
-/** The shares of configurations with each feature. */
+/** The shares of configurations with each feature. `far`: a random `base`. `overflow`: `maxInteger` just above it. */
 const RATES = { far: 0.75, overflow: 0.1, compatible: 0.2, durable: 0.5, membership: 0.4 };
 const MAX_JOINERS = 2;
-/** A durable replica must not reach the invented snapshot by executing, because the two states would differ. */
+/** A durable replica gets an invented snapshot at `base`. Executing up to there would give it a conflicting state. */
 const MIN_DURABLE_BASE = 2 ** 15;
 const ROUNDS = 100;
-/** Rounds are long if many replicas send in them, or if the replica is always due. */
+/** Fewer rounds of packets where they are slow: with many senders, or a low `maxInteger`, which expires all timers. */
 const FEW_ROUNDS = 30;
 const MANY_REPLICAS = 10;
 
@@ -53,7 +53,7 @@ function randomParameters(base: number, random: Random): Parameters {
   return {
     ...DEFAULT,
     ...shared,
-    // Once its clock exceeds `maxInteger`, a replica is always due, and its simulated machine writes nothing.
+    // Once the clock exceeds `maxInteger`, all timers stay expired. The replica never idles, so its disk never writes.
     durable: shared.maxInteger === DEFAULT.maxInteger && random.happens(RATES.durable),
     maxLogLength: random.pick([1, 2, 4, 8, 256, 256]),
     maxBatchBytes: random.pick([16, DEFAULT.maxBatchBytes]),

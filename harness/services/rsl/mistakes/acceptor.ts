@@ -41,6 +41,8 @@ const acceptorWith = (
 const votesFor = (msg: Message | undefined) =>
   msg?.type === '2a' ? ([[msg.operation, msg]] as const) : [];
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const promiseMutations = [
   ...mutationGroup(killedBy('R9'), {
     'promises and does not raise its promise': skipsUpdate('promise', 'acceptor', 'maxBallot'),

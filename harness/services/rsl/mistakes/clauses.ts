@@ -1,4 +1,9 @@
-/** # Mutations that delete one clause of a guard */
+/**
+ * # Mutations that delete one clause of a guard
+ *
+ * Generates one mutation for each clause that can be false, except those of `RETRY_ACTIONS`. A campaign must find a
+ * violation in each, unless it is in `SURVIVORS`. R1, R2 and so on are in `harness/docs/invariants.md`.
+ */
 import { clauseDeletions } from '../../../campaign/generation/mutation.ts';
 import type { CampaignOptions } from '../../../campaign/generation/settings.ts';
 import { type Exemption, falsifiableClauses } from '../../../simulator/goals/guardClauses.ts';

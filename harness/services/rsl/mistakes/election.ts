@@ -42,6 +42,8 @@ const electionWith = (
     election: { ...election, ...change(election, before, packet?.msg) },
   }));
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const views = [
   ...mutationGroup(killedBy('R29'), {
     'counts a suspicion each time that it hears of it': electionWith(

@@ -45,6 +45,8 @@ const evictBeforeExecute = (isEvicted: (reply: CachedReply) => boolean): RslChan
     return { executor: { ...executor, replyCache: new Map(remaining) } };
   });
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const execution = [
   ...mutationGroup(
     {

@@ -70,6 +70,8 @@ const mutateConfiguration = (
     return { executor: { ...executor, configurations: configurations?.with(-1, changed) } };
   });
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 export const membership = [
   ...mutationGroup(
     { caughtBy: 'liveness', clauses: [REJOINS], options: CHANGING_MEMBERS },

@@ -77,6 +77,8 @@ const adopts = (
 
 const INVENTED: Batch = [{ client: 'client9', seqno: 9, request: 'x' }];
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const leadershipMutations = [
   ...mutationGroup(killedBy('R5'), {
     'proposes when one fewer than a quorum has promised': misreadsState(

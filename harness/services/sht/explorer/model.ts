@@ -28,6 +28,7 @@ export type ShtMove = Transition<Host, Message, Ghost>;
 export interface ShtModelOptions {
   /** Defaults to the unmodified protocol. */
   readonly refinement?: ShtRefinement;
+  /** Whether each stuttering step is a transition of its own, as the liveness check needs. Default: false. */
   readonly separate?: boolean;
 }
 
@@ -42,6 +43,7 @@ export function shtModel(
   const resends = !without.some(({ actions }) => actions.includes(resend.name));
   return new SystemModel(withoutActions(refinement, without), {
     name: `sht, ${name}`,
+    // The model treats clients as strangers: their packets may arrive at any time.
     strangers: inputs,
     clockReadings: CLOCK_READINGS,
     ...(!resends && { normal: withoutResendState }),

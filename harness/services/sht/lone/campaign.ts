@@ -17,7 +17,7 @@ import type { Random } from '../../../simulator/random.ts';
 import { shtConfig } from '../configuration.ts';
 import { SHORT_VALUE_BYTES, TablePackets } from './packets.ts';
 
-/** The shares of configurations with each feature, and with each single low limit. */
+/** The shares of configurations with each feature. `far`: a random `base`. `lowLimit` applies to each limit. */
 const RATES = { far: 0.75, compatible: 0.2, durable: 0.5, lowLimit: 0.2 };
 const KEY_BITS = [8, 31, 32, 53, 63, 64];
 
@@ -43,7 +43,7 @@ function randomParameters(hosts: number, base: number, random: Random): Paramete
   return { ...preset, ...Object.fromEntries(chosen) };
 }
 
-/** No packet makes these counters jump, so a host starts as if it had run for a long time. */
+/** Starts sequence numbers and the delegation count at `base`, as after a long run. No packet can make them jump. */
 function aged(initial: Host, base: number): Host {
   if (base === 0) return initial;
   const { hosts, me, parameters } = initial.constants;

@@ -48,6 +48,8 @@ const answersWith = (change: (answer: Content) => Content): ShtChange =>
     };
   });
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const execution: readonly ShtMutation[] = [
   ...mutationGroup(killedBy(['S24', 'S28', SPEC_STEP, EXECUTED]), {
     'serve: carries out again what it has accepted': servesAsIf(({ seqno }, { accepted }) =>

@@ -37,6 +37,8 @@ import {
   withPeerAt,
 } from './shtChanges.ts';
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const acceptMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy('S7'), {
     'does not remember what it has accepted': altersPeer('accept', (_, { accepted }) => ({

@@ -27,6 +27,8 @@ import {
   usesParameters,
 } from './shtChanges.ts';
 
+// Each group pairs an expected violation with named mutations. `killedBy` lists invariants, which are explained in
+// `harness/docs/invariants.md`. `edits…` alters the named actions' guards or results, and `misreads…` their inputs.
 const writeMutations: readonly ShtMutation[] = [
   ...mutationGroup(killedBy(['S5', SPEC_STEP]), {
     'sets a key of others': dropsClause('set', 'this host owns the key'),
