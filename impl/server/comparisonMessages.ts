@@ -1,10 +1,16 @@
-/** # The messages by which servers compare their results and their code. */
+/**
+ * # The messages by which servers compare their results and their code
+ *
+ * They bypass the replica. `impl/main/rsl/comparison.ts` explains the rounds, and `impl/main/rsl/codeChange.ts` the
+ * reports. A range of operations includes `from` and excludes `to`. Flags are 0 or 1.
+ */
 import { endPoint } from '../framework/endPoints.ts';
 import { array, type CodecValue, taggedUnion, tuple, u64 } from '../framework/marshal.ts';
 
 export const COMPARISON_MESSAGE = taggedUnion({
+  /** Announces a round: each replica sends the checksum of its replies when it reaches this operation. */
   compareReplies: { operation: u64 },
-  /** Replies are compared in such a round, too. */
+  /** Announces a round in which replicas send the checksums of both their replies and their states. */
   compareStates: { operation: u64 },
   replies: { from: u64, to: u64, checksum: u64 },
   /** A state is the result of all operations before `to`, so `from` is 0. */
@@ -15,7 +21,7 @@ export const COMPARISON_MESSAGE = taggedUnion({
   requestStates: {},
   /** A majority has disagreed with this server before this operation. Repeated for those that have restarted. */
   outvoted: { server: endPoint, operation: u64 },
-  /** See `impl/main/rsl/codeChange.ts`. */
+  /** The sender's code and progress. `status` is a `STATUS` of `codeChange.ts`; `CodeRecord` defines the flags. */
   codeReport: {
     status: u64,
     isCandidate: u64,
@@ -25,11 +31,12 @@ export const COMPARISON_MESSAGE = taggedUnion({
     from: u64,
     /** The sender's next operation. */
     operation: u64,
-    /** It has not voted for, or not executed, any operation from this one on. */
+    /** The sender had voted for nothing from `voted` on (at its start, if its code is changed and waits). */
     voted: u64,
+    /** It has executed nothing from this operation on. `UNBOUNDED` unless its code is changed and waits. */
     executed: u64,
   },
-  /** See `stateConfirmation.ts`. */
+  /** Queries the first operation from which each replica has not voted; see `stateConfirmation.ts`. */
   requestLogEnd: { round: u64 },
   logEnd: { round: u64, operation: u64 },
   /** Precedes each report of changed code that waits. */

@@ -1,7 +1,8 @@
 /**
  * # The settings of a server
  *
- * What a service's program passes to `serve`: its options, and the hooks that create its host and its extension.
+ * What a service's program passes to `serve`: its options, and hooks that create the parts of its server. The *host* is
+ * the protocol's state machine. The *extension* is optional code that runs beside it, such as the store's timekeeper.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Storage } from '../framework/durable.ts';
@@ -40,11 +41,13 @@ export interface ServerSettings extends CommonOptions {
    * servers do not compare parameters.
    */
   readonly sharedOptions?: NamedParameters;
-  /** Those among them in which servers may differ after all, and which a restart may change. */
+  /** The names of the `sharedOptions` that may differ between servers, and that a restart may change. */
   readonly tunableOptions?: readonly string[];
-  /** The message table of a described system. Peers that would misread it are rejected. */
+  /** The message types and fields of a system from `defineSystem`. Peers that would misread them are rejected. */
   readonly messages?: TableLayout | undefined;
-  /** See {@link ServiceClass.requestsVersion}. Absent if the extension negotiates it. */
+  /**
+   * The class's {@link ServiceClass.requestsVersion}, which peers must share. Absent if the extension negotiates it.
+   */
   readonly requestsVersion?: number | undefined;
   /** The value that {@link ServerExtension.minCachedReplies} reaches once all servers are upgraded. */
   readonly minCachedReplies?: number | undefined;
@@ -77,13 +80,13 @@ export interface ServerSettings extends CommonOptions {
   ): Host;
   /** Creates the server's extension, before any client can connect. */
   createExtension?: ((transport: Transport) => ServerExtension) | undefined;
-  /** Adds what all services of a kind have to the extension of this one, if it has any. */
+  /** Wraps the result of `createExtension`, which may be absent. RSL adds its tracking of sequence numbers this way. */
   readonly wrapExtension?:
     | ((extension: ServerExtension | undefined, transport: Transport) => ServerExtension)
     | undefined;
-  /** For the backups of a replicated service. */
+  /** Creates the check that a replica has all acknowledged writes, which runs before a backup. */
   createConfirmation?(host: Host, transport: Transport): StateConfirmation;
-  /** Starts to watch the host, after its recovery. `wake` schedules a batch of its steps. */
+  /** Starts checks of the recovered host, such as RSL's comparison of replicas. `wake` schedules a batch of steps. */
   watchHost?:
     | ((
         host: Host,
@@ -96,7 +99,7 @@ export interface ServerSettings extends CommonOptions {
 
 /** Looks for problems of a running host. */
 interface HostWatch {
-  /** Further health figures. */
+  /** Gauges by name, which the server adds to its metrics and its status. */
   readonly health: Readonly<Record<string, number>>;
   close(): void;
 }
@@ -111,7 +114,7 @@ export interface ServerExtension {
   afterBatch(): void;
   /** The current {@link Service.minCachedReplies}; `undefined` until the host runs. */
   minCachedReplies?(): number | undefined;
-  /** For the keyspace notifications of Redis clients. */
+  /** Returns the keys of changes that the store's change log has dropped, so that Redis clients are still notified. */
   readonly forgottenEvents?: ForgottenEvents;
   close(): void;
 }

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 10_000;
 /** Requests may be lost, so they are repeated at this interval. */
 const POLL_MS = 50;
 
-/** Answers are broadcast, so rounds have random numbers. */
+/** A round is one call of `confirm`. Answers go to all servers, so each round has a random id below this bound. */
 const ROUNDS = 2 ** 48;
 
 type Network = Pick<Servers, 'sendComparison' | 'onLogEndMessage'>;

@@ -12,11 +12,11 @@ import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { UndoError } from '../rsl/serviceFailure.ts';
 import { messageOf } from '../trace/traceFile.ts';
 
-/** The base is renewed when the writes have taken this many times as long as the last renewal, and the minimum. */
+/** The base is renewed once redoing the writes would take this many times as long as a renewal, and `MIN_REDO_MS`. */
 const REDO_FACTOR = 20;
 const MIN_REDO_MS = 5;
 
-/** It is also renewed when the writes need more memory than the state, and the minimum. */
+/** It is also renewed when the logged writes are larger than both the state and this size. */
 const MIN_WRITES_BYTES = 32 * 2 ** 20;
 
 /** An entry has the length of a request, the checksum of its reply, and the request. */
@@ -59,12 +59,13 @@ export class UndoLog {
   stateBytes = 0;
   /** The chunks of the base that have been read. */
   #chunks: Uint8Array[] = [];
-  /** The others. Later requests do not affect a class's `snapshot`, so it is read only for an undo. */
+  /** The rest of the base. Later requests do not affect a class's `snapshot`, so it is read only for an undo. */
   #unread: Iterator<Uint8Array> | undefined;
   /** Why there is no base. The service still runs, until it throws. */
   #problem: string | undefined;
   #writes = new WriteLog();
   #renewalMs = 0;
+  /** The time that the writes since the base have taken. It starts at ∞, so that the first write creates a base. */
   #redoMs = Number.POSITIVE_INFINITY;
   #writeStartedAt = 0;
 

@@ -1,8 +1,10 @@
 /**
  * # Switching the undo of failed calls on
  *
- * A server of 0.7.0 must not execute the switch of `undoingService.ts`. So servers send it once `impl/main/rsl/seqnoTracking.ts`
- * has shut those out. Clients wait for the switch, unless the server may still run beside one of 0.7.0.
+ * The *switch* is a request in the log, after which replicas undo each write that throws; see `undoingService.ts`.
+ * Release 0.7.0 does not know it. So servers send it only in the stage `active` of `impl/main/rsl/seqnoTracking.ts`,
+ * when no server of 0.7.0 can execute it. New clients are deferred until the switch is executed, except in the stage
+ * `known`, in which such servers may still be members.
  */
 import type { Clients } from '../network/clients.ts';
 import type { Replica } from '../rsl/replica.ts';
@@ -41,7 +43,7 @@ export class UndoSwitch {
     } else if (this.#clients.terms?.tracking === 'known') {
       if (!this.keepsFailedChanges) this.#admitDeferred(true);
     } else {
-      // A follower's pending request also replaces a dead leader.
+      // A follower sends it too after a delay, because only a pending request makes replicas replace a dead leader.
       this.#dueAt ??= performance.now() + RETRY_MS;
       const isDue = replica.leads || performance.now() >= this.#dueAt;
       if (isDue && replica.policy.mayExecute?.() !== false) this.send();

@@ -3,8 +3,9 @@
  *
  * Replicas run a user's class inside this one, which undoes each write that throws; see `undoLog.ts`.
  *
- * The logs of 0.7.0 keep the changes of such a write, and clients have seen them. So the undo begins at the *switch*, a
- * request in the log that servers send; see `undoSwitch.ts`. Later snapshots begin with the same bytes.
+ * Release 0.7.0 kept the changes of such a write, and clients have seen them, so its logs must replay without undo. The
+ * undo therefore begins at the *switch*, a request that servers put into the log; see `undoSwitch.ts`. Later snapshots
+ * begin with the bytes of that request, which shows that the undo is on.
  */
 import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
 import { chunksChecksum } from '../apps/checksum.ts';
@@ -20,7 +21,7 @@ export const NOT_UNDONE = -1;
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Recovery repeats an undo. That takes at least as long as one request for this many bytes of the state. */
+/** Recovery repeats each undo, so `operationsExecuted` counts one operation for this many bytes that it loads. */
 const STATE_BYTES_PER_OPERATION = 4000;
 
 const beginsWithSwitch = (bytes: Uint8Array): boolean =>
@@ -30,12 +31,12 @@ const isSwitch = (bytes: Uint8Array): boolean =>
   bytes.length === SWITCH_BYTES.length && beginsWithSwitch(bytes);
 
 export class UndoingService implements Service {
-  /** An undo replaces it. */
+  /** The instance of the user's class. An undo replaces it with a restored one. */
   userInstance: Service;
-  /** How long the undo of the latest request took. It is {@link NOT_UNDONE} after a write that has succeeded. */
+  /** How long the latest request's undo took; {@link NOT_UNDONE} after a successful write, else `undefined`. */
   undoMs: number | undefined;
   readonly #service: ServiceClass;
-  /** Absent before the switch. */
+  /** The snapshot and the later writes from which an undo restores the state. Absent before the switch. */
   #log: UndoLog | undefined;
   #undoOperations = 0;
 

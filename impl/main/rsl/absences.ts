@@ -1,10 +1,11 @@
 /**
  * # What an absent server can have executed
  *
- * A server executes an operation only once it knows that a majority has voted for it. Take any majority that is present.
- * One of its members has voted for the operation, and that news must have left the majority: as a vote, or from a member
- * that has executed the operation. So each server notes how far it had voted when it was last connected to each other one.
- * `codeChange.ts` then need not wait for a server that was down before a deployment.
+ * A server executes an operation only once it knows that a majority has voted for it. Any majority that is connected
+ * now includes one of these voters. So an absent server has learned of the decision from a connected one: by receiving
+ * its vote, or after that server had executed the operation. Each server therefore records how far it had voted when it
+ * lost its connection to another. With these bounds, `codeChange.ts` need not wait for a server that was down before a
+ * deployment.
  *
  * A clean stop saves these notes in the file `absences`. They are valid only for the next start.
  */
@@ -18,11 +19,12 @@ const FILE = 'absences';
 
 export interface Absence {
   readonly server: EndPoint;
-  /** It has received no vote for this operation or a later one. */
+  /** The absent server has received no vote of the recording one for this operation or a later one. */
   readonly voted: number;
 }
 
 interface AbsencesFile {
+  /** The id of the server's start that has written the file. */
   readonly start: string;
   readonly absences: readonly Absence[];
 }
@@ -30,7 +32,9 @@ interface AbsencesFile {
 export class Absences {
   readonly #network: Pick<Servers, 'others'>;
   readonly #data: Pick<DurableStore, 'disk' | 'starts'>;
-  /** `connections` is the number that had been opened when the absence began. */
+  /**
+   * `connections` counts those opened with the server before its absence. A new one, however brief, renews the entry.
+   */
   readonly #absent = new Map<EndPoint, Absence & { readonly connections: number }>();
 
   constructor(network: Pick<Servers, 'others'>, data: Pick<DurableStore, 'disk' | 'starts'>) {

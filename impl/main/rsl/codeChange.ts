@@ -5,11 +5,12 @@
  * operations may have been answered already. A replica of a user's service votes at once, but executes nothing until
  * the others have reported their code and progress.
  *
- * If its code has changed, it waits until it has reached a *bound*, from which nothing was answered. Any of these will do:
+ * If its code has changed, it waits until it has reached a *bound*: an operation from which on the previous code has
+ * answered nothing. It then *takes over*, and executes as usual. The bound is the lowest of these that is known:
  *
  * - the highest operation that a *majority* had voted for, since an answered operation is chosen;
  * - the highest that *any member* has executed, if all of them wait and know that; see `impl/storage/executionRecord.ts`;
- * - the same for a majority, and the highest whose votes have reached the others; see `absences.ts`.
+ * - the highest that a waiting majority has executed, or whose votes it has sent to absent members; see `absences.ts`.
  *
  * It gets there only with a snapshot, because equal replies do not prove an equal state. For the same reason, a state is
  * *unproven* if changed code has replayed it after a crash, and a snapshot must replace it. The server stops if no member
@@ -37,13 +38,16 @@ import type { Absences } from './absences.ts';
 type Report = Extract<ComparisonMessage, { type: 'codeReport' }>;
 type WaitReport = Extract<ComparisonMessage, { type: 'waitReport' }>;
 
-/** Unchanged code is `starting` until it has reports, and `behind` while it waits for a snapshot. */
+/**
+ * A replica is `running` once it has taken over. Until then, changed code is `changed`. Unchanged code is `starting`
+ * while it waits for reports, and `behind` while it waits for a snapshot.
+ */
 const STATUS = { running: 0, starting: 1, behind: 2, changed: 3 } as const;
 
 /** A waiting replica sends its report this often, and running ones answer. Timeouts count these intervals. */
 const REPORT_INTERVAL_MS = 50;
 
-/** How long unchanged code waits for the reports of a majority. An older report asks for no snapshot. */
+/** How long unchanged code waits for the reports of a majority. Also how long a peer's report counts as recent. */
 const REPORT_TIMEOUT_MS = 1000;
 
 /** After this long without progress, a waiting replica warns, and then gives up if no member is missing. */
@@ -62,6 +66,7 @@ interface Peer {
   readonly server: EndPoint;
   /** Its `requestsVersion`, if that is higher than this replica's, or else 0. It then supplies no snapshot. */
   readonly higherVersion: number;
+  /** The first and the latest report that this process has received from it. */
   readonly first: Report;
   readonly latest: Report;
   readonly receivedAt: number;
@@ -70,7 +75,7 @@ interface Peer {
 export interface CodeChangeOptions {
   /** The id of the running code. */
   readonly code: number;
-  /** Without it, the replica only reports to the others. */
+  /** Which code has executed which operations, on disk. Without it, the replica never waits, and only reports. */
   readonly record: ExecutionRecord | undefined;
   readonly absences: Absences | undefined;
   /** Sends a request without an effect. A replica adopts only a snapshot that is ahead, which an idle service lacks. */
@@ -92,16 +97,17 @@ export class CodeChange {
   readonly #votedAtStart: number;
   /** The operation of the unproven state that recovery has produced, or −1. */
   #unprovenAt = -1;
-  /** What has produced this replica's state. */
+  /** The code that has produced this replica's state, and since which operation. The id 0 matches no code. */
   #origin: CodeRecord;
   #status: number = STATUS.running;
   #bound = UNBOUNDED;
+  /** The highest `higherVersion` of a peer that has reported since this replica took over, or 0. */
   #besideVersion = 0;
   /** For how long this replica has been the best candidate. */
   #bestCandidateMs = 0;
   /** The operation that the replica lacks, and for how long it has. */
   #stall = { operation: 0, ms: 0 };
-  /** For how long of that time no member has been missing. */
+  /** For how long the stall has lasted with no member `#missing`. */
   #completeMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -131,7 +137,7 @@ export class CodeChange {
     return this.#status === STATUS.running;
   }
 
-  /** A saved state would pass for one that the previous code has computed. */
+  /** Why a clean stop must not save the state: the next start would take it for a result of the previous code. */
   get notSavedReason(): string | undefined {
     return this.#status === STATUS.changed ? 'because this code has not taken over yet' : undefined;
   }
@@ -182,7 +188,8 @@ export class CodeChange {
     const hasReplayed = (replayCheck?.savedAt ?? operation) < operation;
     if (this.#status === STATUS.changed && hasReplayed && !this.#origin.isCandidate)
       this.#unprovenAt = operation;
-    // A state of a higher version would keep the previous code from starting, which a rejection advises.
+    // No state of a higher version is saved yet: the previous code could not read it, and a refusal advises starting
+    // that code.
     const isHigherVersion = () =>
       (policy.versionOf?.(constants.me) ?? 1) > (journal?.storage.requestsVersion ?? 1);
     policy.isProvisional = () =>
@@ -212,6 +219,7 @@ export class CodeChange {
     return this.#isUnproven || this.#origin.isCandidate === true;
   }
 
+  /** This replica has neither voted for nor executed this operation or any later one. */
   get #voted(): number {
     const { highestVoted, logTruncationPoint } = this.#replica.acceptor;
     return Math.max(highestVoted + 1, logTruncationPoint, this.#operation);
@@ -275,6 +283,7 @@ export class CodeChange {
     return this.#reachedPeers.every(({ latest }) => latest.status === STATUS.changed);
   }
 
+  /** True if a majority waits, and no candidate ranks higher: not partial, then further ahead, then lower end point. */
   get #isBestCandidate(): boolean {
     const peers = this.#reachedPeers;
     const isPartial = Number(this.#origin.isPartial === true);

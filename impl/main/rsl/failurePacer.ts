@@ -1,9 +1,10 @@
 /**
  * # Pacing the clients whose writes throw
  *
- * An undo blocks every replica for as long as it takes to load the state. So a client is a *suspect* from a failed write
- * until its next successful one. The writes of all suspects take turns, one at a time, and wait in their inboxes meanwhile.
- * While other clients call, the turns are so far apart that undos take a small share of the time.
+ * Replicas *undo* a write that throws by reloading the state, which blocks them all; see `impl/server/undoLog.ts`. So a
+ * client is a *suspect* from a failed write until its next successful one. The writes of all suspects are released one
+ * at a time, each in its *turn*, and wait in the transport meanwhile. While other clients call, each undo is followed
+ * by a *pause* without turns, so that undos take a small share of the time.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ReceivedPacket } from '../../framework/io.ts';
@@ -12,7 +13,7 @@ import { parsePacket } from '../../rsl/receiving.ts';
 import type { Replica } from '../../rsl/replica.ts';
 import { NOT_UNDONE, UndoingService } from '../../server/undoingService.ts';
 
-/** The next undo waits this many times as long as one takes. The service stalls for two: the leader's and the followers'. */
+/** A pause lasts this many times as long as its undo. The service stalls twice: for the leader and the followers. */
 const PAUSE_FACTOR = 10;
 
 /** This many failures cause no wait, so that an occasional one does not delay its client. */
@@ -28,13 +29,14 @@ const MAX_SUSPECTS = 1024;
 
 export class FailurePacer {
   readonly #replica: Replica;
-  /** The latest failure last. */
+  /** The suspects, in the order of their latest failures. */
   readonly #suspects = new Set<EndPoint>();
   readonly #waiting: (() => void)[] = [];
   /** The latest two clients that have called without being suspects, since the latest undo. */
   #callers: readonly [latest?: EndPoint | undefined, before?: EndPoint | undefined] = [];
+  /** Until this time, other clients count as calling, so undos add pauses to `#paidAt`. */
   #contendedUntil = 0;
-  /** The pause that the latest undo has earned. */
+  /** The length of the pause for the latest undo. */
   #pauseMs = 0;
   /** When the pauses for all undos so far are over. */
   #paidAt = 0;

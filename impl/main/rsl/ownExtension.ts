@@ -1,8 +1,10 @@
 /**
  * # The server extension of a user's service
  *
- * Runs beside the replica, and lets servers with different code work together. It negotiates the version of requests,
- * switches the undo on, keeps changed code from executing what other code has answered, and paces clients whose calls throw.
+ * Runs beside the replica of a user's *own* service, as opposed to a built-in one. It negotiates the version of
+ * requests (`impl/network/versionAgreement.ts`), turns on the undo of writes that throw (`impl/server/undoSwitch.ts`),
+ * keeps changed code from executing what other code has answered (`codeChange.ts`), and paces clients whose writes
+ * throw (`failurePacer.ts`).
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServiceClass } from '../../apps/service.ts';
@@ -24,6 +26,7 @@ import { CodeChange } from './codeChange.ts';
 import { FailurePacer } from './failurePacer.ts';
 
 export interface OwnCode {
+  /** The id of the running code; see `codeId.ts`. */
   readonly code: number;
   readonly requestsVersion: number;
   /** The version that the server requires from its start. */
@@ -92,6 +95,7 @@ function ownExtension(
     const { hello } = transport.servers.others.find(({ endPoint }) => endPoint === server) ?? {};
     return hello === undefined ? known : knownVersion(hello);
   };
+  // During a rollout, a clean stop saves no state of the new version, because the previous code could not read it.
   const rollbackReason = (): string | undefined => {
     const isRollingOut = transport.servers.others.some(
       ({ endPoint }) => versionOf(endPoint) < known,

@@ -1,12 +1,14 @@
 /**
  * # Tracked sequence numbers on a server
  *
- * Replicas refuse the tracked sequence numbers that they may have forgotten; see `impl/rsl/replyCache.ts`. So a server's
- * hello has a `firstSeqno`, above all that it has executed. A request with that number or a higher one is refused only
- * once a client that was served later has been evicted. The server sends its clients a new hello well before that.
- * Safety does not depend on any of this: a client with an outdated number only fails.
+ * A sequence number from `FIRST_TRACKED_SEQNO` on is *tracked*: its request is executed at most once, even if the reply
+ * cache evicts its client. For that, replicas reject tracked numbers of unknown clients up to the highest that they
+ * have evicted; see `impl/rsl/replyCache.ts`. So a server's hello has a `firstSeqno`, above all that it has executed,
+ * at which clients continue. Such a request is rejected only once a client that was served later has been evicted, and
+ * the server sends a new hello well before that. Safety does not depend on this: a client with an outdated number only
+ * fails.
  *
- * A replica of 0.7.0 would execute a forgotten request, and diverge. So servers go through three stages:
+ * A replica of release 0.7.0 would execute such a request, and diverge. So servers go through three stages:
  *
  * 1. `known`: the server works beside those of 0.7.0.
  * 2. `required`: all members know tracking, or one requires it. The server raises the format of its data, which 0.7.0
@@ -41,7 +43,9 @@ interface Announcement {
   readonly firstSeqno: number;
   /** The next one is due when the reply cache has admitted this many clients. */
   readonly dueAt: number;
-  /** Adopting a snapshot replaces this object. */
+  /**
+   * The service's instance at the announcement. Another instance shows that a snapshot has replaced the reply cache.
+   */
   readonly app: unknown;
 }
 
@@ -127,8 +131,8 @@ export class SeqnoTracking {
   }
 
   /**
-   * New clients first take the entries that are free, or whose clients have left. Those of connected clients do not
-   * count, because they may be served again at any time.
+   * The next announcement is due after a share of the cache's spare entries has gone to new clients. The entries of
+   * connected clients are not spare, because those clients may be served again at any time.
    */
   #nextAnnouncement({ executor: { app, replyCache }, constants }: TrackedReplica): Announcement {
     const capacity = Math.max(constants.parameters.maxCachedReplies, app.minCachedReplies ?? 0);

@@ -2,8 +2,9 @@
  * # How much work a leader accepts
  *
  * A batch is executed in one step, during which a server sends no heartbeat and does not learn that clients have given
- * up. Requests may take long, above all those of a user's class. So the leader measures that, and receives no further
- * requests while its queue has a short time of work. They wait in the transport, where clients take turns.
+ * up. Requests may be slow, above all those of a user's class. So the leader measures the time per request, and stops
+ * receiving requests while its queue holds enough work for a batch. They wait in the transport, where clients take
+ * turns.
  */
 import type { Replica } from '../../rsl/replica.ts';
 
@@ -13,7 +14,10 @@ const BATCH_TIME_SHARE = 0.1;
 /** The next batch can be voted on while one is executed. */
 const BATCHES_AHEAD = 2;
 
-/** All replicas execute such a batch at the same time. For that, each sends its vote with the batch to all others. */
+/**
+ * A batch is *slow* if it takes at least `minMs` and has at most `maxBytes`. Votes for it go to all replicas, not only
+ * to the leader, so that they execute it at the same time instead of after the leader.
+ */
 const SLOW_BATCH = { minMs: 10, maxBytes: 16 * 1024 };
 
 export function limitWorkload({ policy, proposer, constants, links }: Replica): void {
