@@ -1,12 +1,13 @@
 /**
  * # Abandoned requests
  *
- * A follower may hold a request for as long as it reaches no leader. If it then forwarded a write whose client has long
- * given up, that could overwrite a newer value. So it drops a client's requests when the client says that it has given
- * up, or closes its connection. While it cannot forward them, it also drops those of a client that has fallen silent.
+ * A client *abandons* a pending request by closing its connection, or by sending a notice that it has given up, which
+ * also *cancels* the request. A follower drops abandoned requests: it may hold them for as long as it reaches no
+ * leader, and a write that it forwarded so late could overwrite a newer value. While it cannot forward, it also treats
+ * the requests of a silent client as abandoned.
  *
- * A leader drops them just before it proposes, so that new requests do not time out behind them. It keeps those of a
- * client that has only closed its connection, such as the release of a lock, unless it has a backlog.
+ * A leader (`phase !== 0`) drops them just before it proposes, so that new requests do not time out behind them. Unless
+ * it has a backlog, it drops only cancelled ones: a client may release a lock and then close its connection.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { FlowControl } from '../framework/io.ts';
@@ -35,11 +36,11 @@ const keepsClosedClients = ({ election, proposer }: AbandonmentContext): boolean
 const hasRequestsToDrop = (r: AbandonmentContext): boolean =>
   keepsClosedClients(r) ? r.election.waiting.hasCancelled : r.election.waiting.hasAbandoned;
 
-/** `isDropping` avoids a read of the queue between two clients, which would take a pass over it for each. */
+/** Once a leader `isDropping`, it skips `isAboutToPropose`, which would scan its queue again after each client. */
 export const mayDropRequests = (r: AbandonmentContext & ProposerContext): boolean =>
   hasRequestsToDrop(r) && (r.proposer.phase === 0 || r.proposer.isDropping || isAboutToPropose(r));
 
-/** True for a leader without a majority that has abandoned requests. The end of an epoch would forward them. */
+/** True if the epoch must not end, because that would forward abandoned requests while the leader has failed. */
 export const mustHoldBackRequests = (r: AbandonmentContext): boolean =>
   r.election.waiting.hasAbandoned && hasLeaderFailed(r);
 

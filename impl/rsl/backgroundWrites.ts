@@ -1,8 +1,9 @@
 /**
  * # Checkpoints and truncation, written in the background
  *
- * A durable replica announces only progress that survives a crash: its latest checkpoint. It begins one after advancing
- * a quarter of the window, after announcing a stale one, or when a snapshot is due.
+ * A durable replica announces only progress that survives a crash: its latest *checkpoint*, a record of how far it has
+ * executed. It begins one after executing a quarter of `maxLogLength` operations, after a heartbeat has announced less
+ * than it has executed, or when a snapshot is due.
  *
  * To write a record without blocking, the replica sends itself a packet. The record joins the next batch of the
  * write-ahead queue, and the replica receives the packet once that is on disk.
@@ -20,7 +21,7 @@ interface CheckpointContext extends AcceptorContext {
   readonly executor: Executor;
 }
 
-/** While the storage is quiet, the replica has its latest votes, so the record need not repeat their batches. */
+/** A new checkpoint waits until all logged packets are received (`isQuiet`), so it can omit the batches of votes. */
 export function mayBeginCheckpoint(r: CheckpointContext): boolean {
   const { journal, executor, acceptor, constants } = r;
   const { operationsComplete } = executor;

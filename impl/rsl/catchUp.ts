@@ -57,9 +57,11 @@ export class CatchUp {
   notBefore = Number.NEGATIVE_INFINITY;
   /** The highest operation whose proposal has arrived at a durable replica. It may still wait for the disk. */
   highestLogged = -1;
-  /** The log has a higher limit until this many more bytes are executed, because a snapshot was sent. */
+  /** After a snapshot was sent, the log has a higher size limit until this many more bytes are executed. */
   graceBytes = 0;
-  /** The sender of the adopted snapshot, until this replica has caught up. Only it keeps all that follows. */
+  /**
+   * The index of the adopted snapshot's sender, until this replica has caught up. Only its log is sure to follow on.
+   */
   supplier: number | undefined;
   readonly #parameters: Parameters;
   /** The log is `#entries` from `#start` on. Its operations are consecutive. */

@@ -1,14 +1,17 @@
 /**
  * # A replica whose state is in doubt
  *
- * It still votes. But it is not ready, and refuses backups. If it is outvoted, it also sends clients nothing, so that they
- * turn to the other replicas.
+ * A state is in doubt if the replica is *outvoted* (a majority has other checksums), or if it is *provisional* (the
+ * code has changed, and a snapshot may replace it); see `policy.ts`. The replica still votes, but is not ready and
+ * rejects backups. An outvoted one also sends clients nothing, so that they turn to the other replicas.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
 import type { RoleContext } from './roleContext.ts';
 
-/** If each replica has been outvoted in turn, none is known to be better, and all keep serving. */
+/**
+ * True if this replica is outvoted and another is not. If all are, none is known to be better, and all keep serving.
+ */
 export const hasDiverged = ({ policy, constants, membership }: RoleContext): boolean =>
   policy?.isOutvoted?.(constants.me) === true
   && membership.others.some((other) => !policy.isOutvoted?.(other));

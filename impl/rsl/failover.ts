@@ -258,7 +258,7 @@ export function handOver(r: FailoverContext, io: Io): string {
   return 'handOver';
 }
 
-/** The part of a replica that hands over at an administrator's request. */
+/** The first view after the current one in which this replica leads. `undefined` if it is not a voter. */
 const viewLedBy = (r: ElectionContext, replica: number | undefined): Ballot | undefined =>
   nextViews(r).find(({ proposer }) => proposer === replica);
 

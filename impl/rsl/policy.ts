@@ -1,9 +1,9 @@
 /**
  * # A server's policy for its replica
  *
- * The protocol assumes that all replicas run the same deterministic code. A server learns more from checksums and
- * hellos, and tells its replica here. The answers only delay steps, lose packets, or choose among steps that the protocol
- * allows.
+ * The protocol assumes that all replicas run the same deterministic code. A server detects exceptions from checksums
+ * and hellos, and steers its replica through these optional hooks. They only delay steps, lose packets, or choose among
+ * steps that the protocol allows.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Batch } from './batch.ts';
@@ -22,7 +22,7 @@ export interface ReplicaPolicy {
   isSlow?(batch: Batch): boolean;
   /** True while the leader has all the requests that it can soon execute. */
   isSaturated?: () => boolean;
-  /** True if that replica would not execute the operations that it lacks. */
+  /** True if that replica must catch up from a snapshot, because it may not execute what other code has answered. */
   needsSnapshot?(replica: EndPoint): boolean;
   /** True while the state may still be discarded, so that the replica is not ready, and no snapshot of it is sent or saved. */
   isProvisional?(): boolean;

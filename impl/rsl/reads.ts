@@ -209,6 +209,7 @@ function answerReads(r: ReadContext, io: Io): string {
   return 'answerReads';
 }
 
+/** Reads the clock only because the protocol's action `giveUpReads` does. */
 function giveUpAfterStepDown(r: ReadContext, io: Io): string {
   io.readClock();
   return giveUpReads(r);

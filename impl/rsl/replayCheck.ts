@@ -10,8 +10,10 @@
  * After a wrong checksum or a fatal exception, the replayed state is invalid, until a later state in the log replaces it. If
  * none does, the server refuses to start.
  *
- * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does not
- * lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=`.
+ * A saved state is loaded only if the replay has not led to it, and the log before it is kept. So unchanged code does
+ * not lose a field that its snapshot lacks, and repaired code can get it back with `acceptreplay=N`. That option
+ * *accepts* the replay from operation N on, whatever the checksums and saved states are. It works once: the next saved
+ * state records N, which is then *used up*.
  *
  * `impl/main/rsl/codeChange.ts` covers the operations after the last checkpoint, and changed code whose replies are the same.
  */
@@ -127,7 +129,10 @@ export class ReplayCheck {
     return this.#acceptsBefore(this.#adoptedAt);
   }
 
-  /** The option that accepts the results from this operation on. A value that is used up is replaced by the next one. */
+  /**
+   * The option that accepts the results from this operation on. If that value is used up, the next unused one stands
+   * for it.
+   */
   optionToAccept(operation: number): string {
     return `acceptreplay=${this.#unusedValueFor(operation)}`;
   }
@@ -225,6 +230,7 @@ export class ReplayCheck {
     for (const used of accepted) this.#usedValues.add(used);
     // If the run that saved this state had the same `acceptreplay=`, the option is used up.
     if (accepted[0] === value) this.#acceptFrom = undefined;
+    // The value may stand for this operation, whose own number is used up; see `optionToAccept`.
     if (this.#acceptFrom !== undefined && value === this.#unusedValueFor(operation))
       this.#acceptFrom = Math.min(this.#acceptFrom, operation);
     this.checkReplies(record);

@@ -354,7 +354,10 @@ export class Replica implements DurableHost, ReplicaState {
   }
 }
 
-/** Before the leader pauses, so that its followers reach the same operation and pause at the same time. */
+/**
+ * Announces the chosen operations before the leader pauses to compare its state, so that its followers reach the same
+ * operation and pause at the same time. It reads the clock only because the protocol's action does.
+ */
 function announceEarly(r: Replica, io: Io): string {
   io.readClock();
   return announceChosen(r, io);

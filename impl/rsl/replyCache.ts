@@ -4,8 +4,9 @@
  * Holds each client's latest reply as an encoded message. Clients are evicted in LRU order. When the total size exceeds
  * the budget, the oldest replies are reduced to their lengths.
  *
- * Of the evicted clients, only the highest tracked sequence number is kept. Requests of unknown clients up to that
- * number may be old copies, and are never executed. `impl/main/rsl/seqnoTracking.ts` keeps clients above it.
+ * A request with a *tracked* sequence number (see `spec/replication/seqnos.ts`) must never be executed twice. So the
+ * cache keeps the highest tracked number that it has evicted, `forgotten`. Tracked requests of unknown clients up to it
+ * may be old copies, and are never executed. `impl/main/rsl/seqnoTracking.ts` keeps clients above it.
  *
  * Follows the reply cache of Impl/RSL/ExecutorModel.i.dfy of IronFleet.
  */

@@ -26,12 +26,13 @@ export const MAX_DOUBLINGS = 5;
 export const MAX_MISSED_HEARTBEATS = 5;
 /** Minimum number of retry periods between two snapshot requests. */
 export const PERIODS_BETWEEN_STATES = 10;
-/** For this many retries, requests go to the sender of the last snapshot. Another replica might send a new one. */
+/** For this many retries, a snapshot request prefers replicas of a lower version, and the last snapshot's sender. */
 const SUPPLIER_TRIES = 4;
 
 export class Retry {
-  /** The earliest time of the next progress check. `view` and `operation` are those at the last progress noted. */
+  /** The earliest time of the next progress check. */
   time = 0;
+  /** The view and the next operation to execute when progress was last noted. A change of either is progress. */
   view: Ballot = NO_BALLOT;
   operation = 0;
   /** Retries since the last progress. */
@@ -174,8 +175,8 @@ export function retryTime(r: RetryContext): number {
 }
 
 /**
- * When data that the replica may be waiting for was last in transit. Retries wait for it, while `catchUp.ts` fetches
- * any lost proposal. That fails if the leader's release has no log of decisions, so a loss then yields −∞: no wait.
+ * The last time at which data that the replica may need was in transit. Retries wait for such data, and leave a lost
+ * proposal to `catchUp.ts`. A leader that sends no link reports cannot supply decisions, so a loss then yields −∞.
  */
 function dataArrivedAt({
   transfers,
@@ -246,6 +247,10 @@ function repeat2a(r: RetryContext, io: Io): string {
   return 'repeat2a';
 }
 
+/**
+ * Prefers, in this order: replicas with a lower `requestsVersion`, the last snapshot's sender (which can continue with
+ * decisions), replicas that are ahead, and those that are alive.
+ */
 function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const { retry: state, election, executor, membership, links } = r;
   const leader = membership.replicas[election.view.proposer];
@@ -258,7 +263,7 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const supplier = ahead.filter(
     (other) => indexOf(other) === r.catchUp.supplier && state.tries <= SUPPLIER_TRIES,
   );
-  // A snapshot of a higher version would end the way back from a rollout.
+  // During a rollout, adopting a snapshot of the new version would make a rollback of this server impossible.
   const versionOf = (replica: EndPoint): number => r.policy?.versionOf?.(replica) ?? 1;
   const isEarlier = (other: EndPoint): boolean =>
     versionOf(other) < versionOf(r.constants.me) && state.tries <= SUPPLIER_TRIES;

@@ -2,8 +2,9 @@
  * # Waiting for data in transit
  *
  * On a slow link, a proposal may take seconds. Resending it, or replacing its leader, would only add to the data. So a
- * replica asks its network what is in transit. Its timeouts start when the data has arrived or has stalled, and arriving
- * bytes are a sign of life. No rate is assumed for the network. A pause that a replica has announced counts likewise.
+ * replica queries its network for data in transit. Its timeouts start when the data has arrived or has stalled, and
+ * arriving bytes count as a packet for the failure detector. No rate is assumed for the network. A peer's announced
+ * pause (see `policy.ts`) is treated like data in transit.
  */
 import type { FlowControl, TransferStatus } from '../framework/io.ts';
 import type { Links } from './links.ts';
@@ -18,7 +19,7 @@ const IDLE: TransferStatus = { isSending: false, isReceiving: false, bytes: 0 };
 export class Transfers {
   /** True if the next operation waits for data in transit. */
   isBlocking = false;
-  /** The clock reading at which it last did. */
+  /** The last clock reading at which `isBlocking` was true, or a peer was paused. */
   blockedAt = Number.NEGATIVE_INFINITY;
   /** By replica, as of the last update. */
   readonly statuses: (TransferStatus | undefined)[] = [];

@@ -21,7 +21,7 @@ const SHORT_LOG_BYTES = new Limit(1024 * 1024, {
   goal: 'a log is truncated early because of its size',
 });
 
-/** The same over a slow link. A longer log is truncated after this time, or at once while data waits for a link. */
+/** A log above this size is truncated once per interval, or at once while data is in transit on a slow link. */
 const TINY_LOG_BYTES = 32 * 1024;
 const TRUNCATION_INTERVAL_MS = 1000;
 

@@ -24,7 +24,7 @@ import { REQUEST_TIMEOUT_MS, type RslSession } from './session.ts';
 export interface MergedRequest {
   /** Returns false if the request cannot be added. */
   add(request: Uint8Array): boolean;
-  /** The service may leave out the requests after those whose replies have `maxReplyBytes`. */
+  /** The service stops once its replies exceed `maxReplyBytes`, and leaves out the remaining requests. */
   encode(readOnly: boolean, maxReplyBytes: number): Uint8Array;
   /** Returns copies of the replies to the first requests. The others have had no effect. */
   split(reply: Uint8Array): readonly Uint8Array[];
@@ -36,7 +36,7 @@ export interface Merger {
 }
 
 export interface Merging {
-  /** Begins a request that this call leads. If absent, the call is sent alone. */
+  /** Creates the merged request if this call is the first of a group. If absent, the call is sent alone. */
   readonly merger?: Merger | undefined;
   /** Calls keep their order only within a stream. By default, all calls of a client are one stream. */
   readonly stream?: object;
@@ -80,13 +80,13 @@ const MAX_LOST_REPLIES = 4;
 /** A group may pass over this many calls of other streams. */
 const MAX_SKIPPED_CALLS = 256;
 
-/** More reads wait, if that lets them be merged. */
+/** Beyond this many groups in flight, further reads wait, unless they could not be merged anyway. */
 const MAX_OVERLAPPING_GROUPS = 64;
 
-/** Until a reply shows how long their values are, a burst has only this many reads in flight. */
+/** A *burst* begins with a call on an empty queue. Until its first reply, only this many reads are in flight. */
 const FIRST_READS = 1000;
 
-/** A group of at most this many calls is not cut before a write, unless its reply exceeds the largest size. */
+/** A group of at most this many calls with a write after its first gets the largest limit for its reply. */
 const FEW_CALLS = 16;
 
 /** After this time without calls, the link and the values may be different. */
@@ -99,8 +99,9 @@ const mayOverlap = ({ isRepeatable, lostReplies }: QueuedCall): boolean =>
   isRepeatable && lostReplies === 0;
 
 /**
- * True if a write has been given up, and is resent only for calls that could be sent without it. Some of those, such
- * as a wait for a lock, never time out. A read cannot leave if it would then see a write that was made after it.
+ * True if the callers of all writes that cannot be repeated have left an overdue group. It would be resent only for the
+ * other calls, which can be sent without it, and may never time out, like a wait for a lock. A read before such a write
+ * keeps the group: if it were sent again, it might see that later write.
  */
 function shouldDissolve({ calls }: Group): boolean {
   const lastWrite = calls.findLastIndex((call) => !call.isRepeatable && !call.merging.isIdempotent);
@@ -121,7 +122,7 @@ export class MergingQueue {
   readonly #sizes = new GroupSizes();
   /** Sockets are written at the end of the turn anyway. Until then, callers that have just got replies make new calls. */
   readonly #sending: EndOfTurn;
-  /** That of the latest call that had one. */
+  /** The latest merger that a call has supplied. It is used for calls without `merging`. */
   #merger: Merger | undefined;
   /** How many more reads may be sent before the first reply of a burst. */
   #firstReadsLeft = FIRST_READS;
@@ -235,7 +236,7 @@ export class MergingQueue {
     if (this.#isClosing) return this.#groups.at(-1)?.request.asked.length !== 0;
     if (!oldest.mayOverlap || !mayOverlap(call) || this.#firstReadsLeft <= 0) return false;
     if (this.#groups.length < MAX_OVERLAPPING_GROUPS) return true;
-    // Waiting would not make fewer groups of calls that fill one.
+    // If each group has only one call, waiting would merge nothing.
     const maxCalls = Math.min(call.maxGroupSize, this.#sizes.readsPerGroup);
     return maxCalls === 1 && this.#groups.length < this.#limits.inFlight;
   }
@@ -286,7 +287,7 @@ export class MergingQueue {
     }
   }
 
-  /** A write that the service leaves out is lost if the client closes before the reply, although later ones are sent. */
+  /** The limit for a group's reply. It is the largest while closing, when a write that is left out would be lost. */
   #maxReplyBytes(calls: readonly QueuedCall[], overlaps: boolean): number {
     const mayLeaveOutWrite = calls.findLastIndex((call) => !call.isRepeatable) > 0;
     const staysWhole = this.#isClosing || (calls.length <= FEW_CALLS && mayLeaveOutWrite);

@@ -1,9 +1,11 @@
 /**
  * # The sizes of merged requests
  *
- * A request that writes is alone in flight, so the link idles for a round trip after each. To fill a long link, a
- * request must therefore be long. But on a thin link, its calls would all wait for the last byte, and time out together.
- * So requests and replies begin short, and then follow the measured rate of their direction.
+ * `callMerging.ts` merges a *group* of calls into one request. If that writes, it is alone in flight, so the link idles
+ * for a round trip after each. To fill a link with a high latency, a request must therefore be long. But with a low
+ * bandwidth, its calls would all wait for the last byte, and time out together. So the size limits of requests and
+ * replies begin low, and then follow the measured rate of their direction. The service *cuts* a reply at its limit, and
+ * the remaining calls are sent again.
  *
  * Requests that only read overlap instead. They stay short, and the recent replies show how many calls that is.
  */
@@ -27,8 +29,9 @@ const MAX_TARGET_MS = 1000;
 /** Round trips vary, so a transfer is assumed to have taken at least this share of the time until its reply. */
 const MIN_TRANSFER_SHARE = 1 / 8;
 
-/** Below these shares of the minimum size, a message measures only the round trip, and no rate. */
+/** An exchange below this share of `MIN_GROUP_BYTES` is so short that its duration counts as the round-trip time. */
 const SHORT_SHARE = 1 / 32;
+/** A request or reply below this share is too short to measure the rate of its direction. */
 const UNMEASURED_SHARE = 1 / 4;
 
 /** The weight that earlier replies keep in the mean at each new one. */
@@ -40,7 +43,7 @@ const SLACK_VALUES = 8;
 
 /** A request and its reply. */
 export interface GroupSample {
-  /** Of the calls that were answered. */
+  /** The total size of the calls that were answered. */
   readonly requestBytes: number;
   readonly replies: readonly Uint8Array[];
   /** True if the service has left calls out. */

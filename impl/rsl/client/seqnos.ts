@@ -1,12 +1,13 @@
 /**
  * # A session's sequence numbers
  *
- * A session numbers its requests consecutively from 0. Servers refuse sequence numbers that they may have forgotten, so
- * those on the wire must skip ahead as other clients come and go; see `impl/rsl/replyCache.ts`. Only unsent requests
- * skip: under a second sequence number, a request could be executed twice.
+ * A session gives its requests consecutive *numbers* from 0. On the wire, each has a *sequence number* instead. Servers
+ * reject sequence numbers that they may have forgotten, so these must skip ahead as other clients come and go; see
+ * `impl/rsl/replyCache.ts`. Only unsent requests skip: under a second sequence number, a request could be executed
+ * twice.
  */
 
-/** From this request number on, the sequence numbers are consecutive again. */
+/** The request `number` has the sequence number `seqno`. Both count up together until the next range. */
 interface Range {
   readonly number: number;
   readonly seqno: number;
@@ -39,7 +40,7 @@ export class Seqnos {
     return range === undefined ? 0 : range.seqno + (number - range.number);
   }
 
-  /** Returns the lowest request number whose sequence number is at least this one, or that is still known. */
+  /** Returns the lowest request number whose sequence number is at least `seqno`, among the ranges that are kept. */
   firstFrom(seqno: number): number {
     let number = Infinity;
     for (let index = this.#ranges.length - 1; index >= 0; index--) {
