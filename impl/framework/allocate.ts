@@ -66,7 +66,7 @@ export function allocatePadded(length: number): Buffer {
   return bytes;
 }
 
-/** Marks the rest of a padded buffer as free, so that it can serve as padding for these bytes. */
+/** Marks all of a padded buffer but these bytes as free padding. Ignores other buffers, unless `isNew` adds one. */
 export function keepOnly({ buffer, byteOffset, length }: Uint8Array, isNew = false): void {
   if (isNew || inUse.has(buffer)) inUse.set(buffer, { from: byteOffset, to: byteOffset + length });
 }

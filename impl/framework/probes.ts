@@ -1,9 +1,9 @@
 /**
  * # Probes and limits for simulation
  *
- * Campaigns run the code that ships. It marks its rare states with probes, and declares the limits that a short
- * behaviour would never reach, so that campaigns can lower them. FoundationDB does the same with its code probes and
- * knobs.
+ * Campaigns (simulation tests) run the code that ships. A *probe* marks a rare state that they must reach. A *knob* is
+ * a constant that they may lower, because a short behaviour would never reach it, and a *limit* is a knob with a probe.
+ * A *tap* passes internal values to checkers. FoundationDB has similar code probes and knobs.
  *
  * Only a simulator sets a listener. No option or environment variable does, and the package does not export this
  * module. Without a listener, a probe does nothing and a limit has its standard value.
@@ -23,7 +23,7 @@ export type ProbeScope =
   | 'overload'
   /** States of the hash table's client library that only campaigns of hosts must reach. */
   | 'tableClient'
-  /** The same for replicas and their client library. */
+  /** States of replicas and their client library that only campaigns of hosts, not of whole servers, must reach. */
   | 'replicaRare'
   /** Limits that determine the store's replies. Checkers need their values. */
   | 'storeReplies'

@@ -1,9 +1,11 @@
 /**
  * # The lock host implementation
  *
- * The host wakes when a packet is queued or its deadline has passed, and takes one action. It handles a packet
- * according to its type. At a deadline, the holder grants the lock, and a host with an unanswered offer repeats it.
- * Otherwise the host sleeps.
+ * The hosts form a ring, and pass the lock around it. Each transfer raises the *epoch* by one. The holder *grants* the
+ * lock by sending its successor an *offer*, a `transfer` message, which the successor answers with `locked`.
+ *
+ * The host takes one action when a packet is queued or its deadline has passed. At a deadline, the holder grants the
+ * lock, and a host with an unanswered offer repeats it.
  *
  * A host with storage logs `held` and `epoch` before they change, and recovers them after a restart. It must not be
  * `compatible`: it cannot know whether its last offer arrived, so it has to repeat it.
@@ -39,6 +41,7 @@ export const DEFAULT_OPTIONS: LockHostOptions = {
 export interface LockState {
   readonly held: boolean;
   readonly epoch: number;
+  /** When the host last sent its offer, by its own clock. `undefined` unless it waits for an answer to one. */
   readonly offeredAt: number | undefined;
 }
 
@@ -48,7 +51,6 @@ export class LockHost implements DurableHost, LockState {
   held: boolean;
   epoch: number;
   offeredAt: number | undefined = undefined;
-  /** `malformed` counts packets that cannot be parsed. */
   readonly counters = {
     /** Packets that could not be parsed. */
     malformed: 0,
@@ -123,6 +125,7 @@ export class LockHost implements DurableHost, LockState {
   }
 
   restarted(): void {
+    // A host that has granted the lock cannot know whether its offer arrived. The time 0 makes it repeat the offer.
     this.offeredAt = this.held || this.epoch === 0 ? undefined : 0;
   }
 

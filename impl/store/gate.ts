@@ -2,11 +2,12 @@
  * # Access control for a store
  *
  * The store trusts its log, so servers must keep clients from submitting privileged requests. If a client sends a tick,
- * an upgrade or a request on behalf of a user, it is replaced by an invalid request, also as a part of an `each`. Long
- * polls go to the watchers instead of the host.
+ * an upgrade or a request on behalf of a user, this gate replaces it with an invalid request. It does the same inside
+ * an `each`, a request that carries several others. Long polls go to the watchers instead of the host.
  *
- * Each request of a user is logged as `as(key, request)`, and the store checks the rights. So a server rejects a key only
- * if it knows the current users.
+ * A *user* is a client whose public key has rights in the store. Each of its requests is logged as `as(key, request)`,
+ * and the store checks the rights when it executes that. So a server that may not know the current users can safely
+ * admit any key.
  */
 import { MAX_REQUEST_BYTES } from '../../spec/apps/application.ts';
 import { MANAGEMENT, REQUESTS } from '../../spec/apps/storeMessages.ts';

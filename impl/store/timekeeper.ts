@@ -1,9 +1,10 @@
 /**
  * # The timekeeper
  *
- * The leader's server submits the ticks of `spec/apps/storeTime.ts`: when a timer is waiting to start, when a key is
- * due to expire, before writes, and once a second. The periodic tick limits how much a failover, a restart or a backup
- * can extend a time to live. A store without timers gets no ticks.
+ * The store's time advances only with *ticks*, requests in the log; see `spec/apps/storeTime.ts`. The leader's server
+ * submits one when a timer is waiting to start, when a key is due to expire, before writes, and once a second. The
+ * periodic tick limits how much a failover, a restart or a backup can extend a time to live. A store without timers
+ * gets no ticks.
  *
  * Replicas replace a leader only while a request is pending. So a follower submits a no-op if ticks stop.
  */

@@ -80,7 +80,7 @@ export class Upgrade {
   begin(print: (line: string) => void): void {
     this.#print = print;
     this.#timer = setInterval(() => this.check(), POLL_INTERVAL_MS);
-    // Before the replica votes, so that its data names the version before its log has such requests.
+    // Check before the replica's first vote, so that the data folder records the version before it has such requests.
     this.check();
   }
 
@@ -89,7 +89,7 @@ export class Upgrade {
     const store = this.#timer && this.#replica.store();
     if (store === undefined) return;
     if (store.version !== this.#executed) {
-      // Version 1 is that of a new store or member.
+      // A new store or member starts at version 1, so leaving that version is not logged as an upgrade.
       if ((this.#executed ?? 1) > 1)
         this.#print(`The store now has the requests of version ${store.version}`);
       this.#executed = store.version;

@@ -2,8 +2,8 @@
  * # Merging requests to a store
  *
  * `impl/rsl/client/callMerging.ts` sends concurrent calls as one request: it calls `add` for each, then `encode`, and
- * `split` on the reply. The store's `each` takes any calls, so they need not be decoded; see `spec/apps/storeEach.ts`.
- * Until a server has announced a version that has it, calls are sent singly.
+ * `split` on the reply. For a store, that request is an `each`, which carries the encoded calls as its *parts*; see
+ * `spec/apps/storeEach.ts`. Until a server has announced a version that supports `each`, calls are sent singly.
  */
 import { MANAGEMENT } from '../../../spec/apps/storeMessages.ts';
 import { Limit } from '../../framework/probes.ts';
@@ -64,7 +64,7 @@ class EachRequest implements MergedRequest {
     if (reply?.type === 'invalid') return [];
     if (reply?.type === 'replies' && reply.replies.length <= this.#parts.length)
       return reply.replies.map(copyOf);
-    // No caller can decode this.
+    // The reply is malformed. Each call gets an empty one, which its caller fails to decode.
     return this.#parts.map(() => NO_BYTES);
   }
 }

@@ -1,8 +1,9 @@
 /**
  * # What requests cost the store
  *
- * The *work* of a request ends an `each`, so it is part of the specification: see `spec/apps/storeEach.ts`. The estimate
- * of a reply only paces clients, and may be wrong: see `impl/network/flow/replyPacer.ts`.
+ * An `each` is a request that carries several others, its *parts*. It stops once their *work*, a deterministic measure
+ * of their cost, exceeds a limit. So work is part of the specification: see `spec/apps/storeEach.ts`. The estimate of a
+ * reply's size only paces clients, and may be wrong: see `impl/network/flow/replyPacer.ts`.
  */
 import type { StoreLimits } from '../../../spec/apps/store.ts';
 import { STEP_WORK } from '../../../spec/apps/storeEach.ts';
@@ -13,7 +14,7 @@ import { decodeRequest, REQUESTS, tagOf } from './storeMessages.ts';
 
 type Request = IncomingMessage<typeof REQUESTS>;
 
-/** Leaves out the entries that a range returns. */
+/** Returns the work of a request before it is executed. For a range, the caller adds the entries that it returns. */
 export function workOf(request: Request, changes: StoreChanges): number {
   switch (request.type) {
     case 'as':
@@ -43,7 +44,7 @@ const countAfter = ({ forgotten, revision }: StoreChanges, since: number): numbe
 /** The memory for an entry of a reply that is being built, besides its bytes. It also bounds the number of short reads. */
 const ITEM_BYTES = 128;
 
-/** While no value is longer, a get is not worth a look-up. */
+/** If no value in the store is longer than this, a get is estimated from the longest, without a look-up. */
 const SHORT_BYTES = 2_048;
 
 /** A range with more entries counts as a full page. */

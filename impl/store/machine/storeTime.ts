@@ -1,8 +1,9 @@
 /**
  * # The store's timers
  *
- * Implements `spec/apps/storeTime.ts`. Running timers are also indexed by deadline, so a tick visits only the timers
- * that it starts or expires.
+ * Implements `spec/apps/storeTime.ts`. The store's time advances only with a *tick*, a request of the leader. A key's
+ * timer is numbered when it is set, and is `starting` until a tick has `seen` that number. It is then `running`, and
+ * has a deadline. Running timers are also indexed by deadline, so a tick visits only those that it starts or expires.
  */
 import type { StoreRecord, Tick } from '../../../spec/apps/storeMessages.ts';
 import { MAX_TIME, type Timer } from '../../../spec/apps/storeTime.ts';
