@@ -23,13 +23,16 @@ import {
   type StoreRequest,
 } from './storeMessages.ts';
 
-/** The parts as they would have come alone. Those of a user have that user's rights. */
+/** Returns the parts as standalone requests. If there is a user, each is wrapped in an encoded `as` for that user. */
 export const partsAlone = ({ requests }: StoreEach, user: Bytes | undefined): readonly Bytes[] =>
   requests.map((part) =>
     user === undefined ? part : i32(REQUESTS.as.number) + field(user) + part,
   );
 
-/** Any other part is answered with `invalid`: another `each`, a request of the servers, or a write among reads. */
+/**
+ * False for malformed bytes, a nested `each`, a request that only servers may send, and a write in a `readOnly`
+ * request. Such a part is answered with `invalid`.
+ */
 export function isValidPart({ readOnly }: StoreEach, part: Bytes): boolean {
   const management = decodeManagement(part);
   if (management !== undefined) return !readOnly && MANAGEMENT[management.type].by !== 'server';
@@ -38,7 +41,7 @@ export function isValidPart({ readOnly }: StoreEach, part: Bytes): boolean {
   return (request.type === 'as' ? request.request : request).type !== 'each';
 }
 
-/** The work of a request, an operation or a condition. That of reading an entry or a change is 1. */
+/** *Work* estimates execution time. A request, operation or condition costs this; reading an entry or change, 1. */
 export const STEP_WORK = 4;
 
 /**

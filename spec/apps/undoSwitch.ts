@@ -1,13 +1,14 @@
 /**
- * # The switch to failed calls without an effect
+ * # The switch that turns on the undo of failed calls
  *
- * If a user's service throws, the state stays as it was. In 0.7.0 it kept the changes before the exception, and the logs
- * and traces of that release must keep their results. So the rule begins with a reserved request, which servers send.
+ * If a user's service throws, its changes are undone. Release 0.7.0 kept the changes made before the exception, and its
+ * logs and traces must still replay with the same results. So servers put a reserved request, the *switch*, into the
+ * log. The old behaviour applies before it, and the new one after it.
  */
 import type { Bytes } from '../framework/bytes.ts';
 import { type Application, type AppState, application } from './application.ts';
 
-/** The request, and the prefix of every later serialized state. It is random, and no valid text. */
+/** The switch request, and the prefix of every state serialized after it. Its bytes are arbitrary, and not UTF-8. */
 export const UNDO_SWITCH: Bytes = '\xff\xc0undo\x9d\x1e\xb7\x42\xe6\x0b\x73\xd8\x85\x2f';
 
 interface Parts {
@@ -15,7 +16,10 @@ interface Parts {
   readonly app: AppState;
 }
 
-/** A state of bytes stays one. Checkers execute a request only once on an object, and would miss a random state. */
+/**
+ * A state that is a byte string stays a string, with the prefix as its flag. Checkers memoise requests on states that
+ * are objects, so wrapping it in `Parts` would hide a nondeterministic service from them.
+ */
 type State = Parts | Bytes;
 
 const join = (isSwitched: boolean, app: AppState): State =>
@@ -31,7 +35,10 @@ function withoutPrefix(bytes: Bytes) {
 
 const split = (state: State): Parts => (typeof state === 'string' ? withoutPrefix(state) : state);
 
-/** Behaves like `before` until the switch, and then like `after`. The two differ only in `handle`. Limit them first. */
+/**
+ * Behaves like `before` until the switch, and then like `after`. The two may differ only in `handle`. The result has no
+ * `limitedTo`, so apply any limit to the arguments.
+ */
 export const withUndoSwitch = (before: Application, after: Application): Application =>
   application<State>({
     name: after.name,

@@ -124,8 +124,8 @@ export interface Parameters extends NumericParameters {
 }
 
 /**
- * A batch with this `arrived` acknowledges nothing. It requests that the deletion of a missing key be answered with a `reply`
- * instead of `done`. A host that does not know this ignores the number, like any other that it has never sent.
+ * A sentinel for a batch's `arrived`, which normally acknowledges answers. It acknowledges nothing, and requests that
+ * the deletion of a missing key be answered with `reply` instead of `done`. A host without this feature ignores it.
  */
 export const REPORT_MISSING = Number.MAX_SAFE_INTEGER;
 
