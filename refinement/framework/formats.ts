@@ -89,6 +89,7 @@ export const list = <T>(
 /** The format of each field, in the order in which they are written. */
 export type FieldFormats<T> = { readonly [Name in keyof T]: Format<T[Name]> };
 
+/** The fields, one after the other. If `type` is given, decoded values get it as their `type`; it is not encoded. */
 export function record<T extends object>(fields: FieldFormats<T>, type?: string): Format<T> {
   const entries = Object.entries<Format<unknown>>(fields);
   return {
@@ -132,6 +133,7 @@ export type Cases<Message extends { readonly type: string }> = readonly {
   ];
 }[Message['type']][];
 
+/** A union of records, one per case. By default a message is encoded with the first case of its type. */
 export const messages = <Message extends { readonly type: string }>(
   cases: Cases<Message>,
   caseOf = (msg: Message): number => cases.findIndex(([type]) => type === msg.type),

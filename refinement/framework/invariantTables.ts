@@ -1,9 +1,11 @@
 /**
  * # Tables of invariants
  *
- * Turns invariants that begin with a quantifier into the tables of a `SystemRefinement`. After a step, a statement is
- * evaluated only if it depends on something that the step changed or sent. If the ghost state has no last step, every
- * statement is evaluated for everything.
+ * An invariant has a number, such as `R7`, and consists of *statements*: predicates on a packet, a host, a step or the
+ * system (see `quantifiers.ts`). Each statement lists its dependencies: message types, or *parts* of a host, which are
+ * the top-level fields of its state. This module groups the statements into the *tables* of a `SystemRefinement`, which
+ * map numbers to checks. `ghost.last` is the step just taken. A statement is evaluated only if that step changed or
+ * sent one of its dependencies; without such a step, every statement is evaluated.
  *
  * A statement that fails after a step held before it. So if a violation has no details of its own, it lists the step's
  * changes to the parts that the statement depends on.
@@ -16,7 +18,7 @@ import { type InvariantCheck, type NamedInvariants, withCheck } from './invarian
 import { type Invariants, type QuantifiedStatement, SENT } from './quantifiers.ts';
 import type { SystemRefinement, SystemStep } from './systemRefinement.ts';
 
-/** One bit for each part of a host, or for each type of messages. */
+/** A set of dependencies as a bit mask. Parts of a host and message types are numbered separately by `bitsOf`. */
 type Bits = number;
 const EVERYTHING: Bits = -1;
 
@@ -65,6 +67,7 @@ export function invariantTables<
     ...[...hostEntries, ...stepEntries, ...systemEntries].flatMap(({ dependsOn }) => dependsOn),
   ]);
   const changed = changeDetector<State>(parts);
+  // `SENT` is the first name in `parts`, so its mask is 1. It counts as changed if the step sends any packet.
   const changedBy = ({ last }: Ghost): Bits =>
     last === undefined
       ? EVERYTHING
@@ -102,6 +105,7 @@ export function invariantTables<
         ({ states, ghost }) =>
           firstViolation(entries, changedBy(ghost), ghost.last, states, ghost),
     ),
+    // The periodic full check: every host statement for every host, whatever the last step changed.
     sampledInvariants: buildTable(
       hostEntries,
       parts,
@@ -116,7 +120,7 @@ export function invariantTables<
   return tables;
 }
 
-/** The statements in a result of {@link invariantTables}, without the shortcuts of the tables. Proofs read these. */
+/** Returns the statements from which {@link invariantTables} built these tables, so that a proof can evaluate them. */
 export function statementsOf<State, Message, Ghost>(
   tables: Pick<SystemRefinement<State, Message, Ghost, unknown>, 'packetInvariants'>,
 ) {
@@ -132,7 +136,7 @@ export function statementsOf<State, Message, Ghost>(
   };
 }
 
-/** Collects the statements that have one form of predicate. */
+/** Collects the statements that have the predicate `form`, such as `ofHost`. */
 const entriesOf = <
   State,
   Message,

@@ -1,8 +1,10 @@
 /**
  * # The recent packets of hosts that may still arrive
  *
- * A monitor sees only the steps of hosts, so a lost packet counts as a late one. Where it cannot know which of several
- * equal packets was received, it drops them all. So it may omit a pending packet, but never holds another.
+ * A monitor checks invariants on the packets in flight, and on pairs of them. It sees only the steps of hosts, so it
+ * treats a lost packet as delayed. If it cannot know which of several equal packets was received, it drops them all. So
+ * the list may omit a packet in flight, but has none that is known to be gone. A *channel* is a pair of source and
+ * destination.
  */
 import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -33,6 +35,7 @@ export class PendingPackets<Message> {
     return this.all.push(packet) - 1;
   }
 
+  /** Removes the copies of a received packet and, if channels keep their order, all earlier packets of its channel. */
   receive(packet: Packet<Message>): void {
     if (this.#channels === undefined) return;
     const { isInOrder } = this.#channels;

@@ -21,11 +21,13 @@ export interface Marks {
   readonly suspected: readonly Ballot[];
   /** The highest ballot led by this replica that any message uses as if phase 1 were complete. */
   readonly used: Ballot;
-  /** The highest ballot led by this replica that has a proposal, and the last operation proposed in it, or −1. */
+  /** The highest ballot led by this replica that has a proposal. */
   readonly proposed: Ballot;
+  /** The last operation proposed in `proposed`, or −1. */
   readonly operation: Operation;
-  /** The highest ballot that this replica has confirmed to its leader, and the latest round. */
+  /** The highest ballot in a `confirmed` of this replica, the message that lets a leader answer reads. */
   readonly confirmed: Ballot;
+  /** The highest round of reads that it has confirmed in that ballot. */
   readonly round: number;
 }
 

@@ -3,7 +3,8 @@
  *
  * The batches of all chosen operations from operation 0 up to the first that is not chosen, and the state of the
  * service after them. Earlier states can be queried too, because replicas execute operations some time after they are
- * chosen, each at its own pace.
+ * chosen, each at its own pace. The *log* is the specification's `executed`, with one *row* for each request that took
+ * effect. A *fold* is the `ExecutionState` after some batches.
  */
 
 import type { Ballot } from '../../protocol/rsl/ballot.ts';
@@ -39,16 +40,17 @@ export class RslHistory {
   #batches: Log<Batch>;
   /** How many requests had taken effect before each operation. */
   #rowsBefore: number[] = [];
-  /** For each operation, the ballot in which it was chosen, and the highest ballot before it. */
+  /** For each operation, the lowest ballot in which it was chosen. */
   #ballots: Ballot[];
+  /** For each operation, the highest of `#ballots` before it. */
   #reflected: Ballot[];
+  /** The state after all operations. */
   #head: ExecutionState;
+  /** Cached states, each under the first operation that it has not executed. */
   #states: Map<Operation, ExecutionState>;
-  /**
-   * For each row of the log, the previous row of the same client, or −1; and the last row of each
-   * client.
-   */
+  /** For each row of the log, the index of the previous row of the same client, or −1. */
   #previous: Log<number>;
+  /** The index of each client's last row. */
   #last: Map<EndPoint, number>;
   /** Replies to administrators. They are not in the log. */
   #administratorReplies: Log<service.ExecutedRequest>;
@@ -108,7 +110,7 @@ export class RslHistory {
   }
 
   /**
-   * The lowest ballot that a replica may reflect after it has executed all operations before this one. Returns
+   * The lower bound of a replica's `maxBallotReflected` once it has executed all operations before this one. Returns
    * `undefined` unless all of them are chosen.
    */
   reflectedBefore(operation: Operation): Ballot | undefined {

@@ -29,7 +29,7 @@ export const isCachedOrSentInFull = (
       dst === client && msg.type === 'reply' && msg.seqno === seqno && hasBytesIfTheyFit(msg.reply),
   );
 
-/** A batch may have a request twice. Then the second reply comes from the cache. */
+/** Each reply is sent in full at least once in the step, unless it was cached before. A batch may repeat a request. */
 export const sendsNewRepliesInFull = (
   before: Replica,
   sends: readonly Packet<Message>[],

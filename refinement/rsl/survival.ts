@@ -1,13 +1,15 @@
 /**
  * # What is decided survives
  *
- * The part of RSL's theorem that says that no operation is lost. It is trusted, so it calls neither the protocol nor the proof.
+ * The part of RSL's theorem that states that no decided operation is lost. Nothing checks that this statement is the
+ * right one, so it calls neither the protocol nor the proof, whose bugs it would share.
  *
  * **Disks.** The guarantees hold in every reachable state, and a replica with a disk may restart at any time. So they also hold
  * right after all of these have restarted, when each has only what the protocol's `restart` leaves. A replica without a disk
  * never restarts, and its memory counts.
  *
- * **Quorums.** What a majority of the voters has, every quorum of them has in one of its members.
+ * **Quorums.** Majorities intersect. So if a majority of the voters stores something, every quorum includes a replica
+ * that does.
  *
  * **Which voters.** If replicas are fixed, all vote. Otherwise an operation is first kept by its own voters, as votes, and then
  * by the voters of a later operation, as part of their states. Neither group suffices at all times. The old voters truncate their logs

@@ -153,6 +153,7 @@ function firstVotes(votes: readonly (Vote & { readonly operation: Operation })[]
   return first;
 }
 
+/** All message layouts. An entry's index is its case number on the wire, so new entries must be appended. */
 function casesOf({ deserialize, serialize }: Application, compatible: boolean): Cases<Message> {
   const interner = new RequestInterner();
   const request: Format<Request> = {
@@ -219,7 +220,7 @@ function casesOf({ deserialize, serialize }: Application, compatible: boolean): 
   ];
 }
 
-/** Returns the case number of a message, or `undefined` to use the first case of its type. */
+/** Returns a message's case number, which is its index in `casesOf`, or `undefined` for the first case of its type. */
 function caseOf(msg: Message): number | undefined {
   if (msg.type === 'request') return msg.isRead ? 16 : undefined;
   if (msg.type === '2a') return msg.chosen === undefined ? undefined : 19;

@@ -1,13 +1,13 @@
 /**
  * # The ghost state of a hash table
  *
- * Tracks all single messages sent so far, the state of each host, the location of every key, and the service history
- * that follows from these. A step moves few keys, if any, so only the values of moved ranges and changed entries are
- * looked up again. If one differs from the service's table, the step has changed that table. The name of the action
- * does not matter.
+ * Tracks all single messages sent so far, the state of each host, the location of every key (`keyLocations.ts`), and
+ * the state of the specification that follows from these. That state's table is updated incrementally: after a step,
+ * only the keys that moved or changed at the host are looked up again, whichever action it was.
  *
- * A request takes effect in the step in which a host processes it and replies to its client. So a row of the log
- * consists of a request, either the waiting one or one from the received batch, and its reply.
+ * A request takes effect in the step in which a host processes it and replies to its client. That appends a *row*, the
+ * request with its reply, to the specification's log. The request is either the host's *waiting* message, `received`,
+ * or part of a batch, an `ask` message.
  *
  * The ghost state also records the last step and what it changed. Invariants are evaluated only on those changes, so
  * they must be checked after every step. Without a last step they are evaluated on the entire state.

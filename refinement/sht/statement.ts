@@ -18,7 +18,7 @@ export interface ShtTypes extends Types {
   readonly reply: service.ReplyMessage | service.DoneMessage;
 }
 
-/** The request of the specification that a content is, if any. */
+/** Converts a get or a set to the specification's request. Returns an empty list for any other content. */
 export function requestsOf(content: Content | undefined): readonly service.Request[] {
   const get = ofType(content, 'get');
   if (get !== undefined) return [{ type: 'get', key: get.key }];
@@ -79,6 +79,7 @@ function someCopy(
   );
 }
 
+/** The keys at which an owner or a value may change at some host: the keys that `everyKey` tries in Node. */
 export const boundsOfHosts = (hosts: readonly Host[]): readonly Bound[] =>
   hosts.flatMap(({ delegationMap, table }) => [...boundsOfMap(delegationMap), ...keysOf(table)]);
 

@@ -1,26 +1,29 @@
 /**
  * # The vocabulary of the hash table's statement and proof
  *
- * The prover does not read these functions, but has a formula for each. So they are trusted.
+ * Helpers for conditions about keys, hosts and messages. Node runs their code, but the prover replaces each call with a
+ * built-in formula. The proof trusts that the two agree.
  */
 import type { Bound, Key, KeyRange } from '../../protocol/sht/keys.ts';
 import type { Content } from '../../protocol/sht/messages.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 
-/** It does not use the protocol's constants, because a mistake in those would shrink the theorem. */
+/** All keys. This does not use the protocol's constants, because a mistake in those would weaken the theorem. */
 export const KEYS: KeyRange = { low: 0n, high: 1n << 64n };
 
-/** The solver applies each statement about all keys to the values that a formula passes to this function. */
+/** True for a valid key. Also a trigger: the solver instantiates claims about all keys with each argument of it. */
 export const isKey = (key: bigint): boolean => KEYS.low <= key && key < KEYS.high;
 
 /**
- * Whether a condition holds for every key. It distinguishes only keys that are separated by the bound of a range or by an
- * entry of a table. `bounds` returns those, so that Node can evaluate it. The prover ignores them, and quantifies over all keys.
+ * Whether a condition holds for every key. Node cannot try 2⁶⁴ keys, so it tries 0 and the `bounds`: the range bounds
+ * and table keys at which the result may change. The prover ignores `bounds`, and quantifies over all keys.
  */
 export const everyKey = (bounds: () => readonly Bound[], holds: (key: Key) => boolean): boolean =>
   [KEYS.low, ...bounds()].every((key) => !isKey(key) || holds(key));
 
-/** The prover quantifies over names here, not over their indices. */
+/**
+ * Whether a condition holds for every host. Unlike for `hosts.every`, the prover quantifies over names, not indices.
+ */
 export const everyHost = (
   { hosts }: { readonly hosts: readonly EndPoint[] },
   holds: (host: EndPoint) => boolean,

@@ -1,7 +1,9 @@
 /**
  * # Choosing the next call to linearize
  *
- * Finds the calls that a search may linearize next, and decides which to try first. Six rules prune the choices:
+ * Finds the calls that a search may linearize next, and decides which to try first. Calls and positions are indices
+ * into a `Timeline`, and a *kind* is a group of unanswered calls with the same operation. `machine.ts` defines when an
+ * operation *requires* or *produces* a state, or *overwrites*. Six rules prune the choices:
  *
  * 1. *A read-only call is linearized as soon as it is legal.* If an order has it later, it can be moved here, because
  *    it changes nothing.

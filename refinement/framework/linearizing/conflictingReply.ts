@@ -1,8 +1,10 @@
 /**
  * # The reply that a failing reply conflicts with
  *
- * If a machine is a black box, no call can be dropped from a long history, and `contradiction.ts` finds nothing. This
- * keeps all calls, and looks for the earlier reply from which on the failing one was impossible.
+ * The *failing* reply is the first that makes a history non-linearizable. `contradiction.ts` explains it by dropping
+ * calls, which finds nothing in a long history if the model gives no hints about its operations. This module keeps all
+ * calls, and looks for the earlier reply that ruled the failing one out. It tests variants of the history with
+ * `sweep.ts`. Rows and positions are defined in `timeline.ts`.
  */
 import { firstIndex } from '../firstIndex.ts';
 import type { Contradiction } from './contradiction.ts';
@@ -42,10 +44,11 @@ export function findConflictingReply(
     budget = result.verdict === 'unsure' ? -1 : budget - result.looks;
     return result.verdict === 'order';
   };
+  /** True if the failing reply is right in some state between `time` and its arrival, ignoring the call's effect. */
   const wasPossibleSince = (time: number): boolean =>
     hasOrder({ invoked: invoked.with(failing, time), op: op.with(failing, PROBE) });
 
-  /** For a stale reply: the last reply before which it was correct. */
+  /** If the failing reply was already stale at its invocation, returns the row of the call that made it stale. */
   const findOutdating = (): number | undefined => {
     const invocation = invoked[failing] as number;
     if (wasPossibleSince(invocation)) return undefined;
@@ -54,7 +57,7 @@ export function findConflictingReply(
     return earlier[firstIndex(earlier.length, wasPossible)];
   };
 
-  /** Otherwise: drops replies, the latest first, and returns the one after which the rest is linearizable. */
+  /** Makes calls unanswered, latest reply first, and returns the row of the one with which an order appears. */
   const findRecent = (): number | undefined => {
     const weakened = { completed: [...completed], op: [...op] };
     return latestFirst.slice(0, MAX_DROPPED_REPLIES).find((row) => {

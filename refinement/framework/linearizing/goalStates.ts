@@ -3,7 +3,8 @@
  *
  * If not every call overwrites, it may take several calls to reach a state that another call requires, as in an
  * append-only list. A machine can declare which states are reachable from which (`mayBecome`). A call is then not
- * linearized next if that would make a required state unreachable.
+ * linearized next if that would make a required state unreachable. The *goals* are the calls that require a state and
+ * may be the next such call in the order. `machine.ts` and `timeline.ts` define the other terms.
  *
  * Machines without `mayBecome` can also be searched. The order in which calls are tried then depends on the formatted
  * states: a list that shares a prefix with the next list to be read probably leads to it. This heuristic affects only

@@ -56,6 +56,7 @@ export const findOrder = (
  * unanswered call, and the choice that was tried before the others were listed.
  */
 const FRAME_SIZE = 5;
+/** Replaces a frame's last number once all its choices are listed, and not only the best one. */
 const ALL_LISTED = 0x7fff_ffff;
 
 /** The set of visited configurations is cleared at this size, which costs only time. */
@@ -198,6 +199,7 @@ class Search {
 
   /** Marks the current configuration as visited. Returns false if it already was. */
   #markVisited(): boolean {
+    // The key is an exact encoding of the configuration as a string, with 15 bits of a number in each character.
     const codes: number[] = [];
     const write = (n: number): void => {
       codes.push(n & 0x7fff, (n >>> 15) & 0x7fff, Math.floor(n / 2 ** 30) & 0x7fff);

@@ -4,7 +4,8 @@
  * Passes over the timeline once, event by event, and tracks every configuration that the calls so far can have led to.
  * A configuration is the machine's state, and the pending and unanswered calls that have taken effect. A call takes
  * effect as late as possible: when its reply arrives, perhaps after other calls. If no configuration is left, there is
- * no order.
+ * no order. Unanswered calls with the same operation form a *kind* (`timeline.ts`), and are only counted. Where a
+ * call's index is expected, a negative number `~kind` stands for one of them.
  *
  * The cost depends on the number of simultaneous configurations, not on the length of the history. A depth-first search
  * is much faster at best, and much slower at worst. A sweep can also start from several states.

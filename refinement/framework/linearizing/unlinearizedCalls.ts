@@ -2,7 +2,8 @@
  * # Calls that are not linearized yet
  *
  * Tracks the calls that a search has yet to order, and those that it has taken, which it can put back in reverse order.
- * The events of the remaining calls form a doubly linked list, so both operations take constant time.
+ * The events of the remaining calls form a doubly linked list, so both operations take constant time. Unanswered calls
+ * are not in the list. They are counted by *kind*, a group with the same operation: see `timeline.ts`.
  */
 import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
 import type { StateIndex } from './stateIndex.ts';

@@ -1,8 +1,9 @@
 /**
  * # How a theorem of liveness is proved
  *
- * Suppose that the goal is not reached, and look at the end of that infinite behaviour. There, counters have stopped, and
- * the same messages are sent again and again. A proof lists what is true there, until it arrives at a contradiction.
+ * A proof is by contradiction. Suppose that an infinite behaviour never reaches the goal. From some time on its
+ * counters have stopped, and the same messages are sent again and again. A proof is a list of *lines*, each a claim
+ * about that behaviour with its justification, and the last of them is a contradiction.
  *
  * A *fact* holds from some time on, or always. Finitely many facts hold together from some time on, so a line may use all
  * earlier ones. An *event* is a step that occurs again and again. Each line is about one host, the history of the safety
@@ -48,7 +49,7 @@ export type Cause<T extends ProofTypes> =
   /** The steps receive what an assumption `receives`. If it has `takesTurns`, they are those that choose `peer`. */
   | { readonly assumption: string; readonly peer?: Name<T> };
 
-/** Why a claim comes true. */
+/** The justification of a line: progress under a `Cause`, or a proof by contradiction. */
 export type Reason<T extends ProofTypes> =
   /** The steps of `by` make it true, or else lower `rank`, a natural number that no step raises until then. */
   | { readonly by: Cause<T>; readonly rank?: OfState<T, number | bigint> }

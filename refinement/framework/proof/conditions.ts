@@ -1,8 +1,9 @@
 /**
  * # Evaluating the conditions of a proof
  *
- * Runs the functions that the prover interprets, on a real step. Campaigns do so, and the prover confirms its
- * counterexamples with it.
+ * A proof (`layeredProof.ts`) consists of *tables* of named predicates, its *conditions*, on the history `h` of a
+ * behaviour. The prover translates them into formulas. This module runs them on a concrete step instead, and returns
+ * the first that is false. Campaigns use it, and the prover confirms its counterexamples with it.
  */
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Conditions, GhostState, HostStep, LayeredProof } from './layeredProof.ts';
@@ -42,7 +43,7 @@ export function firstFalse<const Table, Args extends readonly unknown[]>(
   return name === undefined ? undefined : { table, name };
 }
 
-/** What the local part assumes. `packet` is the received one, if a host has sent it. */
+/** Checks what the proof of an action assumes before the step. `packet` is the received one, if a host has sent it. */
 export const falsePremise = <History, Host, Message>(
   { lemmas, hostInvariants, packetInvariants }: LayeredProof<History, Host, Message>,
   h: History,
@@ -53,7 +54,7 @@ export const falsePremise = <History, Host, Message>(
   ?? firstFalse('hostInvariants', hostInvariants, h, host)
   ?? (packet && firstFalse('packetInvariants', packetInvariants, h, packet));
 
-/** What the local part proves of a step of `me`, which leads from `h` to `next`. */
+/** Checks what the proof of an action must show for a step of the host `me`, which leads from `h` to `next`. */
 export function falseGoal<History, Host, Message>(
   { rules, steps, hostInvariants, packetInvariants }: LayeredProof<History, Host, Message>,
   h: History,

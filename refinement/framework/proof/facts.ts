@@ -1,8 +1,10 @@
 /**
  * # The vocabulary of proofs
  *
- * Conditions quantify over facts and over the collections of a host, with `every` and `some`. So Node can evaluate them
- * exactly. The prover reads the code of the three implications, and has a formula for each of the other functions.
+ * Helpers for the conditions of a proof (`layeredProof.ts`). A *fact* is a record of something that has happened, such
+ * as a vote; arrays of facts are used as sets. Conditions quantify only over arrays and other finite collections, so
+ * Node can evaluate them. The prover translates the code of `implies`, `ifDefined` and `ifType`. For each of the other
+ * functions it has a built-in formula, which must agree with the code here.
  */
 
 /** premise ⇒ conclusion. Pass a function if the conclusion is costly, or is defined only where the premise holds. */
@@ -20,7 +22,7 @@ export const ifType = <T extends { readonly type: string }, Type extends T['type
   holds: (value: T & { readonly type: Type }) => boolean,
 ): boolean => value.type !== type || holds(value as T & { readonly type: Type });
 
-/** A persistent tree counts as a Map. */
+/** Classifies an object for `identical`. Any iterable with a `get` method, such as an `OrderedMap`, is a map. */
 function kindOf(value: object): string {
   if (Array.isArray(value)) return 'array';
   if (!(Symbol.iterator in value)) return 'record';
@@ -76,10 +78,13 @@ export const isMajority = (voters: readonly number[], holds: (voter: number) => 
 export const ageOf = <Key>(map: ReadonlyMap<Key, unknown>, key: Key): number =>
   [...map.keys()].reverse().indexOf(key);
 
-/** The size of a Map. Its formula is cheaper than that of `size`, and says only that all ages are lower. */
+/** The size of a Map. Its formula states only that `ageOf` is lower for all keys, so it is cheaper than `size`. */
 export const countKeys = (map: ReadonlyMap<unknown, unknown>): number => map.size;
 
-/** Always true. The solver cannot count, so it learns this for the collections with which a condition calls it. */
+/**
+ * The pigeonhole principle: if each key of `map` is in `set` or `list`, the map is no larger than both together. It is
+ * always true. The solver cannot count, so a condition calls this to supply that fact for its collections.
+ */
 export const pigeonhole = <Key>(
   map: ReadonlyMap<Key, unknown>,
   set: ReadonlySet<Key>,

@@ -1,9 +1,10 @@
 /**
  * # Why a lock or a watch failed
  *
- * For a lock with two holders, finds how the first one lost the key: a call deleted it, its time to live ran out, or
- * neither. For a watch, finds the change that the watcher skipped. This only explains a violation, and
- * never decides one.
+ * Adds an explanation to a violation in the history of a store, and never decides one. A lock is a key with a time to
+ * live, and its *holder* is the call that acquired it (`storeLocks.ts`). For a lock with two holders, this finds how
+ * the first one lost the key: a call deleted it, its time to live ran out, or neither. For a *watch*, a series of
+ * `changes` requests, it finds the change that the client missed.
  */
 import {
   type ChangeMessage,
@@ -153,7 +154,7 @@ const isHolder = (call: DecodedCall): call is Holder =>
 const changesIn = ({ parts }: DecodedCall) =>
   parts.flatMap(({ reply }) => (reply?.type === 'changed' ? reply.changes : []));
 
-/** Tokens may be wrong, so they order only calls that overlap. */
+/** True if `a` acquired the lock before `b`. Tokens may be wrong, so they decide only if the calls overlap. */
 function precedes(a: Holder, b: Holder): boolean {
   if (a.completed < b.invoked) return true;
   if (b.completed < a.invoked) return false;
@@ -261,7 +262,7 @@ class LockLoss {
     };
   }
 
-  /** A write of another client might also have hit the previous or the next holder. */
+  /** True if the write certainly hit this holder, and not the previous or the next one. */
   #isCertain({ call, isRelease }: Write, expiry: number): boolean {
     if (isRelease) return call.completed !== NEVER;
     return call.invoked >= this.#holder.completed && call.completed < expiry;

@@ -1,9 +1,10 @@
 /**
  * # Handovers in the history of a store
  *
- * The store writes a waiter's value when it hands a key over, and no call reports that write. So each waiter adds an
- * unanswered call to the history, which sets the key if it is missing. The search then needs no queues, whose possible
- * orders would be too many. `storeLockOrder.ts` checks the order.
+ * A *waiter* is a client in the queue for a lock's key (`spec/apps/storeQueues.ts`). When the key becomes free, the
+ * store *hands it over*: it sets the key to the first waiter's value. No call reports that write. So each waiter adds
+ * an unanswered call to the history, which sets the key if it is missing. The search for a linearization then needs no
+ * queues, whose possible orders would be too many. `storeLockOrder.ts` checks the order.
  */
 import { encodeRequest, type StoreRequest } from '../../../spec/apps/storeMessages.ts';
 import type { HistoryCall, TimedCall } from '../../framework/linearizability.ts';
@@ -16,7 +17,7 @@ export class Handovers {
     readonly request: StoreRequest & { readonly type: 'enqueue' };
     readonly waiter: string | undefined;
   })[] = [];
-  /** For each waiter, a time before which it was not handed the key. */
+  /** By ticket and value, a time before which the waiter got no key: its last `enqueue`, or infinity if it dequeued. */
   readonly #notBefore = new Map<string | undefined, number>();
 
   add(call: Times, parts: readonly CallPart[]): void {

@@ -1,8 +1,9 @@
 /**
  * # The order of a lock's holders
  *
- * A token is a revision at which its client held the lock, so tokens order the holders. These checks compare that order
- * with real time. Each takes the calls of one lock, and needs no search.
+ * A client acquires a lock in one or more *attempts*; while the lock is taken, it waits in a queue with a *ticket*. Its
+ * fencing *token* is a revision of the store at which it held the lock, so tokens order the holders. These checks
+ * compare that order with real time. Each takes the calls of one lock, as `storeLocks.ts` recognises them.
  */
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { firstIndex } from '../../framework/firstIndex.ts';
@@ -43,7 +44,10 @@ export function checkArrivalOrder(calls: readonly TimedLockCall[]): Conflict | u
     .sort((a, b) => a.call.invoked - b.call.invoked);
   const joins = new Map<string, TimedCall>();
 
-  /** `evidence` shows that the waiter of the attempt was ahead of all later arrivals up to `revision`. */
+  /**
+   * Finds a call that began after the waiter had joined the queue, yet got the lock by `revision`. `evidence` is the
+   * call that shows that the waiter had not got the lock by then.
+   */
   function overtaken(
     attempt: TimedLockCall,
     revision: number,

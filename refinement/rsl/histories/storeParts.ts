@@ -1,8 +1,9 @@
 /**
  * # The parts of a call to a store
  *
- * A batch has several parts, and any other request has one. The pure application can execute each part without knowing
- * the store's users and revisions.
+ * Splits a call into *parts*, each a request with its reply: one for each request of a batch, and one for any other
+ * call. The linearizability model (`store.ts`) runs each part on `spec/apps/store.ts`, without the store's users and
+ * revisions. A part's *operations* are its accesses to single keys. A reply is `undefined` if none arrived.
  */
 import { isValidPart, partsAlone } from '../../../spec/apps/storeEach.ts';
 import {
@@ -20,7 +21,7 @@ import {
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 
 export interface CallPart {
-  /** A batch here represents only the check of its watched keys. */
+  /** If this is a batch, the part stands only for the check of its watched keys; its requests are separate parts. */
   readonly request: UserRequest;
   readonly reply: StoreReply | undefined;
 }
@@ -65,7 +66,7 @@ export function callsOfEach(
     }));
 }
 
-/** Requests to queues are no operations; see `storeHandovers.ts`. */
+/** False for `enqueue` and `dequeue`, although they have a key: `storeHandovers.ts` models their effect. */
 const isOperation = (request: UserRequest): request is StoreOperation => request.type in OPERATIONS;
 
 /** The keys that a part accesses. For a range, this is its start key, whether or not that exists. */
@@ -100,7 +101,7 @@ export const hasNoEffect = (part: CallPart): boolean =>
       || reply?.type === 'notFound',
   );
 
-/** False for an unanswered part, and for a blind write, with or without a time to live. */
+/** True if the part's reply depends on the state. False without a reply, and for a blind write, even with a timer. */
 export function observesState(part: CallPart): boolean {
   const { request, reply } = part;
   if (reply === undefined) return false;

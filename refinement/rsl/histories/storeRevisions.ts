@@ -1,7 +1,8 @@
 /**
  * # Revisions in the history of a store
  *
- * Three kinds of replies reveal revisions:
+ * The store numbers its changes consecutively; a change's number is its *revision*. A *watcher* is a client that polls
+ * for changes. This module checks that all revisions in a history are consistent. Three kinds of replies reveal them:
  *
  * - A `changes` reply lists all changes of some keys in a span of revisions. The server may lag, so the reply shows
  *   only that these revisions had been reached when it arrived.
@@ -87,6 +88,7 @@ export class RevisionChecker {
         const effect = effectOf(operation, operationReply, this.#valueBytes);
         if (effect !== undefined) writes.push({ call, key: operation.key, effect });
       }
+      // The reported revision includes the writes so far in this call, so subtract them to get the one before it.
       if (reply?.type === 'status') before = reply.revision - writes.length;
       if (request.type === 'batch')
         for (const { key, since } of request.watched) this.#unchanged.push({ call, key, since });

@@ -1,4 +1,9 @@
-/** # The loop invariants and contracts for liveness and `../stepConditions.ts`: see `../proof/annotations.ts` */
+/**
+ * # The loop invariants and contracts for liveness and `../stepConditions.ts`
+ *
+ * They strengthen those of `../proof/annotations.ts`, which explains the form. Each key names a function of
+ * `protocol/rsl`, and `r` is the replica before the step.
+ */
 import type { Abandoned } from '../../../protocol/rsl/forwarding.ts';
 import type { Batch, Message, Operation, ReplyCache } from '../../../protocol/rsl/messages.ts';
 import type { Proposer } from '../../../protocol/rsl/proposerState.ts';
@@ -88,7 +93,7 @@ const loops: Readonly<Record<string, LoopInvariant<History>>> = {
 };
 
 const contracts: Annotations<History>['contracts'] = {
-  /** Two guards call it, and get the same result. */
+  /** An empty contract makes it a pure function of these fields, so the two guards that call it get the same result. */
   isBatchFull: {
     reads: [
       'proposer.requestQueue',
@@ -98,7 +103,7 @@ const contracts: Annotations<History>['contracts'] = {
   },
 };
 
-/** Its voters are known, and a majority has a checkpoint at or after it. A voter without an entry does not count. */
+/** True if an operation's voters are known, and a majority of them has reported a checkpoint at or after it. */
 function isReachedByQuorum(
   { constants, executor, acceptor }: Replica,
   operation: Operation,
@@ -116,7 +121,7 @@ function isReachedByQuorum(
 }
 
 const membershipContracts: Annotations<History>['contracts'] = {
-  /** The solver goes astray in a query that has this search twice. */
+  /** This has a contract because the solver fails on a query in which its search is inlined twice. */
   latestCheckpoint: {
     reads: [
       'acceptor.lastCheckpointed',
@@ -138,7 +143,7 @@ const membershipContracts: Annotations<History>['contracts'] = {
   },
 };
 
-/** Adds them to the annotations of the safety proof, which then proves them. */
+/** Adds these loop invariants and contracts to those of the safety proof, which then proves them. */
 export function withLivenessAnnotations<Proof extends Annotations<History>>(
   safety: Proof,
   hasMembers: boolean,

@@ -1,8 +1,10 @@
 /**
  * # Why the last leader does not ignore a request as a duplicate for ever
  *
- * It remembers a queued request until it has executed the proposal with it, or has adopted a later snapshot.
- * `proposal.ts` uses the two lists of lines below. `proof.ts` explains how to read them.
+ * The *last leader* leads the view in which the live replicas finally stay. It ignores a request as a duplicate while
+ * `highestRequested` has its sequence number. That entry remains until the leader has executed the proposal with the
+ * request, or has adopted a later snapshot. `proposal.ts` uses the two partial proofs below, and `proof.ts` explains
+ * how to read them.
  */
 import type { Operation } from '../../../protocol/rsl/messages.ts';
 import type { Replica } from '../../../protocol/rsl/replica.ts';
@@ -95,6 +97,7 @@ export const freshOperations: Proof<Rsl> = {
     },
 };
 
+/** True if the request that `highestRequested` has for the client, if any, is in the queue or in a proposal. */
 function isRememberedRightly({ proposer: p }: Replica, { client }: Constants): boolean {
   const seqno = p.highestRequested.get(client);
   // The solver does not find a new proposal among the others, so the latest one is named.

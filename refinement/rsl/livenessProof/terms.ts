@@ -22,7 +22,7 @@ interface Named {
   readonly leader: EndPoint;
   /** Any live replica. */
   readonly peer: EndPoint;
-  /** In lemmas, a replica reaches a ballot or a target, which a source has reached. */
+  /** The next four are parameters of lemmas: `replica` reaches the `ballot` or `target` that `source` has reached. */
   readonly replica: EndPoint;
   readonly source: EndPoint;
   readonly ballot: Ballot;
@@ -31,18 +31,21 @@ interface Named {
   readonly limit: number;
   /** No earlier leader proposes this operation, or a later one. */
   readonly firstNew: Operation;
-  /** The operations at which a replica stops executing, saving and proposing. */
+  /** The operation at which a replica supposedly stops executing. */
   readonly stuck: Operation;
+  /** The checkpoint that is supposedly a replica's last. */
   readonly lastSaved: Operation;
+  /** The operation at which the leader supposedly stops proposing. */
   readonly next: Operation;
   /** All live replicas reach it. They stop there if it is before `since`, when the reply may be evicted. */
   readonly base: Operation;
-  /** An operation that no replica has reached, although one is beyond it. */
+  /** An operation that was never any replica's next one to execute, although some replica is beyond it. */
   readonly gap: Operation;
   /** The checkpoint that is being written. */
   readonly pending: Operation;
-  /** The request is proposed as `slot`, which is before `latest`. */
+  /** The operation for which the leader proposes the client's request. */
   readonly slot: Operation;
+  /** The leader would have to propose the queued request before this operation. */
   readonly latest: Operation;
   /** The state before this operation has the reply in its cache. */
   readonly cachedAt: Operation;

@@ -1,9 +1,10 @@
 /**
  * # The state of the specification
  *
- * A request takes effect when the first replica executes it. So the ghost state is the latest state that any replica has
- * reached, with a row for each request that has led to it. A read sees a state that was the latest at some time in
- * its round: the next operation of that state was not decided when the round began.
+ * Maps a history `h` (`history.ts`) to a state of `spec/replication/service.ts`. A request takes effect when the first
+ * replica executes it. So the ghost state is the latest state that any replica has reached, with a *row* of the
+ * specification's log for each request that has led to it. A leader answers reads in a *round* (`reads.ts`), from a
+ * state that was the latest at some time in that round: its next operation was not decided when the round began.
  *
  * Campaigns also check a second refinement mapping, `../service.ts`, in which a request takes effect earlier: when it is
  * chosen. Both points lie between the request and its reply, so clients cannot distinguish them.

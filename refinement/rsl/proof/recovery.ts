@@ -1,9 +1,10 @@
 /**
  * # Why a decided operation can be recovered
  *
- * The reasons for `../survival.ts`. Its events are decisions and executions of the history. An operation before `truncatable` is
- * in the checkpoints of a quorum: see `truncation.ts`. No log has dropped a later one. So the quorum that has chosen its batch
- * still has these votes, or higher ones, which are for the same batch.
+ * Proves the guarantees of `../survival.ts`. Its *events* correspond to the decisions and executions of the history
+ * `h`. An operation before `h.truncatable` is in the checkpoints of a quorum: see `truncation.ts`. No log has dropped a
+ * later operation. So the quorum that has chosen its batch still has those votes, or higher ones for the same batch. A
+ * vote is *final* if no other batch is proposed in its ballot or a higher one.
  */
 import type { Batch, Operation } from '../../../protocol/rsl/messages.ts';
 import {

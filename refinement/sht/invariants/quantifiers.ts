@@ -1,11 +1,10 @@
 /**
  * # The quantifiers of the hash table
  *
- * The invariants of a hash table begin with one of these, or with one of those that all services have
- * (`refinement/framework/quantifiers.ts`). What a host has sent to a peer, accepted from it or acknowledged never
- * decreases (S17). Therefore two hosts are compared only when the one that depends on the other has changed.
- * After a step, a quantifier visits only what has changed: `before` is the host's previous state, and `ghost.last` is
- * the step. Without them, it visits every element.
+ * Each function here turns a predicate on one element, such as a message, a peer or a key, into a statement about all
+ * of them. `refinement/framework/quantifiers.ts` has the general ones. After a step, a quantifier visits only what has
+ * changed: `before` is the host's previous state, and `ghost.last` is the step. Without them, it visits every element.
+ * A *single* message has a sequence number and a *content*; `ask` and `answer` are batches of such contents.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import {
@@ -80,7 +79,10 @@ export const everyPeer = (
     ),
 });
 
-/** Every host and every peer that is a host too: what each of them remembers of the other. */
+/**
+ * Every pair of hosts, with the state that each keeps about the other. It is evaluated only when `mine` changes, which
+ * is enough because the counters in `theirs` never decrease (S17).
+ */
 export const everyTwoHosts = (holds: (mine: Peer, theirs: Peer) => Verdict): ShtStatement =>
   everyPeer((mine, id, { constants }, ghost) => {
     const other = ghost.hosts[ghost.indexOf(id) ?? -1];

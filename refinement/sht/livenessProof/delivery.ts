@@ -9,6 +9,7 @@ import { peerOf } from '../definitions.ts';
 import { channelOf } from '../proof/history.ts';
 import type { Sht } from './types.ts';
 
+/** For `using`: these constants cite invariants of `../proof/link.ts`, each by some words of its sentence. */
 const SENT = 'counts the delegations that it has sent';
 const ACCEPTED = 'counts the delegations that it has accepted';
 export const NO_BATCHES = 'only clients send batches';
@@ -38,7 +39,7 @@ const retains = (seqnoOf: Seqno): Line<Sht> => ({
   using: [SENT, 'have no gaps'],
 });
 
-/** The first check notes the oldest message, and the second one resends. */
+/** The sender keeps resending a message. `rank` is 1 until `resend` has noted the oldest unacknowledged number. */
 const resends = (seqnoOf: Seqno): Line<Sht> => ({
   at: 'sender',
   to: 'recipient',

@@ -1,4 +1,10 @@
-/** # Why moves finish, by contradiction: refinement/framework/liveness/proof.ts explains the lines */
+/**
+ * # Why moves finish
+ *
+ * A *move* is an entry of a host's `orders`: a range of keys that it delegates to a recipient, one *chunk* at a time.
+ * The proof is by contradiction, and starts at `movesFinish`. refinement/framework/liveness/proof.ts explains the
+ * lines.
+ */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Proof } from '../../framework/liveness/proof.ts';
 import { lastSent, peerOf } from '../definitions.ts';

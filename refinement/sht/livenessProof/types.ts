@@ -6,12 +6,15 @@ import type { History } from '../proof/history.ts';
 export interface Sht extends ShtLiveness {
   readonly history: History;
   readonly constants: ShtLiveness['constants'] & {
-    /** The last numbers that the recipient accepts, and that the sender sees acknowledged. */
+    /** The sequence number after which the recipient supposedly accepts nothing more from the sender. */
     readonly accepted: number;
+    /** The sequence number after which the sender supposedly gets no more acknowledgements. */
     readonly acked: number;
-    /** The number of moves that never finish, negated, and the index of one of them. */
+    /** The final length of the sender's `orders`, negated because `settles` needs a number that never falls. */
     readonly negatedCount: number;
+    /** The index in `orders` of a move whose range shrinks again and again. */
     readonly index: number;
+    /** Any live host. */
     readonly peer: EndPoint;
   };
 }

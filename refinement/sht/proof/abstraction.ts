@@ -1,8 +1,9 @@
 /**
  * # The state of the specification
  *
- * The history has the specification's table, and its log as a set of rows with times. The ghost state has these rows in
- * order: each step appends its own, from the earliest to the latest.
+ * Maps a history `h` (`history.ts`) to a state of `spec/sht/service.ts`. The specification's log is a list, with a
+ * *row* for each request that took effect. The history has these rows only as a set, each with a logical time. So the
+ * ghost state keeps them in order: each step appends its new rows, from the earliest to the latest.
  */
 import { Log } from '../../../spec/framework/log.ts';
 import { OrderedMap } from '../../../spec/framework/orderedMap.ts';
@@ -15,7 +16,7 @@ import type { Execution, History } from './history.ts';
 
 export interface Ghost {
   readonly executed: Log<Execution>;
-  /** The index of the row with each time. Unlike `some`, it yields one index for one time, so the solver's instantiation ends. */
+  /** Maps a time to the index of its row. With `some` instead of this lookup, the solver would not terminate. */
   readonly indices: ReadonlyMap<number, number>;
 }
 
@@ -35,7 +36,7 @@ function appendRows(before: Ghost, h: History, next: History): Ghost {
 const rowAt = ({ executed, indices }: Ghost, time: number): Execution | undefined =>
   executed.at(indices.get(time) ?? -1);
 
-/** Whether the log has one of the rows for each of their times before `end`, in ascending order. */
+/** True if the log has only `rows` from before `end`, one for each such time, in ascending order of time. */
 function isSortedUntil(
   { executed, indices }: Ghost,
   rows: readonly Execution[],

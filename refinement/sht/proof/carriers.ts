@@ -1,8 +1,10 @@
 /**
  * # Which delegation has carried a key last
  *
- * A function from keys to delegations, represented by the list of all delegations so far. The contracts state how it
- * changes, so the rest of the proof does not depend on the representation.
+ * A *delegation* is a message that moves a range of keys to another host, and a key's *carrier* is the latest
+ * delegation that included it. `Carriers` maps each key to its carrier, as a list of all delegations so far. The prover
+ * verifies the contracts below once, and then uses them instead of the code, so the rest of the proof does not depend
+ * on that list.
  */
 import type { Bound, Key, KeyRange } from '../../../protocol/sht/keys.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';

@@ -1,8 +1,13 @@
 /**
  * # Loop invariants
  *
- * For the loops of `protocol/sht` whose results matter, except those of the delegation map and of `unackedBytes`.
- * Each is listed under its function's name, and gets that function's variables. So `h` is a host here, not the history.
+ * The prover needs an invariant for each loop of `protocol/sht` whose result matters. `delegationMap.ts` and
+ * `unackedBytes.ts` have the others. Each key of `loops` names a function. Its invariant gets that function's
+ * variables, in which `h` is a host, then the elements `seen` in finished iterations, and then the proof's history.
+ *
+ * Most of this file is about `serve` in `protocol/sht/batchedRequests.ts`, which executes a client's batch of requests
+ * and appends an answer for each to the client's `unacked` list. The *log* is `history.executions`, with a *row* for
+ * each request that took effect. `execution.ts` has the *rules* that new rows must follow.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Content, Message, Request, SingleMessage } from '../../../protocol/sht/messages.ts';
@@ -25,9 +30,11 @@ interface Eviction {
 }
 
 interface Serving extends Batch {
-  /** The host before the step, after it has made room for the client, and now. */
+  /** The host before the step. */
   readonly h: Host;
+  /** The host after it has evicted other clients, if that was needed to admit the client `src`. */
   readonly admitted: Host;
+  /** The host after the requests so far. */
   readonly state: Host;
   readonly src: EndPoint;
   /** The client's delivery state before the first request. */
@@ -37,6 +44,7 @@ interface Serving extends Batch {
 type Packets = readonly Packet<Message>[];
 type Answers = readonly SingleMessage[];
 
+/** The variables of `packAnswers`. `first` is the index of the first answer that is not in `packets` yet. */
 interface Packing {
   readonly src: EndPoint;
   readonly dst: EndPoint;
@@ -90,7 +98,7 @@ function hasExecuted(variables: Serving, history: History): boolean {
   );
 }
 
-/** Whether a message is no reply, or one of the answers. */
+/** True unless the message is a reply that `answers` does not have under the same sequence number. */
 function isAmong(answers: Answers, { seqno, content }: SingleMessage): boolean {
   const reply = replyIn(content);
   return ifDefined(reply, (reply) =>

@@ -1,7 +1,9 @@
 /**
  * # What the steps of hosts record
  *
- * Maps each action of `protocol/sht` to a step of the abstract protocol. Most actions record nothing.
+ * Maps each action of `protocol/sht` to a change of the history `h` (`history.ts`), the state of the abstract protocol.
+ * An action may send, accept or adopt a delegation, or execute requests. Each executed request adds a *row* to
+ * `h.executions`. All other actions record nothing.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';

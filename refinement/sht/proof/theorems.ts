@@ -1,8 +1,9 @@
 /**
  * # The theorems
  *
- * Besides the statement: a key in a packet in flight is nowhere else (S4), and has the value of the one table. One theorem
- * names the hosts that retain a key, of which the statement says only that they exist.
+ * Consequences of the invariants that go beyond `../statement.ts`. A key in a delegation in flight is nowhere else
+ * (S4), and has the value of the specification's table, "the one table". The statement guarantees only that some host
+ * retains each key; a theorem here shows that it is the sender or the recipient of the key's last delegation.
  */
 import type { Host } from '../../../protocol/sht/host.ts';
 import type { Key } from '../../../protocol/sht/keys.ts';
@@ -42,7 +43,7 @@ const everyInFlight = (
     );
   });
 
-/** The message with a number that is pending at its recipient, or that is not yet accepted and will be resent. */
+/** The stored copy of message `seqno`: the recipient's pending message if accepted, or else the sender's. */
 function retained(sender: Host, recipient: Host, seqno: number): SingleMessage | undefined {
   const { received } = recipient;
   if (seqno <= peerOf(recipient, sender.constants.me).accepted) {

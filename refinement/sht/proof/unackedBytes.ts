@@ -1,8 +1,10 @@
 /**
  * # `unackedBytes` is the size of the unacknowledged messages
  *
- * Liveness needs this: bytes that stayed counted would close a client's window for ever. The solver cannot add up a list,
- * so `haveSameBytes` is a lemma whose loop is the induction.
+ * A host stops accepting a client's requests while `unackedBytes` is at its limit. So liveness needs that this counter
+ * equals the sum over `unacked`, that is, that `miscountedBytes` stays 0. The solver cannot do induction over a list.
+ * So the lemma about sums is written as a function, `haveSameBytes`: its contract is the claim, and its loop invariant
+ * is the induction hypothesis.
  */
 // biome-ignore lint/style/noRestrictedImports: any measure will do, if the protocol subtracts what it has added
 import { bytesOf, type SingleMessage } from '../../../protocol/sht/messages.ts';
@@ -54,7 +56,7 @@ interface Sent {
 
 const unfolds = ['totalBytes'];
 
-/** By function; the last two are in `protocol/sht/singleDelivery.ts`. `by` applies a lemma, and `unfolds` reads a body. */
+/** `nextMessage` and `acknowledge` are in `protocol/sht/singleDelivery.ts`. `Contract` documents the options. */
 export const bytesContracts: Readonly<Record<string, Contract>> = {
   bytesOf: { hidesArguments: true },
 
