@@ -1,8 +1,8 @@
 /**
  * # What a server announces in its hellos
  *
- * Each method changes a part of the hellos, and they may be called in any order. They have no effect on a transport that
- * sends no hellos.
+ * A *hello* is the frame in which a server describes itself to a peer (`wire/hello.ts`). Each method changes some of
+ * its fields, and they may be called in any order. They have no effect on a transport that sends no hellos.
  */
 import type { KnownStarts } from '../storage/peerStarts.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
@@ -10,7 +10,7 @@ import type { HelloExchange, HostInfo, RequestVersions } from './connection/hell
 import type { PeerTable } from './peers/peerTable.ts';
 import type { TrackingTerms } from './wire/hello.ts';
 
-/** What identifies a server's data, and what it knows of the data of the others. */
+/** What a server knows of its own and its peers' data folders: their ids, and the ids of their latest starts. */
 interface AnnouncedData {
   readonly stores: PeerStores;
   /** Absent for a server in memory. */
@@ -52,7 +52,7 @@ export class Announcements {
     this.#update({ starts });
   }
 
-  /** Sends all peers the new terms. A later stage may reject a server that is connected. */
+  /** Sends all peers the stage of sequence number tracking. A later stage may reject a server that is connected. */
   tracking(terms: TrackingTerms): void {
     const previous = this.#peers.helloExchange?.tracking;
     this.#update({ tracking: terms });

@@ -29,7 +29,7 @@ export class Clients {
     return this.#peers.helloExchange?.terms;
   }
 
-  /** The other ports of the server share this limit. */
+  /** The limit on replies that clients have not read. The server's other ports, such as `resp=`, share it. */
   get unreadReplies(): UnreadReplies {
     return this.#peers.unreadReplies;
   }

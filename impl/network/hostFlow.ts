@@ -1,7 +1,8 @@
 /**
  * # A host's control over its transport
  *
- * {@link FlowControl} documents the members.
+ * Implements {@link FlowControl}, which documents the members. Through it a host pauses peers, queries connections and
+ * reports changes of membership. Most members delegate to the peer table (`peers/peerTable.ts`).
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Fifo } from '../framework/fifo.ts';

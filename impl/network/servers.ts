@@ -1,7 +1,8 @@
 /**
  * # The servers of the service, as a transport sees them
  *
- * Who they are, which of them respond, and the messages about checksums that servers exchange beside their hosts.
+ * Lists the members and those that respond. Also carries *comparison* messages (`impl/server/comparisonMessages.ts`),
+ * in which replicas exchange checksums, code ids and the ends of their logs. Hosts never receive these.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { ServiceIdentity } from '../identity/identity.ts';
@@ -14,7 +15,7 @@ type ComparisonListener = (server: EndPoint, message: Uint8Array) => void;
 export class Servers {
   /** Called when {@link reached} or {@link service} may have changed. */
   onReachChanged: () => void = () => {};
-  /** Each of these three listeners gets every message of {@link sendComparison}. */
+  /** This and the next two listeners each get every comparison message, and pick out their own types. */
   onComparison: ComparisonListener = () => {};
   onCodeReport: ComparisonListener = () => {};
   onLogEndMessage: ComparisonListener = () => {};
@@ -54,7 +55,7 @@ export class Servers {
     return this.#peers.helloExchange?.tableConflicts.values().next().value;
   }
 
-  /** Sends the other servers a message about checksums. It overtakes the host's messages, and may be lost. */
+  /** Sends all other servers a comparison message. It overtakes the host's messages, and may be lost. */
   sendComparison(message: Uint8Array): void {
     const frame = Buffer.concat([encodeSignal('compare'), message]);
     for (const peer of this.#peers.others()) peer.signal(frame);

@@ -1,10 +1,10 @@
 /**
  * # Agreeing on the version of requests
  *
- * Earlier code rejects a request that later code would execute, so new requests must wait for the end of a rolling
- * upgrade. Until then, servers with different versions work together. When a server sees that all members *allow* a
- * version, it *requires* that version. It records this in its data, and announces it in its hello. From then on, it and any
- * server that lacks the version reject each other.
+ * Each release supports requests up to some *version*. An earlier release rejects a request that a later one would
+ * execute, so new requests must wait for the end of a rolling upgrade. Until then, servers with different versions work
+ * together. When a server sees that all members *allow* a version, it *requires* that version. It records this in its
+ * data, and announces it in its hello. From then on, it and any server that lacks the version reject each other.
  */
 
 import type { Transport } from './transport.ts';
@@ -19,7 +19,7 @@ export interface VersionTerms {
   readonly min?: number;
   /** The version that the replicated state has reached, if it has one. */
   readonly executed?: number;
-  /** It is only passed on to the hello. */
+  /** True while a call that throws may keep its changes. It is only copied into the hello. */
   readonly keepsFailedChanges?: boolean | undefined;
 }
 

@@ -4,8 +4,10 @@
  * Starts with the service file that the program was given, and adopts each newer one with a valid signature; see
  * `impl/identity/signedService.ts`.
  *
- * The servers are those of the newest file, and those that the host's own log still lists: the host may need them to
- * learn of their removal. For their addresses, see `serverAddresses.ts`.
+ * A replicated host also decides its membership in its log. Each decided *configuration* comes with a signed file, and
+ * is *in force* once it has taken effect. The servers are those of the newest file, and those that the host's
+ * configurations still list: the host may need them to learn of their removal. For their addresses, and for *vouching*,
+ * see `serverAddresses.ts`.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import {
@@ -29,6 +31,7 @@ export class KnownService {
   /** The newest file, with the likeliest address of each server. */
   #service: ServiceIdentity;
   readonly #addresses: ServerAddresses;
+  /** The text of the newest signed file, if one was received. */
   #file: string | undefined;
   /** The files of the host's configuration that is in force, and of the next one. */
   #inForce: ServiceIdentity | undefined;
@@ -60,7 +63,7 @@ export class KnownService {
     return this.#addresses.vouched;
   }
 
-  /** Takes the value from before a restart. */
+  /** Restores the {@link vouchedAddresses} that were stored before a restart, unless there are newer ones. */
   restoreVouchedAddresses(stored: string | undefined): void {
     this.#update(() => {
       this.#addresses.vouched ??= stored;
@@ -104,8 +107,9 @@ export class KnownService {
    * Returns the index of a server from which a host may catch up although its latest configuration does not list it.
    *
    * An administrator signs file n + 1 before the service decides it, but only after configuration n is decided. So only
-   * a file that is two ahead proves that the host has missed a change. That loses no voter, because becoming one takes
-   * two changes. Only the newest file counts: it omits the servers that have been removed since.
+   * a file that is two ahead proves that the host has missed a change. This rule excludes no voter, because a new
+   * server needs two changes to become one. Only the newest file counts: it omits the servers that have been removed
+   * since.
    */
   laterMemberIndex(server: EndPoint, configuration: number): number | undefined {
     const { change } = this.#newest;

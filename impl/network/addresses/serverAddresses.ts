@@ -1,12 +1,13 @@
 /**
  * # The addresses of servers
  *
- * Addresses come from signed service files, and from the file that the program was given: when machines move, operators
- * edit their local files without signing them.
+ * Chooses the addresses at which to dial a server. They come from signed service files, and from the *given* file, with
+ * which this program was started. When machines move, operators edit the given files without signing them.
  *
- * If a signed file agrees with the given one on no address, this may be a copy of the service, and the signed addresses
- * those of the original. They are then not used, until a server that does use them *vouches* for the file. No server of
- * a copy does. A server remembers that across restarts, for as long as neither file's addresses change.
+ * If a signed file has no address in common with the given one, this service may be a copy that runs on other machines.
+ * The signed addresses would then lead to the service that was copied. So they are not used until a server *vouches*
+ * for the file, by sending it while it uses those addresses itself. No server of a copy does. A server remembers the
+ * vouching across restarts, for as long as neither file's addresses change.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ServerIdentity, ServiceIdentity } from '../../identity/identity.ts';
@@ -23,10 +24,14 @@ export class ServerAddresses {
   readonly #given: ServiceIdentity;
   /** The address at which each server was last reached. */
   readonly #lastReached = new Map<EndPoint, SocketAddress>();
+  /** The given file, and the files that a server has vouched for. */
   readonly #trusted = new WeakSet<ServiceIdentity>();
-  /** Decides for a file that has no server in common with the given one. */
+  /**
+   * True once this program or a server has distrusted a file's addresses. A file that lists none of the given servers
+   * cannot be compared, and is then distrusted too.
+   */
   #hasSeenMove = false;
-  /** The addresses of the given file, and of the latest signed one that was used only because a server vouched for it. */
+  /** As JSON, the addresses of the given file and of the latest signed one that needed and got a server's vouching. */
   vouched: string | undefined;
 
   constructor(given: ServiceIdentity) {
@@ -86,8 +91,8 @@ export class ServerAddresses {
   }
 
   /**
-   * The given addresses of removed servers, for a new server that has never been reached. It may have taken one over,
-   * and the program may know that address by another name than the signed file.
+   * Returns guesses for a new server that has never been reached: the addresses of removed servers in the given file.
+   * It may have taken one over, and this program may know that address by another name than the signed file does.
    */
   vacated(server: EndPoint, newest: ServiceIdentity): readonly SocketAddress[] {
     if (listsServer(this.#given, server) || this.#lastReached.has(server)) return [];

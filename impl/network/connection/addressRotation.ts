@@ -15,14 +15,15 @@ import type { HandshakeListener } from './pendingConnection.ts';
 export function withAddressRotation(handshake: Handshake, known: KnownService): Handshake {
   /** Attempts per server since it was last reached. */
   const attempts = new Map<EndPoint, number>();
-  /** The latest error at a listed address. That of a guess would mislead. */
+  /** The latest error at an address from a service file. An error at a guessed address would mislead the operator. */
   const errors = new Map<EndPoint, string>();
   return {
     accept: (socket, listener) => handshake.accept(socket, listener),
     dial(server, listener) {
       const { endPoint } = server;
       const attempt = attempts.get(endPoint) ?? 0;
-      // A guessed address may lead to another server, which only such a listener expects.
+      // Guesses are the addresses of removed servers. They may lead to a server with another key, so they are dialled
+      // only if the listener handles that.
       const guesses = listener.hearsStrangers ? known.vacatedAddressesFor(server) : [];
       const listed = known.addressesOf(server);
       const addresses = [...listed, ...guesses];

@@ -4,8 +4,12 @@
  * A *hello* announces a program's parameters and capabilities on a connection (`../wire/hello.ts`). A peer sends what
  * `helloFor` returns, and passes incoming hellos to `checkHello` or `checkClientHello`.
  *
- * All servers of a service must run with the same parameters, except for timeouts and the like. A server with different
- * ones is rejected. A server that sends no hello, like the original's, is accepted. Both cases are logged.
+ * All servers of a service must run with the same parameters, except for *tunable* ones such as timeouts. A server with
+ * different ones is rejected. A server that sends no hello, like the original's, is accepted. Both cases are logged.
+ *
+ * A server is also rejected if it has lost or reverted its data. So hellos carry the id of its *store*, the contents of
+ * its data folder (`impl/storage/peerStores.ts`), and the random ids of its latest *starts*
+ * (`impl/storage/peerStarts.ts`).
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { nonce } from '../../framework/nonce.ts';
@@ -78,6 +82,7 @@ interface Rejection {
 }
 
 export class HelloExchange {
+  /** How far this server is in the upgrade to tracked sequence numbers; see `impl/main/rsl/seqnoTracking.ts`. */
   tracking: TrackingTerms = {};
   host: HostInfo = {};
   versions: RequestVersions | undefined;
@@ -86,6 +91,7 @@ export class HelloExchange {
   /** True while this server has yet to open its data. */
   isOpening = false;
   #knownStarts: KnownStarts | undefined;
+  /** A random id of this process, by which peers distinguish it from a restarted or cloned one. */
   readonly #process = nonce().toString(36);
   /** Why servers were refused for their data. An entry ends when another process of the server is accepted. */
   readonly #rejections = new Map<EndPoint, Rejection>();
@@ -99,6 +105,7 @@ export class HelloExchange {
   readonly initiates: boolean;
   readonly #parameters: NamedParameters;
   readonly #tunable: readonly string[];
+  /** The *message table* of a user's system: its message types and their fields; see `../wire/messageLayout.ts`. */
   readonly #messages: TableLayout | undefined;
   /** Why each server with a conflicting message table is rejected, for as long as it can be dialled. */
   readonly tableConflicts = new Map<EndPoint, string>();
@@ -185,7 +192,7 @@ export class HelloExchange {
     return hello;
   }
 
-  /** For servers and administrators, who need the members even if the addresses are of no use. */
+  /** The signed service file, even if this server distrusts its addresses. Ordinary clients do not get it then. */
   get #members(): Hello {
     return { members: this.#known.file, hasMoved: this.#known.hasMoved || undefined };
   }
@@ -250,7 +257,7 @@ export class HelloExchange {
     return this.#toClients;
   }
 
-  /** Returns the last hello for a client. It has all fields, because a server that is taken for a client reads them. */
+  /** Returns the final hello for a client. It has the usual fields, in case the peer is a server taken for a client. */
   closingHello(closeReason: string): readonly Uint8Array[] {
     return this.#encode({ starts: this.starts, closeReason });
   }
@@ -324,7 +331,7 @@ export class HelloExchange {
     return rejection;
   }
 
-  /** Only a server that takes this one for a client sends a `refusal` without `isOutdated`. */
+  /** Handles a server's `refusal` without `isOutdated`, which means that it takes this server for a client. */
   #onRejection(server: ServerIdentity, detail: string): string {
     const rejection = `takes this server for a client, and refuses it (${detail})`;
     const causes = 'It has removed this server, or has not yet learned that it has joined';
@@ -418,7 +425,10 @@ export class HelloExchange {
     return isLater ? 'uses requests that the release of this server lacks' : undefined;
   }
 
-  /** A server with `compatible=true` does not track either, but a mismatch of parameters is the clearer error. */
+  /**
+   * Rejects a release without tracking once this server requires it. A server with `compatible=true` does not track
+   * either, but is left to the comparison of parameters, which has the clearer error.
+   */
   #checkTracking({ tracking, parameters }: Hello): string | undefined {
     const { tracking: stage = 'known' } = this.tracking;
     if (stage === 'known' || tracking !== undefined || parameters?.['compatible']) return undefined;

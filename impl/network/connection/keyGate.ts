@@ -11,7 +11,7 @@ import { proofSigner, verifyProof } from '../../identity/proof.ts';
 import type { Hello } from '../wire/hello.ts';
 import type { Gate } from './gate.ts';
 
-/** A user is known by its key. */
+/** Whose key a client has proved. For a user, `user` is the end point of that key. */
 export type KeyRole = 'server' | 'administrator' | { readonly user: EndPoint };
 
 const UNKNOWN_KEY = 'its key is that of no user of this service';
@@ -22,7 +22,9 @@ const lists = (owners: readonly { readonly endPoint: EndPoint }[] | undefined, k
 
 export class KeyGate implements Gate {
   readonly #servers: { readonly service: ServiceIdentity };
-  /** The clients that have proved a key. Those of a removed server keep their role while they are connected. */
+  /**
+   * The role of each client that has proved a key. It outlasts the removal of a server while the client is connected.
+   */
   readonly #roles = new Map<EndPoint, KeyRole>();
 
   constructor(servers: { readonly service: ServiceIdentity }) {
@@ -35,7 +37,8 @@ export class KeyGate implements Gate {
   rejectionOf(client: EndPoint, { proof, isServerClient }: Hello): string | undefined {
     if (!proof || this.#roles.has(client)) return undefined;
     const role = this.#roleOfKey(proofSigner(proof));
-    // As a user, a removed server would get replies that mislead its Redis clients.
+    // A server's own client (for `resp=`) needs a member's key. If that of a removed server were admitted as a user,
+    // the replies would mislead its Redis clients.
     if (isServerClient && role !== 'server') return NO_MEMBER;
     if (role === undefined || !verifyProof(proof, client, this.#servers.service))
       return UNKNOWN_KEY;
@@ -68,7 +71,7 @@ export class KeyGate implements Gate {
   protected roleOf(client: EndPoint): KeyRole | undefined {
     const { administrators, servers } = this.#servers.service;
     const role = lists(administrators, client) ? 'administrator' : this.#roles.get(client);
-    // The clients of a new server may have connected before this server knew that member.
+    // A new server's client may have been admitted as a user, before this server learned that the key is a member's.
     return typeof role === 'object' && lists(servers, role.user) ? 'server' : role;
   }
 

@@ -181,7 +181,7 @@ export class TcpListener {
       );
     }
     const handshake = this.#owner.accept(socket, {
-      // It has waited longest, so the next of a crowd would otherwise evict it before it can finish.
+      // Move it to the back: having waited longest for its turn, it would be the next to be evicted.
       started: () => {
         if (this.#handshakes.delete(handshake)) this.#handshakes.add(handshake);
       },

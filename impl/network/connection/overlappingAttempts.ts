@@ -5,8 +5,8 @@
  * further attempts start meanwhile, and resolve the name again. The first one to open wins. If none does, the outcome
  * is that of the first attempt.
  *
- * The original's servers reply only on a peer's newest connection. So an attempt that has reached a
- * server is overlapped only if that is known to be of this project.
+ * The original's servers reply only on a peer's newest connection. So once an attempt has a TCP connection, another
+ * starts only if the server is known not to be the original's (`survivesBrokenHandshakes`).
  */
 import type { Attempt, Handshake } from './handshake.ts';
 import type { HandshakeListener } from './pendingConnection.ts';

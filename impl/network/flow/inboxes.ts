@@ -6,14 +6,15 @@
  * floods delays only itself. Frames of one connection stay in order. There is no order between connections.
  *
  * The host can pause a peer (*hold* it). The peer's inboxes then fill up and its connections are no longer read, so TCP
- * slows it down. A client is also held while its long message is sent ahead to other servers.
+ * slows it down. A client is also held while its long request is *shared*: sent to the other servers before the host
+ * receives it (`../peers/shareAhead.ts`).
  *
  * The host is *congested* while it has more requests than it can soon send to other servers. Clients with much queued
  * data are then *throttled*: held, and released one at a time. Other clients pass them, so a short request waits behind
  * a bounded amount of bulk, however many clients write it.
  *
- * The host is *saturated* while it has more requests than it can soon execute. All clients are then held, and afterwards
- * take turns with one frame each.
+ * The host is *saturated* while it has more requests than it can soon execute. All clients are then *rationed*: held,
+ * and afterwards served one frame per turn.
  *
  * A client is also held while its next request waits for its turn in `replyPacer.ts`, or in {@link ClientTurns}.
  *
@@ -122,14 +123,14 @@ export class Inboxes implements FlowControl {
   onLimit: ((text: string) => void) | undefined;
   /** Returns true while the host should not receive a client's next frame, which has this size. */
   isCongested: (nextBytes: number) => boolean = () => false;
-  /** The clients that are held because of that, in the order of their next turns. */
+  /** The clients that are held because the host is congested, in the order of their next turns. */
   readonly #throttled = new Fifo<Sender>();
   isSaturated: (() => boolean) | undefined;
-  /** Called when a client is held because of that. */
+  /** Called when a client is held because the host is saturated. */
   onSaturated: () => void = () => {};
-  /** Those clients, in the order of their next turns. */
+  /** The clients that are held because the host is saturated, in the order of their next turns. */
   readonly #rationed: Sender[] = [];
-  /** True from their release until the host has had a turn without being saturated. */
+  /** True from the release of rationed clients until the host has had a turn without being saturated. */
   #isRationing = false;
   pacer: Pick<ReplyPacer, 'excessOf' | 'enqueue'> | undefined;
   turns: ClientTurns | undefined;

@@ -13,7 +13,10 @@ import type { Traffic } from '../../framework/traffic.ts';
 import { BULK_BYTES } from '../transportLimits.ts';
 import type { UnreadReplies } from './unreadReplies.ts';
 
-/** The replies that the host has yet to build, and those that one client has yet to read. The last may exceed it. */
+/**
+ * Limits, separately, the bytes of replies that the host has yet to build, and those that one client has yet to read.
+ * It is checked before a request is admitted, so the last reply may exceed it.
+ */
 const MAX_REPLY_BACKLOG = new Limit(16 * 1024 * 1024, {
   name: 'replyBacklogBytes',
   scope: 'storeServer',
@@ -57,7 +60,7 @@ export class ReplyPacer {
     return new Set([...this.#waiting].map(({ client }) => client));
   }
 
-  /** Returns the estimate of the reply if a client's next request must wait, and otherwise `undefined`. */
+  /** Returns the estimated size of the reply if this request must wait, and otherwise `undefined`. */
   excessOf({ src, bytes }: ReceivedPacket): number | undefined {
     const { owedReplyBytes } = this.host;
     if (owedReplyBytes === undefined) return undefined;
@@ -100,7 +103,10 @@ export class ReplyPacer {
   }
 }
 
-/** A crowd that reads nothing leaves the queue slowly. So the newest requests take turns with the oldest. */
+/**
+ * Orders requests as newest, oldest, second newest, and so on. Many clients that do not read their replies drain the
+ * queue slowly, and a new client should not wait behind all of them.
+ */
 const fromBothEnds = (requests: readonly PacedRequest[]): readonly PacedRequest[] =>
   requests.flatMap(
     (_, index) => requests.at(index % 2 === 0 ? -1 - index / 2 : (index - 1) / 2) ?? [],

@@ -2,8 +2,8 @@
  * # The send window of a connection
  *
  * Kernels and routers buffer megabytes, which take seconds on a slow link. Every later frame waits behind them. So a
- * server limits the bytes that it has written and the peer has not read. Pings after each quarter of the window tell it
- * how many those are, and how long they took.
+ * server limits the bytes that it has written and the peer has not read. After each quarter of the window it sends a
+ * ping. The peer's pong acknowledges all bytes before that ping, and measures the round-trip time.
  *
  * The window is what the link carries in one round trip plus a short queueing delay, as in TCP Vegas. No rate is assumed.
  */
@@ -40,7 +40,7 @@ const IDLE_MS = 1000;
 const REMEASURE_MS = 10_000;
 
 interface Ping {
-  /** The bytes written before it, and how many of them were unacknowledged. */
+  /** The total bytes written before the ping. `inFlight` of them were unacknowledged when it was sent. */
   readonly written: number;
   readonly inFlight: number;
   readonly sentAt: number;
@@ -56,12 +56,12 @@ export class SendWindow {
   #acknowledged = 0;
   /** The bytes written before the latest ping. */
   #pinged = 0;
-  /** The bytes that no ping had followed when the window started again. They do not fill it. */
+  /** Bytes written after the last ping and before an idle window was reset. They do not count against the window. */
   #staleBytes = 0;
   readonly #pings = new Fifo<Ping>();
   #minRoundTripMs = Number.POSITIVE_INFINITY;
   #measuredAt = Number.NEGATIVE_INFINITY;
-  /** From when on a longer round trip may replace that minimum. */
+  /** From this time on, the next round trip replaces `#minRoundTripMs` even if it is longer. */
   #remeasureAt = Number.NEGATIVE_INFINITY;
   #usedAt = Number.NEGATIVE_INFINITY;
 
@@ -160,8 +160,8 @@ export class SendWindow {
     const targetMs = this.#minRoundTripMs + Math.max(TARGET_DELAY_MS, this.#minRoundTripMs / 2);
     const isLate = roundTripMs > targetMs;
     this.#lateSince = isLate ? (this.#lateSince ?? now) : undefined;
-    // A pause of either process delays all pings in flight, but only a queue also delays later ones. A long link waits for
-    // those, because it would take seconds to open the window again.
+    // A pause of either process delays all pings in flight, but only a queue also delays later ones. A long link would
+    // take seconds to reopen its window, so that shrinks only when a later ping is late too.
     const mayBePause = this.#lateSince !== undefined && sentAt < this.#lateSince;
     if (this.#minRoundTripMs >= LONG_LINK_MS && mayBePause) return;
     const isLoaded = 2 * inFlight >= this.#size;

@@ -1,8 +1,9 @@
 /**
  * # The memory for replies that clients have not read
  *
- * All ports of a server share one limit. From half of it on, no long reply is built (`replyPacer.ts`), and clients that have
- * stopped reading are disconnected. Not every reply can be held back, so at the limit slow clients are disconnected too.
+ * A client's *backlog* is the bytes written to its socket that the kernel has not accepted. All ports of a server share
+ * one limit on their sum. From half of it on, no long reply is built (`replyPacer.ts`), and clients that have stopped
+ * reading are disconnected. Not every reply can be held back, so at the limit slow clients are disconnected too.
  *
  * The largest backlog does not count, so that any single reply can be sent. Each port bounds the backlog of one client.
  */
@@ -51,7 +52,10 @@ export class UnreadReplies {
     this.#backlogs.delete(reader);
   }
 
-  /** While memory is `scarce`, long replies are only for clients that have read their earlier ones. */
+  /**
+   * `scarce` above a quarter of the limit: long replies are only for clients that have read their earlier ones. `full`
+   * above half: none is built. Reading this property may disconnect clients.
+   */
   get pressure(): 'none' | 'scarce' | 'full' {
     if (this.#bytes <= this.#maxBytes / 4) return 'none';
     const bytes = this.#enforceLimit();
@@ -72,7 +76,7 @@ export class UnreadReplies {
     else known.bytes = bytes;
   }
 
-  /** Disconnects the clients that have made no progress for longest. Returns the bytes that count then. */
+  /** Disconnects clients as needed, longest stalled first. Returns the remaining sum, without the largest backlog. */
   #enforceLimit(): number {
     let largest: Backlog | undefined;
     for (const reader of this.#backlogs.keys()) this.#measure(reader);

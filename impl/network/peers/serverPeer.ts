@@ -299,7 +299,8 @@ export class ServerPeer extends Peer<ServerContext> implements ConnectionListene
   }
 
   filterMessages(from: PeerConnection, messages: readonly Uint8Array[]): readonly Uint8Array[] {
-    // These have overtaken the hello that reports the server's data. The next connection begins with that.
+    // The server has not yet reported which data it has, so its messages cannot be trusted. They have overtaken that
+    // hello, and a new connection begins with it.
     if (this.#processes.isOpening(from)) from.destroy();
     if (from.isMuted || this.#processes.isOpening(from)) return [];
     if (this.#hasMemberRights) return messages;
@@ -318,7 +319,7 @@ export class ServerPeer extends Peer<ServerContext> implements ConnectionListene
     if (this.#hasMemberRights) this.context.onComparison(this.endPoint, message);
   }
 
-  /** A removed server may still take part in the protocol, but it does not speak for clients. */
+  /** False for a removed server. It may still take part in the protocol, but may not pass on clients' requests. */
   get #hasMemberRights(): boolean {
     return this.isMember && !this.context.isLeaving(this.endPoint);
   }
@@ -345,7 +346,8 @@ export class ServerPeer extends Peer<ServerContext> implements ConnectionListene
   closed(connection: PeerConnection, reason: string | undefined): void {
     this.removeConnection(connection);
     this.#processes.closed(connection);
-    // The sender of these messages can no longer be checked.
+    // Hellos are rechecked once this server has opened its data. That is impossible for a closed connection, so its
+    // queued messages are dropped.
     if (this.context.helloExchange?.isOpening) this.#discardUnlessConnected();
     this.context.reachChanged();
     if (reason !== undefined) this.context.exceededLimit(this, reason);
@@ -418,7 +420,7 @@ export class ServerPeer extends Peer<ServerContext> implements ConnectionListene
     this.#rejectUnlessConnected(reason);
   }
 
-  /** Another process of the server keeps its connections. */
+  /** Marks the server as rejected, unless another of its processes has an accepted connection. */
   #rejectUnlessConnected(reason: string): void {
     if (!this.#hasAcceptedProcess) this.#setRejection(reason);
   }

@@ -5,8 +5,10 @@
  * and the old connections are dead, or the machine was cloned. Until that is known, the new connection is *muted*: it
  * carries no messages. The first process is sent challenges. If it keeps responding, the second one is a clone.
  *
- * A process whose data lacks the last start that this server saw is outdated; see `impl/storage/peerStarts.ts`. If it
- * has started since, that is certain. Otherwise its hello may only have been delayed, so it is challenged itself.
+ * A hello also lists the ids of the server's latest starts; see `impl/storage/peerStarts.ts`. If the last one that this
+ * server saw is missing, the process may have outdated data. That is certain if it lists a new start instead
+ * (`forked`). Otherwise (`earlier`) the hello may be a delayed one of a dead process, so that process is challenged
+ * itself.
  */
 import type { HistoryOrder } from '../../storage/peerStarts.ts';
 import type { PeerConnection } from '../connection/connection.ts';
@@ -32,10 +34,12 @@ interface ProcessOwner {
   refuseProcess(connection: PeerConnection, reason: string): void;
 }
 
+/** A process's claim to be the server. Its *rivals* are the unmuted connections of other processes with that key. */
 interface Claim {
   readonly hello: Hello;
   /** When the hello first arrived. */
   readonly since: number;
+  /** True if its latest start precedes the last one that this server saw. */
   readonly isEarlier: boolean;
 }
 
@@ -84,7 +88,7 @@ export class ServerProcesses {
     if (this.#claims.delete(connection) && this.#timer !== undefined) this.#review();
   }
 
-  /** Closes the connections of other processes that are gone, or that wait for data which this one has opened. */
+  /** Closes rivals that have long been silent, or that have not opened the data folder while this process has. */
   #dropRivals(claim: Claim): void {
     for (const rival of this.#rivalsOf(claim)) {
       const isOutranked = this.isOpening(rival) && claim.hello.isOpening !== true;
@@ -98,7 +102,7 @@ export class ServerProcesses {
       .map(([other]) => other);
   }
 
-  /** The connections on which responses prove the claim false. */
+  /** Returns the connections to challenge. If one of them keeps responding, the claiming process is refused. */
   #challengedFor(connection: PeerConnection, claim: Claim): readonly PeerConnection[] {
     return claim.isEarlier ? [connection] : this.#rivalsOf(claim);
   }

@@ -1,8 +1,9 @@
 /**
  * # Comparing message tables
  *
- * The bytes of a described system's message contain no names: types, fields and enum values are identified by position.
- * So hellos carry the layout of the sender's table, and a server rejects a peer that gives a position another meaning.
+ * A user's system declares its message types and their fields in a *message table*. The encoded messages contain no
+ * names: types, fields and enum values are identified by position. So hellos carry the *layout* of the sender's table,
+ * and a server rejects a peer that gives a position another meaning.
  *
  * One table may have further types or enum values at the end, or other limits on sizes. A message that only one side
  * knows cannot be decoded, and is dropped.
@@ -17,7 +18,7 @@ import {
 import type { Field, Messages } from '../../../spec/framework/support/messages.ts';
 import { oneLine } from '../../support/rateLimitedLog.ts';
 
-/** Releases compare these with each other, so their text must never change. */
+/** The layout of one message type. Servers of different releases compare these, so the format must never change. */
 interface MessageLayout {
   /** Such as `vote {term: number, outcome: enum}`. */
   readonly signature: string;
