@@ -1,8 +1,9 @@
 /**
  * # Batched requests
  *
- * Executes the requests of one `ask` message in order and answers them in one message, all in a single step. A request
- * that was accepted earlier is not executed again; its answer is resent.
+ * Executes the requests of one `ask` message in order and answers them in one message, all in a single step. They have
+ * consecutive sequence numbers from `seqno` on, and `arrived` acknowledges the host's answers. A request that was
+ * accepted earlier is not executed again; its answer is resent.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Io } from '../framework/io.ts';
@@ -28,6 +29,7 @@ export interface ServingHost extends ForgettingHost, ProcessingHost {
     toldBeginning?(client: EndPoint, seqno: number): void;
   };
   peerOf(id: EndPoint, knownPeer?: Peer): Peer;
+  /** Returns the initial state of an unknown peer, without storing it. For a client it starts after `forgotten`. */
   stranger(id: EndPoint): Peer;
   turnAway(client: EndPoint): void;
   /** Records that a client was sent `bytes` bytes of values in one step. */
@@ -37,18 +39,21 @@ export interface ServingHost extends ForgettingHost, ProcessingHost {
 /** The maximum total size of the values in an `answer` message. A single value may exceed it. */
 const MAX_ANSWER_BYTES = 256 * 1024;
 
+/** Returns the name of the action. The batch is ignored while an accepted message waits to be processed. */
 export function handleBatch(h: ServingHost, io: Io, src: EndPoint, batch: BatchMessage): string {
   if (h.received !== undefined) return 'ignore';
   const { seqno, arrived, requests } = batch;
   const knownPeer = h.peers.get(src);
   const sender = knownPeer ?? h.stranger(src);
   const next = sender.accepted + 1;
+  // An unknown client that does not start at the expected number may have been forgotten; see `forgetting.ts`.
   if (knownPeer === undefined && next > 1 && seqno !== next) {
     io.send(src, marshal({ type: 'beginAfter', seqno, last: h.forgotten }));
     h.observer.toldBeginning?.(src, seqno);
     return 'sendBeginAfter';
   }
   if (seqno > next) h.counters.tooEarly++;
+  // Ignore a batch that leaves a gap, or that ends before the last accepted request.
   if (seqno > next || seqno + requests.length < next) return 'ignore';
   if (!canAdmit(h, src, knownPeer) && !forgetClients(h)) {
     h.turnAway(src);

@@ -1,11 +1,12 @@
 /**
  * # The unacknowledged answers to all clients of a host
  *
- * Counts them against the budget for clients.
+ * A host keeps each answer until its client acknowledges it. This class sums their sizes. When the sum, plus a cost for
+ * each client, exceeds a budget, the host forgets its clients; see `forgetting.ts`.
  *
- * A data folder of release 0.5.0 or earlier may hold more answers than fit into memory. Its log must be replayed with all
- * clients, but replay depends only on the number and the lengths of their answers. So recovery replaces the excess by
- * placeholders, and the host then forgets its clients.
+ * A data folder of release 0.5.0 or earlier may hold more answers than fit into memory. No client may be forgotten
+ * while its log is replayed, but replay depends only on the number and the lengths of the answers. So recovery replaces
+ * the excess by *placeholders*, shared dummy answers of the same length, and the host then forgets its clients.
  */
 import { CLIENT_COST } from '../../spec/sht/parameters.ts';
 import { type SingleMessage, valueBytes } from './messages.ts';
@@ -44,7 +45,7 @@ export class ClientAnswers {
   }
 }
 
-/** V8 keeps a repeated string as a small tree until its characters are read. */
+/** The value takes almost no memory: V8 keeps a repeated string as a small tree until its characters are read. */
 const placeholderOf = (length: number): SingleMessage => ({
   type: 'single',
   seqno: PLACEHOLDER_SEQNO,

@@ -6,6 +6,7 @@
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Key, OwnedRange, ShardCommand, SingleMessage, Value } from './messages.ts';
 
+/** The sequence numbers and unacknowledged messages of one host or client; `peer.ts` documents the fields. */
 export interface PeerState {
   readonly accepted: number;
   readonly acked: number;
@@ -35,7 +36,9 @@ export interface ShtHostState {
   readonly received: PendingMessage | undefined;
   /** Pending shard commands, oldest first. Every change replaces the array. */
   readonly orders: readonly ShardCommand[];
+  /** One more than the number of delegations (messages that move a range of keys) that the host has sent or adopted. */
   readonly numDelegations: number;
+  /** When the host last checked for messages to resend, by its clock. */
   readonly resentAt: number;
   /** The first unacknowledged sequence number of each host at `resentAt`. */
   readonly noted: ReadonlyMap<EndPoint, number>;

@@ -9,7 +9,7 @@ export {
   REPORT_MISSING,
 } from '../../spec/sht/parameters.ts';
 
-/** The parameters with which a host runs. Hosts are never forgotten, so a lower `maxPeers` would lock out all clients. */
+/** Raises `maxPeers` to the number of hosts. Hosts are never forgotten, so a lower limit would lock out all clients. */
 export const withMinimumPeers = (parameters: Parameters, hostCount: number): Parameters => ({
   ...parameters,
   maxPeers: Math.max(parameters.maxPeers, hostCount),

@@ -67,7 +67,10 @@ export function processPending(h: ProcessingHost, io: Io, pending: PendingMessag
   }
 }
 
-/** Executes a get or a set and returns the answer. A successful set returns just `done`, unless it is reported. */
+/**
+ * Executes a get or a set and returns the answer. A successful set returns just `done`. With `reportsMissing`, the
+ * deletion of a missing key returns a `reply` instead.
+ */
 export function executeRequest(
   h: ProcessingHost,
   request: Request,

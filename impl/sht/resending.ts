@@ -38,7 +38,8 @@ export function resend(h: ResendingHost, io: Io): string {
   const { hosts, parameters } = h.constants;
   const now = io.readClock();
   if (Math.abs(now - h.resentAt) < parameters.resendPeriod) return 'idle';
-  // A full host acknowledges nothing, so a message beyond the limit would never reach it.
+  // A host whose store is over its budget accepts messages without acknowledging them. With a limit, the same oldest
+  // ones would be resent for ever, and a later one that was lost would never arrive.
   const isLimited = parameters.compatible || !parameters.resendsAll;
   const limit = isLimited ? parameters.maxResent : Number.POSITIVE_INFINITY;
   const firstSeqnos = new Map<EndPoint, number>();

@@ -63,7 +63,7 @@ const REQUESTS_PER_SNAPSHOT = 50_000;
 /** A large snapshot waits for more requests, so that each causes at most this many bytes to be written. */
 const SNAPSHOT_BYTES_PER_REQUEST = 450;
 
-/** A snapshot is written slowly while it grows this many times faster than the next log. */
+/** A snapshot is throttled to the rate below while it is over this many times as large as the log since it began. */
 const SNAPSHOT_LEAD = 8;
 const SLOW_SNAPSHOT_BYTES_PER_MS = 20_000;
 

@@ -1,7 +1,9 @@
 /**
  * # Which code has executed what
  *
- * A replica answers operations before a checkpoint covers them. For a user's service, these files close that gap:
+ * After a crash, a replica recovers only up to its latest checkpoint, but may have answered later operations. If the
+ * code of a user's service has changed meanwhile, executing them again could contradict those replies. These files
+ * record what was executed, so that `impl/main/rsl/codeChange.ts` can prevent that:
  *
  *     code          the id of the code that runs, and since which operation
  *     checksums-N   for each operation after the latest checkpoint, the checksum of its replies
@@ -13,22 +15,23 @@ import { crc32 } from 'node:zlib';
 import { readCheckedFile, replaceCheckedFile } from './checkedFile.ts';
 import { type Disk, type DiskFile, runStepsSync } from './disk.ts';
 
-/** A bound on operations that says nothing. */
+/** An upper bound on operation numbers that means "unknown": any operation may have been executed. */
 export const UNBOUNDED = Number.MAX_SAFE_INTEGER;
 
 export interface CodeRecord {
+  /** The id of the service's code, or 0 if it is not known. */
   readonly code: number;
   /** Other code may have answered the operations before this one. */
   readonly from: number;
   /** This replica had executed no operation from this one on when it wrote the file. */
   readonly executed: number;
-  /** True while the state results from `acceptreplay=`, and another server's may still replace it. */
+  /** True while the state is only a *candidate*: it comes from `acceptreplay=`, and a peer's state may replace it. */
   readonly isCandidate?: boolean;
   /** True for a candidate whose log has a snapshot instead of some operations that were to be replayed. */
   readonly isPartial?: boolean;
   /** The highest `requestsVersion` of a server that has started beside this code, if that is above its own. */
   readonly besideVersion?: number | undefined;
-  /** The boot in which it may have executed more. Absent after a stop. */
+  /** The machine's boot id while the replica runs, and may execute beyond `executed`. Absent after a clean stop. */
   readonly boot?: string | undefined;
 }
 
@@ -50,7 +53,7 @@ export class ExecutionRecord {
   readonly checksums = new Map<number, number>();
   /** The operation after the last one with a checksum. */
   end = 0;
-  /** The same for each file, by its number. */
+  /** For each checksum file, by its number, the operation after its last entry. */
   readonly #fileEnds = new Map<number, number>();
   #current: { readonly file: DiskFile; readonly number: number; entries: number } | undefined;
   readonly #entry = Buffer.alloc(ENTRY_BYTES);
@@ -69,7 +72,7 @@ export class ExecutionRecord {
     this.end = Math.max(0, ...this.#fileEnds.values());
   }
 
-  /** This replica has executed no operation from this one on. */
+  /** This replica has executed no operation from this one on. `UNBOUNDED` if a reboot may have lost checksums. */
   get executed(): number {
     const { boot = this.#boot, executed = UNBOUNDED } = this.stored ?? {};
     return this.#hasBegun || boot === this.#boot ? Math.max(executed, this.end) : UNBOUNDED;

@@ -1,9 +1,10 @@
 /**
  * # The starts of peers
  *
- * A machine that is reverted to a snapshot has forgotten its later promises, and its marker is reverted with it. So
- * servers remember each other's starts. Each start adds a random id to the manifest, and the server's hello lists the
- * latest ids. Data that lacks the last start that a peer saw is an older copy.
+ * A machine that is reverted to a snapshot has forgotten its later promises. The marker file that would reveal this
+ * (`dataMarker.ts`) is reverted with it. So servers remember each other's *starts*. Each time a server starts, it adds
+ * a random id to its manifest, and its hello lists the latest ids. Data that lacks the last start that a peer saw is an
+ * older copy.
  *
  * The file is written in the background, because a slow disk must not block a server whenever a peer restarts. It also
  * records that this server's own data was found to be outdated, so that restarts give it no further chance to vote.
@@ -25,7 +26,7 @@ export interface StartHistory {
  * - `continued`: it includes the last start that was seen, or none was seen;
  * - `earlier`: it ends with a start before that one;
  * - `forked`: it has other starts instead of that one;
- * - `unknown`: it has so many new starts that the list no longer shows.
+ * - `unknown`: it has so many new starts that the one seen may have dropped off the list.
  */
 export type HistoryOrder = 'continued' | 'earlier' | 'forked' | 'unknown';
 
@@ -53,7 +54,7 @@ interface StartsFile {
   readonly histories: Readonly<Record<string, StartHistory>>;
   /** The signed addresses that a peer has vouched for; see `impl/network/addresses/serverAddresses.ts`. */
   readonly vouched?: string;
-  /** Set if a peer has found this server's data outdated, during this start. */
+  /** Set if a peer has found this server's data outdated. `start` is the id of the start during which it did. */
   readonly outdated?: { readonly start: string | undefined; readonly reason: string };
 }
 

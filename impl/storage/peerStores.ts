@@ -82,7 +82,7 @@ export class PeerStores {
     return this.#state.stores;
   }
 
-  /** The ids to send to a peer: this server's and its own. Those of all servers may not fit into a hello. */
+  /** The store ids to send to a peer: this server's and that peer's. Those of all servers may not fit into a hello. */
   idsFor(peer: EndPoint): StoreIds {
     return Object.fromEntries(
       Object.entries(this.knownIds).filter(([server]) => server === this.#me || server === peer),

@@ -63,7 +63,7 @@ export class Prober {
   #claims: Claims | undefined;
   /** The bound at which a status that starts at the lowest key ends. */
   #firstPageEnd: Bound = KEY_INF;
-  /** The session's answer count at the last check, if requests were pending then. */
+  /** The session's number of answers at the last `checkProgress`, if requests were pending then. */
   #answersAtCheck: number | undefined;
   /** The session's answer count when it was found to have stalled. The next answer ends the stall. */
   #answersAtStall: number | undefined;

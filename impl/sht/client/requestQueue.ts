@@ -68,9 +68,9 @@ export interface QueuedRequest {
   readonly deadline?: number;
   /** When the request left the waiting list. Set by the queue. */
   sentAt?: number | undefined;
-  /** How many requests were in flight then, itself included. */
+  /** How many requests were in flight at `sentAt`, itself included. */
   inFlight?: number;
-  /** Set by the queue if the request is too late to be sent. */
+  /** True if the queue has *shed* the request: too little of its timeout is left, so it is never sent. */
   isShed?: boolean;
   /** The request's entry in the waiting list. Set by the queue. */
   entry?: ListNode<QueuedRequest> | undefined;
