@@ -2,25 +2,32 @@
  * # How many requests an overloaded service gets
  *
  * A service executes requests in the order of their arrival. If its queue is longer than the timeout, it executes only
- * requests that are about to time out, and no call succeeds. So once a client has seen that, it keeps only as many in flight
- * as are answered in a share of their timeout. The others wait in the client, which can shed them.
+ * requests that are about to time out, and no call succeeds. So once a client has seen such an overload, it limits its
+ * requests in flight: their estimated time in the service's queue must stay below a *share* of their timeout. The
+ * others wait in `waitingRequests.ts`, which *sheds* (never sends) those that have too little time left.
  *
- * Only the time in a queue counts, and not the fixed latency of the route. Without further signs of overload, the share
- * keeps growing.
+ * The estimate is the number in flight times `#msPerRequest`. It excludes the fixed latency of the route
+ * (`fixedLatency.ts`). Without further signs of overload, the share doubles periodically, until the limit is lifted.
  */
 import { Probe } from '../framework/probes.ts';
 import { FixedLatency, type Sample } from './fixedLatency.ts';
 
-/** A request that has waited for half of its time is shed, so this leaves a margin of a factor of three. */
+/** The initial share. A request may be shed after half of its timeout, so this leaves a margin of a factor of three. */
 const TIMEOUT_SHARE = 1 / 6;
 
-/** The share doubles in this many timeouts. That is soon if the server has reported that it is busy, and has stopped. */
+/**
+ * The share doubles in this many timeouts. It is faster if the server reports `busy`: each report restarts the growth,
+ * so the share grows only once the reports have stopped.
+ */
 const DOUBLING_TIMEOUTS = { unreported: 4, reported: 0.5 };
 
 /** After this many doublings, the overload is over. */
 const LAST_DOUBLING = 3;
 
-/** A missed timeout is no sign of overload for calls with this many times as long. A health check may miss its own anyway. */
+/**
+ * A call is not limited if its timeout exceeds the longest missed one by more than this factor. A call with a short
+ * timeout, such as a health check, may miss it without any overload.
+ */
 const LONGER_TIMEOUT = 1.25;
 
 const NARROWS = new Probe('overload', 'a client holds a request back from an overloaded service');
@@ -61,7 +68,10 @@ export class CongestionWindow {
     this.#doublingTimeouts = DOUBLING_TIMEOUTS.reported;
   }
 
-  /** The estimate moves about half way in a round trip. Other clients react at the same time, so more would oscillate. */
+  /**
+   * `answered` counts the requests that share the reply. The replies of one round trip move the estimate about half way
+   * to the measured value. Other clients react at the same time, so a larger step would oscillate.
+   */
   onReply(sample: Sample, answered: number, now: number): void {
     this.#fixed.onReply(sample, answered);
     this.#advance(sample, now);
@@ -76,7 +86,7 @@ export class CongestionWindow {
     this.#doublingTimeouts = DOUBLING_TIMEOUTS.unreported;
   }
 
-  /** If the route turns out to be slower than was known, it was mistaken for a queue. */
+  /** Updates the fixed latency. If it rises, the route's delay was mistaken for a queue, so the overload ends. */
   #advance({ timeoutMs }: Sample, now: number): void {
     if (this.#fixed.advance(now, TIMEOUT_SHARE * timeoutMs)) this.reset();
   }

@@ -1,23 +1,27 @@
 /**
  * # The part of a reply's time that is no queue
  *
- * Distance, flushes and a forwarding follower take the same time, however many requests are in flight. Under overload,
- * a queue grows instead: in the service, or else in the client. So a time is fixed if it is the same in two consecutive
- * *rounds* without a backlog in the client. A round lasts at least a round trip. Its slowest reply counts, because reads
- * may be much quicker than writes.
+ * Estimates the *fixed latency*, which `congestionWindow.ts` subtracts from a reply's time to get its time in a queue.
+ * Distance, disk flushes and a forwarding follower take the same time, however many requests are in flight. Under
+ * overload, a queue grows instead: in the service, or else in the client.
+ *
+ * Samples are grouped into *rounds* of at least one round trip. A round's time is that of its slowest reply, because
+ * reads may be much quicker than writes. The estimate falls to any lower time. It rises only if two consecutive rounds
+ * have the same time and no sign of a queue.
  */
 
 /** Two times are the same if they differ by at most this share. */
 const TOLERANCE = 1 / 16;
 
-/** If most requests time out in this many consecutive rounds, the estimate was that of a queue. */
+/** If most requests time out in this many consecutive rounds, the estimate included a queue, and is reset to 0. */
 const MAX_FAILED_ROUNDS = 2;
 
 /** A request that was answered, or has timed out in flight. */
 export interface Sample {
   readonly timeoutMs: number;
-  /** Its time in the client's queue, and then in flight. */
+  /** Its time in the client's queue, before it was sent. */
   readonly waitedMs: number;
+  /** Its time in flight, until the reply or the timeout. */
   readonly tookMs: number;
   /** The requests in flight when it was sent, itself included. */
   readonly inFlight: number;
@@ -37,7 +41,10 @@ class Round {
     return this.timeouts > this.replies;
   }
 
-  /** True if its slowest reply may have waited in no queue. Merged calls wait for one round trip even without load. */
+  /**
+   * True if the round shows no sign of a queue. A wait of up to one round trip in the client is none, because calls
+   * that are merged into one request wait that long even without load.
+   */
   get isCalm(): boolean {
     const { slowestMs } = this;
     const hasBacklog = this.longestWaitMs > (1 + TOLERANCE) * slowestMs;

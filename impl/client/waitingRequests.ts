@@ -26,7 +26,10 @@ interface Waiting<Request> {
 /** A request is sent only with this multiple of the expected time left. */
 const SAFETY_FACTOR = 3;
 
-/** The silence, in timeouts, that counts as an outage. An overloaded service replies late, and only after each batch. */
+/**
+ * A silence of this many timeouts counts as an outage. After a late reply it must be longer, because an overloaded
+ * service replies only after each batch.
+ */
 const OUTAGE_TIMEOUTS = { normal: 0.5, afterLateReply: 2 };
 
 /** The search for expired requests visits at most this many per millisecond, on average. */
@@ -36,7 +39,7 @@ export class WaitingRequests<Request extends Waiting<Request>> {
   readonly #queue = new LinkedList<Request>();
   readonly #shed = new Set<Request>();
   readonly #window = new CongestionWindow();
-  /** How long a reply takes at least, while the client is overloaded. Otherwise 0. */
+  /** The expected time from sending a request to its reply, while the service is overloaded. Otherwise 0. */
   #replyMs = 0;
   #repliedAt = Number.NEGATIVE_INFINITY;
   #wasReplyLate = false;
@@ -98,7 +101,7 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     return true;
   }
 
-  /** False if the service is overloaded, and has enough of this client's requests. */
+  /** True if the request may be sent in addition to those in flight. Only an overloaded service limits that. */
   mayJoin(request: Request, inFlight: number, now: number): boolean {
     return this.#window.admits(inFlight, timeoutOf(request), now);
   }
@@ -119,8 +122,8 @@ export class WaitingRequests<Request extends Waiting<Request>> {
   }
 
   /**
-   * `answered` counts the requests that share the reply. The estimate rises only once in a round trip, so that the replies
-   * after a short outage hardly change it.
+   * Records a reply that `answered` requests share. `#replyMs` falls at once, but rises only once in a round trip, so
+   * that the slow replies after a short outage hardly change it.
    */
   onReply(sentAt: number, now: number, request: Waiting<Request> = {}, answered = 1): void {
     const inFlightMs = now - sentAt;
@@ -145,7 +148,9 @@ export class WaitingRequests<Request extends Waiting<Request>> {
     this.#wasReplyLate = true;
   }
 
-  /** So does a server's report that it is busy. Call this with the time of the latest, before a slow reply or a timeout. */
+  /**
+   * Records when a server last reported `busy`, which rules out an outage. Call it before a slow reply or a timeout.
+   */
   onBusy(at: number): void {
     if (at <= this.#busyAt) return;
     this.#busyAt = at;

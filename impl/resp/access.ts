@@ -1,8 +1,9 @@
 /**
  * # Who gets in at the Redis port
  *
- * Other machines need a login over TLS, or an address in the networks of `allow=`. There a user's login is optional, but
- * `resppassword=` is not. No password is accepted in clear from another machine.
+ * A client on another machine needs either a login over TLS, or an address in the networks of `allow=`. From those
+ * networks a user's login is optional, but the password of `resppassword=`, if set, is still required. No password is
+ * accepted in clear from another machine. Each `client` below is an IP address.
  */
 
 import { isLoopback } from '../identity/networks.ts';

@@ -46,8 +46,9 @@ export interface KeyEvent {
 }
 
 /**
- * Returns the next changes after a revision that this server's replica has forgotten: none if it does not know their keys,
- * and undefined if it has not yet forgotten any.
+ * Returns the next changes after `since`, for a watch that is behind the store's history. This server's replica may
+ * still know their keys. The list is empty if it does not, and `undefined` if it has not yet forgotten any after
+ * `since`.
  */
 export type ForgottenEvents = (since: number) => readonly KeyEvent[] | undefined;
 

@@ -117,9 +117,9 @@ export const TRANSACTION_TOO_LARGE = new ErrorReply(
 export class RedisTransaction {
   /** Absent before `MULTI`. */
   queue: { readonly command: RedisCommand; readonly words: Words }[] | undefined;
-  /** The revision at which each key was first watched. A key has a character for each byte. */
+  /** The store's revision when each key was first watched. Keys are in latin1, one character per byte. */
   readonly watched = new Map<string, number>();
-  /** The times to live of those that existed then. */
+  /** The times to live of the watched keys that existed at their `WATCH`. */
   readonly timers = new Map<string, WatchedTimer>();
   bytes = 0;
   /** True if a command or a `WATCH` was rejected, so that `EXEC` must fail. */

@@ -33,9 +33,9 @@ import { ErrorReply } from './replies.ts';
 export interface StoreClients {
   /** For read-only requests. */
   readonly reader: RslClient;
-  /** A write prefers one of these clients that has no request in flight. */
+  /** Extra clients for writes. A write takes an idle one if there is one. */
   readonly singles: readonly RslClient[];
-  /** For all other writes. */
+  /** The client for writes while none of `singles` is idle. */
   readonly writer: RslClient;
 }
 
@@ -83,7 +83,7 @@ class StoreConnection implements Keyspace {
   /** The commands that have no client yet. */
   #waiting: Command[] = [];
   #inFlight = 0;
-  /** The client of those in flight. */
+  /** The client that has this connection's commands in flight. */
   #client: RslClient;
 
   constructor(clients: StoreClients, merger: Merger | undefined, signal: AbortSignal | undefined) {
@@ -116,7 +116,8 @@ class StoreConnection implements Keyspace {
       if (this.#inFlight === 0 && this.#waiting.length > 0) queueMicrotask(this.#dispatch);
       done(reply);
     };
-    // Without transactions, writes would take a round trip each. So they are pipelined, and may lose their replies.
+    // A service without transactions cannot merge writes, which would then take a round trip each. So they are
+    // pipelined instead, and may lose their replies.
     const isPipelined = this.#merger === undefined && this.#client !== this.#clients.reader;
     const merging = isPipelined ? undefined : { merger: this.#merger, stream: this };
     this.#inFlight++;

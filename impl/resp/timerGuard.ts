@@ -1,12 +1,16 @@
 /**
  * # Guarding a transaction against changed times to live
  *
- * `EXPIRE` and `PERSIST` have no revision, so a batch does not see them. `WATCH` therefore reads each key's time to live,
- * and `EXEC` adds conditions on it, the *guard*. A key without one must still have none. Otherwise its time may have
- * fallen by the time that has passed, but must not have risen.
+ * `EXEC` sends the store a *batch*: requests that run only if no watched key has changed since `WATCH`. But `EXPIRE`
+ * and `PERSIST` create no revision, so a batch does not notice them. `WATCH` therefore reads each key's time to live
+ * (its *timer*), and `EXEC` adds conditions on it, the *guard*. A key without one must still have none. Otherwise its
+ * time may have fallen by the time that has passed, but must not have risen.
  *
- * Only a transaction has conditions. So each write of the batch becomes one, if the earlier writes leave the guard true.
- * If not, the guard and the batch are the two parts of an `each`. That cannot be merged with other calls, and so is slower.
+ * Of the store's requests, only a `transaction` can have such conditions. So the guard is applied in one of two ways:
+ *
+ * - Each write of the batch becomes a transaction with the guard, provided that earlier writes leave the guard true.
+ * - Otherwise the guard and the batch are sent in an `each`, a request that executes its parts in order. That cannot be
+ *   merged with other calls, and so is slower.
  */
 import { MAX_TTL } from '../../spec/apps/storeMessages.ts';
 import { bytesOf } from '../apps/fields.ts';
@@ -37,7 +41,7 @@ export type WatchedTimers = ReadonlyMap<string, WatchedTimer>;
 
 export type BatchPlan = RequestPlan & { readonly request: UserRequest & { type: 'batch' } };
 
-/** The conditions for this many keys fit into one transaction, and into the work of an `each`. */
+/** The conditions for this many keys fit into one transaction, and into the store's limit on the work of an `each`. */
 export const MAX_GUARDED_KEYS = 4_000;
 
 /** The store's time may be a second old at `WATCH`, and `EXEC` needs time to arrive. */
@@ -85,6 +89,7 @@ function acceptsGuard(guard: readonly Condition[], write: BatchedRequest): boole
   return otherwise.every(isReadOnly) && conditions.length + guard.length <= MAX_LIST_LENGTH;
 }
 
+/** True if the write changes no watched time to live, so that the guard still holds for the next write. */
 const keepsTimers = (write: BatchedRequest, timers: WatchedTimers): boolean =>
   asTransaction(write).operations.every(({ type, key }) => {
     const ttl = timers.get(Buffer.from(key).toString('latin1'))?.ttl;
@@ -93,6 +98,7 @@ const keepsTimers = (write: BatchedRequest, timers: WatchedTimers): boolean =>
     return type !== 'delete' && type !== 'expire';
   });
 
+/** A leading transaction without operations reports whether the guard held. The other replies are unwrapped again. */
 function guardEachWrite({ request, answer }: BatchPlan, guard: readonly Condition[]): RequestPlan {
   const guarded = request.requests.map((each) => {
     if (isReadOnly(each)) return each;
@@ -115,7 +121,10 @@ function guardEachWrite({ request, answer }: BatchPlan, guard: readonly Conditio
   };
 }
 
-/** An `each` stops once its replies exceed a size. A guard that fails reads a key, which makes its reply too long. */
+/**
+ * An `each` stops once its replies exceed `maxReplyBytes`, which is the size of the reply to a guard that holds. A
+ * guard that fails reads a key, which makes its reply longer, so the batch is not executed.
+ */
 function guardWholeBatch(plan: BatchPlan, guard: readonly Condition[]): RequestPlan {
   const read = guard.slice(0, 1).map(({ key }) => ({ type: 'length', key }) as const);
   const requests = [transactionOf(guard, [], read), plan.request].map(encodeRequest);

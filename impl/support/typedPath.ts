@@ -26,12 +26,13 @@ export function printWarning(message: string, style: LogStyle = 'plain'): void {
 }
 
 /**
- * Expands a leading `~` or `$HOME`. `cleaned` is the literal path without a comment or quotes. Throws a
- * {@link UsageError} for a new path whose prefix only a shell can expand.
+ * Expands a leading `~` or `$HOME`. `literal` is the path as it was typed, and `cleaned` is the same without quotes or
+ * a trailing comment. Throws a {@link UsageError} for a new path whose prefix only a shell can expand.
  */
 export function expandPath(literal: string, warn: Warn = printWarning, cleaned = literal): string {
   const expanded = cleaned.replace(HOME, () => homedir());
-  // A comment is part of the path, too, if the parent folder has it in its name, as in `/mnt/disk #2/kv`.
+  // What looks like a comment may be part of a parent folder's name, as in `/mnt/disk #2/kv`. The literal path is then
+  // used if that parent exists.
   const hasParent = cleaned !== literal && dirname(literal).includes(`${cleaned} `);
   if (expanded !== literal && existsSync(hasParent ? dirname(literal) : literal)) {
     warn(literalPathWarning(literal, expanded));
