@@ -1,10 +1,15 @@
-/** # Generates faults that are aimed at probes, and steers them towards new pairs of probe and fault */
+/**
+ * # Generates faults that are aimed at probes, and steers them towards new pairs of probe and fault
+ *
+ * A *probe* is a named point in a server's code, and an *aimed* fault strikes when one is hit (`world/aims.ts`). A
+ * campaign counts how often each kind of fault has struck at each probe, and makes the frequent pairs less likely.
+ */
 import type { AimCounts } from '../campaign/coverage/coverage.ts';
 import type { Random } from '../simulator/random.ts';
 import { FAULTS, type Fault, type FaultKind } from './scenario.ts';
 import type { ProgramStep } from './worldMessages.ts';
 
-/** In milliseconds. */
+/** The possible durations of a fault, in milliseconds. */
 const DURATIONS = [30, 300, 1_200];
 
 /** A pair that has been tried as often as the average one is this many times less likely than a new one. */

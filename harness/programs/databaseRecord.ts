@@ -19,7 +19,7 @@ function labelOf(texts: readonly string[]): string {
   );
 }
 
-/** The labels of the packets on connections to databases, by packet. */
+/** By packet number: the statement or result that it carries, which a report shows instead of its byte count. */
 function labelsOf(
   record: BehaviourRecord,
   steps: readonly ProgramStep[],

@@ -12,7 +12,6 @@ export const CAUSES = [
   '  that outlives a behaviour; a file of the project that is being changed; `args`, `env` or `clients.request` that vary.',
 ];
 
-/** How many characters of a line or a value are compared. */
 const MAX_COMPARED_LENGTH = 10_000;
 
 /** Some native packages get the salt of a bcrypt or Argon2 hash from the operating system. */

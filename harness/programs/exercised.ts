@@ -1,4 +1,10 @@
-/** # Counts what one behaviour exercised, so that its campaign can report coverage gaps */
+/**
+ * # Counts what one behaviour exercised, so that its campaign can report coverage gaps
+ *
+ * `count(table, subject, amount)` adds to a counter that is summed over the campaign. In the tables `required`,
+ * `expected` and `notes`, the subject is a message that is reported if its sum stays 0. See
+ * `../campaign/coverage/gaps.ts`.
+ */
 
 import { type AddCount, type ExerciseCounts, errorKey } from '../campaign/coverage/gaps.ts';
 import { countUnseenStates } from './databases/queryGaps.ts';
@@ -10,7 +16,6 @@ import { formatUnknownHost, type MachineConfig, type ProgramStep } from './world
 
 /** A process that lives this long is assumed to have done useful work. */
 const WORKING_MS = 1_000;
-/** How many characters of an error or a kind of request are kept. */
 const MAX_TEXT_LENGTH = 200;
 /** Weight of an error that occurs before any fault, since such an error is more informative. */
 const FAULTLESS_WEIGHT = 100;

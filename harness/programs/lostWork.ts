@@ -30,7 +30,7 @@ function kindsOf(steps: readonly ProgramStep[]): readonly string[] {
   );
 }
 
-/** Returns the first step of each kind, rarest kind first. Steps with output are preferred. */
+/** Returns the first step of each kind, rarest kind first. One without output counts as 1.5 occurrences more. */
 function rarest(
   steps: readonly ProgramStep[],
   kinds: readonly string[],
@@ -71,8 +71,8 @@ function aroundFault(
 }
 
 /**
- * Returns the indexes of the steps to show for a liveness violation. Kinds that still occur after `quietAt` count as
- * periodic.
+ * Returns the indexes of the steps to show, most relevant first. `lastObserved` is the step of the last observation. A
+ * step counts as *work* unless it is a fault, or its kind is periodic: it still occurs after the time `quietAt`.
  */
 export function lostWork(
   steps: readonly ProgramStep[],

@@ -54,7 +54,6 @@ export interface Observation extends ObservationContext {
   readonly previous?: unknown;
 }
 
-/** The checks that were made on a behaviour. */
 export type CheckSummary = Pick<
   BehaviourCounts,
   'checked' | 'sometimes' | 'historyStats' | 'waived' | 'occasions' | 'work'
@@ -155,7 +154,6 @@ export abstract class ProgramChecker {
     return { host, step, action };
   }
 
-  /** The last lines that the programs of a machine have printed. */
   lastLines(name: string, count: number): readonly string[] {
     return this.steps
       .flatMap(({ program, output }) => (program === name ? output : []))

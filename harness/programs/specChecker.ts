@@ -39,7 +39,6 @@ const VIEW = 'the view';
 
 const observedGoal = (name: string): string => `${name} is observed`;
 
-/** The coverage goals that a description names. */
 export const goalsOf = ({ spec, sometimes = {} }: AnyProgramsDescription): readonly string[] => [
   ...Object.keys(spec?.next ?? {}).map(observedGoal),
   ...Object.keys(sometimes),
@@ -238,7 +237,6 @@ export class SpecChecker extends ProgramChecker {
     this.#livenessGoals.evaluate(state, this.#stateAtHealing);
   }
 
-  /** Creates a violation at the latest step. */
   #violation(failedClause: Violation, details: readonly string[]): SystemViolation {
     const violation = new SystemViolation(this.locationOf(this.steps.length - 1), failedClause);
     return Object.assign(violation, { between: describeBoundary('B3', 'program'), details });

@@ -21,7 +21,6 @@ const LIMITATIONS = {
 
 const DISK_FAULTS: readonly FaultKind[] = ['powerCut', 'slowDisk', 'fullDisk'];
 
-/** Returns the limitation of each stand-in that the behaviour used. */
 export function hiddenByStandIns({
   worldConfig,
   checker,

@@ -18,7 +18,6 @@ const MAX_LOOKBACK = 200;
 
 /** The functions of the description get frozen arguments, and are checked to be pure. */
 export class StateChecks {
-  /** The keys of `spec.next`. */
   readonly names: readonly string[];
   readonly #next;
   readonly #invariants;

@@ -1,9 +1,9 @@
 /**
  * # Finds the source line that sent each statement
  *
- * There are two clues: the call site of the write, and that of the promise which the driver settled with the
- * result. The second is right also when a pool or a queue has sent the statement later, so it is preferred. Where the
- * evidence is ambiguous a statement has no line.
+ * A *statement* is SQL or a Redis command, and a *call site* is the user's stack behind an operation. A traced run
+ * records the call site of each socket write, and of each promise that a driver settles with a result. The latter is
+ * preferred, since a pool may write from another caller's callback. If both are ambiguous, the statement has no line.
  */
 import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
 import type { CallSite, MaybeSite, ProgramStep } from './worldMessages.ts';
@@ -41,7 +41,7 @@ function packetsIn(steps: readonly ProgramStep[]) {
 
 type Packets = ReturnType<typeof packetsIn>;
 
-/** One write with several statements may be a batch from several callers. */
+/** Pairs statements with writes if that is unambiguous. One write of several statements may have several callers. */
 function sitesOfWrites(
   steps: readonly ProgramStep[],
   packets: Packets,
@@ -65,7 +65,7 @@ export function sourcesOf(
   const { statements } = trafficOf(steps);
   const packets = packetsIn(steps);
   const sites = sitesOfWrites(steps, packets, statements);
-  // The last packet of a step completes its results.
+  // By sending step: the step that read its last packet, in which the driver has the complete results.
   const readers = new Map(packets.map(({ sender, reader }) => [sender, reader]));
   const readerOf = ({ result }: TrafficStatement): ProgramStep | undefined => {
     const sender = steps[result?.step ?? -1];

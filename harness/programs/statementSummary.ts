@@ -10,11 +10,9 @@ import type { DatabaseKind } from './databases/definitions.ts';
 const SHORT = 60;
 /** SQL of up to this many characters keeps the columns of an INSERT. */
 const LONG = 140;
-/** How many characters of a literal are kept. */
 const MAX_LITERAL = 32;
 /** A literal is cut only if it has more than this many further characters. */
 const LITERAL_SLACK = 8;
-/** How many items of a list are kept. */
 const MAX_ITEMS = 3;
 /** Maximum length of the title that replaces a Lua script. */
 const MAX_TITLE = 44;

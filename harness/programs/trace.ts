@@ -1,8 +1,9 @@
 /**
  * # Source lines for the steps of a behaviour
  *
- * The lines are collected in a second run, in a world that records stack traces. The verdict and the step numbers
- * always come from the first run.
+ * The lines are collected in a second run, in a world that records stack traces. It also reports *silent* steps, which
+ * print and send nothing. The verdict and a step's *number* come from the first run; its *index* counts silent steps
+ * too.
  */
 
 import type {
@@ -133,9 +134,7 @@ function tracedStatements(
   });
 }
 
-/**
- * A transaction serves one request, so its statements share a client even if a package has lost track of the caller.
- */
+/** A transaction serves one request, so a statement with an unknown client gets that of its transaction. */
 function withClientsOfTransactions(
   all: readonly RecordedStatement[],
 ): readonly RecordedStatement[] {

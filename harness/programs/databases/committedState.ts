@@ -66,7 +66,6 @@ export interface QueryInvariantViolation {
   readonly lines: readonly string[];
 }
 
-/** The results of one query in a behaviour. */
 interface QueryHistory {
   /** Absent while it cannot be evaluated. */
   latest?: { readonly value: unknown } | undefined;

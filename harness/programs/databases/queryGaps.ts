@@ -1,4 +1,4 @@
-/** # States that the queries of a description cannot see */
+/** # Reports committed states that the queries of a description may have missed */
 import type { AddCount } from '../../campaign/coverage/gaps.ts';
 import { isSetup } from '../statementSummary.ts';
 import { type TrafficStatement, trafficOf } from '../statements.ts';
@@ -10,7 +10,7 @@ import { firstKeyword, mayCommitWithin } from './wire/monitor.ts';
 const UNFLUSHED =
   /\b(?:synchronous_commit|fsync|innodb_flush_log_at_trx_commit)\W+(?:to\W+)?(?:off|false|no|0|2)\b/i;
 
-/** Queries run at each flush, reply and wait. A statement that takes no simulated time has had no flush. */
+/** Queries run when the server flushes, replies or waits, so they miss a procedure's commits that do not flush. */
 function countUnflushedCommits(
   server: string,
   { kind, settings }: DatabaseConfig,
@@ -34,7 +34,7 @@ function countUnflushedCommits(
     );
 }
 
-/** Each connection begins in database 0, and SELECT changes that. */
+/** Reports use of another Redis database than the queries read. A connection uses database 0 until it sends SELECT. */
 function countRedisDatabases(
   server: string,
   { login, queries }: DatabaseConfig,

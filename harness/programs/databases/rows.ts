@@ -54,9 +54,7 @@ export function normalized(query: Query, value: unknown): unknown {
   return Object.fromEntries(fields.sort(compareRows));
 }
 
-/** How many rows a counterexample shows. */
 const MAX_ROWS = 5;
-/** How many characters it shows of each row. */
 const MAX_WIDTH = 200;
 
 /** Results that together fit into this many characters are shown in full. */

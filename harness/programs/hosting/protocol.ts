@@ -24,7 +24,6 @@ export interface CrashContext {
   readonly call: readonly string[];
 }
 
-/** The reason why a world cannot continue. */
 export interface WorldFailure {
   readonly kind: 'hang' | 'crash' | 'unsupported';
   readonly detail: readonly string[];

@@ -34,9 +34,8 @@ export type RelayMessage = { readonly folder: string } | 'end';
 
 type Message = ProgramStep | WorldReply | CrashContext | WorldFailure;
 
-/** How many characters of the child's standard error are kept. */
 const MAX_STDERR = 10_000;
-/** How many of its lines are shown. */
+/** How many lines of the child's standard error a crash report shows. */
 const MAX_LINES = 5;
 
 const { port, shared, failures, inProcess } = workerData as RelayData;

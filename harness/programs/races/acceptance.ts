@@ -1,8 +1,8 @@
 /**
  * # Finds the line of `requests` that accepts a difference
  *
- * One difference may hide another. So the comparison is repeated with the line until it passes, and each further
- * difference is shown. The line names nothing that the report has not shown.
+ * The report of a race suggests entries for `requests.ignore` and `requests.retryable` with which it would pass. One
+ * difference may hide another, so the comparison is repeated with those entries, and each further difference is shown.
  */
 import type { Coroutine } from '../worldThread.ts';
 import { formatIgnore } from './effectsExplanation.ts';
@@ -40,7 +40,7 @@ export function* formatAcceptance(comparer: SerialComparer, first: Finding): Cor
       for (const name of shown.flatMap(({ names }) => names)) ignore.add(name);
       if (finding !== first) further.push(...shown.map(({ text }) => `  ${text}`));
     }
-    // Nothing accepts a serial run that has crashed.
+    // No entry accepts this difference, as when a serial run has crashed. So there is nothing to suggest.
     if (ignore.size + retryable.size === sizeBefore) return [];
     const accepting = { ...requests, ignore: [...ignore], retryable: [...retryable] };
     finding = yield* checkSerial(comparer.with(accepting));
@@ -49,7 +49,7 @@ export function* formatAcceptance(comparer: SerialComparer, first: Finding): Cor
   return further.length > 0 ? ['Apart from that:', ...further, offer] : [offer];
 }
 
-/** The lists include the description's own entries, so that the line can replace them. */
+/** The lists include the description's own entries, so that the user can paste them over the old ones. */
 function formatOffer(
   requests: RequestsDescription,
   ignore: readonly string[],

@@ -17,7 +17,7 @@ import type { ProgramStep } from '../worldMessages.ts';
 
 const CLAUSE = 'the requests of a burst make progress';
 
-/** A silence that ends with a server error is a deadlock that a timeout has broken, if it is at least this long. */
+/** If no response comes for this long and then a 5xx does, a timeout is assumed to have broken a deadlock. */
 export const minStallMs = (aloneMs: number): number => Math.max(900, 4 * aloneMs);
 
 export interface Stall {

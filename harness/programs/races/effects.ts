@@ -8,16 +8,16 @@ export interface EffectTable {
   /** Such as `db.orders`, `cache.session:*` or `mailer.POST /send`. */
   readonly name: string;
   readonly kind: 'rows' | 'expiring keys' | 'calls';
-  /** A JSON array. */
+  /** A JSON array with one item for each SQL row, Redis key, HTTP call or message. */
   readonly rows: string;
   readonly lifetimes?: readonly number[] | undefined;
 }
 
 export interface Effects {
   readonly tables: readonly EffectTable[];
-  /** The tables that were not read, and all else that is not compared. A name that ends with `*` may stand for several. */
+  /** The names of what is not compared, each with the reason. A name that ends with `*` may cover several tables. */
   readonly omitted: ServerContents['omitted'];
-  /** True if `omitted` has data that a program can update. A stream is only appended to. */
+  /** True if `omitted` names state in which an update could be lost. Streams and notifications do not count. */
   readonly hasUnreadState?: boolean;
   /** By destination: the number of messages that are not HTTP calls, even if they are `omitted`. */
   readonly messageCounts?: ReadonlyMap<string, number> | undefined;
@@ -31,7 +31,7 @@ export interface ReceivedCall extends HttpRequest {
   readonly program: string;
 }
 
-/** The omissions of a server that concern messages. */
+/** The reasons for omission that concern a database server's messages, as opposed to its state. */
 const MESSAGE_REASONS = ['Redis stream', NOTIFY_REASON];
 
 const SAFE_METHODS = ['GET', 'HEAD', 'OPTIONS'];
@@ -68,7 +68,7 @@ function rowOf({ path: target, headers, body }: ReceivedCall): object {
   };
 }
 
-/** Equal for calls that their receiver must execute only once, and undefined for all others. */
+/** Returns a key that the repetitions of an idempotent call share, or `undefined` if the call is not idempotent. */
 function identityOf({ method, path, headers, body }: ReceivedCall): string | undefined {
   const key = Object.entries(headers).find(([name, value]) => KEY_HEADER.test(name) && value);
   if (key !== undefined) return `${path} ${key[1]}`;

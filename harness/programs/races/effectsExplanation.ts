@@ -37,7 +37,7 @@ function changedRows({ extra, missing, mask }: TableDifference) {
   });
 }
 
-/** Empty if the number of rows differs. */
+/** The columns in which the shown rows differ. Empty if the two outcomes have different numbers of rows. */
 const differingColumns = (table: TableDifference): readonly string[] =>
   table.extra.length === table.missing.length
     ? [...new Set(changedRows(table).flatMap(({ columns }) => columns))]
@@ -97,7 +97,7 @@ function showTable(table: TableDifference): readonly ShownDifference[] {
   return [...showRows('has', `extra ${noun}`, extra), ...showRows('lacks', noun, missing)];
 }
 
-/** One difference per field, of the first (narrowest) kind. None if tables differ, which may be their cause. */
+/** One difference of ids or times per field, of the most specific kind. None if rows differ, the likelier cause. */
 function mainValues({ tables, values }: EffectDifferences): readonly ValueDifference[] {
   const specific = values.filter(({ kind }) => tables.length === 0 && kind === values[0]?.kind);
   return [...new Map(specific.map((each) => [each.mask.path, each])).values()].slice(0, MAX_TABLES);

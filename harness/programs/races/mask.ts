@@ -261,7 +261,6 @@ export class Mask {
     return mask.difference(extra, mask.closestTo(extra, without(expected, actual, keyOf))) ?? here;
   }
 
-  /** The fields in which two objects differ. */
   differingKeys(a: unknown, b: unknown): readonly string[] {
     const first = Object(parsed(a));
     const second = Object(parsed(b));

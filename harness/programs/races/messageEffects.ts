@@ -1,8 +1,9 @@
 /**
  * # Turns the messages that are not HTTP calls into tables, one for each destination
  *
- * Some destinations get other messages than in a serial run even from a correct program, such as heartbeats. They are
- * listed as omitted instead. If they get more messages, that is still a violation.
+ * The messages are mails, publications and the like, sent since the first concurrent request. A *table* has one row for
+ * each message, and must equal that of a serial run. Where even a correct program varies, as with heartbeats, the
+ * destination is `omitted`. `serialCheck.ts` still reports it if its `messageCounts` exceed those of the serial runs.
  */
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
@@ -12,10 +13,11 @@ import type { EffectTable, PartialEffects } from './effects.ts';
 import { publicationsIn } from './publications.ts';
 
 /**
- * Returns the steps of the requests and all that they have led to. A timer counts only if it leads to a response. Others
- * may send heartbeats, or one message for several requests.
+ * Returns the steps of the requests and all steps that they caused. It leaves out timers that lead to no response, and
+ * the steps that those cause: such a timer may send heartbeats, or one message for several requests.
  */
 function workOf(requestSteps: readonly number[], steps: readonly ProgramStep[]): Set<number> {
+  // The steps from which a chain of causes leads to a response.
   const awaited = new Set<number | undefined>();
   for (const [index, { cause, output }] of [...steps.entries()].reverse())
     if (awaited.has(index) || output.some(({ type }) => type === 'reply')) awaited.add(cause);
@@ -27,6 +29,7 @@ function workOf(requestSteps: readonly number[], steps: readonly ProgramStep[]):
   return work;
 }
 
+/** A connection in an unknown protocol counts its writes. Any other message counts 1, or 0 if it is omitted. */
 const countOf = ({ writes, omissionReason }: SentMessage): number =>
   writes ?? Number(omissionReason === undefined);
 

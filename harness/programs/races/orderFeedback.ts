@@ -13,7 +13,7 @@ import { RequestChecker } from './requestChecker.ts';
 
 const index = z.int().min(0);
 
-/** It may come from a worker on another machine. */
+/** Feedback is validated, since it may come from a worker on another machine. See also `GateReport`. */
 export const ORDER_FEEDBACK = z.object({
   choices: z.array(
     z.object({
@@ -37,7 +37,7 @@ export const ORDER_FEEDBACK = z.object({
 
 export type OrderFeedback = z.infer<typeof ORDER_FEEDBACK>;
 
-/** By table, or by machine for all of its state: whether it is written. */
+/** Maps each accessed table to true if it is written. A machine's name stands for all of that machine's state. */
 type Accesses = Map<string, boolean>;
 
 function addAccesses(into: Accesses, from: Iterable<readonly [string, boolean]>): void {
@@ -84,7 +84,7 @@ export function feedbackOf(run: ProgramsRun): Partial<OrderFeedback> | undefined
   const { choices = [], sleeps = [], isTruncated = false, unordered = [] } = gate ?? {};
   const { steps } = checker;
   const accesses = accessesByChoice(choices, steps.slice(0, checker.contentsStep), machines);
-  // Going backwards, this has all later accesses of each request.
+  // By request: what it accesses after the current choice. The choices are visited from last to first.
   const later = new Map<number, Accesses>();
   const reversed = [...choices.entries()]
     .reverse()

@@ -66,7 +66,7 @@ export class OrderSearch implements SystematicSearch {
     const { length } = deployment.requests.concurrent;
     const pairs = [...multisets(length, 2)].flatMap((indexes) => this.#placementsOf(indexes));
     for (const calls of pairs) {
-      // Requests that take turns show most races in one run.
+      // An order that switches requests at every choice (`alternates`) finds most races in one run.
       const priority = calls[0]?.index === calls[1]?.index ? PRIORITY.first : PRIORITY.early;
       this.#add(this.#task('further', calls), priority, { switches: [], alternates: true });
     }
@@ -104,7 +104,7 @@ export class OrderSearch implements SystematicSearch {
     return this.#running.some(({ priority }) => priority < this.#queue.nextPriority);
   }
 
-  /** Failing requests can race too, as on a count of wrong passwords. So each has first run with a copy of itself. */
+  /** True if no request succeeded, alone or paired with itself. Failing ones can race too, as on a login counter. */
   get isFutile(): boolean {
     const hasRunEach =
       this.#queue.nextPriority > PRIORITY.first
@@ -138,7 +138,7 @@ export class OrderSearch implements SystematicSearch {
       const faults = [{ kind: 'crash', at: 0, for: DOWN_MS, by: 0, ...crash } as const];
       return { ...scenarioOf(requests, programs, [...sent, ...repeated]), order, faults };
     }
-    // Only pairs that take turns may be taken before each request has run alone and reported its sleeps.
+    // `#sleeps` is filled by the runs alone. Only those and the alternating pairs may start before it is complete.
     const usesSleeps = kind !== 'alone' && !order.alternates;
     const sleeps = calls.map(({ index }) => this.#sleeps.get(index) ?? []);
     return {
@@ -191,7 +191,7 @@ export class OrderSearch implements SystematicSearch {
       const cost = preemptions + Number(alternatives[0] === current);
       for (const [to, other] of alternatives.entries()) {
         if (to === 0 || at <= (switches.at(-1)?.at ?? -1)) continue;
-        // Alone, the alternatives are parts of one request. With others, those stay in their default order.
+        // A request alone may reorder its own packets. With several requests, a switch must go to another request.
         if (task.kind !== 'alone' && (other === request || isMirrored(task.calls, other, started)))
           continue;
         const isLikely = cost === 0 || conflicts.includes(other);
@@ -263,7 +263,7 @@ export class OrderSearch implements SystematicSearch {
   }
 }
 
-/** Equal requests start in the order of their clients, since the other order is the same but for their names. */
+/** True if an equal request with a lower index has not started. Starting this one first would only swap their names. */
 function isMirrored(calls: readonly Call[], request: number, started: ReadonlySet<number>) {
   const isEqual = ({ index, copy }: Call) =>
     index === calls[request]?.index && copy === calls[request]?.copy;

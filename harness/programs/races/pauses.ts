@@ -26,7 +26,7 @@ export function* compareWithAndWithoutPauses(
   let unpaused = yield* comparer.compareAll(orders, timing);
   const [closest] = unpaused === 'explained' ? [] : unpaused;
   if (closest?.mismatches.length === 0 && !hasLateWork) {
-    // A token bucket holds fractions that depend on the latency.
+    // A rate limiter's token bucket holds fractions that depend on the latency. A rerun reveals them, to be masked.
     yield* comparer.learnFromTwin(closest.order, undefined, timing);
     unpaused = yield* comparer.compareAll(orders, timing);
   }
@@ -42,8 +42,8 @@ const rejectionsIn = (replies: readonly NamedReply[]): number =>
   ).length;
 
 /**
- * True if only concurrent responses and short-lived keys differ. With late work, a read may lag behind it, and a body
- * may show a growing backlog. Anything else could be a race of that work.
+ * True if the pauses alone may explain the difference: only concurrent responses and expiring keys differ. With late
+ * work, only responses to GET may differ, since they can lag behind it, and bodies that show a growing backlog.
  */
 function mayDependOnTime(comparison: SerialComparison, hasLateWork: boolean): boolean {
   const { order, serial, mismatches, tables, values, bodyFields, masks } = comparison;
@@ -52,7 +52,7 @@ function mayDependOnTime(comparison: SerialComparison, hasLateWork: boolean): bo
     masks.replies.maskOf(each, 'bodies').keyOf(each.reply?.content);
   const countBodies = (replies: readonly NamedReply[]): number =>
     new Set(replies.slice(0, order.length).map(keyOf)).size;
-  // A race repeats a value, such as a ticket's number. A backlog makes equal bodies differ.
+  // A race yields fewer distinct bodies than a serial run, as with a repeated ticket number. A backlog yields more.
   const showsBacklog = countBodies(order) > countBodies(serial.replies);
   return (
     mismatches.every((index) => index < order.length && mayDiffer(order[index]?.name ?? ''))

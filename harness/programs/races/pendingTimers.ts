@@ -1,8 +1,8 @@
 /**
  * # The timers that are pending when the outcome is read
  *
- * Their work is part of the outcome, so some behaviours wait a minute for it: see `review.ts`. A slower timer that the
- * user's files have set is a coverage gap.
+ * The *outcome* of `requests` (responses, stored data and calls) includes the work of such timers, so `review.ts`
+ * reruns some behaviours a minute longer. A timer of the user's that still never fires is reported as a coverage gap.
  */
 import { type AddCount, errorKey, type FunctionCounts } from '../../campaign/coverage/gaps.ts';
 import type { RecordedTimer } from '../worldMessages.ts';
@@ -17,14 +17,14 @@ export const TIMER_WAIT_MS = 61_000;
 /** The time that is left for a timer's work. */
 const WORK_MS = 1_000;
 
-/** Without a line, a table's name such as `worker` would match `worker.js:11`. */
+/** Only entries of `ignore` with a colon apply to timers. Otherwise a table `worker` would hide `worker.js:11`. */
 export const isIgnored = ({ name }: RecordedTimer, { ignore = [] }: RequestsDescription): boolean =>
   matcherOf(ignore.filter((each) => each.includes(':')))(name);
 
 export const isDueSoon = ({ isPending, periodMs }: RecordedTimer): boolean =>
   isPending && periodMs <= TIMER_WAIT_MS;
 
-/** Rounds up to one significant digit. */
+/** The `settle` to suggest for a timer: its period plus `WORK_MS`, rounded up to one significant digit. */
 function settleFor(periodMs: number): number {
   const ms = Math.ceil(periodMs + WORK_MS);
   const unit = 10 ** (String(ms).length - 1);
@@ -43,7 +43,7 @@ function formatAdvice({ name, periodMs }: RecordedTimer, requests: RequestsDescr
   return `it needs ${need}; ${formatOffer(name, requests)}`;
 }
 
-/** The coverage of its function shows whether a job has run. */
+/** Reports a gap unless a scheduler's job has run. Its period is unknown, so function coverage decides that. */
 function countJob(
   { name, job }: RecordedTimer,
   requests: RequestsDescription,
@@ -77,7 +77,7 @@ export function countTimers(
       continue;
     }
     if (periodMs <= settleOf(requests) && isPending && !job) continue;
-    // One helper may set fast and slow timers. The fast ones must not count for the others.
+    // One line may set both fast and slow timers. They get separate gaps, so that a fast one cannot close the other.
     const isSlow = periodMs > TIMER_WAIT_MS;
     const gap = `the ${isSlow ? 'slow ' : ''}timer at ${name} never fired after the requests, so its work was not checked`;
     if (isIgnored(timer, requests)) {

@@ -68,9 +68,9 @@ export class Renaming {
   /** The keys of the features in which some twins agree, and of those in which some differ. */
   readonly #agreeing = new Set<string>();
   readonly #differing = new Set<string>();
-  /** By key: how much further apart times are in twins than their clocks and lengths explain. */
+  /** By feature key: the largest distance between the twins' times, minus the distance between their end times. */
   readonly #jitterMs = new Map<string, number>();
-  /** The fields with a row whose value differs in only some twins. Their other rows may agree by chance. */
+  /** Fields with a `value` feature that agrees in some twins and differs in others. They may agree by chance. */
   readonly #unreliable = new Set<Mask>();
   readonly #onLeftOut: (name: string) => void;
 
@@ -105,7 +105,7 @@ export class Renaming {
       .sort((a, b) => rankOf(a) - rankOf(b));
   }
 
-  /** False for a difference that twins have too, or that the lengths of the runs explain. */
+  /** False if twins differ in this feature too, or if two times are no further apart than the runs are long. */
   #isSignificant(
     key: string,
     { kind, mask, distanceMs, actual, expected }: ValueDifference,

@@ -8,7 +8,11 @@ import { type Outcome, type PartPair, routeOf } from './outcomes.ts';
 import type { HttpReply, NamedReply } from './requests.ts';
 import type { Lesson } from './valueSource.ts';
 
-/** A request has two masks: for what must be equal, such as the status, and for a concurrent body, which equal requests may swap. */
+/**
+ * A request has two masks, which hide what varies between reruns (see `mask.ts`). `replies` covers
+ * `HttpReply.compared`, such as the status. `bodies` covers `HttpReply.content`, which equal concurrent requests may
+ * get in either order.
+ */
 type ReplyPart = 'replies' | 'bodies';
 
 const WHOLE_RESPONSE = '.response';
@@ -18,7 +22,7 @@ export class ReplyMasks {
   readonly #ignore: readonly string[];
   readonly #isIgnored: (route: string, path: string) => boolean;
 
-  /** `ignore` may have a field, `total`, or a whole path, `GET /cart.body.total`. Only `nameOf` covers a status. */
+  /** `ignore` may name a field (`total`) or a path (`GET /cart.body.total`). Only `….response` ignores a status. */
   constructor(ignore: readonly string[], isIgnoredField: (field: string) => boolean) {
     this.#ignore = ignore;
     this.#isIgnored = (route, path) => {
@@ -67,7 +71,6 @@ export class ReplyMasks {
     return found?.path === this.maskOf(request).path ? undefined : found;
   }
 
-  /** Returns the first difference between two replies. */
   difference(request: NamedReply, expected: NamedReply | undefined): Difference | undefined {
     const { reply } = request;
     if (reply === undefined || expected?.reply === undefined) return undefined;

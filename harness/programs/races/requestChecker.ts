@@ -34,7 +34,7 @@ import { NEVER_LISTENED, Transcript } from './transcript.ts';
 
 /** A server that is not listening after this time is assumed never to start. */
 const STARTUP_TIMEOUT_MS = 60_000;
-/** Maximum time for which a behaviour continues after its last response. */
+/** While the outcome is incomplete, the behaviour is extended by this much virtual time at once. */
 const SLICE_MS = 250;
 
 const MAX_TRANSCRIPT_LINES = 30;
@@ -141,7 +141,7 @@ export class RequestChecker extends SpecChecker {
     return new Transcript(this.steps, this.#kindOf, maxLines);
   }
 
-  /** Only for the behaviour in which a request of `concurrent` is sent alone, in its default order. */
+  /** Returns the exchange's log, or that of the start. Undefined unless one request ran alone in its default order. */
   transcriptOf(exchange: HttpExchange | undefined): string | undefined {
     const { calls, order } = this.#scenario;
     const isAlone = calls.length === 1 && order?.switches.length === 0;

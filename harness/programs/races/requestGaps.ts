@@ -34,7 +34,6 @@ function showsState(all: readonly HttpExchange[]): boolean {
   });
 }
 
-/** How many characters of a response a gap quotes. */
 const MAX_BODY_LENGTH = 160;
 
 const TO_LOGIN = /\b(?:log|sign)[-_]?in\b/i;
@@ -50,7 +49,7 @@ export function problemOf({
     return 'ECONNREFUSED: the program must listen on the port of `requests.to`';
   if (reply === undefined) return `no response: ${failure}`;
   if (reply.status >= 400) return `status ${reply.status} ${excerpt(body, MAX_BODY_LENGTH)}`.trim();
-  // A form reports its success by a redirect too. But a redirect shows no state, and one to a login did no work.
+  // A form reports success by a redirect. It still fails in `after`, which must read state, or if it leads to a login.
   const { part } = planned.request;
   const isRedirect = reply.status >= 300 && reply.status !== 304;
   if (
@@ -63,7 +62,7 @@ export function problemOf({
   return reply.error === undefined ? undefined : `\`compare\` failed: ${reply.error}`;
 }
 
-/** The entry of `ignore` by which a request is meant to fail in this way. It accepts no other failure. */
+/** The entry of `ignore` that declares this failure as intended, such as `POST /login gets 401 (concurrent 0)`. */
 function nameOfFailure({ name, planned, reply }: HttpExchange): string {
   const { part, index } = planned.request;
   const result = reply?.rejection === undefined ? (reply?.status ?? 'no response') : 'an error';
@@ -75,12 +74,11 @@ export const isAsIntended = (
   requests: RequestsDescription | undefined,
 ): boolean => !problemOf(exchange) || requests?.ignore?.includes(nameOfFailure(exchange)) === true;
 
-/** The outcome of the requests of one behaviour. */
 interface CheckedRequests {
   readonly effects: Effects | undefined;
   exchanges(...parts: readonly RequestsPart[]): readonly HttpExchange[];
   readonly hasSent: boolean;
-  /** Without an exchange, that of the start. Returns `undefined` if requests may have overlapped. */
+  /** The log of an exchange or, without one, of the programs' start. Undefined if requests may have overlapped. */
   transcriptOf(exchange: HttpExchange | undefined): string | undefined;
 }
 

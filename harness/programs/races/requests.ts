@@ -242,7 +242,6 @@ export function parseRequest(described: string | RequestOptions): ParsedRequest 
   };
 }
 
-/** How many characters of a body a message shows. */
 const MAX_EXCERPT = 60;
 
 export function excerpt(body: string, maxLength = MAX_EXCERPT): string {

@@ -1,8 +1,8 @@
 /**
  * # Decides when the outcome of a behaviour is read
  *
- * The outcome is read `settle` after the last response. A behaviour runs again, with the same steps and a later
- * reading, in two cases:
+ * The *outcome* (responses, stored data and calls) is read `settle` after the last response, and compared with *serial
+ * runs*, which send the requests one by one. `drainMs` delays that reading. A behaviour is rerun with such a delay if:
  *
  * - It differs from every serial run, and unfinished background work may be the reason. The later comparison decides.
  * - It matches, but timers are pending. The later outcome must match too: see `pendingTimers.ts`.
@@ -25,7 +25,7 @@ import { SerialComparer, type SerialWaits } from './serialComparer.ts';
 import type { SerialRuns } from './serialRuns.ts';
 
 const EXTRA_SETTLES = 4;
-/** Shifts the reading against work with a round period. */
+/** Added to a delay, so that the later reading meets periodic work in another phase. */
 const SHIFT_MS = 337;
 
 interface ReviewContext {
@@ -50,7 +50,7 @@ export function* review(
   const violation = yield* compare(context, run, scenario, { drainMs, gapMs: 0 });
   if (violation) return { ...run, violation };
 
-  // Each request meets the background timers once. Two different requests wait only for timers that they have set.
+  // Waiting is costly. So only a request paired with itself waits for background timers; other pairs, for their own.
   const isSelfPair = calls[0]?.request?.index === calls[1]?.request?.index;
   const hasTimers = checker.timers.some(
     (each) => isDueSoon(each) && !isIgnored(each, requests) && (isSelfPair || !each.isBackground),
@@ -59,7 +59,8 @@ export function* review(
   const late = yield* awaitTimers(context, run, scenario, 0);
   if (late.violation || !isComplete(late.checker)) return late;
   if (isDeepStrictEqual(lastingOutcomeOf(checker), lastingOutcomeOf(late.checker))) return late;
-  // A job that takes the work of both requests at once may race in the serial run too, unless it runs between them.
+  // The timers changed the outcome. A job that handles both requests at once may race in the serial runs too, so
+  // compare again with serial runs in which it fires between the requests.
   return yield* awaitTimers(context, late, scenario, TIMER_WAIT_MS);
 }
 
@@ -161,7 +162,8 @@ function* extraWaitFor(
   const expiring = differing.filter(({ table }) =>
     checker.effects?.tables.some(({ name, lifetimes }) => lifetimes && name === table),
   );
-  // A wrong value must not get the time to expire. A lock is released at once, but a stale entry stays.
+  // Waiting would let a wrong value expire unnoticed. If expiring keys are only extra or missing, wait briefly: that
+  // suffices for a lock to be released, but a stale entry stays.
   if (expiring.some(({ columns }) => columns.length > 0)) return 0;
   if (differing.length > 0 && expiring.length === differing.length)
     return hasWork && kind !== 'burst' ? SHIFT_MS : 0;

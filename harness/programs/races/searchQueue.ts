@@ -3,20 +3,21 @@ import type { GateOrder, ScenarioCall } from '../scenario.ts';
 
 export type Call = NonNullable<ScenarioCall['request']>;
 
-/** The runs of one kind with the same requests. */
+/** A group of jobs of one kind that send the same requests. A job is one run, such as one order of a pair. */
 export interface Task {
-  /** `further` is for triples, several preemptions, and pairs that take turns. It is not searched exhaustively. */
+  /** `further` is for triples, several preemptions, and alternating pairs. It is not searched exhaustively. */
   readonly kind: 'alone' | 'pair' | 'burst' | 'crash' | 'further';
   readonly calls: readonly Call[];
   /** The numbers of its jobs so far, and of those that have passed. */
   added: number;
   passed: number;
+  /** True if one of its runs exceeded the gate's limit on choices, so that some orders were not found. */
   isTruncated: boolean;
   /** For a pair: the task of its orders with several preemptions. */
   further?: Task;
 }
 
-/** Lower numbers run first. */
+/** Lower numbers run first. `conflict` is for likely races, and `reduced` for orders beyond the exhaustive search. */
 export const PRIORITY = { first: 0, early: 1, conflict: 2, other: 3, reduced: 4 };
 
 export interface Job {
@@ -25,8 +26,9 @@ export interface Job {
   readonly order: GateOrder;
   readonly preemptions: number;
   readonly crash?: { readonly atChoice: number; readonly program: string };
-  /** For a burst. */
+  /** Only for a burst: the response time of its request when that is sent alone. */
   readonly aloneMs?: number;
+  /** Only for a burst: true if its request, when sent alone, kept working after the response. */
   readonly hasLateWork?: boolean;
 }
 

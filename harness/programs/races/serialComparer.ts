@@ -25,7 +25,6 @@ import type { TableDifference } from './tableMasks.ts';
 const SEEDS = { serial: 1, twin: 2, slow: 3 };
 /** A random choice among few rows is often the same in two runs, and seldom in all of these. */
 const FURTHER_SEEDS = [4, 5, 6, 7];
-/** How many of the closest orders get twins. */
 const MAX_TWINNED_ORDERS = 2;
 /** Over a second, so that times in seconds differ too. */
 const CLOCK_OFFSET_MS = 1_137;
@@ -91,7 +90,7 @@ export class SerialComparer {
   readonly #behaviour: CheckedBehaviour;
   readonly #runs: SerialRuns;
   readonly #slowTiming: SerialTiming;
-  /** Only a twin with the behaviour's seed is sure to show a random value that has few possibilities. */
+  /** The behaviour's seed, if it is not the serial run's. Other seeds may miss a random choice among few values. */
   readonly #ownTwinSeed: number;
 
   constructor(requests: RequestsDescription, runs: SerialRuns, behaviour: CheckedBehaviour) {
@@ -102,7 +101,7 @@ export class SerialComparer {
     this.checker = checker;
     this.requests = requests;
     this.concurrent = checker.exchanges('concurrent');
-    // A request that stays rejected after a crash can never succeed.
+    // `retryable` does not apply after a crash: a repetition that is still rejected may never succeed.
     const retryable = this.kind === 'crash' ? [] : (requests.retryable ?? []);
     const isRetryable = ({ reply }: HttpExchange): boolean =>
       retryable.some((each) => [reply?.status, reply?.rejection, reply?.member].includes(each));
@@ -112,7 +111,7 @@ export class SerialComparer {
     if (this.kind === 'crash' && hasFailed) this.interrupted = first;
 
     const settle = settleOf(requests);
-    // Pauses would add up to the window of a rate limit, so a burst has them only if it leaves work.
+    // Many pauses would outlast a rate limit's window. So a burst has none, unless it waits for work after responses.
     const defaultPauseMs = burst && waits.drainMs === undefined ? 0 : settle;
     const pauseMs = this.kind === 'crash' ? RETRY_MS : defaultPauseMs;
     this.masks = new OutcomeMasks(requests.ignore);
@@ -157,7 +156,6 @@ export class SerialComparer {
     let verdict = yield* this.compareAll(orders);
     if (verdict === 'explained') return verdict;
     for (const { order } of verdict.slice(0, MAX_TWINNED_ORDERS)) {
-      // These are generators, so no twin runs yet.
       const lessons = [
         this.learnFromTwin(order),
         this.#learnFromSlowTwin(order),

@@ -21,7 +21,6 @@ import { RequestChecker } from './requestChecker.ts';
 import { scenarioOf, settleOf } from './requestPlan.ts';
 import type { RequestsDescription } from './requests.ts';
 
-/** How one serial order is run. */
 export interface SerialTiming
   extends Pick<DeploymentScenario, 'latency' | 'clockOffset' | 'advancesSequences' | 'drainMs'> {
   readonly seed: number;
@@ -97,7 +96,6 @@ export class SerialRuns {
     for (let entry = next(); entry; entry = next()) this.#store(...(entry.message as CacheEntry));
   }
 
-  /** `programs` has the programs that run. */
   *run(
     programs: Pick<DeploymentScenario, 'counts' | 'leftOut'>,
     order: SerialOrder,

@@ -44,8 +44,8 @@ export function indexOf(state: SetupState): SetupIndex {
 }
 
 /**
- * Adds its key to each value of Redis that has existed since `setup`. A newer key may contain the value of a counter,
- * which concurrent requests draw in any order.
+ * Adds a field `key` to the row of each Redis key that existed after `setup`, so that it is compared by name. A newer
+ * key is not, since its name may contain the value of a counter, which concurrent requests draw in any order.
  */
 export function withStableKeys(
   servers: readonly ServerContents[],

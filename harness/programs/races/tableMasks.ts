@@ -1,4 +1,9 @@
-/** # Compares the tables of two outcomes, without their generated values. Keys and calls are tables too */
+/**
+ * # Compares the tables of two outcomes, without their generated values
+ *
+ * A *table* holds the rows of an SQL table, the Redis keys of one pattern, or the calls to one route (`effects.ts`).
+ * Its *mask* hides the ids and times that differ between *twins*, which are two runs of one serial order (`mask.ts`).
+ */
 import { without } from '../databases/rows.ts';
 import type { Effects, EffectTable } from './effects.ts';
 import { Mask } from './mask.ts';
@@ -47,7 +52,7 @@ export class TableMasks {
     }
   }
 
-  /** A key that is about to expire may be missing from the other outcome. */
+  /** Returns the tables whose masked rows differ. A key that is about to expire may be missing from either outcome. */
   differences(a: Outcome, b: Outcome): readonly TableDifference[] {
     const minMs = minLifetimeOf(a, b);
     return differingTablePairs(a, b).flatMap(({ name, kind, first, second }) => {

@@ -13,7 +13,6 @@ export const NEVER_LISTENED = 'No request was sent, because the server never lis
 const MAX_LINE_LENGTH = 1_000;
 const MAX_RESULT_LENGTH = 200;
 
-/** Returns the kind of a program that is a database server. */
 type KindOf = (program: string) => DatabaseKind | undefined;
 
 /** Replaces consecutive copies of a line, as from a loop that retries, with one. */

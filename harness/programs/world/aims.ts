@@ -1,8 +1,9 @@
 /**
  * # Faults that are aimed at probes
  *
- * Any probe can trigger any fault. A busy program hits some probes thousands of times and others once, so the nth hit
- * of a probe in a behaviour counts with a probability proportional to 1/n. The first hit that counts triggers the fault.
+ * A *probe* is a named point in a server's code, and any probe can trigger any fault. A busy program hits some probes
+ * thousands of times and others once, so the nth hit of a probe is eligible with a probability proportional to 1/n. The
+ * first eligible hit triggers the fault.
  */
 import { FAULTS, type Fault } from '../scenario.ts';
 import type { ProgramStep } from '../worldMessages.ts';
@@ -10,15 +11,15 @@ import { hashOf } from './core/hash.ts';
 
 type AimedFault = Fault & { readonly aim: NonNullable<Fault['aim']> };
 
-/** The probability that the first hit of a probe counts. */
+/** The probability that the first hit of a probe is eligible. */
 const FIRST_HIT_SHARE = 0.5;
 
 const isAimed = (fault: Fault): fault is AimedFault => fault.aim !== undefined;
 
 export class Aims {
-  /** The faults that wait for a probe, each with the number of hits of each probe that count for it. */
+  /** The faults that wait for a probe, each with a map from a probe to how many of its first hits are eligible. */
   readonly #armed: Map<AimedFault, Map<string, number>>;
-  /** Triggered faults that wait for the end of this step, and for their target's next step. */
+  /** Faults triggered in this step. Those with the timing `later` then wait in `#dueLater` for their target's step. */
   #dueNow: AimedFault[] = [];
   #dueLater: AimedFault[] = [];
   readonly #peers = new Map<string, string>();
@@ -73,7 +74,7 @@ export class Aims {
     return count <= maxCount;
   }
 
-  /** The result names its probe, so a scenario can use it in place of the planned fault. */
+  /** Binds a fault to this hit's probe and machines, for replay. Undefined if the target is not among `victims`. */
   #resolve(planned: AimedFault, { probe, machine }: ProbeHit): AimedFault | undefined {
     const { seed: _, weights: __, ...aim } = planned.aim;
     const other = this.#peers.get(machine);

@@ -1,8 +1,9 @@
 /**
  * # The pending work of one request at the gate, which orders concurrent requests (`gate.ts`)
  *
- * An event belongs to a request if the request began its chain of causes. While the gate prefers another request, the
- * timers of this one stand still, so that a preemption causes no timeout.
+ * The gate *holds* the packets of requests and *releases* one at a time; each such decision is a *choice*. An event
+ * belongs to the request that began its chain of causes. While another request runs, the timers of this one are
+ * suspended, so that a preemption causes no timeout.
  */
 import type { GateChoice } from '../worldMessages.ts';
 import type {
@@ -14,13 +15,13 @@ import type {
   WorldMachine,
 } from './core/simProgram.ts';
 
-/** An event that is due later than this is not waited for. */
+/** An event that is due within this time counts as work in flight, which the gate awaits before its next choice. */
 export const MAX_WORK_MS = 150;
 /** Limits on *sleeps*, the timers that fire when a request runs alone. Node closes a connection held for a minute. */
 const MAX_SLEEPS = 32;
 const MAX_SLEEP_SPAN_MS = 20_000;
 
-/** A packet, a flush or a wait that the gate holds, or has released. */
+/** What the gate can release: a packet, the flush of a commit, or a *wait*, which lets time pass for a request. */
 export class GateItem implements Ticket {
   isHeld = true;
   arrivesAt = 0;
@@ -67,7 +68,7 @@ export class GatedRequest {
   respondedAt: number | undefined;
   /** True if one of its timers has fired after the response. */
   hasLateTimer = false;
-  /** Once this is set, its packets pass. */
+  /** True once the gate has stopped ordering this request, and no longer holds its packets. */
   isFinished = false;
   readonly #world: ProgramWorld;
   readonly #startedAt: number;
@@ -140,7 +141,7 @@ export class GatedRequest {
     }
   }
 
-  /** The timer `sleep` keeps the time at which it was due, and the others their remaining time. */
+  /** The timer `sleep` fires at its original time, or now if that has passed. The others keep their remaining time. */
   resumeTimers(sleep?: ProgramEvent): void {
     const { time } = this.#world;
     for (const [timer, remaining] of this.#suspended)

@@ -38,7 +38,7 @@ export class Trigger {
     this.#victim = victim === undefined ? undefined : new RegExp(victim);
   }
 
-  /** Takes the events since the previous call, which count as one. Returns true if the fault is due. */
+  /** Takes the events of one step, which count as at most one match. Returns true if the fault is due. */
   observe(time: number, events: readonly MachineEvent[]): boolean {
     const victim = events.findLast(({ text }) => this.#victim?.test(text));
     if (victim) this.fault = { ...this.fault, program: victim.program };

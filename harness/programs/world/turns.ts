@@ -29,7 +29,7 @@ import { MAX_WORK_MS } from './gatedRequest.ts';
 /** Data that a database sends this long after a statement is a notification, unless it is a result of SQL. */
 const MAX_REPLY_MS = 50;
 
-/** A package's timer of this duration is taken for a timeout, for which no work waits. */
+/** A package's timer of at least this duration is assumed to be a timeout, and not a sleep. */
 const MIN_TIMEOUT_MS = 1_000;
 
 /** A sleep is short if it ends this soon after the start of its turn. */
@@ -57,13 +57,13 @@ interface EventQueue {
   push(event: ProgramEvent): void;
 }
 
-/** The first iteration of a loop still has its caller on the stack. */
+/** Compares callbacks or stacks. A prefix suffices, since only a loop's first iteration has its caller on the stack. */
 const isSameTimer = (a: TimerSite | undefined, b: TimerSite | undefined): boolean =>
   a !== undefined
   && b !== undefined
   && (a.callback === b.callback || a.stack.startsWith(b.stack) || b.stack.startsWith(a.stack));
 
-/** True for a timer that continues its turn. The timer that began the turn begins the next one instead. */
+/** True for a *sleep*: a timer that continues its turn. A repetition of the turn's first timer begins a new turn. */
 function isSleep({ site, time, duration = 0, origin: { turn } }: ProgramEvent): boolean {
   if (site === undefined || turn === undefined || turn.request) return false;
   const isAwaited = site.position !== undefined || duration < MIN_TIMEOUT_MS;
@@ -77,7 +77,7 @@ function isWakeUp(event: ProgramEvent): boolean {
   return event.site !== undefined && !isOfRequest && !isSleep(event);
 }
 
-/** `dueAt` is when the event was first due. */
+/** True if the wake-up `event`, first due at `dueAt`, must wait for `work`. The header lists the rules. */
 function mustWait(event: ProgramEvent, dueAt: number, work: PendingWork): boolean {
   const { turn, sleep, arrivesAt = Number.POSITIVE_INFINITY } = work;
   const { program, site, origin, duration = 0 } = event;
@@ -108,7 +108,7 @@ export class Turns implements TurnScheduler {
   /** When `#held` last became non-empty, and for how long it was non-empty before. */
   #heldSince = 0;
   #earlierHeldMs = 0;
-  /** The client that waits for all turns to end. Those of several programs may overlap for ever, so it has a deadline. */
+  /** The client that waits for all turns to end. It has a deadline, since some turn may always be in progress. */
   #waiter: { readonly resume: () => void; readonly until: number } | undefined;
 
   constructor(world: ProgramWorld, queue: EventQueue, maxTurnMs: number) {

@@ -25,7 +25,6 @@ export interface Invocation {
   readonly onLine?: (line: string) => void;
 }
 
-/** Creates a UsageError from a message and indented lines of detail. */
 export const prepareError = (message: string, lines: readonly string[] = []): UsageError =>
   new UsageError([message, ...lines].join('\n  '));
 
@@ -76,7 +75,6 @@ export const TIMEOUT_VARIABLE = 'IRONFLEET_PREPARE_SECONDS';
 const DEFAULT_SECONDS = 120;
 const MAX_SECONDS = 86_400;
 
-/** The timeout for one step of `prepare`. */
 export function stepTimeoutSeconds(): number {
   const setting = process.env[TIMEOUT_VARIABLE] || String(DEFAULT_SECONDS);
   if (Number(setting) > 0) return Math.min(Number(setting), MAX_SECONDS);

@@ -14,7 +14,6 @@ export interface PreparationJob {
   /** The folders that contain the description and its package.json. */
   readonly folder: string;
   readonly project: string;
-  /** The job's own temporary folder. */
   readonly workFolder: string;
 }
 

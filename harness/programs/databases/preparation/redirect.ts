@@ -16,7 +16,6 @@ export interface ConnectionAttempts {
 }
 
 export interface Redirect {
-  /** The compiled library. */
   readonly library: string;
   /** Environment variables that load the library into the server. */
   readonly serverEnv: Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@
 import { requireValue } from './monitor.ts';
 import type { DatabaseContents, DatabaseMonitor, MonitorExchange, StoredTable } from './wire.ts';
 
-/** Limits for a table, for a value of Redis, and for the keys of one of its databases. */
+/** The limit on the rows of a table, the items of a Redis value, and the keys of a Redis database. */
 export const MAX_TABLE_ROWS = 5_000;
 export const MAX_TABLE_BYTES = 1024 * 1024;
 /** The limit for all tables of a server. */

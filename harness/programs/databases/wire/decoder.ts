@@ -91,7 +91,6 @@ export abstract class BaseDecoder implements Decoder {
     this.emit({ type: 'protocol', text });
   }
 
-  /** Emits a final event and stops decoding. */
   protected stop(text: string): void {
     this.emitProtocol(text);
     this.#hasStopped = true;

@@ -134,7 +134,7 @@ class Response implements ResultListener {
     if (error === undefined) {
       return { type: 'result', text: this.#summary.text, outcome: this.#outcome };
     }
-    // An error has no status. These two always end the transaction.
+    // An error packet has no status flags. These two errors always end the transaction.
     if (error.code === DEADLOCK || error.code === CONNECTION_KILLED) {
       this.#connection.isInTransaction = false;
     }

@@ -62,7 +62,6 @@ export function textOrHex(bytes: Buffer): string {
   return isText ? text : `0x${bytes.toString('hex')}`;
 }
 
-/** Collects the rows of a result as objects. */
 export class RowCollector {
   readonly #names: readonly string[];
   readonly #rows: Record<string, unknown>[] = [];
@@ -93,13 +92,11 @@ export class RowCollector {
   }
 }
 
-/** Returns the value of a query, or throws if the query failed. */
 export function requireValue(result: QueryResult | undefined, errorPrefix: string): unknown {
   if (result !== undefined && 'value' in result) return result.value;
   throw new Error(`${errorPrefix}: ${result?.message ?? 'no response'}`);
 }
 
-/** Reads rows with the columns `waiter` and `holder`. */
 export const lockWaitsOf = (rows: unknown): (readonly [number, number])[] =>
   Array.isArray(rows) ? rows.map(({ waiter, holder }) => [Number(waiter), Number(holder)]) : [];
 

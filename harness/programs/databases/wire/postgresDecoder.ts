@@ -3,6 +3,10 @@
  *
  * The server responds in order, so each server message refers to the oldest pending request. After an error in the
  * extended protocol, the server skips all requests until the next Sync.
+ * Each message has a type letter. The client sends Q (Query), P (Parse), B (Bind), D (Describe), E (Execute), C
+ * (Close), H (Flush) and S (Sync). The server sends 1, 2, 3 (Parse, Bind, Close complete), t, T, n (descriptions), D
+ * (DataRow), C (CommandComplete), s (PortalSuspended), E (Error) and Z (ReadyForQuery). G, H, d, c and f belong to
+ * COPY.
  */
 import { Cursor, FrameSplitter, type Framing, MAX_DECODED_BYTES } from './bytes.ts';
 import {

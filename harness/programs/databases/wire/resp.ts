@@ -73,7 +73,6 @@ function unescaped(_: string, code: string): string {
   return String.fromCharCode(Number.parseInt(code.slice(1), 16));
 }
 
-/** Splits an inline command into words. */
 export function inlineWords(line: Buffer): Buffer[] {
   const words = line
     .toString('latin1')

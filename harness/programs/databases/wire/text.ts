@@ -12,7 +12,6 @@ export const MAX_ROWS_SHOWN = 3;
 /** Enough UTF-8 bytes for `MAX_VALUE_LENGTH` characters of any width. */
 export const MAX_VALUE_BYTES = 4 * MAX_VALUE_LENGTH + 4;
 
-/** Marks omitted text. */
 export const OMITTED = '…';
 export const HIDDEN_PASSWORD = '***';
 

@@ -19,7 +19,6 @@ interface Patch {
   readonly apply: () => void;
 }
 
-/** The slots that a scan checks, in groups. */
 const slotGroups: (readonly Slot[])[] = [];
 const hotSlots: Slot[] = [];
 let hasHotIntrinsics = false;

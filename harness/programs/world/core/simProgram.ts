@@ -75,7 +75,7 @@ export interface SimProgram extends Caller {
   /** Reports the current call as a violation, with its stack, and throws to unwind the program. */
   rejectCall(clause: string, ...detail: readonly string[]): never;
   rejectUnsupported(feature: string): never;
-  /** Reports, once for each machine, that a call does not have its real effect. `text` is a predicate. */
+  /** Reports, once for each machine, that a call lacks its real effect. `text` follows the program's name. */
   reportLimitation(text: string): void;
   /** If `hasPower` is false, peers are not notified that the connections have closed. */
   kill(hasPower?: boolean): void;
@@ -91,14 +91,12 @@ export interface Handle {
 /** Starts work on a real thread. On completion, calls `done` with a function that delivers the result. */
 export type RealJob = (done: (deliver?: () => void) => void) => void;
 
-/** The exit code and output of a command. */
 export interface ProgramResult {
   code: number | undefined;
   readonly stdout: string[];
   readonly stderr: string[];
 }
 
-/** The event loop of a program. */
 export interface ProgramLoop {
   /** Separate from the program's generator, so that the program's random numbers do not depend on its timing. */
   readonly random: Random;
@@ -106,7 +104,7 @@ export interface ProgramLoop {
   iterations: number;
   /** True if no immediate is left for a later step. */
   readonly isIdle: boolean;
-  /** Often 0. Otherwise each order of magnitude from 0.1 ms up to the maximum is equally likely. */
+  /** Returns a random delay. It is often 0; otherwise each order of magnitude from 0.1 ms to `maxMs` is as likely. */
   sampleDelay(maxMs: number): number;
   /** Schedules a timer. The process may stall after setting a short timer, which then runs before other due events. */
   setTimer(duration: number, run: () => void): ProgramEvent;
@@ -125,7 +123,6 @@ export interface ProgramLoop {
   holdImmediates(): boolean;
 }
 
-/** The thread pool of a program. */
 export interface JobPool {
   readonly threads: number;
   /** Calls `work`, now or later, and then `done` in a later step, in the current asynchronous context. */
@@ -138,7 +135,6 @@ export interface JobDuration {
   readonly maxMs?: number;
 }
 
-/** The module loader of a program. */
 export interface ProgramModules {
   readonly descriptions: Map<string, AnyProgramsDescription>;
   /** Set before the main module loads, if the world is instrumented. */
@@ -327,6 +323,7 @@ export interface Turn {
   readonly startedAt: number;
   /** No other work waits for it after this time. */
   readonly endsAt: number;
+  /** Set if a request began the turn: whether its client has the response yet. */
   request?: 'open' | 'answered';
 }
 
@@ -359,6 +356,7 @@ export interface Channel {
   resume(): void;
 }
 
+/** The gate's handle for the packets of one write. They are not delivered while it `isHeld`. */
 export interface Ticket {
   readonly isHeld: boolean;
   /** The time at which its last packet arrives. The connection sets it. */
@@ -430,7 +428,7 @@ export interface ProgramEvent {
   phase: Phase;
   /** Set only for a timer. */
   duration: number | undefined;
-  /** Only with `requests`, and not for Node's own timers. */
+  /** Where the timer was set. Recorded only with `requests`, and not for Node's own timers. */
   site?: TimerSite | undefined;
   /** Absent for network and fault events. */
   readonly program?: SimProgram | undefined;

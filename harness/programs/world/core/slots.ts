@@ -21,7 +21,6 @@ export interface Slot {
   rebase(): void;
 }
 
-/** Creates a slot from a getter and a setter. */
 export function valueSlot<Value>(
   name: string,
   read: () => Value,

@@ -25,7 +25,6 @@ interface Write {
   readonly truncates: boolean;
 }
 
-/** The file operations that the log uses. */
 export type LoggedFile = Pick<Inode, 'size' | 'bytes' | 'read' | 'resize' | 'write' | 'entries'> & {
   /** As on ext4, the size never covers appended bytes that were lost. */
   readonly appendsInOrder?: true;

@@ -112,7 +112,6 @@ export class DatabaseConnections {
     for (const open of this.#outgoing.splice(0)) if (!this.#program.isTerminated) open();
   }
 
-  /** Returns the sessions of the program `peer`, or all sessions if it is undefined. */
   sessionsOf(peer: string | undefined): readonly DatabaseSession[] {
     return [...this.all].flatMap(({ id, decoder, address }) =>
       decoder && (peer ?? id.peer) === id.peer ? { id: decoder.session, address } : [],

@@ -1,7 +1,8 @@
 /**
  * # The real sockets between the simulator and a database server
  *
- * Input is forwarded only while a task is waiting for it, one chunk at a time and in arrival order.
+ * A *link* is one such socket, and its *channel* is the number by which a *task* (a process or thread of the server)
+ * waits for it. Input is forwarded only while a task waits for it, one chunk at a time and in arrival order.
  */
 import { readSync, writeSync } from 'node:fs';
 import { LISTENER } from './records.ts';
@@ -58,7 +59,6 @@ export class DatabaseLinks {
     return link;
   }
 
-  /** Connects to the server's port. */
   connect(from: PeerAddress, receive: DatabaseLink['receive']): DatabaseLink {
     const link = this.#add(this.#host.connect('listener'), receive);
     this.#backlog.push({ link, from });

@@ -1,8 +1,9 @@
 /**
  * # The simulator's own connection to a database server
  *
- * It is open in every behaviour, so that pids and ids are the same with and without queries. Its exchanges take no
- * simulated time: the task that serves it has a private clock, which is advanced when the task waits for a timeout.
+ * It is open in every behaviour, so that pids and ids are the same with and without queries. An *exchange* is one
+ * dialogue on it, such as a query and its result, and takes no simulated time: the server's *task* (process or thread)
+ * for this connection has a private clock, which jumps ahead when the task waits for a timeout.
  */
 import type { DatabaseMonitor, Login, MonitorExchange } from '../../databases/wire/wire.ts';
 import type { DatabaseLink, DatabaseLinks } from './links.ts';

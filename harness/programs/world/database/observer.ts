@@ -50,7 +50,7 @@ export class DatabaseObserver {
   betweenTurns(): void {
     if (!this.#isDue || this.#program.isStopping) return;
     if (this.#isEvaluating) {
-      // Redis executes the queries before any further command.
+      // A commit may now go unseen, except in Redis, which executes the pending queries before any further command.
       this.#mayHaveMissedCommit = SERVER_PROFILES[this.#machine.config.kind].hasOwnTasks;
       return;
     }
@@ -80,8 +80,8 @@ export class DatabaseObserver {
   }
 
   /**
-   * Called when the server is idle. Queries lock waits if there are more unfinished statements than pending flushes.
-   * Returns true if it did.
+   * Called when the server is idle. If there are more unfinished statements than pending `flushes`, some may be waiting
+   * for a lock. It then queries the lock waits, and returns true.
    */
   checkLockWaits(flushes: number): boolean {
     const connections = this.#connections;

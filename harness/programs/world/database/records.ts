@@ -15,6 +15,7 @@ export const REASONS = ['event', 'lock', 'flush'] as const;
 export const SIGNALS = 1;
 export const LISTENER = 2;
 
+/** A message from a *task*, a process or thread of the server. The meaning of `a`, `b` and `text` depends on `kind`. */
 export interface TaskRecord {
   readonly kind: (typeof KINDS)[number] | undefined;
   readonly a: number;
@@ -28,15 +29,19 @@ export interface Clock {
   readonly uptime: number;
 }
 
+/** A message that lets a task run until it waits, or answers its request. It mirrors `struct turn`. */
 export interface TaskTurn {
   readonly clock: Clock;
+  /** A bit mask of the signals to deliver. */
   readonly signals?: number;
+  /** The pid of a child process that has exited, or 0. */
   readonly ended?: number;
   readonly reportsWrites: boolean;
   readonly hasTickingClock: boolean;
   readonly results: readonly number[];
 }
 
+/** A record is four doubles: `kind`, `a`, `b` and the length of `text`, which follows, padded to this size. */
 const RECORD_BYTES = 32;
 /** As large as a FIFO, so that a read never ends within a record. */
 const receiveBuffer = new Float64Array(65_536 / Float64Array.BYTES_PER_ELEMENT);

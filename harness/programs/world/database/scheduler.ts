@@ -1,8 +1,9 @@
 /**
  * # Runs the tasks of a database server, one turn at a time
  *
- * A task is a process or a thread. It is ready when its timer is due, a signal was sent to it, or a channel that it
- * watches has changed. Simulated time does not advance during a turn.
+ * A *task* is a process or a thread, and a *turn* runs one until it blocks. It is ready when its timer is due, it has a
+ * signal, or a *channel* that it watches has changed: a connection, a pipe or a lock. Simulated time does not advance
+ * during a turn. A preloaded library reports the task's system calls as *records*: see `records.ts`.
  */
 import { constants } from 'node:os';
 import { EVENT_COUNT } from '../../worldMessages.ts';
@@ -28,7 +29,7 @@ export interface ServerTask {
   clock?: Clock;
 }
 
-/** The kernel's services other than scheduling. */
+/** Handles the records that do not concern scheduling, such as those of sockets and files. */
 export interface Kernel {
   readonly reportsWrites: boolean;
   /** Whether each reading of the wall clock advances it by a microsecond. */

@@ -1,7 +1,8 @@
 /**
  * # One run of a real database server, as a program of the world
  *
- * Each event sets the server's clock, and lets its tasks take turns until all of them wait.
+ * Each event sets the server's clock, and runs its *tasks* (processes and threads) one at a time until all of them
+ * block. One such run is a *turn*: see `scheduler.ts`. The *monitor* is the simulator's own session with the server.
  */
 
 import { DATABASES } from '../../databases/definitions.ts';
@@ -126,7 +127,7 @@ export class DatabaseServer implements Kernel {
     return this.#machine.disk.reportsWrites;
   }
 
-  /** In Redis, the thread that serves programs also serves the simulator. */
+  /** Off for Redis, where one thread also serves the monitor, whose queries must not advance the programs' clock. */
   get hasTickingClock(): boolean {
     return SERVER_PROFILES[this.#machine.config.kind].hasOwnTasks;
   }
@@ -187,7 +188,7 @@ export class DatabaseServer implements Kernel {
     return this.#session.advance() || this.#runTask() || this.#links.feed();
   }
 
-  /** A commit within a procedure has no reply, and may have no flush. */
+  /** Runs one turn. Queries follow it while a procedure runs, whose commits send no reply and may not flush. */
   #runTask(): boolean {
     const task = this.#scheduler.runNext();
     if (task && !task.clock && this.#connections.statements.some(mayCommitWithin))

@@ -47,7 +47,6 @@ class RealFile implements LoggedFile {
 const FLUSH_MS = 1;
 /** The maximum of its occasional extra delay. */
 const MAX_EXTRA_MS = 20;
-/** The maximum number of files listed in the report of a power cut. */
 const MAX_LISTED_FILES = 4;
 /** PostgreSQL's shared memory, which is on the disk only in the simulation. */
 const SHARED_MEMORY = '/pg_dynshmem/';
@@ -112,7 +111,6 @@ export class ServerDisk {
     };
   }
 
-  /** Simulates a power cut. Returns a description of what was lost. */
   cutPower(random: Random): readonly string[] {
     const names = asSimulator(() => this.#undoLog?.cutPower(random).files ?? []).map(
       ({ name }) => name,

@@ -6,7 +6,6 @@ import type { ServerDisk } from './serverDisk.ts';
 export interface ServerState {
   readonly config: DatabaseConfig;
   readonly disk: ServerDisk;
-  /** The total number of connections so far. */
   connectionCount: number;
   /** The last reported query results, as JSON. */
   lastReportedResults: string | undefined;

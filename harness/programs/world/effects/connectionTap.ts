@@ -2,9 +2,9 @@
  * # Decodes a connection between two Node programs, so that `effectRecorder.ts` can report its messages
  *
  * What programs send during concurrent requests is compared with a serial run. The client's first bytes determine the
- * protocol. In an unknown one, side effects look like reads and handshakes, of which a correct program sends
- * more under concurrency. So lines and WebSocket messages are counted only if the connection is older than the
- * requests, and if only one end sends.
+ * protocol. In an unknown protocol, messages with side effects cannot be distinguished from reads and handshakes, of
+ * which a correct program sends more under concurrency. So lines and WebSocket messages are counted only if the
+ * connection is older than the requests, and only one end sends.
  */
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../../databases/wire/contents.ts';
 import { isBinary, utf8Of } from '../../databases/wire/text.ts';
@@ -48,7 +48,7 @@ export class ConnectionTap {
     return this.#senders.size > 0;
   }
 
-  /** Why `mails` and `messageSteps` do not stand for what was sent, if they do not. */
+  /** Why the traffic cannot be compared, or `undefined` if `mails` and `messageSteps` represent all of it. */
   get omissionReason(): string | undefined {
     const { protocol, mails, messageSteps } = this;
     if (mails.length + messageSteps.length > MAX_TABLE_ROWS) return TOO_LARGE_REASON;

@@ -29,7 +29,7 @@ interface TappedConnection {
 
 const isNodeProgram = ({ config }: WorldMachine): boolean => !config.client && !config.database;
 
-/** With a dot, so that `ignore` can name the program. */
+/** Such as `mailer.port 25`. `ignore` matches dotted parts, so the program's name alone covers it. */
 const addressOf = ({ config }: WorldMachine, port: number | undefined): string =>
   `${config.group}.${port === undefined ? 'Unix socket' : `port ${port}`}`;
 

@@ -42,7 +42,6 @@ const { O_DIRECTORY, O_NOFOLLOW, COPYFILE_EXCL, COPYFILE_FICLONE_FORCE, R_OK, W_
 
 const { MAX_STRING_LENGTH } = constants;
 
-/** How long a flush takes, in milliseconds. */
 const FLUSH_MS = 1;
 /** On a full disk a file still grows to the end of its last block. */
 const BLOCK_BYTES = 4_096;

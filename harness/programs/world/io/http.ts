@@ -7,10 +7,8 @@ import type { SimProgram } from '../core/simProgram.ts';
 import { effectRecorderOf } from '../effects/effectRecorder.ts';
 import { polling, type Tcp } from './tcp.ts';
 
-/** The limit on how much of a request body is recorded. */
 const MAX_BODY_BYTES = 1_000_000;
 
-/** The globals that Node provides from its bundled undici. */
 const UNDICI_GLOBALS = [
   'fetch',
   'FormData',

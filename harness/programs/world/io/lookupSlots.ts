@@ -1,8 +1,8 @@
 /**
  * # The slots for the name look-ups of one process
  *
- * libuv gives look-ups half of its threads. Further ones wait in order, and none can be cancelled. Here only a look-up
- * that waits for a silent name server takes a slot, since the others end within milliseconds.
+ * libuv lets DNS look-ups occupy half of its threads, the *slots*. Further ones queue, and none can be cancelled. Here
+ * only a look-up whose name server does not respond takes a slot, since the others end within milliseconds.
  */
 import { Fifo } from '../../../../impl/framework/fifo.ts';
 import { NO_LOOKUP_SLOT } from '../../worldMessages.ts';
@@ -10,7 +10,7 @@ import type { SimProgram } from '../core/simProgram.ts';
 
 interface Lookup {
   readonly name: string;
-  /** Queries the name server. Returns for how long that is silent, and the callback. */
+  /** Starts the query. Returns how long the name server fails to respond, and the callback that delivers the result. */
   start(): { readonly silentMs: number; readonly done: () => void };
 }
 

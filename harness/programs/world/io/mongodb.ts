@@ -18,7 +18,7 @@ export function reportMongodbHost(program: SimProgram, host: string): void {
     report(program, host);
 }
 
-/** Another Node program may be a fake that does not listen yet. */
+/** Reports a connection to MongoDB's port, unless the target may be a user's fake that is not listening yet. */
 export function reportMongodbPort(
   program: SimProgram,
   to: WorldMachine | undefined,

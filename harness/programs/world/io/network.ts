@@ -211,7 +211,6 @@ function reverse(program: SimProgram, address: string): readonly string[] | Look
   return dnsFailureOf(program, target) ?? [target.config.name];
 }
 
-/** How long a name server takes to respond, in milliseconds. */
 const LOOKUP_MS = 0.1;
 const MAX_LOOKUP_MS = 25;
 const TTL_SECONDS = 60;

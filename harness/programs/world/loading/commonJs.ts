@@ -56,7 +56,6 @@ export interface ModuleClass {
   _nodeModulePaths(folder: string): string[];
 }
 
-/** The operations of the world's loader that the module class uses. */
 export interface Loader {
   resolve(specifier: string, parent: string): string;
   register(specifier: string, parent: string, data: unknown): void;

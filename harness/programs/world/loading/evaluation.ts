@@ -6,7 +6,6 @@
  */
 import { NativePromise } from '../core/seams.ts';
 
-/** The parts of a module's code. */
 export interface ModuleCode {
   readonly hasTopLevelAwait: boolean;
   /** Evaluates the imported modules in order, and calls `onImport` after each ES module among them. */

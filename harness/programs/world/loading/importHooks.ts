@@ -81,7 +81,6 @@ export class ImportHooks implements HookResults {
     return { format: isAbsolute(id) ? format : 'builtin', source: null };
   }
 
-  /** Calls `onError` if the hooks cannot be loaded. */
   register(id: string, data: unknown, onError: (error: unknown) => void): void {
     const add = async (): Promise<void> => {
       this.#hookModules.add(id);

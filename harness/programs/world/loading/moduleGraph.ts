@@ -44,7 +44,6 @@ const BUNDLES = [
 export const isCode = (file: string): boolean =>
   file !== HARNESS && !/^(?:node|shared):|\.(?:json|node)$/.test(file);
 
-/** Resolves the specifier of an `import` statement. */
 export const importedFile = (specifier: string, parent: string): string =>
   running.program?.modules.hooks?.resolvedId(specifier, parent)
   ?? resolveSpecifier(specifier, parent, 'import');

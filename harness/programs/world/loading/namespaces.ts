@@ -4,7 +4,6 @@ import type { PlainImport } from './namespaceImports.ts';
 
 const commonJsNamespaces = new WeakSet<Exports>();
 
-/** Builds the namespace object that `import` returns for a CommonJS module. */
 export function namespaceOf(exports: Exports): Exports {
   const namespace = Object.defineProperty({ default: exports }, '__esModule', { value: true });
   for (const name of Object.keys(Object(exports))) {

@@ -15,7 +15,7 @@ const SHARED_BY_ALL = /^(?:shared:|node:(?!module$|console$))/;
 
 /** Programs get the world's own instance of this module, whose listener follows the running program. */
 const PROBES = fileURLToPath(new URL('../../../../impl/framework/probes.js', import.meta.url));
-/** So do other releases, if their modules are shared. */
+/** Matches that module in another release of this package, which is replaced too if its folder is listed. */
 const ANY_PROBES = /[\\/]impl[\\/]framework[\\/]probes\.[jt]s$/;
 const PROBE_EXPORTS: Exports = { __esModule: true, ...probes };
 
@@ -58,7 +58,7 @@ export class StatelessModules {
 }
 
 function evaluateShared(evaluate: () => Exports): Exports {
-  // What a module computes while it loads must not depend on the limits of the first behaviour.
+  // The listener can change limits. A shared module must not capture those of the behaviour that loads it first.
   const listener = probes.probeListener();
   probes.setProbeListener(undefined);
   try {

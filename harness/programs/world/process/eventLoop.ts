@@ -1,9 +1,9 @@
 /**
  * # The event loop of one process
  *
- * Node's loop runs due timers, then I/O callbacks, then immediates. A real process also suffers small delays, which
- * decide which callbacks fall into which iteration. This class samples those delays and preserves the order of the
- * phases.
+ * Node's loop runs due timers, then I/O callbacks (`poll`), then immediates (`check`). A real process also *stalls*: it
+ * takes no step for a few milliseconds, which decides which callbacks fall into which iteration. This class samples
+ * those delays and preserves the order of the phases. `ProgramLoop` documents its methods.
  */
 
 import timers from 'node:timers';
@@ -22,7 +22,6 @@ export const { immediateQueue } = builtIn<{
 }>('internal/timers');
 
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
-/** The index in `immediateInfo` of the count of referenced immediates. */
 const REF_COUNT_INDEX = 1;
 const { clearImmediate } = timers;
 
@@ -48,7 +47,7 @@ export class EventLoop implements ProgramLoop {
   readonly random: Random;
   iterations = 0;
   readonly stallListeners = new Set<(ms: number) => void>();
-  /** The end of the latest stall that the listeners know of. */
+  /** The end of the latest stall that was reported to `stallListeners`. */
   #reportedUntil = 0;
   readonly #program: SimProgram;
   /** The probability of a delay. Some processes run on a busy machine, and some on an idle one. */
@@ -132,6 +131,7 @@ export class EventLoop implements ProgramLoop {
     if (event.duration === undefined) return;
     if (this.#stalledUntil !== until) this.#firstDue.clear();
     this.#stalledUntil = until;
+    // After a stall, timers run first (`rank` 0). Node runs those of one duration together, so they share a `due`.
     event.due = this.#firstDue.get(event.duration) ?? event.due;
     event.rank = 0;
     this.#firstDue.set(event.duration, event.due);

@@ -44,7 +44,6 @@ export function switchTo(next: SimProgram | undefined): void {
 
 const partialLines = new WeakMap<SimProgram, Record<number, string>>();
 
-/** Writes to standard output or standard error. */
 export function print(program: SimProgram, descriptor: number, text: string): void {
   const partial = partialLines.get(program) ?? {};
   const lines = `${partial[descriptor] ?? ''}${text}`

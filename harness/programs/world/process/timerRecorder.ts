@@ -1,9 +1,9 @@
 /**
  * # Records the timers that are pending after the requests
  *
- * A scheduled job has not done its work when the outcome is read. It may use `setInterval`, a loop that sleeps, or a
- * package. A loop cannot be seen before it repeats, so any timer counts as background work that was set outside of a
- * request. `../../races/pendingTimers.ts` decides what follows.
+ * A scheduled job may not have run yet when the outcome of `requests` is read. It may use `setInterval`, a loop that
+ * sleeps, or a package. A loop cannot be recognised before it repeats, so every timer that is set outside of a request
+ * counts as *background* work. `../../races/pendingTimers.ts` decides whether to wait for it, or to report a gap.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';

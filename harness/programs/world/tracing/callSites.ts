@@ -21,9 +21,7 @@ import type { BufferedSocket, ProgramWorld, SourcePosition } from '../core/simPr
 import { originalPositionOf } from '../loading/sourceMaps.ts';
 import { captureFrames, fileOf, isInUserFile, positionOf } from './stackFrames.ts';
 
-/** How many frames are searched. */
 const MAX_FRAMES = 80;
-/** How many of the user's frames are kept. */
 const MAX_USER_FRAMES = 4;
 
 /** Capturing a stack costs up to 100 microseconds. Statements beyond this limit get no source line. */

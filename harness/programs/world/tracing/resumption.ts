@@ -24,9 +24,7 @@ export interface StepRef {
   index: number | undefined;
 }
 
-/** How many frames are searched for an `await`. */
 const AWAIT_FRAMES = 6;
-/** How many frames are searched for a callback. */
 const CALLBACK_FRAMES = 100;
 
 /** Capturing a stack costs about 20 microseconds. Steps beyond this limit get no source line. */
