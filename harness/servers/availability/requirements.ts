@@ -28,13 +28,15 @@ export const HUNG_DISK_MS = 30_000;
 /** A value of up to this size is small. */
 export const SMALL_BYTES = 4_096;
 
-/** The longest pause, even in a rolling restart. A client that reaches only followers may wait longer. */
+/**
+ * The longest that a call may stall, even in a rolling restart. A client that reaches only followers may wait longer.
+ */
 export const PAUSE_MS = 1_000;
 const FOLLOWER_PAUSE_MS = 5_000;
 const NORMAL_MS = 200;
 const TASK_MS = 20_000;
 
-/** The packet delays of a call, of an election before it, and of a change of members, which takes a window of rounds. */
+/** Multiples of the latency: for a call, for an election before it, and for a task such as a change of members. */
 const NORMAL_DELAYS = 8;
 const PAUSE_DELAYS = 20;
 const TASK_DELAYS = 2_000;
@@ -90,7 +92,7 @@ export class Requirements {
     if (op === 'task') return TASK_MS + TASK_DELAYS * latency + this.#transferMs(bytes);
     const pauseMs = route === 'followers' || op === 'connect' ? FOLLOWER_PAUSE_MS : PAUSE_MS;
     const others = Math.min(otherBytes, OTHERS_BYTES + OTHERS_VALUES * largestBytes);
-    // No program can overtake what its kernel has accepted.
+    // The call also waits behind the data that is already in the kernel's send buffers.
     const bufferMs = others > SMALL_BYTES ? setup.sendBufferMs * (this.servers - 1) : 0;
     const dataMs = this.#transferMs((ownBytes + others) * this.#copies(route));
     return pauseMs + PAUSE_DELAYS * latency + bufferMs + dataMs;

@@ -33,7 +33,7 @@ const episodeOf = <Kind extends string, Fields extends z.ZodRawShape>(kind: Kind
     ...fields,
   });
 
-/** The client does not merge its calls, like those of other services. */
+/** If true, the store's client sends each call as a request of its own, as the clients of other services do. */
 const isPipelined = z.boolean().optional();
 
 /** Each kind is run, and described, by the function of the same name in `scripts/`. */
@@ -91,8 +91,8 @@ export type EpisodeKind = Episode['kind'];
 export type EpisodeOf<Kind extends EpisodeKind> = Extract<Episode, { kind: Kind }>;
 
 /**
- * If scaled, a few megabytes need a snapshot and a light load fills the window, as larger ones do by default. In a
- * failover no majority has the state until a snapshot has arrived, so the window must last that long.
+ * The server options of a scaled setup. With them, a lag of a few megabytes needs a snapshot, and a light load fills
+ * the log's window. A failover keeps the default window, which must last until a snapshot has arrived.
  */
 export function optionsOf({ setup, calls }: AvailabilityScenario): readonly string[] {
   if (!setup.isScaled) return [];

@@ -5,7 +5,7 @@ import type { ServerScenario, ServerSetup } from './scenario.ts';
 
 export const ALLOW_ALL = 'allow=0.0.0.0/0';
 
-/** A store with users has client keys anyway, and the last release may know neither kind of restriction. */
+/** Sometimes admits only certain networks or keys, unless there are client keys already or an earlier release runs. */
 export function withRandomAccess(
   random: Random,
   { type }: ServiceDeployment,
@@ -32,7 +32,7 @@ export const hasRedisProxy = ({
 export function allowOption(setup: ServerSetup, stranger?: string): readonly string[] {
   if (hasClientKeys(setup)) return [];
   if (setup.admits === undefined || stranger === undefined) return [ALLOW_ALL];
-  // All machines are in one /24. Each of these networks differs from the stranger's address in its last bit.
+  // All machines are in one /24. These eight networks together cover all of it except the stranger's address.
   const [, prefix, host] = /^(.*\.)(\d+)$/.exec(stranger) ?? [];
   const others = Array.from(
     { length: 8 },

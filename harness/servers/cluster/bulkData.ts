@@ -13,7 +13,7 @@ import { EPISODE_MS, nextId, type ServerScenario, type ServerSetup } from './sce
 
 type Bulk = NonNullable<ServerSetup['bulk']>;
 
-/** Either each limit is lowered to the data, or the data reaches the real limits. */
+/** A little data for servers with lowered limits, and larger data sets that reach the default limits. */
 const FOR_SMALL_LIMITS: Bulk = { keys: 24, lengths: [0, 8, 8, 8, 60, 250] };
 const FOR_REAL_LIMITS: readonly Bulk[] = [
   { keys: 600, lengths: [0, 8, 8, 8, 8, 100, 100, 3_000] },
@@ -43,7 +43,7 @@ export function withBulkData(
 ): ServerScenario {
   const { limits = {}, ...rest } = base.setup;
   const withdrawalMs = WITHDRAWAL_PACKETS * base.latency;
-  // Large data omits traces, and the field `limits`, with which hosts are copied and compared every few steps.
+  // Large data is too costly for traces and twins (`twins/hostTwin.ts`). Leaving out `limits` turns twins off.
   const setup =
     Object.keys(limits).length > 0
       ? { ...base.setup, limits: { ...limits, withdrawalMs }, bulk: FOR_SMALL_LIMITS }

@@ -22,19 +22,19 @@ import type { Random } from '../../simulator/random.ts';
 import { serverNames } from './deployments.ts';
 import type { ServerScenario } from './scenario.ts';
 
-/** The share of behaviours in which calls may fail, and of their suitable faults around which they do. */
+/** The share of behaviours in which system calls may fail, and the share of suitable faults around which they do. */
 const BEHAVIOUR_SHARE = 0.5;
 const FAULT_SHARE = 0.4;
 
 const FAILING_PERCENTAGES = [10, 30, 50, 100];
 
-/** Many faults meet none of these calls, so they get more faults. */
+/** These system calls seldom occur during a fault, so they get an additional fault of their own. */
 const INFREQUENT_CALLS = ['close', 'rename', 'unlink'] as const;
 
 /** How long before and after another fault the calls fail. */
 const MARGINS_MS = [20, 300, 1_000];
 
-/** Call this after the workload is drawn, so that it does not depend on its random numbers. */
+/** Call this after the workload is drawn, so that the workload does not depend on this function's random numbers. */
 export function withCallResults(
   random: Random,
   base: ServerScenario,

@@ -43,7 +43,7 @@ export class Disruptions {
   electedAt = NEVER;
   /** True until the first fault or stop. */
   isFirstStart = true;
-  /** When a machine was last struck, as far as that is known. */
+  /** By machine, the latest time until which it is known to be struck. That time may be in the future. */
   readonly #struckUntil = new Map<string, number>();
   /** The servers that are struck until they report that they are ready. */
   readonly #unready = new Set<string>();
@@ -70,7 +70,7 @@ export class Disruptions {
     return this.#unready.has(machine) ? this.#now : (this.#struckUntil.get(machine) ?? NEVER);
   }
 
-  /** When any server was last struck. One that has been removed stays so. */
+  /** The latest time until which any server is struck. A server that has been removed stays struck. */
   get serversStruckUntil(): number {
     return Math.max(...[...this.#servers].map((server) => this.struckUntil(server)));
   }
@@ -123,7 +123,7 @@ export class Disruptions {
     if (output.type === 'line' && READY.test(output.text)) this.#onReady(server);
     if (output.type !== 'observed' || output.name !== READINESS) return;
     if (output.value === true) this.#onReady(server);
-    // A server that stops being ready for no reason excuses nothing.
+    // A server that stops being ready counts as struck only if some machine is, since nothing else excuses it.
     else if (this.#isAnyStruck()) this.#unready.add(server);
   }
 

@@ -44,6 +44,7 @@ export function histories(
   const restored = callsTo('Restored');
   const backup = allCalls.find(({ request }) => Object(request).op === 'backup');
   const { startStep: from = 0, endStep: to = 0 } = backup ?? {};
+  // The backup may or may not include a call that overlaps it, so such a call becomes unanswered.
   const backedUp = main
     .filter(({ startStep }) => startStep <= to)
     .map(
@@ -65,7 +66,10 @@ export function histories(
   );
 }
 
-/** The hash table's library does not report whether a deleted key existed, and hosts of 0.7.0 may misreport it. */
+/**
+ * Encodes a call to the hash table. Its library does not report whether a deleted key existed, and hosts of 0.7.0 may
+ * misreport it. Such a delete becomes a transaction that sets and deletes the key, whose reply fits every state.
+ */
 function encodeShtCall(
   call: ClientCall<ScriptRequest>,
   hasEarlierHosts: boolean,

@@ -27,7 +27,7 @@ export const scopesOf = ({ type }: ServiceDeployment): readonly ProbeScope[] => 
   ...(SCOPES[type] ?? []),
 ];
 
-/** With less, a server takes too long for each request to grant a lock with a short time to live. */
+/** Lower bounds for limits. Below them, requests take too long for a lock with a short time to live. */
 const MIN_VALUES: Readonly<Record<string, number>> = { logBytes: 3_000 };
 
 export const limitsIn = (scopes: readonly ProbeScope[]): readonly LimitChoice[] => [
@@ -43,7 +43,9 @@ export const limitsIn = (scopes: readonly ProbeScope[]): readonly LimitChoice[] 
 const SELDOM_REACHED =
   /^(?:merged|forgottenKey|respInFlight|clientOutbox|relayFrame|confirm|chunk|transferFrame|waiters|expiredAtOnce|tableBlockSize|packedEntries|delegationBytes)/;
 
-/** A server campaign has few behaviours in which to reach each limit. */
+/**
+ * Lowers a random subset of the limits, and the seldom reached ones more often, since a campaign has few behaviours.
+ */
 export function randomServerLimits(random: Random, choices: readonly LimitChoice[]): SmallLimits {
   const seldom = choices.filter(({ name }) => SELDOM_REACHED.test(name));
   return {
@@ -59,6 +61,6 @@ const isIn = (scope: ProbeScope, limit: string): boolean =>
 export const mayDelayExpiry = (small: SmallLimits = {}): boolean =>
   Object.keys(small).some((name) => !isIn('disk', name));
 
-/** They have the names of `StoreLimits`. */
+/** The lowered limits that affect the store's replies. Their names are those of the fields of `StoreLimits`. */
 export const storeLimitsIn = (small: SmallLimits = {}): SmallLimits =>
   Object.fromEntries(Object.entries(small).filter(([name]) => isIn('storeReplies', name)));

@@ -105,7 +105,7 @@ export function withMovedWrite(random: Random, scenario: ServerScenario): Server
   return { ...scenario, faults: [...faults], calls: calls.sort((a, b) => a.at - b.at) };
 }
 
-/** A store remembers too many clients for this. */
+/** Only the plain key-value service qualifies: the reply cache of a store holds too many clients to evict one. */
 export const canEvictClients = (
   { type }: ServiceDeployment,
   { kinds, duration, earlier }: ServerScenarioOptions,
@@ -122,7 +122,9 @@ const RETRY_AT_MS = 2_000;
 /** Until the writer has reconnected, and a little longer. */
 const LAST_READ_AT_MS = 5_000;
 
-/** A writer is cut off before it gets its reply. Others overwrite its key and evict it, and then it retries. */
+/**
+ * A writer is cut off before its reply. Others overwrite its key and evict it from the reply cache. Then it retries.
+ */
 export function withEvictedRetry(random: Random, scenario: ServerScenario): ServerScenario {
   const key = random.pick(KEYS);
   const at = EVICTED_WRITE_AT_MS;
@@ -153,7 +155,7 @@ export function withEvictedRetry(random: Random, scenario: ServerScenario): Serv
     ...scenario,
     faults: [...faults],
     calls: calls.sort((a, b) => a.at - b.at),
-    // With RSA keys, a client whose hello is late takes the server for the original's, and counts from 0.
+    // With RSA keys, a client whose server's hello is late assumes the original IronFleet, and numbers requests from 0.
     setup: { ...scenario.setup, keys: 'ed25519', limits },
   };
 }

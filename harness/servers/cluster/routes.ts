@@ -1,8 +1,9 @@
 /**
  * # The route of a call, and what may have disturbed it
  *
- * When a disruption is over, its effects on a client are not. The client may have to redial, and to find the leader.
- * Times are in milliseconds.
+ * `successCheck.ts` uses this to decide whether a call must succeed, and how soon. A *route* is the client, server and
+ * links that a call depends on; `disruptions.ts` defines *struck*. After a disruption, a client may still have to
+ * *redial* its connections, and to *search* for the leader. Times are in milliseconds.
  */
 import { match } from 'ts-pattern';
 import type { ClientCall } from '../../programs/history.ts';
@@ -17,7 +18,7 @@ const REDIAL_MS = 1_500;
 /** A client may take a follower for the leader until it searches again. */
 const SEARCH_MS = 11_000;
 
-/** Other calls may be answered without the leader. */
+/** The operations whose reply proves that the route reaches the leader. Others may be answered without it. */
 const REACHES_LEADER = ['get', 'set', 'delete', 'increment'];
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -31,14 +32,14 @@ export interface Route {
   readonly mayUseFollower: boolean;
   /** True if the client may not know that its connection has ended. */
   readonly mayBeHalfOpen: boolean;
-  /** True if the client has sent something to the leader at once. */
+  /** True if the client has sent a packet to the leader at the instant at which the call began. */
   isDirect: boolean;
 }
 
 const isChange = ({ client, text = '' }: ClientCall): boolean =>
   client === OPERATOR && /^(?:replace|let|move|rebalance)\b/.test(text);
 
-/** All connections to a Redis port share its route. */
+/** Identifies a route: by the server for a Redis command, since all its connections share one, else by the client. */
 const keyOf = ({ server, call }: Route): string => server ?? call.client;
 
 export class Routes {
@@ -130,8 +131,8 @@ export class Routes {
   }
 
   /**
-   * A client may take a follower for the leader after an election, and after it has had to repeat a request. An idle
-   * client learns of an election only by its next call.
+   * True if the client may still mistake a follower for the leader. That can follow an election or a repeated request.
+   * An idle client learns of an election only by its next call.
    */
   maySearch(route: Route): boolean {
     if (!this.#hasLeader || route.isDirect) return false;
@@ -149,13 +150,15 @@ export class Routes {
 
   #struckUntil({ call: { client }, server }: Route): number {
     const disruptions = this.#disruptions;
-    // A burst may use any Redis port.
+    // The bulk client may use any server's Redis port.
     const serverUntil =
       CLIENTS[client] === 'bulk' ? disruptions.serversStruckUntil : disruptions.struckUntil(server);
     return Math.max(disruptions.serviceStruckUntil, disruptions.struckUntil(client), serverUntil);
   }
 
-  /** A client that connects waits briefly for all servers. */
+  /**
+   * True if the call may depend on a follower: the client relays, or it connects and so waits briefly for all servers.
+   */
   #mayUseFollower(client: string): boolean {
     if (!this.#connected.has(client)) return true;
     return match(CLIENTS[client])

@@ -17,17 +17,18 @@ const setup = z.strictObject({
   servers: z.int().min(1).max(26),
   tls: z.boolean(),
   keys: keysField,
-  /** Whether servers keep data and record traces, and one additional server option. */
+  /** Whether servers keep their data on disk. */
   data: z.boolean(),
   trace: z.boolean(),
+  /** One additional server option, such as `window=8`. */
   option: z.string(),
   /** The main module of the last release, with which the servers begin. */
   earlier: z.string().optional(),
   /** The mutation of the protocol with which the traces are compared. */
   wrong: z.string().optional(),
-  /** The limits that are lowered. Without this field, hosts have no twins. */
+  /** The limits that are lowered. Even if empty, this turns on the comparison of hosts in `twins/hostTwin.ts`. */
   limits: smallLimits.optional(),
-  /** Whether the founders' keys are in a read-only folder, where no marker can be written. */
+  /** Whether the first servers' keys are in a read-only folder, so that no data marker can be written beside them. */
   hasReadOnlyKeys: z.boolean().optional(),
   /** Whether the operator cuts the power after commands. */
   cutsPower: z.boolean().optional(),
@@ -45,7 +46,7 @@ const setup = z.strictObject({
   audit: z.strictObject({ idleMs: z.int().min(1).max(10_000) }).optional(),
   /** Whether the audit resets all connections before the last calls. */
   resetsAgain: z.boolean().optional(),
-  /** The client whose last write is long. */
+  /** The client that writes a value of this length after the audit. */
   lastWrite: z.strictObject({ client: z.string(), bytes: z.int().min(0).max(1e7) }).optional(),
   /** The number of the bulk client's keys, and the lengths from which it draws those of its values. */
   bulk: z

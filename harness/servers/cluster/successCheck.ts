@@ -1,10 +1,11 @@
 /**
  * # A call succeeds, within a few round trips and flushes
  *
- * That holds unless a fault has struck the service, or the call's own client, server or link; see `routes.ts`. Each call
- * is judged when it ends. Whether a waiver holds does not depend on its outcome, so the counts show how many calls could
- * have been refused. The exceptions are a call whose client or session is closed, and one that a host has forgotten.
- * Times are in milliseconds.
+ * That holds unless a fault has struck the service, or the call's own client, server or link; see `routes.ts`. Each
+ * call is checked when it ends. A *waiver* (`waivers.ts`) is a named reason to skip the check, and the campaign counts
+ * its uses. A waiver does not depend on the call's outcome, so the counts show how many calls could have failed the
+ * check. The exceptions are a call whose client or session is closed, and one that a host has forgotten. Times are in
+ * milliseconds.
  */
 import { showCount } from '../../../impl/support/counts.ts';
 import type { ClientCall } from '../../programs/history.ts';
@@ -23,7 +24,7 @@ const IS_PROMPT = 'a call takes a few round trips and flushes while nothing is w
 const REQUEST_FORGOTTEN = 'have forgotten this request';
 const ANSWER_LOST = 'was lost and will not be resent';
 
-/** These are no calls of a user: tasks and probes repeat other calls, and the others are parts of one. */
+/** Operations that are not checked: tasks and probes repeat other calls, and the rest are parts of a larger call. */
 const UNCOUNTED = ['task', 'backup', 'probe', 'message', 'see', 'isHeld'];
 
 /** These wait for other clients, or make many requests. They have only the deadline of `deadlines.ts`. */
@@ -32,13 +33,13 @@ const UNTIMED = ['lock', 'watch', 'bulk', 'export'];
 /** A server delays the reply to a wrong password, and a client that pings does not read for a while. */
 const UNTIMED_COMMANDS = ['AUTH', 'PING'];
 
-/** A flush takes no longer than a packet. The count includes connecting, a relay, and a request that is in flight. */
+/** The latencies that a prompt call may take, each for a packet or a flush. This covers connecting and a relay. */
 const PROMPT_DELAYS = 30;
 /** The wait for a batch or a tick. */
 const PROMPT_MS = 100;
 /** With small limits, data travels in many parts. */
 const SMALL_LIMITS_FACTOR = 4;
-/** A longer value takes several windows. */
+/** A longer value needs several round trips, so its call need not be prompt. */
 const SHORT_BYTES = 4_096;
 /** How much longer a call may take that need not be prompt. */
 const SLACK_MS = 5_000;
@@ -139,7 +140,7 @@ export class SuccessCheck {
   /** Counts the call, and returns whether it must succeed. */
   #isRequired(pending: PendingCall, isStruck: boolean, error = ''): boolean {
     const { op, value = '' } = pending.request;
-    // The checker refuses a store that rejects any other value for its length.
+    // A value as long as the whole store must fail. `serverChecker.ts` checks that no shorter one fails for its size.
     const mustBeRejected = value.length >= (this.#limits['storeBytes'] ?? Number.POSITIVE_INFINITY);
     if (UNCOUNTED.includes(op) || mustBeRejected) return false;
     const waiver = isStruck ? 'recovery' : this.#waiverFor(pending, error);
@@ -174,8 +175,8 @@ export class SuccessCheck {
   }
 
   /**
-   * A reply is needed again only if its server had no connection to the client, or has dropped a message. A store's
-   * client then needs only its latest reply, and repeats its reads.
+   * True if the reply may be needed again after a cache has dropped it. That takes a lost connection or a dropped
+   * message. A store's client needs only its latest reply, and repeats its reads.
    */
   #mayLoseReply({ request, route }: PendingCall): boolean {
     const hasSmallCache = 'cachedBytes' in this.#limits;
@@ -185,7 +186,7 @@ export class SuccessCheck {
     return hasSmallCache && request.op !== 'get' && (mayDrop || mayRedial);
   }
 
-  /** Counts the call. */
+  /** Returns whether the tight bound applies, and counts the call for the waiver that could lift it. */
   #mustBePrompt({ request, route }: PendingCall): boolean {
     const hasLongValue = isLong(request.value) || isLong(route.call.reply);
     if (hasLongValue || 'flushBytes' in this.#limits || this.routes.mayDrop(route))

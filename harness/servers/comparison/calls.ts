@@ -1,8 +1,9 @@
 /**
  * # The calls of a load
  *
- * Two releases may order concurrent calls differently. So the cost of a call must not depend on the order: it reads
- * keys that were written before the first round, or writes keys of its own load and operation.
+ * A *load* (`scenario.ts`) is a series of calls by one client, derived from a seed. Two releases may order concurrent
+ * calls differently. So the cost of a call must not depend on the order: it reads *stored* keys, which were written
+ * before the first round, or writes keys of its own load and operation.
  */
 import { Random } from '../../simulator/random.ts';
 import type { Load, Operation } from './scenario.ts';

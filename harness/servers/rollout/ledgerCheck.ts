@@ -25,7 +25,7 @@ export interface Acknowledged {
 }
 
 export class LedgerCheck {
-  /** By the length of the ledger. */
+  /** What replies have shown about each entry, keyed by the ledger's length after that entry. */
   readonly #balances = new Map<number, Observation>();
   readonly #points = new Map<number, Observation>();
   readonly #ids = new Map<number, Observation>();
@@ -64,7 +64,9 @@ export class LedgerCheck {
     this.#length = Math.max(this.#length, length);
   }
 
-  /** The requests and their order must stay. Returns how many balances need not. */
+  /**
+   * Forgets balances and points, which new code may change, but not the requests. Returns how many balances it forgot.
+   */
   forgetBalances(): number {
     const { size } = this.#balances;
     this.#balances.clear();

@@ -39,7 +39,7 @@ export const LEDGER: ServiceDeployment = {
   tasks: [],
 };
 
-/** The operator marks this before each start or stop. */
+/** The event that the operator emits before it starts or stops a server. Faults wait for it. */
 export const STEP = 'takes a step';
 
 export const scenario = z.strictObject({
@@ -66,10 +66,10 @@ export interface ScenarioOptions {
   readonly episodes: readonly EpisodeKind[] | undefined;
 }
 
-/** Faults follow the operator's steps, so they end with its episodes instead. */
+/** Later than any behaviour ends. Faults are triggered by the operator's steps, so they have no fixed end. */
 const HEALS_AT = 1e9;
 
-/** A crash is listed more often. After a power cut, a server waits 10 s for its lease. */
+/** The weights of faults; the default is 1. Crashes are cheaper than power cuts, after which a server waits 10 s. */
 const FREQUENCIES: Partial<Record<FaultKind, number>> = { crash: 5 };
 
 export const MAX_FAULT_DELAY_MS = 400;
@@ -77,7 +77,7 @@ export const MAX_FAULT_DELAY_MS = 400;
 export function randomScenario(random: Random, options: ScenarioOptions): RolloutScenario {
   const servers = options.servers ?? random.pick([3, 3, 3, 3, 5]);
   const deployments = EPISODES.filter((kind) => kind !== 'peak' && kind !== 'throwing');
-  // A later start would replay all the work of the peak.
+  // A peak comes last, because a server that started after it would replay all its slow requests.
   const episodes = options.episodes ?? [
     ...Array.from({ length: 1 + random.below(3) }, () => random.pick(deployments)),
     ...(random.happens(0.1) ? (['throwing'] as const) : []),

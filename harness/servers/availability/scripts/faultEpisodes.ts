@@ -10,7 +10,7 @@ import { GIVE_UP_MS } from './workload.ts';
 /** Clients have found the leader after this time. */
 const WARM_UP_MS = 1_000;
 
-/** Connections to the leader die silently: a client's, or a follower's, whose Redis port has a client. */
+/** Silently drops a client's or a follower's connections to the leader. That follower serves a Redis client. */
 export async function deadConnection(
   context: EpisodeContext,
   episode: EpisodeOf<'deadConnection'>,
@@ -25,7 +25,7 @@ export async function deadConnection(
   reporter.note(`${count} of the connections between ${machine} and ${leader} die silently`);
   if (count > 0) reporter.meet(machine === follower ? 'deadServer' : 'deadClient');
   await sleep(RECOVERY_MS);
-  // Without a minority of the others, the leader needs its connection to the follower.
+  // Stop as many other followers as a quorum allows, so that the leader needs its connection to this follower.
   const isNeeded = machine === follower && setup.service === 'store';
   const stopped = isNeeded ? others.slice(0, Math.floor((setup.servers - 1) / 2)) : [];
   await Promise.all(stopped.map((name) => cluster.stop(name)));
@@ -36,7 +36,7 @@ export async function deadConnection(
 
 const PROBE_MS = 1_000;
 
-/** A follower's flushes hang. A host of the hash table flushes only for its own keys, so there it is their owner. */
+/** Makes a follower's flushes hang. In the hash table only the keys' owner (`leader`) flushes, so its flushes hang. */
 export async function hungDisk(
   { shell, setup, cluster, reporter }: EpisodeContext,
   episode: EpisodeOf<'hungDisk'>,

@@ -59,7 +59,7 @@ const SHOWN_ACTIONS = 6;
 export class Audit {
   readonly #shell: Shell;
   readonly #members: readonly string[];
-  /** The further members, which stay silent or stopped. */
+  /** The members that stay silent or stopped. They are not in `#members`. */
   readonly #lost: ReadonlySet<string>;
 
   constructor(shell: Shell, members: readonly string[], lost: ReadonlySet<string> = new Set()) {
@@ -98,7 +98,7 @@ export class Audit {
     });
   }
 
-  /** Call when no client has a call. Much that is counted for a connection is forgotten when it closes. */
+  /** Call while clients are idle but still connected, because closing a connection discards its counters. */
   async checkBacklogs(clients: readonly string[]): Promise<void> {
     const open = clients.filter((name) => this.#shell.isRunning(name));
     await this.#eventually('idle clients and servers are connected, and empty their queues', () => {
@@ -134,7 +134,9 @@ export class Audit {
       waivesIf(this.#shell, 'halfOpen', withHalfOpen.has(server));
   }
 
-  /** Falsifies one member's checksum, which all must report. Its state stays, because the data is checked later. */
+  /**
+   * Falsifies one replica's checksum, and requires all members to report it. Its state stays intact for later checks.
+   */
   async #checkPlantedDivergence(): Promise<void> {
     const views = this.#views.filter(({ replica }) => replica?.observer.executed !== undefined);
     const replica = views[randomInt(Math.max(1, views.length))]?.replica;
@@ -211,7 +213,7 @@ export class Audit {
   }
 }
 
-/** What the replica still does for clients and operators. A repeated request changes nothing, and bypasses the twin. */
+/** Yields each way in which the replica still serves: it is ready, would make a backup, or answers a cached request. */
 function* servicesOf(replica: Replica): Generator<string> {
   if (replica.status.notReadyReason?.() === undefined) yield 'It is ready.';
   if (replica.administration.backupObstacle() === undefined) yield 'It would make a backup.';
@@ -220,6 +222,7 @@ function* servicesOf(replica: Replica): Generator<string> {
   const [src, { seqno }] = cached;
   const bytes = marshal({ type: 'request', seqno, request: new Uint8Array(0) });
   const io = offlineIo({ src, bytes });
+  // A repeated request changes nothing. The prototype's method bypasses the wrapper of `../twins/hostTwin.ts`.
   Object.getPrototypeOf(replica).step.call(replica, io, 'packet');
   if (io.sent.length > 0) yield 'It answers from its reply cache.';
 }

@@ -22,7 +22,7 @@ import { failIfAny, waivesIf } from './verdicts.ts';
 
 export const TRUE_REPORT = 'what a command reports is true when it reports it';
 
-/** Create one just before its command starts. */
+/** What a command's line of success asserts about the servers. Create it just before the command starts. */
 export interface Claim {
   /** The machine that runs the command. Default: the operator's. */
   readonly machine?: string;
@@ -133,7 +133,7 @@ export function replaced(shell: Shell, members: readonly string[], old: string):
   };
 }
 
-/** The result returns true if the operator may have failed to reach the server since this call. */
+/** Returns a function that is true if the operator may have failed to reach the server since this call. */
 function watchReachability(shell: Shell, server: string): () => boolean {
   const { program } = shell.inspect(server);
   if (program === undefined || !viewOf(shell, server)?.steps) return () => true;

@@ -20,7 +20,7 @@ export function* laggingReplicas(views: Views): Iterable<string> {
       yield `${view.name} has executed ${plural(operationOf(view), 'operation')}, and ${ahead.name} ${operationOf(ahead)}.`;
 }
 
-/** The replicas must have executed the same number of operations. */
+/** Compares the replicas' states. Call it only when they have executed the same number of operations. */
 export function* differingReplicas([first, ...others]: Views): Iterable<string> {
   if (first?.replica === undefined) return;
   const expected = replicatedFacts(first.replica);
@@ -69,7 +69,7 @@ function replicaGauges(replica: Replica): Gauges {
   };
 }
 
-/** A host keeps its unacknowledged replies for a client that may return. */
+/** Unacknowledged replies to clients do not count, because a host keeps them in case the client returns. */
 const tableGauges = ({ peers, constants, received }: PacedHost): Gauges => ({
   'unprocessed messages': Number(received !== undefined),
   'unacknowledged messages to hosts': [...peers]
@@ -82,7 +82,7 @@ const nonzero = (machine: string, gauges: Gauges): readonly string[] =>
     .filter(([, value]) => value !== 0)
     .map(([gauge, value]) => `${machine} still has ${gauge}: ${value}.`);
 
-/** For servers and clients, when all calls have ended. */
+/** The queues of servers and clients that are not empty. Call it when all calls have ended. */
 export function* backlogs(views: Views): Iterable<string> {
   for (const view of views) {
     for (const read of view.backlogs) yield* nonzero(view.name, read());
@@ -91,7 +91,7 @@ export function* backlogs(views: Views): Iterable<string> {
   }
 }
 
-/** For servers, when all clients have left. */
+/** The resources that servers have not released. Call it when all clients have left. */
 export function* heldResources(views: Views): Iterable<string> {
   for (const { name, gauges } of views) for (const read of gauges) yield* nonzero(name, read());
 }

@@ -4,20 +4,20 @@ import { z } from '../../../../impl/zod.ts';
 
 /** In a service with users, each client is the user of its name. */
 export const LOCK_USERS = ['client1', 'client2', 'client3', 'client4'];
-/** Changes their rights. */
+/** The client that changes the rights of `LOCK_USERS`. */
 export const GRANTER = 'granter';
 export const LOCK_CLIENTS = [...LOCK_USERS, GRANTER];
 
 /** The deadlines of `properties.ts` are those of servers with this heartbeat period. */
 export const HEARTBEAT_MS = 150;
 
-/** A holder tolerates 10 % between its clock and the leader's. */
+/** The clock drift in these scenarios. Two opposite drifts stay within the 10 % that a lock's holder tolerates. */
 export const DRIFT_PERCENT = 4;
 
 /** The length of a fault that clients must work around instead of waiting for its end. */
 export const OUTAGE_MS = 12_000;
 
-/** This budget for changes has room for the keys of all changes in flight. */
+/** A small limit on the changes that the store keeps for watches. The keys of all changes in flight still fit. */
 export const SMALL_CHANGES_BYTES = 4_000;
 
 /** The prefix of all their keys. No other client writes there. */
@@ -47,7 +47,7 @@ export const lockAction = z.strictObject({
   /** When the client gives up the call. */
   timeout: time.optional(),
   user: z.string().optional(),
-  /** A `grant` without it revokes the right, so that the user may write again. */
+  /** The right that a `grant` sets. Without it, the user's rule is removed, so that the user may write again. */
   access: z.enum(['none', 'read', 'write']).optional(),
 });
 

@@ -1,8 +1,10 @@
 /**
  * # What programs can rely on, beyond a linearizable history
  *
- * Each property is stated on calls of the library, and shares no code with the store. It yields the calls of each
- * counterexample, with the offending one last.
+ * Each property is a generator, named by its clause, that yields the calls of each counterexample, with the offending
+ * one last. It reads the library calls of `calls.ts`, and shares no code with the store. Besides the scheduled calls,
+ * `see` is a change that a watch has yielded, and `isHeld` is a holder's check of its lock. Both have the `id` of their
+ * watch or lock. A successful lock call returns its token, a number.
  */
 import type { Access } from '../../../../impl/store/users.ts';
 import {
@@ -37,6 +39,7 @@ const overdue = (
   calls: readonly ObservedCall[],
 ): Overdue => ({ calls, client, due });
 
+/** The factor by which a duration on the slowest clock is longer in real time. */
 const SLOWEST = 1 / (1 - DRIFT_PERCENT / 100);
 
 /** Generous for handshakes, requests and renewals, but too few for polling in a loop. */
@@ -93,7 +96,7 @@ function blocksUntil(timeline: Timeline, lock: ObservedCall): number {
   return (own[0]?.at ?? end) + SLOWEST * (lock.ttl ?? 0) + promptMs;
 }
 
-/** Yields each write that a fast reader had not seen when it was due, with the watch and that time. */
+/** Yields each write that a watch without `holdMs` has not seen within `allowedMs`, with the watch and the deadline. */
 function* unseenWrites(timeline: Timeline, allowedMs: (client: string) => number) {
   for (const watch of timeline.callsOf('watch').filter(({ holdMs }) => !holdMs)) {
     const seen = timeline.callsOf('see').filter(({ id }) => id === watch.id);

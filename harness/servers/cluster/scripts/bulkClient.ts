@@ -31,7 +31,9 @@ import { Suspension } from './suspension.ts';
 
 type Value = string | undefined;
 
-/** Impatient callers all cancel soon, as in an overload. Of careless ones, a few do, and a few make invalid calls. */
+/**
+ * How a burst's callers behave. Impatient ones all cancel soon. Of careless ones, a few cancel or make invalid calls.
+ */
 const CALLERS = ['patient', 'patient', 'careless', 'careless', 'impatient'] as const;
 type Callers = (typeof CALLERS)[number];
 
@@ -125,7 +127,9 @@ class BulkClient {
     });
   }
 
-  /** A pipe closes its side of a Redis connection, and then waits for all replies. */
+  /**
+   * Reads as a shell pipeline would: sends all commands, half-closes the Redis connection, and waits for the replies.
+   */
   async readThroughPipe(): Promise<void> {
     const { service, resp } = directory();
     if (resp.length === 0) return;
@@ -203,7 +207,7 @@ class BulkClient {
     return randomBelow(4) > 0 ? { timeout } : { signal: AbortSignal.timeout(timeout) };
   }
 
-  /** Takes the outcomes in the order of their calls. */
+  /** Checks a read, or records a write. Pass the outcomes in the order of their calls. */
   #apply({ op, key, value }: KeyRequest, outcome: unknown): void {
     const written = op === 'set' ? value : undefined;
     if (isBug(outcome)) throw outcome;

@@ -1,4 +1,10 @@
-/** # The operator's tasks with whole machines. Times are in milliseconds. */
+/**
+ * # The operator's tasks with whole machines. Times are in milliseconds.
+ *
+ * The operator silences, copies, clones, reverts or reinstalls machines. A *stale* server runs from cloned, reverted or
+ * empty data. Its peers, which record each *start* (run) of a server, must refuse it. A new server is *admitted* once
+ * enough peers have recorded its store. A *marker* is a file beside a server's key that names its data folder.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HOME, type SavedFiles } from '../../../programs/worldMessages.ts';
 import { type ServerView, viewsOf } from '../audit/serverView.ts';
@@ -54,14 +60,14 @@ export async function silenceMachine(
   await sleep(randomBelow(REDIAL_MS));
 }
 
-/** Leaves out the lock on the data folder, for which the next start would wait 10 s. */
+/** Copies a machine's files, except the lock on the data folder, for which the next start would wait 10 s. */
 function snapshotOf({ shell }: TaskRunner, machine: string): SavedFiles {
   const { files, bytes } = shell.takeSnapshot(machine);
   const isKept = (path: string) => path.startsWith(HOME) && !/\/(?:lock|lease)-/.test(path);
   return { bytes, files: files.filter(([path]) => isKept(path)) };
 }
 
-/** Holds a drill: copies all machines at one instant, starts the copies at other addresses, and writes to them. */
+/** Copies all machines at one instant, starts the copies at other addresses, and writes to them. */
 export async function copy(runner: TaskRunner): Promise<void> {
   const { script, shell, cluster } = runner;
   const servers = shuffled(cluster.servers);
@@ -76,7 +82,7 @@ export async function copy(runner: TaskRunner): Promise<void> {
     cluster.launchStray(copyOf(machine), own);
     await sleep(randomBelow(REDIAL_MS));
   }
-  // The live history does not have this value.
+  // If this value reached the live service, the check of its history would fail.
   const args = ['kv', 'set', cluster.serviceFile, pick(KEYS) ?? '', 'of the copy'];
   const write = () => runner.run([...args, ...keyOption(script, cluster.service)], client);
   await runner.task('write to the copy', write);
@@ -104,7 +110,7 @@ export async function clone(runner: TaskRunner): Promise<void> {
   const [original, server] = pick([...runner.cluster.servers]) ?? [];
   if (original === undefined || server === undefined || runner.cluster.servers.size < 2) return;
   const restarts = randomBelow(2) === 0;
-  // To a peer that has lost the original, a clone of its current start is the original after a crash.
+  // During faults, a peer could not distinguish such a clone from the original after a crash. So wait for their end.
   if (!restarts) await sleepUntil(runner.script.healsAt);
   runner.shell.restoreSnapshot(CLONE, snapshotOf(runner, original));
   if (restarts) await restartAfterFaults(runner, original, server);
@@ -219,7 +225,7 @@ interface StaleServer {
   readonly original: string;
   readonly machine: string;
   readonly server: Server;
-  /** Only the stale server announces a lower checkpoint. */
+  /** An operation number that the original has reached. A heartbeat with a lower one is from the stale server. */
   readonly checkpoint: number;
 }
 
@@ -241,7 +247,7 @@ async function runStale(runner: TaskRunner, stale: StaleServer): Promise<void> {
   cluster.launchStray(machine, stale.server);
   const timer = setInterval(checkPeers, POLL_MS);
   await runner.task(`see ${kind} exit`, async () => {
-    // After a crash, it has a start that the original lacks.
+    // Sometimes crash the stale server, so that its data records a start that the original's lacks.
     if (randomBelow(3) === 0) {
       await sleep(randomBelow(REDIAL_MS));
       await shell.inject({ kind: 'crash', program: machine, for: 0, by: 0 });

@@ -1,8 +1,10 @@
 /**
  * # The operator
  *
- * Starts the servers, and performs the tasks of `operatorTasks.ts`, concurrently with clients and faults. A failed
- * command is retried. Finally it audits the servers, checks that all are serving, reads all keys, and stops them.
+ * The script of the machine that plays a human operator. It starts the servers, and performs the tasks of
+ * `operatorTasks.ts`, concurrently with clients and faults. A failed task is retried. After the last fault, it runs the
+ * *audit* of `../audit/audit.ts`, which inspects the servers' memory, if the setup has one. Finally it checks that all
+ * servers are serving, reads all keys, and stops them.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../../impl/store/client/storeClient.ts';
@@ -57,7 +59,7 @@ export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
 async function deploy(runner: TaskRunner): Promise<void> {
   const { cluster } = runner;
   const { setup, served, cli } = runner.script;
-  await sleep(1); // Clients listen for their signal by then.
+  await sleep(1); // Lets the clients install their handlers for SIGHUP, which announces the servers.
   const isEarlierStore = setup.earlier !== undefined && served.type === 'IronRSLStore';
   if (isEarlierStore) cluster.suspended = runner.script.clients;
   await cluster.startAll(setup.earlier ?? cli, []);
@@ -66,7 +68,7 @@ async function deploy(runner: TaskRunner): Promise<void> {
   cluster.resumeClients();
 }
 
-/** A new store of 0.7.0 rejects most requests until all its servers have met. */
+/** Waits until the store accepts all requests. In release 0.7.0, that needs all its servers to have connected. */
 function awaitStoreVersion({ script, cluster }: TaskRunner): Promise<void> {
   const key = loginKey(script, cluster.service, 'admin1');
   return retryUntilSuccess(async () => {
@@ -77,7 +79,7 @@ function awaitStoreVersion({ script, cluster }: TaskRunner): Promise<void> {
   });
 }
 
-/** Lets the Redis clients that have no user of their own log in. */
+/** If the service has users, sets the password of `APP_USER`. Redis clients without a user of their own use it. */
 async function setPassword(runner: TaskRunner): Promise<void> {
   const { cluster } = runner;
   const key = loginKey(runner.script, cluster.service, 'admin1');
@@ -124,7 +126,7 @@ async function checkServing(runner: TaskRunner): Promise<void> {
     await runner.task('poll all servers for their status', () => pollStatus(runner));
 }
 
-/** `status` must fail while a member is lost. */
+/** Runs `ironfleet status`. It must succeed, or exit with code 1 if the operator has given up a member. */
 async function pollStatus({ script, shell, cluster }: TaskRunner): Promise<void> {
   const result = await shell.run(
     shell.name,
@@ -141,6 +143,7 @@ async function checkAndStop(runner: TaskRunner): Promise<void> {
   const resp = script.setup.audit ? [] : cluster.directory().resp;
   for (const [serverIndex, server] of resp.entries()) {
     const client = new ScriptedClient(script, shell, 'redis', server);
+    // Without an audit, the servers share the final reads, so that each key is read once.
     const keys = [...KEYS, ...COUNTERS].filter((_, index) => index % resp.length === serverIndex);
     await runner.task(`read at ${server}`, () => client.readAll(keys));
     client.close();
@@ -153,14 +156,14 @@ async function checkAndStop(runner: TaskRunner): Promise<void> {
   }
   if (script.setup.sessions?.login === 'users' && script.setup.cutsPower && randomBelow(2) === 0)
     await runner.task('add a user', () => addUser(runner));
-  // The lock's hosts pass it on for ever.
+  // Lock servers keep passing the lock around and never become idle, so only their resources are audited.
   if (script.served.type === 'IronLock') await runner.audit?.checkRelease();
   else if (script.setup.audit)
     await runner.audit?.checkAll(script.setup.audit.idleMs, script.setup.limits);
   await runner.task('stop the servers', () => cluster.stopAll());
 }
 
-/** The model of sessions does not know this user, so the clients must have exited. */
+/** Checks that the files of `users add` survive a power cut. Session clients must have exited: they check the users. */
 async function addUser(runner: TaskRunner): Promise<void> {
   const { cluster } = runner;
   const name = `user${randomBelow(2 ** 32)}`;

@@ -1,9 +1,11 @@
 /**
  * # The checks of a session scenario
  *
- * The first checks look at one call or stream, and name a wrong right or notification. The last one finds an order of
- * all calls in which the model gives the same replies. The model reads only the keys that it asks the rights for, so
- * no reply depends on a key that its user may not read. The revision and the number of keys are public.
+ * A *session* client uses transactions, watches or subscriptions as a user with changing rights. `checkSessions` splits
+ * its calls into *atoms* (`model.ts`), and checks rights, watches and subscriptions one at a time, for precise
+ * messages. Then `linearize.ts` finds an order of all atoms in which the model returns the same replies. The model
+ * reads only the keys whose rights it checks, so no reply may depend on others. The revision and the number of keys are
+ * public.
  */
 
 import {
@@ -108,7 +110,7 @@ function checkRights(
   accounts: Timeline<Accounts>,
   reach: (goal: string) => void,
 ): void {
-  // A client remembers that servers have rejected its key.
+  // A client remembers that servers have rejected its key, so a removal at any earlier step explains a rejection.
   const isRejected = matches(REJECTED, reply);
   const needed = isRejected ? {} : needs;
   if (reply === undefined || needed === undefined) return;

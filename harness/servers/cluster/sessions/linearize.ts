@@ -1,10 +1,11 @@
 /**
  * # The search for one order of all calls
  *
+ * A depth-first search for a linearization of *atoms*, the parts of calls that take effect at one instant (`model.ts`).
  * Rights and transactions join all keys into one partition, which is too large for a blind search. So the replicas
- * report the key of each revision, and the search tries only orders that make these changes. A wrong report cannot hide
- * a violation: the model computes every reply by itself. Changes without a revision must precede every call that reads
- * a revision.
+ * report the key of each revision (the *log*), and the search tries only orders that make these changes. A wrong report
+ * cannot hide a violation: the model computes every reply by itself. A new store makes *unnumbered* changes, without a
+ * revision. They must precede every call that reads a revision.
  */
 import {
   type Change,
@@ -29,7 +30,7 @@ interface Node {
 const endOf = ({ reply, call }: Atom): number =>
   reply === undefined ? Number.POSITIVE_INFINITY : (call.endStep ?? 0);
 
-/** A node, and its most urgent atom. */
+/** A node at which the search may be stuck, and its enabled atom whose call ends first. */
 interface DeadEnd {
   readonly node: Node;
   readonly atom: Atom;
@@ -48,7 +49,7 @@ const precedes = (earlier: Atom, later: Atom): boolean =>
   // A login does not wait for earlier commands.
   && (later.needs !== undefined || endOf(earlier) <= later.call.startStep);
 
-/** The atoms that may take effect next, the most urgent first. */
+/** The atoms that may take effect next, sorted by the end of their calls. */
 function enabledIn({ rest }: Node): readonly Atom[] {
   const enabled: Atom[] = [];
   const started: Record<string, Atom[]> = {};
@@ -64,7 +65,7 @@ function enabledIn({ rest }: Node): readonly Atom[] {
   return enabled.sort((a, b) => endOf(a) - endOf(b) || 0);
 }
 
-/** Executes an atom once for each sequence of choices. */
+/** Executes an atom once for each sequence of results of `Execution.choose`, the model's nondeterministic choice. */
 function outcomesOf(atom: Atom, state: State): readonly Outcome[] {
   if (atom.needs && denialReason(state.accounts, atom.user, atom.needs))
     return [{ reply: DENIED, state, changes: [] }];
@@ -104,6 +105,7 @@ export class Linearizer {
 
   /** Throws a {@link SessionFault} if there is no order. Returns false if the search is too long. */
   check(all: readonly Atom[]): boolean {
+    // An unanswered atom matters only if it may change the state: a write, or an administrator's request.
     const rest = all.filter(
       ({ reply, needs, user }) =>
         reply !== undefined || (needs ? needs.writes?.length : user === undefined),
@@ -140,6 +142,7 @@ export class Linearizer {
           .filter((after) => each.reply !== undefined || after !== node.state)
           .map((after) => ({ state: after, rest: node.rest.filter((other) => other !== each) })),
       );
+      // The store's own steps: a key expires, or the store begins to number its changes.
       const internal = hasRevisions
         ? this.#afterExpiry(node)
         : [{ ...node, state: { ...node.state, hasRevisions: true } }];

@@ -51,7 +51,7 @@ export const NO_TTL = Number.POSITIVE_INFINITY;
 export class Execution {
   state: State;
   changes: readonly Change[] = [];
-  /** The search tries both results. */
+  /** Makes a nondeterministic choice. The search of `linearize.ts` tries both results. */
   readonly choose: () => boolean;
 
   constructor(state: State, choose: () => boolean) {
@@ -75,7 +75,9 @@ export class Execution {
     return Math.abs(this.ttl(key) - ttl) < TOLERANCE_MS ? this.choose() : this.ttl(key) < ttl;
   }
 
-  /** A time to live that is about the same may have been renewed, or have fallen faster than a server expects. */
+  /**
+   * Whether a key's time to live has changed. If it is about the same, the model cannot know, and allows both results.
+   */
   hasOtherTtl(key: string, earlier: number): boolean {
     const ttl = this.ttl(key);
     if (ttl === NO_TTL && earlier === NO_TTL) return false;
@@ -128,7 +130,7 @@ export class Execution {
   }
 }
 
-/** The meaning of a request. Without `needs`, no rights apply. */
+/** What a request does in the model. `needs` lists the keys that it accesses; without it, no rights are checked. */
 export interface Effect {
   readonly needs?: Needs | undefined;
   /** True if every later change must have a revision. */
@@ -141,8 +143,9 @@ export const constant = (reply: Expected): Effect => ({ run: () => reply });
 /** A call, or a part of one, that takes effect at one instant. */
 export interface Atom extends Effect {
   readonly call: ClientCall;
-  /** The call in a violation, and the property that a wrong reply violates. */
+  /** The call, as a violation shows it. */
   readonly text: string;
+  /** The property that a wrong reply violates. */
   readonly clause: string;
   /** The atoms of a connection take effect in order. */
   readonly connection: string;

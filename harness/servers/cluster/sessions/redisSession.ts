@@ -1,8 +1,9 @@
 /**
  * # The meaning of the commands of one Redis connection
  *
- * A connection's login, transaction and subscriptions follow from its commands and their replies. Where a reply is
- * missing, the model assumes what lets later commands do the most, since these are unanswered too.
+ * Replays a connection's commands, tracks its login, transaction and subscriptions, and turns each command into
+ * *atoms*: steps of the model in `model.ts`, each with an *effect* that computes the expected reply. Where a reply is
+ * missing, the model assumes the outcome that lets later commands do the most, since these are unanswered too.
  */
 import type { ClientCall } from '../../../programs/history.ts';
 import {
@@ -48,7 +49,7 @@ class Transaction {
   readonly keys = new Set<string>();
   bytes = 0;
   isAborted = false;
-  /** The revision of a `WATCH` matters only if an `EXEC` reports a result. */
+  /** True if `EXEC` has returned a result. Only then does the model record the revision of each `WATCH`. */
   isDecided = false;
 }
 
@@ -79,7 +80,7 @@ export class RedisSession {
     return this.#settings.protocol === '2' && this.#active.length > 0;
   }
 
-  /** Takes the connection's next command. */
+  /** Returns the atoms of the connection's next command, or none if it was certainly not executed. */
   atomsOf(call: Call): readonly Atom[] {
     const { words, connection } = call.request;
     const [name = ''] = words;
@@ -201,6 +202,7 @@ export class RedisSession {
     if (isError(reply)) transaction.isAborted = true;
     else transaction.watches.push({ id, keys });
     const needs = { reads: keys };
+    // A key that is already watched keeps the time to live that its first `WATCH` saw.
     const fresh = keys.filter((key) => !transaction.keys.has(key));
     const hasRevision = !isError(reply) || reply.error.startsWith(TOO_LARGE_ERROR);
     for (const key of hasRevision ? keys : []) {
@@ -244,6 +246,7 @@ export class RedisSession {
           const changes = this.#log.slice(watch.since, store.state.revision);
           if (changes.some(({ key }) => keys.includes(key))) return true;
           if (watch.ttls.some(([key, ttl]) => store.hasOtherTtl(key, ttl))) return true;
+          // A store that has forgotten changes cannot rule out a conflict, so `EXEC` may fail without one.
           return mayForget && (changes.length > 0 || this.#history.isPartial) && store.choose();
         });
         return failed.length > 0 ? null : queue.map(({ effect }) => effect.run(store));

@@ -119,7 +119,11 @@ function notificationsFor({ history, log }: StreamContext, session: RedisSession
   });
 }
 
-/** Messages have no revisions, so this keeps all positions among the notifications that the subscriber may be at. */
+/**
+ * Checks a subscriber's messages against the list of all notifications that it may get. Messages have no revisions, so
+ * `positions` has every index in that list that it may have reached. A message may skip only notifications that are not
+ * *due*; one is due if the subscription and the right to read its key certainly held.
+ */
 export function checkSubscriber(
   context: StreamContext,
   connection: string,

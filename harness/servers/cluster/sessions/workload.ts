@@ -62,7 +62,7 @@ export function withSessions(
     if (workload.kinds.includes('pause') && at + length < base.healsAt && random.happens(0.3))
       faults.push({ kind: 'pause', program: `server${rounds.server + 1}`, at, for: length, by: 0 });
   }
-  // The model of sessions has no budget.
+  // The model of sessions does not allow for a full store.
   const { storeBytes: _, ...limits } = base.setup.limits ?? {};
   return {
     ...base,
@@ -80,7 +80,7 @@ class Rounds {
   readonly #login: SessionSetup['login'];
   readonly #focus: Focus;
   readonly #hasSlowReaders: boolean;
-  /** A restored service adds the users of its service file again. */
+  /** False if the scenario restores a backup, because a restored service adds the users of its service file again. */
   readonly #mayRemoveUsers: boolean;
   /** The seeds of the rounds that are repeated, if any are. */
   readonly #seeds: readonly number[];
@@ -183,6 +183,7 @@ class Rounds {
     this.#push(ADMIN, at + 0.8 * ROUND_MS, audit);
   }
 
+  /** Schedules Redis commands. `slot` selects one of the user's connections; slot 0 is the one for subscriptions. */
   #send(user: string, at: number, slot: number, commands: string[][]): void {
     const random = this.#random;
     const credentials =

@@ -1,9 +1,10 @@
 /**
  * # The durable part of a replica
  *
- * It is the acceptor, the executor with its reply cache and members, and the highest ballot started. The other roles
- * are volatile, so the copy is given their decisions: which batch to execute, which requests were forwarded, and where to
- * truncate the log.
+ * `hostTwin.ts` restores a replica's snapshot into a copy, repeats the replica's next steps on it, and compares the
+ * two. The compared state is the acceptor, the executor with its reply cache and members, and the highest ballot
+ * started. The other roles are volatile, so the copy is given their decisions: which batch to execute, which requests
+ * were forwarded, and where to truncate the log.
  */
 import type { ServiceClass } from '../../../../impl/apps/service.ts';
 import { NO_STORAGE } from '../../../../impl/framework/durable.ts';

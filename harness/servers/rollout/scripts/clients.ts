@@ -22,11 +22,14 @@ const NORMAL = { load: 0.5, recovery: 2, duration: 1 };
 const MIN_GOODPUT = 0.5;
 const OFFER_INTERVAL_MS = 20;
 
-/** An undo takes `loadMs`. The failing client has `calls` in flight, and the rates are measured after its first ones. */
+/**
+ * A server undoes a call that throws by loading a snapshot, which takes `loadMs`. The failing client keeps `calls` in
+ * flight. The healthy client's rate is measured after `warmUpMs`.
+ */
 const THROWING = { loadMs: 50, calls: 8, warmUpMs: 1_500, measuredMs: 1_500, gapMs: 20 };
 
 export class Clients {
-  /** Some deposits need this version. */
+  /** The version of the ledger's requests that a quarter of the writes require. The others require version 1. */
   version = 1;
   readonly #shell: Shell;
   readonly #serviceFile: string;

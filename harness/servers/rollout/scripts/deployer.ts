@@ -1,8 +1,9 @@
 /**
  * # Starting and stopping releases of the ledger
  *
- * A supervisor restarts a server that has crashed or was refused. The operator sees what a real one would: the servers'
- * messages and `/readyz`. It follows the advice of a rejection to the letter.
+ * A server that would replay its log with changed code may refuse to start. It then prints a *rejection*, with advice
+ * such as to start the previous code first, and a supervisor restarts it, as after a crash. The operator sees only the
+ * servers' messages and `/readyz`, and follows the advice exactly. `episodes.ts` combines these steps.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FAULTS, type Fault } from '../../../programs/scenario.ts';
@@ -170,6 +171,7 @@ export class Deployer {
     failIfAny(this.runner.shell, clause, rejections);
   }
 
+  /** Reports a violation if servers were rejected in more rounds than this episode has had crashes. */
   #requireCause(round: number): void {
     const crashes = this.episodeFaults.filter(({ kind }) => FAULTS[kind].mayKill);
     if (round > crashes.length)
