@@ -63,6 +63,7 @@ function findImpossibleRead(
   const open = new Set<number>();
   const reads = new Map<number, { readonly sumBefore: number; readonly concurrent: number[] }>();
   for (const event of events) {
+    // An event is the index of a call for its invocation, and `~index` for its completion.
     const call = event < 0 ? ~event : event;
     const { reads: isRead, value } = meaningOf(ops[call] as number);
     if (event >= 0 && isRead) reads.set(call, { sumBefore: completedSum, concurrent: [...open] });
@@ -210,7 +211,7 @@ class Search {
     if (!reads) this.#sum += value;
   }
 
-  /** Yields the possible continuations: some additions followed by a read, or the addition that is due. */
+  /** Yields the possible continuations: some additions and a read, or the addition that completes first (`due`). */
   *#choices({ additions, reads, due, limit }: Frontier): Generator<readonly number[]> {
     const { reads: isRead, value: dueAmount } = this.#opOf(due);
     const groups = this.#groupsOf(additions, limit);
@@ -268,6 +269,7 @@ class Search {
     return true;
   }
 
+  /** A `choice` is the index of a call or, if negative, `~kind` for one of the equal calls of unknown outcome. */
   #opOf(choice: number): CounterOp {
     const { ops, unanswered } = this.#timeline;
     return this.#meaningOf((choice < 0 ? unanswered[~choice]?.op : ops[choice]) as number);

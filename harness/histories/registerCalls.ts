@@ -20,13 +20,13 @@ interface Operation {
   readonly isNilRead: boolean;
 }
 
-/** The initial value, and a value that no call expects. */
+/** The ids of the two values that the constructor interns first: the initial one, and one that no call expects. */
 const INITIAL = 0;
 const ANY = 1;
 
 const KINDS = { read: 0, write: 1, append: 2, add: 3 } as const;
 
-/** Where it can, this returns a number, which is much faster to look up than a string. */
+/** A unique key for interning. Except for a cas, it packs the fields into a number, which is faster to look up. */
 function keyOf({ f, value, next, isAnswered, isNilRead }: Operation): number | string {
   const flags = 2 * Number(isAnswered) + Number(isNilRead);
   return f === 'cas' ? `${value} ${next} ${flags}` : 16 * value + 4 * KINDS[f] + flags;

@@ -7,7 +7,7 @@ const SQL_VARIABLE =
 const REDIS_VARIABLE = /(?:^|_)(?:REDIS|VALKEY)_?(\w*)$/;
 const OTHER_SERVER = /MONGO|INFLUX|CLICKHOUSE|DYNAMO|ELASTIC|PGADMIN|MSSQL/;
 
-/** The end of a variable's name, and its value. */
+/** Pairs of a pattern for the end of a variable's name, such as `HOST` in `DB_HOST`, and the value that it gets. */
 type Parts = readonly (readonly [part: RegExp, value: string | undefined])[];
 
 const URL_PART = /(?:^|_)(?:URL|URI|DSN|CONNECTION_?STRING)(?:_UNPOOLED|_NON_POOLING)?$/;
@@ -19,12 +19,13 @@ const PASSWORD_PART = /(?:^|(?<!USE)_)(?:PASS(?:WORD|WD)?|PWD)$/;
 const HOST_AND_PORT = /^[\w.-]+:\d+$/;
 const OFF = new Map(Object.entries({ true: 'false', 1: '0' }));
 
-/** Any text may count as true, so TLS is only turned off if the example turns it on. */
+/** Values that turn TLS off. A program may treat any text as true, so only the example's enabled flags are set. */
 const tlsParts = (example: string): Parts => [
   [/^SSL_?MODE$/, example === '' ? undefined : 'disable'],
   [/^(?:USE_|ENABLE_)?(?:SSL|TLS)(?:_ENABLED?|_REQUIRED)?$/, OFF.get(example)],
 ];
 
+/** Returns the value of a variable for the SQL server `db`. `example` is its value in a file such as .env.example. */
 function sqlValue(name: string, example: string, kind: keyof typeof DIALECTS): string | undefined {
   const [scheme, driver, user, database] =
     kind === 'postgres'

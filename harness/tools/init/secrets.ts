@@ -4,7 +4,7 @@ import type { ExampleVariable } from './exampleEnv.ts';
 
 const SECRET =
   /SECRET|(?:PASS(?:WORD|WD|PHRASE)?|_PWD|SALT|PEPPER|CREDENTIAL|TOKEN|KEY|ACCESS_KEY_ID|_PIN)S?(?:_(?:BASE(?:64)?|HEX|\d+))?$/;
-/** Names of settings about a secret, and of keys that unlock nothing. */
+/** Names that resemble secrets but are not, such as `SECRET_TTL` and `CACHE_KEY`. */
 const SETTING =
   /EXPIR|BYPASS$|^GOOGLE_APPLICATION_CREDENTIALS$|_(?:TTL|LENGTH|PATH|FILE|DIR|NAME|HEADER|URL|PROVIDER|TYPE|ALGORITHM|REGION|ARN)$|(?:CACHE|SORT|PRIMARY|PARTITION|ROUTING|QUEUE|STORAGE)_KEY$/;
 /** Flags, counts and durations, as in `BCRYPT_SALT=10`. */
@@ -26,6 +26,7 @@ export class Secrets {
   valueFor(name: string, example: ExampleVariable | undefined): string {
     const { value = '', comment = '' } = example ?? {};
     const index = this.count++;
+    // A PEM key begins with dashes, which are `LS0tLS1` in Base64.
     if (
       /^(?:-----|LS0tLS1)/.test(value)
       || /(?:JWT|TOKEN|RSA)\w*_(?:PRIVATE|PUBLIC)_KEY/.test(name)
@@ -33,6 +34,7 @@ export class Secrets {
       return this.#pem(name, value.startsWith('LS0tLS1') || /base64/i.test(name + comment));
     const prefix = KEY_PREFIX.exec(value)?.[0] ?? '';
     const rest = value.slice(prefix.length);
+    // Copy the example's encoding and length, or else use hints such as `openssl rand -hex 32` or `64 chars`.
     const hint = `${rest} ${comment}`;
     const bytes = (count: number, encoding: 'hex' | 'base64'): string =>
       prefix

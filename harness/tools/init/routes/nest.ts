@@ -1,4 +1,9 @@
-/** # A model of the application, modules and controllers of NestJS */
+/**
+ * # A model of the application, modules and controllers of NestJS
+ *
+ * To list a project's routes, `../static/evaluator.ts` evaluates its main module without running it. This model stands
+ * in for the calls into NestJS, and records the root module and the prefixes. `routes` then reads the decorators.
+ */
 import type { StaticModules } from '../static/modules.ts';
 import {
   callOf,

@@ -1,4 +1,9 @@
-/** # Models of the routers of Express, Fastify, Koa, Hono and hapi */
+/**
+ * # Models of the routers of Express, Fastify, Koa, Hono and hapi
+ *
+ * To list a project's routes, `../static/evaluator.ts` evaluates its main module without running it. Where the code
+ * creates a router, it gets a `Router`, which records its routes and *mounts*: the routers nested under a prefix.
+ */
 import type { StaticModules } from '../static/modules.ts';
 import {
   callOf,
@@ -28,7 +33,7 @@ const CHAINED =
 const MAX_MOUNTS = 1_000;
 const MAX_PREFIXES = 30;
 
-/** Routers match no path that lacks its first slash. */
+/** Returns the first path of an argument, or `UNKNOWN` unless that is empty or begins with a slash. */
 const pathOf = (value: Value): Value => {
   const [path] = listOf(value);
   return typeof path === 'string' && /^(?:\/|$)/.test(path) ? path : UNKNOWN;
@@ -38,7 +43,7 @@ class Router extends StaticObject {
   prefix: Value = '';
   readonly routes: { readonly method: string; readonly path: Value }[] = [];
   readonly mounts: { readonly prefix: Value; readonly router: Router }[] = [];
-  /** The router that is served or mounted in its stead. They differ for the result of Hono's `basePath`. */
+  /** The router that is served or mounted for this one: itself, or the parent of a result of Hono's `basePath`. */
   root: Router = this;
   /** True for the result of Express' `route(path)`, whose methods take no path. */
   isRoute = false;

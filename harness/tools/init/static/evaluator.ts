@@ -47,6 +47,7 @@ function binary(operator: string, left: Value, right: Value): Value {
       : UNKNOWN;
   if (operator === '>' && typeof left === 'number' && typeof right === 'number')
     return left > right;
+  // `===` and `!==` compare any values. `==` and `!=` are modelled only without coercion.
   const isComparable = operator.length === 3 || typeof left === typeof right;
   if (!/^[=!]==?$/.test(operator) || !isComparable) return UNKNOWN;
   return (left === right) === operator.startsWith('=');
@@ -71,6 +72,7 @@ export class Evaluator {
     return object;
   }
 
+  /** True if a change to the object is certain: no further undecided condition has begun since it was created. */
   isCertainFor = (object: StaticObject): boolean => this.uncertainty <= object.uncertainty;
 
   /** Evaluates with another number of undecided conditions, by default one more. */
@@ -103,6 +105,7 @@ export class Evaluator {
 
   #scope = (parent: Scope): Scope => this.created(new StaticObject({}, parent));
 
+  /** Evaluates statements that may or may not run. Returns false, since none of them certainly returns. */
   #maybe(nodes: readonly (Ast.AnyNode | null | undefined)[], scope: Scope, frame: Frame): false {
     for (const node of nodes) if (node) this.under(() => this.#statement(node, scope, frame));
     return false;
@@ -123,6 +126,7 @@ export class Evaluator {
       case 'ReturnStatement':
         frame.results.push(node.argument ? this.evaluate(node.argument, scope) : undefined);
         return true;
+      // These count as a return from the loop's body, which `#loop` evaluates in a frame of its own.
       case 'ContinueStatement':
       case 'BreakStatement':
         frame.results.push(UNKNOWN);
