@@ -1,4 +1,9 @@
-/** # What a benchmark is, and the data that it returns */
+/**
+ * # What a benchmark is, and the data that it returns
+ *
+ * A *peer* is an installed program that a benchmark compares with or needs, such as etcd. A *baseline* is another
+ * commit of this project. *The page* is `harness/docs/reference/benchmarks.md`, which is generated from the results.
+ */
 import type { Peer } from './peers.ts';
 import type { Stats } from './stats.ts';
 

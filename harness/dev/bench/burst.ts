@@ -19,7 +19,7 @@ const VALUE_BYTES = 200_000;
 const IN_FLIGHT = 8;
 const WRITE_INTERVAL_MS = 50;
 const LIMIT_MS = 60_000;
-/** How long the slower follower may take to catch up after the burst, while its bytes still count. */
+/** How long to wait for all servers to catch up after the burst. The bytes sent meanwhile count towards `copies`. */
 const CATCH_UP_MS = 10_000;
 
 export async function measureBurst(

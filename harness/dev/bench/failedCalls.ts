@@ -1,4 +1,8 @@
-/** # What the undo of failed calls costs a user's class */
+/**
+ * # What the undo of failed calls costs a user's class
+ *
+ * After a request throws, a replica loads an earlier snapshot, the *base*, and repeats the writes since then.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

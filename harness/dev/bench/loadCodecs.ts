@@ -51,7 +51,10 @@ export abstract class LoadCodec {
   }
 }
 
-/** The sequence number follows the frame's length and the message's type. */
+/**
+ * The sequence number follows the frame's length and the message's type. All three are big-endian 64-bit integers, so a
+ * write at `+ 4` sets the low half of one, and the byte at `+ 7` is its lowest.
+ */
 const SEQNO_OFFSET = 16;
 
 /**
@@ -94,6 +97,7 @@ const frameOf = (message: Message): Buffer => Buffer.from(encodeFrame(marshal(me
 
 /** The frame of a request batch without any requests. */
 const EMPTY_BATCH = frameOf({ type: 'ask', seqno: 0, arrived: 0, requests: [] });
+/** The next fields of a batch: `arrived`, which acknowledges replies, and the number of requests at `COUNT_OFFSET`. */
 const ARRIVED_OFFSET = SEQNO_OFFSET + 8;
 const COUNT_OFFSET = SEQNO_OFFSET + 16;
 
@@ -148,6 +152,7 @@ export class ShtCodec extends LoadCodec {
   override write(buffer: Buffer, offset: number, key: number): number {
     const start = offset === 0 ? this.#writeHeader(buffer) : offset;
     const end = super.write(buffer, start, key);
+    // Fills in the key, which follows the request's type. Then updates the frame's length and the batch's count.
     buffer.writeUInt32BE(highHalf(key, this.#keys), start + 8);
     buffer.writeUInt32BE(key, start + 12);
     buffer.writeUInt32BE(end - 8, 4);
@@ -168,6 +173,7 @@ export class ShtCodec extends LoadCodec {
     const before = this.#answered;
     this.#frames.feed(chunk);
     for (let bytes = this.#frames.next(); bytes; bytes = this.#frames.next()) {
+      // An answer has its type, the sequence number of its first reply, the number of replies, and the replies.
       const input = { bytes, at: 8 };
       const seqno = u64.read(input) ?? 0;
       const count = u64.read(input) ?? 0;

@@ -9,7 +9,7 @@ import { newFolder } from './machine.ts';
 import { startService } from './services.ts';
 import { summariseField } from './stats.ts';
 
-/** As multiples of the capacity. */
+/** The offered load, as multiples of the capacity: the request rate that keeps a server always busy. */
 const LOAD = { normal: 0.5, peak: 3 };
 
 const FULL_PHASES_MS = { before: 3_000, peak: 15_000, after: 20_000 };
@@ -45,7 +45,7 @@ async function offer(clients: readonly RslClient[], callsPerMs: number, duration
   return calls;
 }
 
-/** The share of these calls that precede the first from which on enough succeed. */
+/** Returns the share of these calls before the recovery: the first success from which on `RECOVERED_SHARE` succeed. */
 function shareUntilRecovery(successes: readonly boolean[]): number {
   let failures = successes.filter((isSuccess) => !isSuccess).length;
   for (const [index, isSuccess] of successes.entries()) {

@@ -1,4 +1,4 @@
-/** # Availability while the network half works */
+/** # Availability during partial network partitions */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Random } from '../../simulator/random.ts';
 import { type Benchmark, beside, type Row } from './benchmark.ts';
@@ -8,8 +8,9 @@ import { startWiredEtcd, startWiredStore, type WiredCluster } from './wiredClust
 
 const SERVERS = 5;
 const FAULTS = 20;
-/** How long each fault lasts at least. A longer pause than the limit counts as the limit. */
+/** How long each fault lasts at least. */
 const FAULT_MS = 2_500;
+/** A request is abandoned after this long, which then counts as its latency. */
 const MAX_PAUSE_MS = 10_000;
 const WRITE_INTERVAL_MS = 50;
 
@@ -44,8 +45,10 @@ const cutting =
     return [];
   };
 
+/** Only the links of one follower, the hub, remain. No other server can then reach a quorum. */
 const QUORUM_LOSS = cutting((one, two, _, hub) => one !== hub && two !== hub);
 
+/** Quorum loss; the same with the leader isolated; one link of the leader cut; the leader stopped; two stopped. */
 const KINDS: readonly Fault[] = [
   QUORUM_LOSS,
   cutting((one, two, leader, hub) => one === leader || (one !== hub && two !== hub)),

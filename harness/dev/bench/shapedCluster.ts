@@ -1,7 +1,7 @@
 /** # What benchmarks need of a cluster of the store or of etcd on a shaped network: one with slowed links */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** The store's default. */
+/** The time to live of a lock, which is the store's default. */
 export const LOCK_TTL_MS = 10_000;
 
 export interface ClusterClient {
@@ -13,14 +13,14 @@ export interface ClusterClient {
 
 /** Servers are named by their indices. */
 export interface ShapedCluster {
-  /** A client that outlasts restarts of servers must say so, because that of etcd then sends more requests. */
+  /** Set `outlastsRestarts` if servers will restart. etcd's client then sends each request to all members. */
   connect(options?: { readonly outlastsRestarts: boolean }): Promise<ClusterClient>;
   leader(): Promise<number>;
   /** A number that increases with each election, as long as no server restarts. */
   elections(): Promise<number>;
   /** Each server's position in the log, or 0 if it does not respond. */
   positions(): Promise<readonly number[]>;
-  /** Since the server's start. */
+  /** How many snapshots the server has received since its start. */
   snapshotsReceived(index: number): Promise<number>;
   isReady(index: number): Promise<boolean>;
   /** Stops a server gracefully, and waits until it has exited. */

@@ -20,7 +20,7 @@ import { pollLeader } from './wiredClusters.ts';
 
 const HTTP_PORT = 4_000;
 const USER = 'client';
-/** More than the default of `catchupbytes=` in total. */
+/** The writes of `truncateLog`. Their total size exceeds the default of `catchupbytes=`. */
 const FILLER = { writes: 80, bytes: 500_000 };
 
 /** Replaces loopback by the hosts' addresses in the service file and the private key files. */

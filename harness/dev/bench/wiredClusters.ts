@@ -21,7 +21,9 @@ export interface WiredCluster {
   term(): Promise<number>;
   /** Repeated until it succeeds. */
   set(): Promise<unknown>;
-  /** For etcd, one attempt at the initial leader, like `get`. For the store it is `set`: the library retries. */
+  /**
+   * For etcd, a single attempt at the initial leader, as in `get`. The store's library retries, so there it is `set`.
+   */
   setOnce(): Promise<unknown>;
   get(): Promise<unknown>;
   stop(): Promise<unknown>;
@@ -78,7 +80,7 @@ export async function startWiredStore(
   };
 }
 
-/** A member names itself in the first request of each connection to a peer, so one proxy for each member is enough. */
+/** Each member has one proxy for all incoming links, which identifies the sender by the header `X-Server-From`. */
 export async function startWiredEtcd(count: number): Promise<WiredCluster> {
   const links = new ServerLinkTable();
   const proxies: FaultyProxy[] = [];

@@ -7,16 +7,17 @@
 import type { RequestsDescription } from '../../programs/races/requests.ts';
 import { backendWith, serverWith, verdictIn } from '../testing/backends.ts';
 
+/** Each backend has two forms. Its sources choose between them by the constant `RACY`. */
 export type Form = 'correct' | 'racy';
 
 /** Its sources may use {@link PRELUDE}, and the clients `sql`, `transaction` and `redis`. */
 export interface CorpusBackend {
-  /** Without one, no SQL server runs. Redis runs if the sources name it. */
+  /** The SQL that prepares the database. Without it, no SQL server runs. Redis runs if the sources use `redis`. */
   readonly schema?: string;
   readonly database?: keyof typeof SQL_DRIVERS;
   /** The server's declarations outside its handlers. */
   readonly module?: string;
-  /** See {@link serverWith}. */
+  /** The source of an object with the server's handlers by path; see {@link serverWith}. */
   readonly routes: string;
   /** The sources of other programs, by name. */
   readonly programs?: Readonly<Record<string, string>>;
@@ -28,7 +29,7 @@ export interface CorpusBackend {
   readonly requests: Omit<RequestsDescription, 'to'>;
   /** How many interleavings to try beyond the fixed behaviours that `runsOf` counts. */
   readonly orders?: number;
-  /** The lines that reports offer, until the correct form passes. */
+  /** The lines that the campaign's reports suggest adding to `requests`, in order, until the correct form passes. */
   readonly needs?: readonly string[];
 }
 
@@ -110,6 +111,6 @@ function runsOf({ requests, orders = DEFAULT_ORDERS }: CorpusBackend): number {
   return 2 * length + pairs + orders;
 }
 
-/** See {@link verdictIn}. */
+/** Writes the backend as a project, runs its campaign, and returns the text of {@link verdictIn}. */
 export const verdictOf = (backend: CorpusBackend, form: Form): Promise<string> =>
   verdictIn(projectOf(backend, form), runsOf(backend));

@@ -1,4 +1,9 @@
-/** # Backends whose background work would race in a serial run too, and ones that need all their copies there */
+/**
+ * # Backends with background work
+ *
+ * `BACKGROUND_RACES` have races in pollers or workers, which also occur when requests run one at a time.
+ * `NEEDED_COPIES` are correct, but need all their workers to run in such a serial run too.
+ */
 import { serverWith } from '../testing/backends.ts';
 import type { Corpus } from './backend.ts';
 

@@ -1,7 +1,8 @@
 /**
  * # Correct backends that an exact comparison of outcomes refuses
  *
- * Their concurrent outcomes differ from the serial ones in ways that applications accept. Some need a line for that.
+ * Their concurrent outcomes differ from the serial ones in ways that applications accept. Some pass only after
+ * lines are added to their `requests`, which `needs` lists.
  */
 import { serverWith } from '../testing/backends.ts';
 import type { Corpus } from './backend.ts';

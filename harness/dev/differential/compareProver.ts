@@ -16,7 +16,7 @@ import { type CheckerComparison, load } from './compare.ts';
 import { type Feature, generate } from './generate.ts';
 import type { Untyped } from './naiveHost.ts';
 
-/** The features that leave the prover's subset. */
+/** The features that are outside the subset that the prover supports. */
 export const UNPROVABLE: readonly Feature[] = [
   'clocks',
   'clients',

@@ -4,6 +4,9 @@
  * Generates small systems that combine the features of the description language. The output is source text, so a
  * description on which checkers disagree can be saved and run like any other. Values have tiny domains, to keep state
  * spaces small.
+ *
+ * A generated host's state has a number `n` from 0 to 2, a flag `f`, and `left`, which limits its spontaneous sends. It
+ * may also have a Set `s`, a Map `m` and a record `r`. The main messages are `p` and `q`. `h` is a handler's argument.
  */
 import { Random } from '../../simulator/random.ts';
 
@@ -26,14 +29,19 @@ const FEATURES = {
   set: 0.3,
   map: 0.15,
   record: 0.1,
+  /** Handlers or invariants depend on the iteration order of a collection. */
   readsOrder: 0.5,
+  /** `exploreWhile` bounds the search. */
   constraint: 0.2,
   eventually: 0.6,
   spec: 0.25,
   packetInvariant: 0.12,
+  /** The system has no messages. */
   silent: 0.08,
   throws: 0.02,
+  /** An invariant sorts its argument in place. */
   sortsHosts: 0.03,
+  /** Handlers use a variable outside the state, so they are not pure. */
   moduleState: 0.02,
   /** Only the delivery of a request reaches the goal of `eventually`, and its handler may defer it. */
   request: 0.05,

@@ -24,15 +24,15 @@ import { renamed, withFewerOptions, withMapForRecord } from './variants.ts';
 
 const MAX_STATES = 800;
 const STEPS = 60;
-/** A violation in each of so few behaviours must show in one of so many of the other variant. */
+/** If a description has a violation in each of `FEW_BEHAVIOURS`, an equivalent one must in one of `MANY_BEHAVIOURS`. */
 const FEW_BEHAVIOURS = 4;
 const MANY_BEHAVIOURS = 64;
 
 interface Relation {
   readonly name: string;
-  /** The features that make it interesting. */
+  /** The features that the generated description must have for this change to matter. */
   readonly needs: readonly Feature[];
-  /** Each violation of the variant is one of the original. */
+  /** Returns the changed source. Each violation of this variant is also one of the original. */
   variantOf(source: string, random: Random): string;
   /** True if the converse holds, too. */
   readonly isEquivalence: boolean;
@@ -54,7 +54,10 @@ const RELATIONS: readonly Relation[] = [
   },
 ];
 
-/** An impure description has no verdict to compare. With one option, `initially` may allow no state. */
+/**
+ * An impure description has no verdict to compare. `initialChoice` is excluded only from 'fewer options', after which
+ * `initially` may allow no state.
+ */
 const EXCLUDED: readonly Feature[] = ['moduleState', 'initialChoice'];
 
 const systemOf = (source: string) => defineSystem(compile(source, () => true));
@@ -98,7 +101,10 @@ function campaignFinds(source: string, seed: number, runs: number): boolean {
   return failure !== undefined && failure.refusal.boundary !== 'liveness';
 }
 
-/** Behaviours depend on names, so only a violation that is hard to miss must be found in both. */
+/**
+ * True if campaigns readily find a violation in `source`, but none in `other`. Random behaviours depend on names, so a
+ * rare violation may show in only one.
+ */
 function campaignMisses(source: string, other: string, seed: number): boolean {
   for (let index = 0; index < FEW_BEHAVIOURS; index++)
     if (!campaignFinds(source, seed + index, 1)) return false;

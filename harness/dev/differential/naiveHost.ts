@@ -22,8 +22,9 @@ export interface NaiveHost {
   /** The clock reading from which `after` counts. */
   readonly since: number;
   readonly collected: readonly NaivePacket[];
-  /** The choices made in `initial`, the global time of the latest start, and the clock rate. */
+  /** The indices of the options chosen in `initial`. A restart repeats them. */
   readonly choices: readonly number[];
+  /** The global time of the latest start. The host's clock counts from then, at `rate` times the global speed. */
   readonly startedAt: number;
   readonly rate: number;
 }
@@ -41,6 +42,7 @@ export interface HandlerEffect {
   timers: Record<string, number>;
   readonly sends: NaivePacket[];
   readonly timersSet: string[];
+  /** True if the handler deferred its message or lacked a quorum. The effect is then discarded. */
   isBlocked: boolean;
   hasThrown: boolean;
 }

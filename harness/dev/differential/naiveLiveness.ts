@@ -18,7 +18,7 @@ export function naiveLiveness(
   goal: (now: Untyped, then: Untyped) => boolean,
 ): NaiveLiveness {
   const starts = new Map<string, Node[]>();
-  // States for which the goal is the same condition are searched together.
+  // Start states `then` whose goals hold in the same set of states are searched together.
   const snapshots = new Map(nodes.map(({ snapshot }) => [serialise(snapshot), snapshot]));
   const conditions = new Map(
     [...snapshots].map(([text, then]) => [
@@ -62,6 +62,7 @@ const verdictsIn = (nodes: readonly Node[], edges: readonly Edge[]): NaiveLivene
           || sent.has(serialise(receives))),
     );
     if (fair.length < internalEdges.length) return verdictsIn(members, fair);
+    // The turns that are enabled in every state of the component, but that none of its edges takes.
     const starved = (members[0]?.edges ?? [])
       .flatMap(({ turn }) => turn ?? [])
       .filter((turn) => members.every((node) => node.edges.some((edge) => edge.turn === turn)))

@@ -23,6 +23,7 @@ interface World {
   /** The packets that may still arrive, oldest first. */
   readonly packets: readonly NaivePacket[];
   readonly time: number;
+  /** The specification's state, as `spec.view` returns it. */
   readonly view: unknown;
   /** The client's request, once it is made. */
   readonly request: unknown;
@@ -31,7 +32,7 @@ interface World {
 
 /** The facts about a step that the fairness check needs. */
 export interface Label {
-  /** The action, timer or reliable channel that gets its turn. */
+  /** Names the action, timer or reliable channel that this step runs. Fairness requires that none starves. */
   readonly turn?: string;
   /** The timers and delayed actions that the step restarts. */
   readonly restarts?: readonly string[];
@@ -39,14 +40,14 @@ export interface Label {
   readonly sends?: readonly NaivePacket[];
   readonly receives?: NaivePacket;
   readonly isCrash?: true;
-  /** The step is a fault, or one that the manual does not count as a step. */
+  /** True for a fault, or a delivery that changes nothing. A state with only such edges is a deadlock. */
   readonly isNoStep?: boolean;
 }
 
 export interface Node {
   readonly snapshot: Untyped;
   readonly packets: readonly NaivePacket[];
-  /** Whether `exploreWhile` is false. */
+  /** Whether `exploreWhile` is false, so that the search does not continue from this state. */
   readonly isCut: boolean;
   readonly edges: (Label & { readonly to: Node })[];
 }

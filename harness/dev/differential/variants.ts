@@ -40,10 +40,10 @@ const HANDLERS = [
 ];
 const FIELDS = ['n', 'f', 'left', 's', 'm', 'r', 'v'];
 
-/** A description with one of these names is rejected with a message. */
+/** The reserved names, which `defineSystem` rejects with an error. */
 const REJECTED = /^(?:__proto__|type|mallory|oscar|client\d*)$/;
 
-/** After this many, the names of a pool are probably taken. */
+/** After this many failed attempts to name a handler, its name is drawn from all pools. */
 const MAX_ATTEMPTS = 5;
 
 let namePools: readonly (readonly string[])[] | undefined;
@@ -88,7 +88,7 @@ const edited = (source: string, edits: readonly Edit[]): string =>
 /** Gives the messages, timers, actions, roles and fields other names. */
 export function renamed(source: string, random: Random): string {
   namePools ??= readNamePools();
-  // A name that means something to a checker is most likely one of its constants.
+  // The aim is a name that a checker treats specially. The first pool, of constants, most likely has one.
   const handlerPools = random.happens(0.5) ? namePools.slice(0, 1) : namePools;
   const names = new Map<unknown, string>();
   for (const old of [...HANDLERS, ...ROLES, ...FIELDS]) {

@@ -1,10 +1,14 @@
-/** # Names of the clauses that all services share */
+/**
+ * # Names of the clauses that all services share
+ *
+ * A mutant names the clause that must kill it. `harness/docs/levels.md` defines the boundaries B0 to B7.
+ */
 
-/** B0. */
+/** B0, the wire format. */
 export const PARSES_CORRECTLY = 'the implementation parses the bytes as the wire format defines';
 export const SENDS_VALID_MESSAGES = 'a host sends only valid messages';
 
-/** B1. */
+/** B1: the implementation refines the protocol. */
 export const INITIAL_STATE = 'the initial state is that of the protocol';
 export const SENDS = 'the host sends the packets that the protocol sends';
 export const STATE = 'the host reaches the state that the protocol reaches';
@@ -30,5 +34,5 @@ export const ONLY_MEMBERS =
 export const REQUESTS_COMPLETE =
   'once the network delivers, every request that a client library was given ends in time';
 
-/** B5. */
+/** B5, crash recovery. */
 export const RECOVERS = 'the host recovers what the protocol lets it keep';

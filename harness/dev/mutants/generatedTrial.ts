@@ -31,11 +31,11 @@ interface MeasuredBehaviour {
 
 export interface GeneratedMutantJob {
   readonly sample: BehaviourSample;
-  /** If absent, all behaviours run unmutated to measure coverage. */
+  /** The mutant to try, and the behaviours that reach it. If absent, all run unmutated to measure coverage. */
   readonly trial?: {
     readonly mutant: number;
     readonly behaviours: readonly MeasuredBehaviour[];
-    /** A short behaviour that runs unmutated afterwards, and must pass. */
+    /** The index of a short behaviour that runs unmutated afterwards, and must pass. */
     readonly control: number;
     /** Only a violation with one of these prefixes kills the mutant. */
     readonly prefixes: readonly string[];
@@ -45,7 +45,7 @@ export interface GeneratedMutantJob {
 export interface MutantCoverage {
   /** The behaviours that reach each mutant, in the order in which to try them. */
   readonly byMutant: ReadonlyMap<number, readonly MeasuredBehaviour[]>;
-  /** The shortest of all behaviours. */
+  /** The index of the shortest behaviour. */
   readonly shortest: number;
 }
 

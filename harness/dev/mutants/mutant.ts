@@ -68,7 +68,10 @@ export interface Mutant {
   readonly survives?: Survival;
 }
 
-/** Returns the same bug, to be killed by a default campaign with any violation. Lone hosts are a part of that. */
+/**
+ * Returns the same bug, to be killed by a default campaign with any violation. Only the driver 'lone hosts' is kept,
+ * because a default campaign includes it.
+ */
 export const withDefaultCampaign = ({
   driver,
   options: _options,

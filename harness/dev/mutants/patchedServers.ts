@@ -6,7 +6,7 @@ import { PatchedBuild } from './patchedBuild.ts';
 
 const SCRIPTS = 'servers/cluster/scripts';
 
-/** The twins must run the patched code too. */
+/** The campaign's scripts must use the patched code too, because `probes` rebuilds copies of hosts from snapshots. */
 const build = new PatchedBuild(
   'harness/cli.js',
   ...['client', 'probes', ...Object.values(CLIENT_SCRIPTS)].map(

@@ -23,11 +23,11 @@ export type ServiceName = keyof typeof SUBJECTS;
 
 export interface ProofJob {
   readonly service: ServiceName;
-  /** The name of a subject. Default: the first. */
+  /** The name of a subject: the protocol in one mode, with its proof. Default: the first. */
   readonly subject: string | undefined;
   /** The parts to check, as for `--only`. If they hold, the verdict is `partial`. */
   readonly only?: readonly string[] | undefined;
-  /** Default: both. */
+  /** Safety or liveness. Default: both. */
   readonly property?: Property | undefined;
   /** A Z3 executable. */
   readonly solver: string | undefined;

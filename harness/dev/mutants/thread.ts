@@ -9,7 +9,7 @@ const POLL_MS = 500;
 
 export class MutantThread {
   #thread: Worker | undefined;
-  /** Where the thread stores its id. */
+  /** Shared memory in which the worker stores its kernel thread id, so that the watchdog can read its CPU usage. */
   readonly #id = new Int32Array(new SharedArrayBuffer(4));
 
   /**
@@ -45,7 +45,9 @@ export class MutantThread {
     }
   }
 
-  /** Resolves when the thread has computed or been blocked for this long. */
+  /**
+   * Resolves when the thread has computed or been blocked for this long. `beats` never changes, so all of it counts.
+   */
   async #timeout(seconds: number, signal: AbortSignal): Promise<void> {
     const heartbeat = { thread: 0, beats: 0 };
     const watchdog = new Watchdog(heartbeat);

@@ -23,6 +23,7 @@ export function violatedRule(
     if (isMicrotask(first.kind) && !between.every((kind) => isMicrotask(kind) || isJoined(kind)))
       return 'ticks and promises run before the loop continues';
     for (const [b, second] of tasks.entries()) {
+      // If `a` ran after `b`, any rule that requires `a` to run first is violated.
       if (ranAt(a) <= ranAt(b)) continue;
       const areSiblings = first.parent === second.parent;
       const isEarlier = areSiblings ? a < b : ranAt(first.parent) < ranAt(second.parent);
@@ -34,7 +35,10 @@ export function violatedRule(
   return undefined;
 }
 
-/** The rule by which a task must run before another. `origin` is the kind of the task that has scheduled both, if any. */
+/**
+ * Returns the rule, if any, by which a task of the kind `first` must run before one of the kind `second`. `isEarlier`
+ * is true if it was scheduled earlier. `origin` is the kind of the task that scheduled both, if any.
+ */
 function ruleFor(
   first: CallbackKind,
   second: CallbackKind,

@@ -40,7 +40,7 @@ const SAMPLES: readonly Error[] = [
   new api.UnknownOwnerError('server1', 7n),
 ];
 
-/** The substitute for a list of messages. */
+/** For these classes, this markdown replaces the quoted messages. */
 const OTHER_MESSAGES: Readonly<Record<string, string>> = {
   RequestError: '',
   UsageError: 'Its messages are listed in [Error messages](messages.md).',

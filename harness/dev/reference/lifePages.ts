@@ -1,4 +1,8 @@
-/** # The pages of "The life of a request", in markdown */
+/**
+ * # The pages of "The life of a request", in markdown
+ *
+ * A *walkthrough* is prose that alternates with scripted steps of a service. The steps run, and become table rows.
+ */
 import { posix } from 'node:path';
 import { findAction, findHostAction } from '../../campaign/counterexamples/sourceLocation.ts';
 import { withDisplayNames } from '../../record/displayNames.ts';
@@ -43,7 +47,7 @@ function walkthroughPage(walkthrough: Walkthrough): string {
   );
 }
 
-/** Sets the messages as code. */
+/** Lists the packets that a step receives and sends, with each message in backticks. */
 function formatPackets({ received, sent }: TranscriptStep): string {
   const format = (packet: string) => packet.replace(/^.*\)/, code);
   const sends = sent.map((packet) => `sends ${format(packet)}`);

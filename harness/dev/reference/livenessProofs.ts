@@ -1,4 +1,4 @@
-/** # The page that has the sentences of the proofs of liveness */
+/** # The page that shows the liveness proofs in words */
 import type { Line, Proof } from '../../../refinement/framework/liveness/proof.ts';
 import type { Untyped } from '../../prover/liveness/obligation.ts';
 import { nestedProofOf } from '../../prover/liveness/outline.ts';
@@ -22,7 +22,7 @@ function introductionOf(line: Line<Untyped>): string {
   return 'lemma' in line ? 'Proof of this lemma' : 'Otherwise';
 }
 
-/** Proofs share lines. `shown` has the nested proofs that the page already has. */
+/** Returns a proof as a nested markdown list. Proofs share nested proofs, so those in `shown` are not repeated. */
 function linesOf(proof: Proof<Untyped>, shown: Set<Proof<Untyped>>): readonly string[] {
   return Object.entries(proof).flatMap(([sentence, line]) => {
     const item = `- ${capitalized(sentence)}.`;

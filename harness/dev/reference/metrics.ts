@@ -7,7 +7,9 @@ import { childOf, descendants, loadModule } from './source/modules.ts';
 const HOSTS = { RSL: 'impl/rsl/status.ts', SHT: 'impl/sht/host.ts' };
 const TRANSPORT = 'impl/network/transportLimits.ts';
 
-/** The metrics, other than the gauges of hosts, that only some servers measure. */
+/**
+ * Patterns of metrics that only some servers have, with the text of the column "Servers". Omits the gauges of hosts.
+ */
 const CONDITIONS = [
   [/_redis_/, 'with `resp=`'],
   [/_disk_|_flush_/, 'with a data folder'],

@@ -1,4 +1,4 @@
-/** # The table of all waivers */
+/** # The table of all waivers: the conditions under which a campaign skips a check */
 
 import { SERVER_WAIVERS } from '../../servers/cluster/waivers.ts';
 import { LOCK_WAIVERS } from '../../services/lock/waivers.ts';

@@ -23,7 +23,7 @@ export interface Check {
   readonly timeoutSeconds: number;
   /** If false, a kill needs two failures. */
   readonly isDeterministic: boolean;
-  /** If false, a timeout is reported without a longer run, although the check might have ended. */
+  /** If true, a mutant that times out is run again with `killTimeout`. Otherwise the first timeout is reported. */
   readonly confirmsTimeouts: boolean;
 }
 
@@ -44,7 +44,9 @@ export async function findKills(
 ): Promise<string | undefined> {
   const passed = new Set<number>();
   const isOpen = (id: number): boolean => living.has(id) && !passed.has(id);
+  /** The run without any mutant. It shows that the check can pass, and how long it normally takes. */
   let control: RunResult | undefined;
+  /** True if the last suspect passed alone. Short timeouts may have misled that search, so the next one uses none. */
   let wasSuspectWrong = false;
 
   /** Narrows a failed group down to one suspect, or to none if other checks kill them meanwhile. */

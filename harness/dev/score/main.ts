@@ -3,6 +3,8 @@
  *
  * Runs the gate's checks on a sample of generated mutants. `.ci/run` passes the checks as arguments: commands, the
  * longest first, and test files. The campaigns run before all others, so that they get a score of their own.
+ *
+ * The *gate* is the default tier of checks in `.ci/run`. A *score* is the share of the mutants that checks kill.
  */
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -26,6 +28,7 @@ const FILES_PER_BATCH = 16;
 const QUICK_TIMEOUT_SECONDS = 25;
 
 const isTestFile = (check: string): boolean => check.endsWith('.test.ts');
+/** Quick test files have no second suffix, such as `.long` or `.process`. */
 const isQuickFile = (check: string): boolean => /\/\w+\.test\.ts$/.test(check);
 const isCampaign = (check: string): boolean => /\bcli\.js campaign /.test(check);
 
@@ -97,7 +100,7 @@ class Scorer {
 
   #onKill(id: number, kill: Kill): void {
     this.#living.delete(id);
-    // A slow campaign may still end green. To wait for that takes too long, so the mutant is left to the tests.
+    // A campaign that timed out might still have passed, so this is no kill. The mutant is tried again by the tests.
     if (kill.isCampaign && kill.failure === TIMED_OUT) return;
     this.kills.set(id, kill);
     for (const mutant of this.#sample.mutants.filter((each) => each.id === id))

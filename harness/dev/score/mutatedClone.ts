@@ -27,7 +27,9 @@ import type { Sample } from './sample.ts';
 
 const LINKED = ['node_modules', '.git'];
 
-/** Simulated programs have their own globals and files, but the real `Array`. */
+/**
+ * The callback for reached mutants. It is a property of `Array`, which simulated programs share, unlike the globals.
+ */
 const ON_REACHED = 'Array.onMutantReached';
 
 /** The source of a module that every process loads first. It appends the id of each reached mutant to a file. */
@@ -90,7 +92,7 @@ export class MutatedClone {
         ...process.env,
         NO_COLOR: '1',
         TEST_TIER: 'gate',
-        // It would name a package without the mutants.
+        // `PACKAGE` names an already packed tarball, which lacks the mutants.
         PACKAGE: undefined,
         TMPDIR: this.#temporary,
         NODE_OPTIONS: `--require ${JSON.stringify(this.#recorder)}`,

@@ -88,6 +88,7 @@ function flood(socket: Socket, { value, table }: FloodOptions): () => FloodProgr
   socket.on('data', (chunk: Uint8Array) => {
     reader.feed(chunk);
     for (let frame = reader.next(); frame; frame = reader.next()) {
+      // Byte 7 is the lowest of the 64-bit message type. Type 1 is the hash table's `ack`.
       const isAcknowledgement = frame[7] === 1;
       if (isAcknowledgement) continue;
       answered++;

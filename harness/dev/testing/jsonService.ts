@@ -7,6 +7,7 @@ export interface JsonState {
   extra?: number;
 }
 
+/** Hooks: `save` and `load` transform the state in snapshots. `members` and `statics` override parts of the class. */
 export interface JsonOptions {
   handle?(state: JsonState, request: unknown, bytes: Uint8Array): unknown;
   save?(state: JsonState): unknown;

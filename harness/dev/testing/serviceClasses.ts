@@ -1,7 +1,7 @@
 /** # Correct and wrong service classes, as variations of one shop */
 import type { RULES } from '../../services/apps/userClass/rules.ts';
 
-/** Fragments of JavaScript, for {@link moduleOf}. */
+/** Fragments of JavaScript that {@link moduleOf} inserts into the source of a shop that sums each user's orders. */
 interface Fragments {
   readonly top?: string;
   /** Runs after validation and before the order is added. */
@@ -55,7 +55,7 @@ const checksumOf = (entry: string, operator = '+'): Fragments => ({
   members: `*checksumInSteps() { return [...this.totals].reduce((sum, [k, v]) => (sum ${operator} crc32(${entry})) >>> 0, 0); }`,
 });
 
-/** A string stands for `handle`. */
+/** A string is short for `{ handle: string }`. */
 export type ShopVariation = string | Fragments;
 
 // biome-ignore format: one class a line
@@ -84,6 +84,7 @@ export const CORRECT: Readonly<Record<string, ShopVariation>> = {
   'v8 for a copy': 'data.last = v8.deserialize(v8.serialize({ item }))',
 };
 
+/** Each row has the rule that the class breaks, its variation, and optionally a pattern for the finding's message. */
 // biome-ignore format: one class a line
 export const WRONG: Readonly<Record<string, readonly [keyof typeof RULES, ShopVariation, RegExp?]>> = {
   'carts in an object': ['throws', '(data[user] ??= []).push(item)'],

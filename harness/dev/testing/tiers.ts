@@ -3,6 +3,8 @@
  *
  * A test belongs to the gate unless it has the tag `deep`. One with the tag `scaled` runs in both tiers, and chooses its
  * size with {@link byTier}. `.ci/run` names the tier in `TEST_TIER`. Without that, all tests run in the gate's sizes.
+ *
+ * The gate is the default tier of `.ci/run`. Deep is the longer one, and the soak adds new seeds and long searches.
  */
 
 const TIERS = ['gate', 'deep', 'soak'] as const;
@@ -30,7 +32,7 @@ export function hasTestsOf(tier: Tier, source: string): boolean {
   return (tier === 'deep' ? /@module-tag|\btags: .*'(?:deep|scaled)'/ : /\bsoak: /).test(source);
 }
 
-/** In seconds of a 2 GHz processor, with child processes. */
+/** The processor time that a test file may use, in seconds of a 2 GHz processor. It includes child processes. */
 const DEFAULT_BUDGET = byTier({ gate: 30, deep: 90 });
 
 /** The files that need more. They start first, so that no core waits for one at the end. */

@@ -11,6 +11,7 @@ export interface NamedFunction {
   readonly file: string;
   /** Includes the names of the classes, objects and functions around it, such as `Inboxes.#evict`. */
   readonly name: string;
+  /** Matches it with coverage reports; see {@link keyOf}. */
   readonly key: string;
   readonly outer: NamedFunction | undefined;
 }
@@ -31,7 +32,7 @@ function nameOf(node: AnyNode): string | undefined {
   return id.type === 'PrivateIdentifier' ? `#${id.name}` : id.name;
 }
 
-/** V8 gives a constructor the name of its class. The methods show whether that is used. */
+/** Omits constructors, which V8 names after their class. The methods show whether a class is used. */
 const definesFunction = (node: AnyNode): boolean =>
   node.type === 'FunctionDeclaration'
   || (nameOf(node) !== 'constructor'

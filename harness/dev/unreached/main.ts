@@ -4,7 +4,7 @@ import { allFunctions } from './functions.ts';
 import { covers, LIST, parseList, unreachedAmong } from './reasons.ts';
 import type { Sample } from './sample.ts';
 
-/** The longest come first. */
+/** The campaigns to run. The slowest come first. */
 const SAMPLES: readonly Sample[] = [
   { system: 'coordination', level: 'program', runs: 300 },
   { system: 'availability', level: 'program', runs: 6 },
@@ -59,7 +59,7 @@ const functions = allFunctions();
 const entries = parseList();
 const unreached = unreachedAmong(functions, new Set(entered.flat()));
 const unlisted = unreached.filter((each) => !entries.some((entry) => covers(entry, each)));
-// A function that few behaviours enter may stay in the list, because any change draws other behaviours.
+// Only a note, not a failure: a function that few behaviours enter may be missed again after any change.
 for (const { file, name } of entries.filter(
   (entry) => !unreached.some((each) => covers(entry, each)),
 ))

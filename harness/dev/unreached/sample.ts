@@ -31,7 +31,7 @@ const { loadSystem } = await import('../../registry/load.ts');
 const { beginBehaviour, callWorld, runBlocking } = await import('../../programs/worldThread.ts');
 const { campaignAt } = await import('../../models/system.ts');
 
-/** Its world keeps measuring in all later behaviours. */
+/** Simulated programs run in another thread, the *world*. This configuration turns on its coverage for good. */
 const EMPTY_WORLD: WorldConfig = {
   folder: ROOT,
   readable: [],

@@ -12,7 +12,7 @@ interface Broker {
   readonly mode: 'waiting' | 'leading' | 'truncating' | 'fetching';
   readonly log: Log;
   readonly watermark: number;
-  // Only a leader has these: its in-sync set, the ends of their logs, and who has fetched lately.
+  // Only for a leader: its in-sync set, each follower's log length, and who has fetched since the last `checkLag`.
   readonly inSync: readonly string[];
   readonly ends: ReadonlyMap<string, number>;
   readonly fetchers: ReadonlySet<string>;
@@ -23,6 +23,7 @@ const messages = defineMessages({
   appoint: { epoch: 'number', leader: 'string', inSync: brokers },
   heartbeat: { epoch: 'number', inSync: brokers },
   drop: { epoch: 'number', broker: 'string' },
+  // Requests the end of the epoch `wanted`. The response has the leader's last epoch up to that, `found`, and its end.
   endRequest: { epoch: 'number', wanted: 'number' },
   endResponse: { epoch: 'number', wanted: 'number', found: 'number', offset: 'number' },
   fetch: { epoch: 'number', offset: 'number' },
@@ -167,6 +168,7 @@ export default defineSystem({
         fetch({ state, message: { epoch, offset }, from, roles, send, update }) {
           const { mode, log, inSync, ends, fetchers } = state;
           if (mode !== 'leading' || epoch !== state.epoch || offset > log.length) return;
+          // A follower joins the in-sync set once it has all committed records, and all records of earlier epochs.
           const joins = offset >= state.watermark && offset >= endOfEpoch(log, epoch - 1);
           const next = withWatermark({
             ...state,

@@ -67,7 +67,7 @@ export default defineSystem({
     const empty = { view: 0, lastNormal: 0, log: [], commit: 0, reports: NO_REPORTS };
     return { hasBooted: false, nonce: 0, status: 'booting', ...empty };
   },
-  // The first two fields stand for an operator's flag, and for a random nonce.
+  // A real replica needs no disk for `hasBooted` or `nonce`: they model an operator's flag and a random nonce.
   durable: ({ settings: { wrong } }) =>
     wrong === 'diskless' ? ['hasBooted', 'nonce'] : ['hasBooted', 'nonce', 'view'],
 

@@ -10,11 +10,11 @@ import { deployEtcd, deployRedis } from './peerServers.ts';
 export interface System<Kind extends Deployment = Deployment> {
   readonly name: string;
   deploy(): Promise<Kind>;
-  /** A variant of the first system has no column of ratios. */
+  /** True if this is our system with other settings. It then gets no column of ratios. */
   readonly isVariant?: boolean;
 }
 
-/** What all benchmarks with a {@link Comparison} of these systems have in common. */
+/** The fields of `Benchmark` that all benchmarks with a {@link Comparison} share. */
 export const COMPARED = { alternatesWithBaseline: true, canRunAlone: true, timeoutMinutes: 30 };
 
 /** Returns our system, then the others that the options select. */
@@ -41,7 +41,7 @@ export const hashTables = (options: BenchOptions): Promise<readonly System[]> =>
     options,
   );
 
-/** Lists of results have one entry for each system, in their order. */
+/** Running clusters, one for each system, with ours first. Its methods take and return lists in that order. */
 export class Comparison<Kind extends Deployment = Deployment> {
   readonly clusters: readonly Cluster<Kind>[];
   readonly #systems: readonly System<Kind>[];

@@ -32,7 +32,7 @@ export const MIX_A = saturating('A', CLIENTS);
 const SEQUENTIAL: Load = { label: 'one set at a time', mix: 'sets', clients: 1, inFlight: 1 };
 const LOADS = [MIX_A, saturating('B', CLIENTS), saturating('A', 1), saturating('B', 1), SEQUENTIAL];
 
-/** The only share is the generator's. */
+/** Runs a load. The result has one CPU share: that of this process, which generates the load. */
 export async function highestRate(
   { workload }: Cluster,
   { mix, inFlight, clients }: Load,

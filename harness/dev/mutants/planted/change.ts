@@ -1,4 +1,4 @@
-/** # Changes that are planted in a protocol, to see what the prover says */
+/** # Source changes that are planted in a protocol, to test the prover */
 import { type Edit, type Patch, patch } from '../mutant.ts';
 
 export interface PlantedChange {
@@ -6,7 +6,7 @@ export interface PlantedChange {
   readonly service: 'lock' | 'rsl' | 'sht';
   /** False for a refactoring, which must still be proved. */
   readonly isBug: boolean;
-  /** The name of the subject that it concerns, if the service has several. */
+  /** The mode of the protocol to prove, such as 'fixed replicas', if the service has several. */
   readonly subject?: string | undefined;
   /** Set if only safety is to be checked. */
   readonly property?: 'safety';

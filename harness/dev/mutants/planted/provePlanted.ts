@@ -32,7 +32,7 @@ interface Selection {
   readonly service: string;
   readonly only: string;
   readonly every: number;
-  /** Consecutive seeds select all of the changes in turn. */
+  /** Shifts which changes `every` selects, so that consecutive seeds cover all of them. */
   readonly seed: number;
   readonly solver?: string | undefined;
 }
@@ -45,7 +45,10 @@ interface Result {
 const describe = ({ verdict, detail }: ProofResult): string =>
   detail === undefined ? verdict : `${verdict}: ${detail}`;
 
-/** Code that the prover cannot read does not count as refused: correct code would get the same verdict. */
+/**
+ * Describes an unexpected verdict, or returns `undefined`. A bug does not count as refused if the prover merely cannot
+ * read the code, because correct code would get the same verdict.
+ */
 export function complaintOf(
   { isBug, rejectedWith }: Pick<PlantedChange, 'isBug' | 'rejectedWith'>,
   { verdict, cause, detail = '' }: ProofResult,

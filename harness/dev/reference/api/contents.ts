@@ -1,8 +1,8 @@
 /**
- * # What stands on which page
+ * # The contents of each page of the API reference
  *
- * Every export except the error classes must be in one topic. `path#Name` is a type that no entry point exports, but
- * that signatures or descriptions use.
+ * A *topic* is a page of exports. Every export except the error classes must be in one topic. `path#Name` is a type
+ * that no entry point exports, but that signatures or descriptions use.
  */
 
 export interface Topic {
@@ -119,7 +119,10 @@ export const TOPICS: readonly Topic[] = [
   },
 ];
 
-/** A section about a description. Its text is the doc comment of the first type, and its parts are their members. */
+/**
+ * A section of the page about the argument of `defineSystem` or `definePrograms`. Its text is the doc comment of the
+ * first of `types`. The *parts* that it documents are the members of all `types`.
+ */
 export interface SectionPlan {
   readonly title: string;
   readonly types: readonly string[];

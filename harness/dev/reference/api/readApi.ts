@@ -10,7 +10,7 @@ import { type Member, membersOf } from './members.ts';
 export interface Entry extends Declared {
   readonly name: string;
   readonly kind: 'value' | 'type' | 'error';
-  /** The entry points that export it, the one that loads least first. */
+  /** The entry points that export it, those with fewer exports first. Empty if only signatures use it. */
   readonly importPaths: readonly string[];
   /** The page of its topic. */
   readonly page: string | undefined;

@@ -16,6 +16,7 @@ export interface HelpBlock {
   readonly verbatim: string;
 }
 
+/** An option, `key=VALUE meaning`. Other rows have two columns, separated by at least two spaces. */
 const KEY_VALUE_ROW = /^([a-z]\S*=\S+)\s+(.*)/s;
 const TWO_COLUMN_ROW = /^([\w.-][^\n]*?) {2,}(.*)/s;
 const DEFAULT = / +\(([^()]*)\)$/m;
@@ -30,6 +31,7 @@ export function addedHelp(command: Command): string {
   return parts.join('');
 }
 
+/** A block ends before an unindented line that follows a blank or indented line, and before "The exit code". */
 export const parseHelp = (help: string): readonly HelpBlock[] =>
   help
     .trim()

@@ -1,4 +1,7 @@
-/** Hosts of which at most one is ever down, if the failure model says so. They have an implementation. */
+/**
+ * A test system with an implementation. A host is down from each start until it has booted. The invariant, that at most
+ * one is down, holds only if the failure model allows a crash only while `OTHERS_ARE_UP`.
+ */
 import type { RunningHost, World } from '../../../../impl/framework/runningHost.ts';
 import { defineSystem } from '../../../models/defineSystem.ts';
 import type { AnyDescription } from '../../../models/description.ts';

@@ -42,7 +42,7 @@ export function recordSteps<T extends Types, Impl extends Host, Ghost, Spec>(
 ): readonly RecordedStep<T>[] {
   const { protocol } = service.refinement;
   const steps: RecordedStep<T>[] = [];
-  // By step. Observers of a healed phase see each step before `watch` does.
+  // The `world` of each step in a healed phase. Observers of the phase see each step before `watch` does.
   const worlds = new Map<unknown, World<unknown>>();
   let states = protocol.hosts.map((host) => protocol.init(host));
   const { violation } = behavioursOf({

@@ -4,6 +4,9 @@
  * A compare-and-set register, a list and a queue, and a call model for any such state machine. The model infers its
  * hints about an operation by running it in every state reachable within a few requests, so it reports every hint that
  * holds.
+ *
+ * A *call model* describes a state machine to the linearizability checker, with states and operations as numbers. Its
+ * *hints*, such as `observes`, prune the search. `refinement/framework/linearizing/machine.ts` defines them.
  */
 import fc from 'fast-check';
 import type {
@@ -67,7 +70,7 @@ interface Hints {
   readonly resultState: number;
 }
 
-/** Hints that cannot be inferred. */
+/** The inputs of the model's `others` and `anonymous`, which cannot be inferred. */
 interface UnreadState {
   /** A state that no request mentions. It represents all states that no operation requires. */
   readonly state: Bytes;

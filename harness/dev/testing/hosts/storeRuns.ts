@@ -48,6 +48,7 @@ export class StoreRun {
   #queue: WriteAheadQueue;
   /** The records of the batch that is about to be written. */
   #writing: readonly string[] = [];
+  /** All records written so far, in order. A recovery must return a prefix of them. */
   #written: string[] = [];
   readonly #received = new Set<string>();
   /** The number of written records that the host has acted on, and that must therefore be recovered. */
@@ -56,6 +57,7 @@ export class StoreRun {
   longestBatch = 1;
   /** Copies of the files at some earlier times. */
   readonly earlierFiles: Files[] = [];
+  /** The callbacks that complete the flushes in progress, oldest first. */
   #completions: (() => void)[] = [];
   #count = 0;
   #steps = 0;
@@ -64,6 +66,9 @@ export class StoreRun {
   flushFailureRate = 0;
   /** The probability of a power cut before each disk operation. */
   powerCutRate = 0;
+  /**
+   * The files that survived a power cut. While this is set, every disk operation throws, until the store is reopened.
+   */
   #filesAfterPowerCut: Files | undefined;
 
   constructor(

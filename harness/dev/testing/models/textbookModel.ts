@@ -36,8 +36,8 @@ export interface TextbookState<State, Message, Ghost> {
 }
 
 /**
- * An initial state and a filter on steps. The ghost must be a function of the packets sent, and so is not part of the
- * state.
+ * An initial state, and a filter `has` that selects the steps to explore. With an instance, the ghost state must be a
+ * function of the packets sent, because fingerprints omit it.
  */
 export interface TextbookInstance<State, Message, Ghost> {
   readonly beginning: InitialSystemState<State, Message, Ghost>;

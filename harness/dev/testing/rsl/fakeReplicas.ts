@@ -138,6 +138,7 @@ export class FakeReplicas extends TimedConnections {
     const replica = this.#replica(server);
     if (replica.paused) return;
     if (server !== this.#leader) {
+      // A follower may lag: it catches up with the log only half of the time.
       if (this.#random.happens(0.5)) replica.executed = this.log.length;
       this.#answerSettled(server);
       return;
@@ -160,7 +161,7 @@ export class FakeReplicas extends TimedConnections {
     replica.executed = this.log.length;
   }
 
-  /** A follower answers the requests that it knows to be settled, and keeps the rest queued. */
+  /** A follower answers requests up to the latest that it has executed with that cached reply. The rest stay queued. */
   #answerSettled(server: number): void {
     const replica = this.#replica(server);
     const latest = this.log[replica.executed - 1];

@@ -9,7 +9,7 @@ import { RunningReplicas } from './runningReplicas.ts';
 export class PartitionedReplicas extends RunningReplicas {
   /** True if packets from one replica to another, by their indices, are lost. */
   isCut: (from: number, to: number) => boolean = () => false;
-  /** What the flow control of all replicas says about every client. */
+  /** The result of every replica's `flow.isListening`: false if clients no longer wait for their replies. */
   isListening: () => boolean = () => true;
   #seqno = 0;
 

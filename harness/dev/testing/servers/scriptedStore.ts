@@ -11,7 +11,9 @@ import {
 /** `undefined` is a poll without a reply. A number delays the next reply by that many milliseconds. */
 type Step = SentReply | Error | number | undefined;
 
-/** `sent` lists the requests, with the revision of a watch and any time after 0, such as `poll:5@100`. */
+/**
+ * `sent` lists the requests as `type:since@ms`, such as `poll:5@100`. Only a watch has `:since`, and `@0` is omitted.
+ */
 export function scriptedStore(steps: readonly Step[]): {
   client: Partial<RslClient>;
   sent: string[];

@@ -142,8 +142,8 @@ export class TestService {
   }
 
   /**
-   * Starts a server. Unless given a folder, one of a built-in type runs in memory, so that tests can share the service.
-   * It gets a copy of its private key, which a replica in memory deletes.
+   * Starts a server. Without `data=` or `compatible=true`, a server of a built-in type runs in memory, so that tests
+   * can share the service. It gets a copy of its private key file, because a replica in memory deletes that file.
    */
   start(
     number: number,

@@ -15,6 +15,7 @@ import type {
 import { WIRES } from '../../../programs/databases/wire/wires.ts';
 import type { PlainServer } from './databases.ts';
 
+/** A chunk of bytes on a connection. `from` names the decoder's method that takes it. */
 interface Turn {
   readonly from: 'fromClient' | 'fromServer';
   readonly bytes: Buffer;
@@ -81,6 +82,7 @@ export function decodeChecked(kind: DatabaseKind, ...turns: readonly Turn[]): st
         const position = offset % bytes.length;
         return { from, bytes: Buffer.from(bytes).fill(byte, position, position + 1) };
       });
+      // Even with a corrupt byte, the decoder must never report more results than statements.
       let open = 0;
       for (const line of feed(WIRES[kind].newDecoder(), ...damaged)) {
         if (line.startsWith('> ')) open++;
@@ -124,7 +126,7 @@ export async function recordingProxy(kind: DatabaseKind, { socket }: PlainServer
   };
 }
 
-/** Opens a monitor connection, which is closed when the test ends. */
+/** Opens a *monitor*, a connection that evaluates queries for the checker. It is closed when the test ends. */
 export async function openMonitor(kind: DatabaseKind, { socket, login }: PlainServer) {
   const monitor = WIRES[kind].newMonitor();
   const connection = connect(socket);

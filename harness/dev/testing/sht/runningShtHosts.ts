@@ -167,6 +167,7 @@ export class RunningShtHosts {
       if (!world.needsRedelivery) inbox.shift();
       const isSilent = this.#options.neverAgain && world.lastAction === 'acceptAgain';
       for (const packet of sent) {
+        // Byte 7 is the lowest of the 64-bit message type. Type 1 is `ack`.
         const isAcknowledgement = packet.msg[7] === 1;
         if (isAcknowledgement || !isSilent) this.#deliver(packet);
       }

@@ -1,4 +1,4 @@
-/** # Mutants that are live, but unavailable while the network half works */
+/** # Mutants that eventually make progress, but are unavailable during partial network partitions */
 
 import {
   AVAILABLE,
