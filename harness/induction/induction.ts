@@ -8,6 +8,10 @@
  * This module takes a step from a state that satisfies some invariants, the *hypothesis*, and checks that others, the
  * *conclusion*, hold afterwards. A failure is a *counterexample to induction*: either the state is unreachable and the
  * invariants are too weak to exclude it, or the protocol is wrong.
+ *
+ * Two checks are named like invariants: B3, that the specification allows a step, and B4, that no packet contradicts
+ * the specification. The *ghost* is state that only checkers read. It is rebuilt from the sent packets, and with
+ * `dependsOnHosts` from the hosts' states too.
  */
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -55,7 +59,7 @@ export class Induction<State, Message extends object, Ghost, Spec> {
   }
 
   /**
-   * The names of all state invariants. If the ghost has no history, B4 is excluded: it is checked with B3, on the
+   * The names of all state invariants. With `dependsOnHosts`, B4 is excluded: it is checked with B3, on the
    * packets that a step sends.
    */
   get invariantNames(): readonly string[] {
@@ -82,7 +86,7 @@ export class Induction<State, Message extends object, Ghost, Spec> {
   ): ViolatedInvariant | undefined {
     const s = stateAfter(before, event);
     if (s === before) return undefined;
-    // A ghost built from packets alone has no last step, so every invariant checks the entire state.
+    // The ghost is rebuilt, not updated. It records no last step, so every invariant checks the entire state.
     const { ghostOf, dependsOnHosts = false } = this.model;
     const isSame = s.sent === before.sent && !dependsOnHosts;
     const after = { ...s, ghost: isSame ? before.ghost : ghostOf(s.sent, s.hosts) };
@@ -97,8 +101,8 @@ export class Induction<State, Message extends object, Ghost, Spec> {
   }
 
   /**
-   * Checks that the specification allows the event. If the ghost has no history, the step is applied to it, and the
-   * step's new packets must agree with the result.
+   * Checks that the specification allows the event. With `dependsOnHosts`, the step is applied to the old ghost, and
+   * the step's new packets must agree with the result.
    */
   #checkSpec(
     before: StateWithGhost<State, Message, Ghost>,

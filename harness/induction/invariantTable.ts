@@ -2,7 +2,8 @@
  * # A system's invariants, by name
  *
  * A campaign checks an invariant only where a step could have broken it. Here each is checked in full: on every packet,
- * every host, and the global state. Checks that share a name, such as R7, count as one invariant.
+ * every host, and the global state. Checks that share a name, such as R7, count as one invariant. The *ghost* is the
+ * state that only checkers read; here it is rebuilt from the hosts' states and the sent packets.
  */
 import {
   findViolation,
@@ -36,7 +37,7 @@ export interface ViolatedInvariant {
 }
 
 export class InvariantTable<State, Message, Ghost, Spec> {
-  /** A fast path: checks all invariants in one pass. */
+  /** A fast path: checks all state invariants except B4 in one pass. */
   readonly #allHold: (view: StateWithGhost<State, Message, Ghost>) => boolean;
   readonly #checks = new Map<string, Check<State, Message, Ghost>[]>();
   readonly #stepInvariants: NamedInvariants<[before: State, after: State]>;
@@ -56,7 +57,8 @@ export class InvariantTable<State, Message, Ghost, Spec> {
         ),
       );
     }
-    // The ghost has no last step, so the host invariants check everything, which covers the sampled invariants.
+    // `sampledInvariants` are omitted. A rebuilt ghost records no last step, so the host invariants check the entire
+    // state, which covers them.
     for (const [name, invariant] of Object.entries(systemInvariants)) {
       this.#add(name, (globalState) => invariant(globalState));
     }
@@ -75,6 +77,7 @@ export class InvariantTable<State, Message, Ghost, Spec> {
         && findViolation(systems, globalState) === undefined
       );
     };
+    // A step invariant has no check on a single state. The empty entry lists it in `names`.
     for (const name of Object.keys(this.#stepInvariants)) {
       if (!this.#checks.has(name)) this.#checks.set(name, []);
     }
@@ -120,7 +123,7 @@ export class InvariantTable<State, Message, Ghost, Spec> {
     return count;
   }
 
-  /** Returns the invariants that still need an individual check after the fast path. */
+  /** Returns those of `names` that need an individual check. For fewer than half of all, the fast path is skipped. */
   #candidates(
     names: readonly string[],
     view: StateWithGhost<State, Message, Ghost>,

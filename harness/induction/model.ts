@@ -1,5 +1,8 @@
 /**
  * # A small system whose invariants are checked to be inductive
+ *
+ * Invariants may read *ghost* state, which a campaign accumulates step by step. Induction starts from generated states
+ * that have no past, so a model must rebuild the ghost from the state alone. See `induction.ts` for the method.
  */
 import type { SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
 import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
@@ -19,13 +22,13 @@ export interface InductionModel<State, Message, Ghost, Spec> {
   readonly dependsOnHosts?: boolean;
   /** The possible clock readings. */
   readonly times: readonly number[];
-  /** What the user's description names, and this test cannot check. */
+  /** The parts of the user's description that induction cannot check, such as clocks. They are reported. */
   readonly gaps?: readonly Gap[];
   /** The actions of a description that some sampled state must enable. */
   readonly requiredActions?: readonly string[];
   /** The sentence that states the failure model, if there is one. Some sampled state must then allow a crash. */
   readonly failureModel?: string | undefined;
-  /** The senders other than hosts. */
+  /** The names of the senders that are not hosts: clients and strangers. */
   readonly others: readonly EndPoint[];
   /** Generates a client's next request in a random behaviour, or `undefined` if it waits. */
   request?(hosts: readonly State[], random: Random): Packet<Message> | undefined;

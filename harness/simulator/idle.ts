@@ -1,8 +1,9 @@
 /**
  * # The last check of an audit
  *
- * A service without requests must become idle: its queues empty, and for a whole window its hosts do only what idle
- * hosts do, such as exchanging heartbeats. This finds leaks, endless retries and busy timers, whatever their cause.
+ * An *audit* is the series of checks after faults and writes have stopped. A service without requests must then become
+ * idle: for a *window* of `windowMs` its hosts take only idle actions, such as heartbeats, and then its queues are
+ * empty. Any other activity restarts the window. This finds leaks, endless retries and busy timers.
  */
 import { plural } from '../../impl/support/counts.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
@@ -37,7 +38,7 @@ export function expectIdle(rules: IdleRules): LivenessCheck<never> {
     steps.clear();
     missing = [`the end of ${activity}`];
   };
-  // Idle hosts may take no step at all, so a silent client ends the window.
+  // Idle hosts may take no step at all, so a client that sends nothing serves as the timer for the end of the window.
   const timer = {
     name: 'the timer of the audit',
     wakeAt: 0,

@@ -1,4 +1,10 @@
-/** # Combining chains of liveness checks */
+/**
+ * # Combining chains of liveness checks
+ *
+ * A *chain* is a `LivenessCheck` and its successors: when a check has passed, its `after` creates the next one from the
+ * conditions at that time, such as the hosts' clocks. A *sequence* is a chain written as a generator. A *waiver* is a
+ * named reason to skip a check; see `waivers.ts`.
+ */
 import type { HealedConditions, LivenessCheck } from './liveness.ts';
 import type { Waiver } from './waivers.ts';
 
@@ -9,6 +15,7 @@ export type CheckSequence<Payload> = Generator<
   HealedConditions
 >;
 
+/** A check that passes at once, and ends its chain. */
 export const PASSED: LivenessCheck<never> = {
   property: 'nothing more is required',
   bound: 0,
@@ -55,8 +62,8 @@ export const waivedIf = (waiver: Waiver, isWaived: () => boolean) => ({
 });
 
 /**
- * Runs a chain until a waiver applies, and skips the rest. Once `applies` is true, it must stay so. The whole chain
- * counts as one occasion.
+ * Runs a chain until `applies` returns true, and then skips the rest under the waiver. Once `applies` is true, it must
+ * stay so. The whole chain is counted once, as applied or as waived.
  */
 export function untilWaived<Payload>(
   waiver: Waiver,

@@ -42,7 +42,7 @@ export interface LoneHost<Impl extends Host, State, Message>
   /** Its protocol includes the peers. */
   readonly refinement: HostRefinement<Impl, State, Message>;
   encode(msg: Message): Uint8Array;
-  /** Returns the next packets, which arrive in a row. Those from the host itself are dropped. */
+  /** Generates the next packets, which are delivered one after another. Those from the host itself are dropped. */
   invent(state: State, random: Random): readonly InventedPacket<Message>[];
 }
 
@@ -52,7 +52,7 @@ const MAX_BITS = 48;
 const EDGE_RATE = 0.8;
 const MAX_BELOW_EDGE = 6;
 
-/** Returns a number just below an edge, or of any magnitude. */
+/** Returns a number at or just below one of those powers of two, or else one of any magnitude. */
 export const farNumber = (random: Random): number =>
   random.happens(EDGE_RATE)
     ? 2 ** random.pick(EDGE_BITS) - random.below(MAX_BELOW_EDGE)
@@ -127,7 +127,7 @@ const TICKS_MS = [1, 1, 10, 10, 100, 1_000];
 const TICK_RATE = 0.25;
 const FAULT_RATE = 0.03;
 const EARLY_WAKE_RATE = 0.03;
-/** The probability that a host takes a step that is due. Each behaviour has one of these; a low one lets work queue up. */
+/** Candidates for the probability that the host takes a step that is due. A low one lets work queue up. */
 const WAKE_RATES = [0.4, 0.8, 0.95];
 /** The probability that a packet from the host to itself arrives. */
 const LOOPBACK_RATE = 0.9;
@@ -164,7 +164,7 @@ export class LoneHostDriver<Impl extends Host, State, Message> {
     this.#clock = random.pick([0, Math.min(farNumber(random), MAX_FIRST_CLOCK)]);
   }
 
-  /** Delivers a row of invented packets, and lets the host and its disk work. Throws the first violation. */
+  /** Delivers a few invented packets, and lets the host and its disk work. Throws the first violation. */
   runRound(): void {
     const world = this.#world;
     const random = this.#random;
@@ -194,8 +194,8 @@ export class LoneHostDriver<Impl extends Host, State, Message> {
   }
 
   /**
-   * A logged packet is received before the next one arrives. A host may rely on the protocol's invariants for packets
-   * that it has logged and not yet received, and invented packets violate them.
+   * Wakes the host, and drives it and its disk until it has received all queued packets. So at most one packet is
+   * logged and not yet received. A host may rely on the protocol's invariants for those; invented packets break them.
    */
   #step(packet: FramedPacket | undefined): void {
     const { machines, restart } = this.#world;

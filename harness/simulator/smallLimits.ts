@@ -1,8 +1,9 @@
 /**
  * # Limits that are small in some behaviours
  *
- * A behaviour has a few hundred requests, which reach no limit of a real server. So campaigns lower some of the knobs
- * that the implementation declares; see `impl/framework/probes.ts`.
+ * A behaviour has a few hundred requests, which reach no limit of a real server. So campaigns lower some *knobs*:
+ * constants that the implementation declares with a `standard` value and a list of `small` ones. A knob's *scope*
+ * selects the campaigns that lower it. See `impl/framework/probes.ts`.
  */
 import {
   declaredKnobs,
@@ -34,7 +35,7 @@ export const probeGoalsIn = (scopes: readonly ProbeScope[]): readonly string[] =
     .flatMap(({ scope, goal }) => (scopes.includes(scope) ? goal : []))
     .sort();
 
-/** Other limits take effect only when these are reached. */
+/** These limits guard code in which other limits apply, so they are lowered more often. */
 const PREREQUISITES = [
   'longLogBytes',
   'snapshotWriteBytes',
@@ -62,7 +63,7 @@ export const randomLimits = (
       .map(({ name, small }) => [name, random.pick(small)]),
   );
 
-/** Lowers one limit, so that no other repairs what goes wrong at it. */
+/** Lowers only one limit, so that no other small limit can mask a bug at this one. */
 export function randomLimit(random: Random, choices: readonly LimitChoice[]): SmallLimits {
   const { name, small } = random.pick(choices);
   return { [name]: random.pick(small) };
@@ -88,8 +89,8 @@ export function runWithLimits<T>(
 }
 
 /**
- * For each of `partCounts`, splits the limits into that many parts, and drops those that the failure does not need.
- * `stillFails` must keep the result: the last limits for which it returned true.
+ * Shrinks the set of lowered limits. For each of `partCounts`, splits it into that many parts, and drops each part that
+ * the failure does not need. Returns nothing: the result is the last argument for which `stillFails` returned true.
  */
 export function shrinkLimits(
   small: SmallLimits,

@@ -1,9 +1,10 @@
 /**
  * # Waivers
  *
- * Some guarantees do not hold in every behaviour. A check that is skipped for that reason names its waiver. It also
- * counts how often it applies, because a waiver that always holds would hide every violation. Each service has its rows
- * in a `waivers.ts`, and the manual has the table of all.
+ * A *waiver* is a named reason to skip a check, because its guarantee does not hold in every behaviour. An *occasion*
+ * is one opportunity to run the check: the check is then either *applied* or *waived*. Both are counted, because a
+ * check that is always waived would hide every violation. Each service lists its waivers in a `waivers.ts`, and the
+ * manual has a table of all.
  */
 
 export interface Waiver {
@@ -13,9 +14,9 @@ export interface Waiver {
   readonly when: string;
   /** Why the guarantee does not hold then, and what is checked instead. Whole sentences. */
   readonly reason: string;
-  /** The campaign options that can make it hold in every behaviour. With one of them, its check need not apply. */
+  /** Campaign options that can waive the check in every behaviour. With one of them, it need never be applied. */
   readonly options?: readonly string[];
-  /** The check must apply on this share of its occasions. By default, once is enough. */
+  /** The check must be applied on at least this share of its occasions. By default, once is enough. */
   readonly minShare?: number;
 }
 
@@ -23,7 +24,7 @@ export interface Waiver {
 export interface Occasions {
   applied: number;
   readonly waived: Map<Waiver, number>;
-  /** One of the check's waivers. */
+  /** The first waiver with which the check was counted. It identifies the check in `takeFrom`. */
   readonly waiver: Waiver;
 }
 
@@ -69,7 +70,7 @@ export class WaiverLog extends Set<Waiver> {
 }
 
 export interface WaiverUse {
-  /** The checks of these waivers apply, unless they are `waived`. */
+  /** The waivers whose checks had an occasion. Each counts as applied, unless it is also in `waived`. */
   readonly waivable?: readonly Waiver[] | undefined;
   readonly waived?: readonly Waiver[] | undefined;
 }

@@ -6,9 +6,9 @@
  * resends a request that was answered long ago, like a network that delays and duplicates packets. Some clients stop
  * with requests still in flight.
  *
- * A host does not answer a request once it has executed a later one, so most of such a client's packets become
- * duplicates. A *steady* client abandons those requests, resends only after a timeout that grows, continues with the host
- * that has replied, and never stops.
+ * A host does not answer a request once it has executed a later one, so a client with several in flight mostly resends
+ * in vain. A *steady* client avoids that: a reply makes it abandon its earlier requests. It also resends only after a
+ * growing timeout, stays with the host that has replied, and never stops. A *turn* is one call of `act`.
  */
 import type { EndPoint, Packet } from '../../../spec/framework/environment.ts';
 import type { Random } from '../random.ts';

@@ -15,7 +15,7 @@ import type { SystemStep } from '../../../refinement/framework/systemRefinement.
 import type { Waiver } from '../waivers.ts';
 import type { HealedPhase, PhaseObserver } from './healedPhase.ts';
 
-/** A host may pass over an eligible peer for this many rounds of all hosts, because its candidates change. */
+/** A host may skip an eligible peer `MAX_ROUNDS * hosts.length` times in a row, because its candidates change. */
 const MAX_ROUNDS = 2;
 
 type Step<T extends Types> = SystemStep<T['host'], T['message']>;
@@ -26,12 +26,12 @@ export interface DutyRules<T extends Types> {
   readonly world: World<unknown>;
   /** The values of the theorems' constants for which a step is checked. Default: only `world`. */
   constantsFor?(step: Step<T>): readonly T['constants'][];
-  /** For how long after healing an action may still violate a duty, by its name. */
+  /** By action name: for how long the action may still violate a duty, once the healed phase has settled. */
   readonly graceMs?: Readonly<Record<string, number>>;
   readonly exceptions?: readonly DutyException<T>[];
 }
 
-/** A case in which a step may violate a duty at any time. Each step is an occasion of its check. */
+/** Excuses a step from all duties if `holds` is true. Each step is counted under `waiver`, as excused or not. */
 export interface DutyException<T extends Types> {
   readonly waiver: Waiver;
   holds(step: Step<T>): boolean;

@@ -21,7 +21,7 @@ export interface FairnessRules<State, Message> {
   readonly fairness: Readonly<Record<string, FairGroup<State>>>;
   readonly actions: readonly Action<State, Message>[];
   readonly world: World<unknown>;
-  /** How long hosts may delay an action on purpose, by its name. A group has the longest delay of its actions. */
+  /** By action name: how long hosts may delay it on purpose. A group has the longest delay of its actions. */
   delaysMs(): Readonly<Record<string, number>>;
 }
 
@@ -33,8 +33,9 @@ interface Group<State, Message> extends FairGroup<State> {
 
 interface WatchedHost<State, Message> {
   readonly index: number;
-  /** The time since which it has taken no step, and the phase has settled. */
+  /** The time of its latest step, or `settlingMs` if that is later. Its state has not changed since. */
   steadySince: number;
+  /** The groups that are known to be enabled, each with the time since which it has been waiting. */
   readonly enabledSince: Map<Group<State, Message>, number>;
 }
 

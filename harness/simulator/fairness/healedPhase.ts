@@ -1,4 +1,9 @@
-/** # A time without faults, in which the theorems of liveness apply to running hosts */
+/**
+ * # The healed phase
+ *
+ * A period of a behaviour without faults. During it, *observers* check that implementation hosts meet the assumptions
+ * of the protocol's liveness theorems, such as fairness. `fairnessMonitor.ts` starts and ends the phase.
+ */
 import type { World } from '../../../refinement/framework/liveness/theorem.ts';
 import type { SystemStep } from '../../../refinement/framework/systemRefinement.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
@@ -6,12 +11,12 @@ import type { HealedConditions } from '../liveness.ts';
 import type { WaiverLog } from '../waivers.ts';
 
 export interface HealedPhase<State> extends HealedConditions {
-  /** Always the current states. */
+  /** The hosts' protocol states, by index. The array is updated after each step. */
   readonly states: readonly State[];
   /** The time until every clock that was set back has caught up, and a slow flush has ended. */
   readonly settlingMs: number;
   readonly waived: WaiverLog;
-  /** Reports that a host violates the condition with this sentence. */
+  /** Reports that a host violates an assumption. `sentence` is its name in the theorem. */
   violate(host: number, sentence: string, details: string): void;
 }
 
@@ -22,6 +27,7 @@ export interface PhaseObserver<State, Message> {
   step(step: SystemStep<State, Message>, time: number): void;
 }
 
+/** Builds the constants of a liveness theorem: the configuration, and which hosts are live. `live` has indices. */
 export function worldOf<Setting>(
   setting: Setting,
   hosts: readonly EndPoint[],

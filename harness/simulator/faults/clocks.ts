@@ -27,7 +27,7 @@ interface ReadingRange {
  */
 export class ClockConstraints {
   readonly #bounds: ClockErrorLimits;
-  /** The latest and the first reading since the host started. */
+  /** The latest and the first reading since the host started. The first keeps tolerances from adding up. */
   #anchors: readonly [ReadingRange, ReadingRange?];
 
   constructor(bounds: ClockErrorLimits) {
@@ -59,6 +59,7 @@ export class ClockConstraints {
   #rangeAt(time: number, { time: then, min, max }: ReadingRange): ReadingRange {
     const { drift, jump } = this.#bounds;
     const elapsed = Math.max(0, time - then);
+    // The adversary may have made the clock jump once in each of its turns.
     const jumps = jump === 0 ? 0 : jump * (1 + elapsed / TURN_MS);
     const rounding = Math.min(ROUNDING_MS, elapsed);
     return {

@@ -9,7 +9,7 @@ import type { Random } from '../random.ts';
 
 const LAYOUTS = ['one LAN', 'three regions', '2 + 2 + 1'] as const;
 
-/** The sites of consecutive machines. */
+/** For each layout, the site (data centre) of each machine in turn. The list repeats if there are more machines. */
 const SITES: Readonly<Record<(typeof LAYOUTS)[number], readonly number[]>> = {
   'one LAN': [0],
   'three regions': [0, 1, 2],
@@ -75,7 +75,7 @@ export function randomSteadyDelays(
   );
   const sites = [...serverSites, random.pick(cycle)];
   const rotation = random.below(REMOTE_SHARES.length);
-  // Each pair of the three sites has another sum.
+  // `from + to` differs for each pair of the three sites, so each pair gets its own delay, the same in both directions.
   const distance = (from: number, to: number): number =>
     from === to ? 0 : entryOf(REMOTE_SHARES, (rotation + from + to) % REMOTE_SHARES.length);
   const diskShares = layout === 'one LAN' ? UNEQUAL_DISK_SHARES : SIMILAR_DISK_SHARES;

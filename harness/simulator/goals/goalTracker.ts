@@ -24,6 +24,7 @@ export class GoalTracker<Args extends readonly unknown[]> {
 
   #holds(goal: string, args: Args): boolean {
     const verdict = checkOne(goal, this.#checks[goal] as (...args: Args) => boolean, ...args);
+    // A plain failure means that the goal is not met. A failure with a cause means that its predicate threw.
     if (verdict?.because === undefined) return verdict === undefined;
     throw new SystemViolation({ host: 'the system', step: 0, action: 'is checked' }, verdict);
   }

@@ -1,8 +1,9 @@
 /**
  * # The clauses of a protocol's guards
  *
- * A guard reports only the clause that failed, not its other clauses. So the full list is extracted from the protocol's
- * source, where each clause appears once.
+ * A *clause* is a named condition of a guard, written `clause('name', …)`. Campaigns report those that never disable
+ * their action, so they need the full list. But a guard returns only the clause that failed. So the list is extracted
+ * from the protocol's source with regular expressions, which split it into top-level definitions and follow calls.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { Clauses } from '../service.ts';
@@ -11,8 +12,9 @@ const DEFINITION = /^(?=(?:export )?(?:const|function) \w)/m;
 const DEFINED_NAME = /^(?:export )?(?:const|function) (\w+)/;
 const ACTION = /\bname: '(\w+)'/;
 const GUARD = /\bguard\b/;
-/** The end of a guard, in an action. */
+/** The start of an action's `step`. The text before it is taken to be the guard. */
 const STEP = /\bstep\b\s*[:(]/;
+/** Captures the name of a clause in single or in double quotes, or else the name of a called function. */
 const CLAUSE_OR_CALL = /(?<![\w.])(?:clause\(\s*(?:'([^'\\]+)'|"([^"\\]+)")|(\w+)(?=\())/g;
 
 /** Extracts the guard clauses of all actions in these sources, including clauses in shared helpers. */

@@ -1,8 +1,10 @@
 /**
  * # Finds liveness properties that hold vacuously
  *
- * `(now, then) => !then.isWaiting || now.isServed` requires nothing of a system that never waits. The *premise* of a
- * condition holds in a state if the condition is false there, with that state as both `now` and `then`.
+ * A property under `eventually` must become true after the faults end: `then` is the state at that moment, and `now` a
+ * later one. `(now, then) => !then.isWaiting || now.isServed` requires nothing of a system that never waits. So each
+ * property has a *premise*, which holds in a state if the property is false with that state as both `now` and `then`.
+ * A premise that never holds is reported as a *gap*: something that the campaign has not checked.
  */
 import { GoalTracker } from './goalTracker.ts';
 
@@ -29,7 +31,7 @@ export class PremiseTracker<State> extends GoalTracker<[State]> {
     super(Object.fromEntries(premises));
   }
 
-  /** By the sentence that reports its gap: 1 if a premise has held, and otherwise 0. */
+  /** For each property, keyed by the text of its gap: 1 if its premise has held, and otherwise 0. */
   get counts(): Record<string, number> {
     return Object.fromEntries(Object.entries(this.met).map(([gap, isMet]) => [gap, Number(isMet)]));
   }

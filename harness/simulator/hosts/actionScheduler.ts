@@ -4,9 +4,9 @@
  * Finds a host's enabled actions, with the choices in each, and picks one. Counts how often each action was disabled,
  * and by which clause.
  *
- * Under random scheduling, each host often defers some actions that do not depend on the clock, such as writing a
- * checkpoint, so that much can happen in between. Optional actions are taken rarely, and never under fair (round-robin)
- * scheduling.
+ * Under random scheduling, a random few of each host's actions are *lazy*: they are usually deferred, so that much can
+ * happen before, say, a checkpoint is written. An action can be lazy if it does not read the clock, unless `mayWait`
+ * overrides that. Optional actions are taken rarely, and never under fair (round-robin) scheduling.
  */
 import type { Action, Protocol } from '../../../protocol/framework/action.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
@@ -53,6 +53,7 @@ export interface EnabledAction<State, Message> {
 export class ActionScheduler<State, Message> {
   /** The actions that receive no packet. */
   readonly local: ActionSlots<State, Message>;
+  /** The action whose guard was evaluated last. It locates a step that hangs. */
   lastEvaluated: Action<State, Message> | undefined;
   readonly #slots: ActionSlots<State, Message>;
   readonly #byNames = new Map<readonly string[], ActionSlots<State, Message>>();
@@ -141,8 +142,8 @@ export class ActionScheduler<State, Message> {
   }
 
   /**
-   * Enumerates an action's choices. A recorded step without a choice hung in this enumeration, and replay must do the
-   * same.
+   * Evaluates an action's choices, and discards the result. If a recorded step lacks its choice, the original run hung
+   * in this enumeration, and the replay must hang there too.
    */
   enumerateChoices(
     name: string,

@@ -6,7 +6,7 @@ import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import type { Random } from '../random.ts';
 import { SimulatedDisk } from './simulatedDisk.ts';
 
-/** Reads everything, and keeps nothing. */
+/** A stub host that reads all recovered data and discards it. It tests only that the files are readable. */
 const READER: DurableHost = {
   restore: (chunks) => [...chunks],
   redo() {},
@@ -17,7 +17,7 @@ const READER: DurableHost = {
   snapshot: () => ({}),
 };
 
-/** A start takes several times as long as reading. */
+/** The share of checks that also open the store as a starting server does. That is several times as slow. */
 const START_RATE = 0.1;
 
 /** Loads into `host` a state that could be recovered after a power cut. */
@@ -28,8 +28,9 @@ export function recoverAfterPowerCut(disk: SimulatedDisk, host: DurableHost, ran
 }
 
 /**
- * Files are renamed and removed in any order until their folder is flushed. Throws if a power cut leaves them unreadable:
- * now, or during the start after a kill, which inherits the unflushed changes.
+ * Until a folder is flushed, a power cut may keep any subset of its renames and removals. Throws if that can leave the
+ * files unreadable. Tries a power cut now, and sometimes a process kill followed by a power cut during the restart,
+ * which inherits the unflushed changes.
  */
 export function checkUnflushedFolder(
   disk: SimulatedDisk,

@@ -15,15 +15,16 @@ export const diskSettings = z.strictObject({
 
 export type DiskSettings = Readonly<z.infer<typeof diskSettings>>;
 
-/** From a snapshot after every few records, to hardly any. */
+/** Candidates, from a snapshot after every few records to hardly any snapshot. */
 const SNAPSHOT_AFTER_BYTES = [300, 300, 1_500, 6_000];
 
-/** A snapshot overlaps many steps, or hardly any. */
+/** With small chunks, writing a snapshot lasts for many steps; with large ones, for hardly any. */
 const CHUNK_BYTES = [64, 4_096, 4_096];
 
-/** Other crashes come at a rate per time, so they seldom interrupt a busy disk. */
+/** Candidates for `failureRate`. The adversary's other crashes come at random times, and seldom hit a busy disk. */
 const FAILURE_RATES = [0, 0, 0.005, 0.03];
 
+/** Values for `latencyFactors`. */
 const FAST = 0.2;
 const SLOW = 3;
 /** The probability that one disk is far slower than the others, so that its host lags while they go on. */

@@ -2,7 +2,10 @@
  * # The storage of a simulated host
  *
  * Forwards writes to the machine's durable store until the machine stops, and tracks the records and snapshots for the
- * simulator.
+ * simulator. The store appends records to its log in *batches*; its `position` is the number of the last one.
+ *
+ * After a crash, the simulator reruns on the old host the steps whose records survived, so that it can be compared with
+ * the recovered host; see `durableHosts.ts`. Those steps must not write again.
  */
 import type {
   DurableHost,
@@ -45,17 +48,18 @@ const copyingIterator = (
   return: () => chunks.return?.() ?? { done: true, value: undefined },
 });
 
-/** Ignores writes after a crash, so that the old host can still catch up with the records that survived. */
 export class HostStorage implements Storage {
+  /** True after a crash. Writes are then ignored. */
   hasStopped = false;
   /** The value of `isLong` before the latest record. A step that is rerun must make the same decision as before. */
   #wasLong = false;
   /** True if the host has been offered a logged packet and has not received it yet. */
   hasLoggedPacketPending = false;
-  /** The position of the record being written at the crash, or infinity if it never reached the log. */
+  /** The batch of the record being written at the crash, or infinity if it never reached the log. */
   tornPosition: number | undefined;
-  /** The snapshot being written. `hasWork` is true if its next chunk can be written now. */
+  /** The snapshot being written. */
   pendingSnapshot: SnapshotWrite | undefined;
+  /** True if the next chunk of that snapshot can be written now. */
   hasWork = false;
   /** The snapshot that has just become durable. */
   completedSnapshot: SnapshotWrite | undefined;
@@ -77,7 +81,7 @@ export class HostStorage implements Storage {
     return this.hasStopped ? this.#wasLong : this.#store.isLong;
   }
 
-  /** Returns false during every snapshot, to test that case. A real store does so only once, and briefly. */
+  /** Returns false ("retry later") during every snapshot, to test a case that is rare with a real store. */
   requireFormat(): boolean {
     return this.hasStopped || this.pendingSnapshot === undefined;
   }

@@ -51,7 +51,7 @@ export class SimulatedFlow implements FlowControl {
   readonly #stopEveryMs: number;
   readonly #isSteady: boolean;
 
-  /** If `isSteady`, work is never slow once the network has healed. A change of its pace may end a livelock. */
+  /** If `isSteady`, work never appears slow after healing, because a change of pace could end a livelock by luck. */
   constructor(stopEveryMs = STOP_EVERY_MS, isSteady = false) {
     this.#isSteady = isSteady;
     this.#stopEveryMs = stopEveryMs;

@@ -1,15 +1,16 @@
 /**
  * # A snapshot does not change while it is written
  *
- * A snapshot shares memory with its host, which must copy a part before it changes it. Only the first change after a
- * snapshot tests that, and real snapshots are rare. So this check takes two before a step, and reads one of them after it.
+ * A snapshot is a lazy iterator that shares memory with its host, so the host must copy on write. Only the first change
+ * after a snapshot has begun tests that, and real snapshots are rare. So this check begins two snapshots before a step.
+ * It reads one at once and the other after the step, and requires the same bytes.
  */
 import type { SnapshotChunk } from '../../../impl/framework/durable.ts';
 import { RecoveryViolation, type StepLocation } from '../../../refinement/framework/violation.ts';
 
 export const ISOLATED = 'a step does not change a snapshot that began before it';
 
-/** After a snapshot, one step is skipped for each this many of its bytes. That bounds the cost per step. */
+/** After a check, the next `snapshot size / BYTES_PER_STEP` steps are not checked. That bounds the cost per step. */
 const BYTES_PER_STEP = 4_000;
 
 const bytesOf = (chunks: Iterator<SnapshotChunk>): Buffer =>

@@ -4,6 +4,9 @@
  * Changes one part of a value: it adjusts a number by one, removes or adds an entry of a collection, or replaces a part
  * with another value seen in the same field. The possible values of each field are learned from examples, so this works
  * for the states and messages of any system.
+ *
+ * A *field* names a position in a value: `promise.ballot` in a record, `f[]` for the entries of the collection in `f`,
+ * `f<key>` for its keys, and '' for the root. A *form* groups interchangeable samples; see `formOf`.
  */
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
@@ -55,8 +58,9 @@ interface Options {
 
 export class ValueMutator {
   readonly #options: Options;
-  /** The forms seen in each field, and the latest distinct values of each form. */
+  /** The forms seen in each field. */
   readonly #forms = new Map<string, unknown[]>();
+  /** The latest distinct values of each form. Scalars are also listed under their `typeof`. */
   readonly #samples = new Map<unknown, unknown[]>();
   /** The size of the collections in each field, or `undefined` if it varies. */
   readonly #sizes = new Map<string, number | undefined>();

@@ -3,7 +3,8 @@
  *
  * A host is a synchronous function of its state, its clock and the packets that it receives. The process's timers,
  * clocks and random numbers would make it nondeterministic, or cause effects that no checker sees. These functions
- * therefore throw when a host calls them. Other code is unaffected. For a service class, most are simulated instead.
+ * therefore throw when a host calls them. Other code is unaffected. For a user's class that is passed to
+ * `defineServer`, most are simulated instead; see {@link simulateOutsideCalls}.
  *
  * They are patched at the first host call in a turn of the event loop, and restored at the end of that turn. A turn has
  * thousands of steps, and patching for each would cost more than the step itself.
@@ -105,7 +106,7 @@ let restoreAll: (() => void) | undefined;
 let restoreLocales: readonly (() => void)[] | undefined;
 let simulator: ((call: OutsideCall) => unknown) | undefined;
 
-/** Until `end`, passes reads of clocks, random numbers and the locale to `simulate`, with `nextTick` and `setImmediate`. */
+/** Until `outsideCalls.end`, `simulate` handles clocks, random numbers, the locale, `nextTick` and `setImmediate`. */
 export function simulateOutsideCalls(simulate: (call: OutsideCall) => unknown): void {
   restoreLocales ??= replaceEach(localeFunctions());
   simulator = simulate;
@@ -170,7 +171,10 @@ function replace(owner: object, name: string, prefix: string, hint: string): () 
   if (typeof real !== 'function') return () => {};
   const callee = prefix + name;
   const kind = hint === LOCALE_HINT ? 'locale' : kindOf(hint);
-  /** Stack traces are slow. So once a class defers a callback, as loggers do for each line, callers are not checked. */
+  /**
+   * If false, a stack trace decides whether Node itself is the caller, and then gets the real function. That is slow,
+   * and loggers defer a callback for each line. So after the first simulated call, the caller is no longer checked.
+   */
   let simulatesAllCallers = kind !== 'async';
   const intercept = (args: unknown[], invoke: (args: readonly unknown[]) => unknown): unknown => {
     if (!isInHost) return invoke(args);
@@ -220,7 +224,7 @@ function replace(owner: object, name: string, prefix: string, hint: string): () 
 }
 
 /**
- * True if Node itself is the caller, as in `console.log`. The caller's frame follows the header, the check and the
- * proxy trap.
+ * True if Node itself is the caller, as in `console.log`. The caller is the stack's fourth line: it follows the
+ * error's message, `intercept` and the proxy trap.
  */
 const isCalledByNode = (stack = ''): boolean => /[ (]node:/.test(stack.split('\n')[3] ?? '');
