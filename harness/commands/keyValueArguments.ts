@@ -20,7 +20,8 @@ export function addKeyValueArguments<Flags extends object>(
     .argument('[key=value...]', 'options, listed below')
     .usage(['[options]', ...usage, '[key=value...]'].join(' '))
     .action(async () => {
-      // Only servers can be configured outside the command line, and a user-defined system must still be named.
+      // A built-in server, recognised by its positionals, needs no arguments if the environment has its options.
+      // `serve` always needs the path of its system.
       const mayBeEmpty = Object.keys(positionals).join() === 'service,private' && isConfigured();
       if (command.args.length === 0 && !mayBeEmpty) command.help({ error: true });
       await run(command.args, command.opts<Flags>());

@@ -18,7 +18,7 @@ export function expandPaths(command: Command): void {
   }
   const declared = command.registeredArguments;
   const names = declared.map((argument) => argument.name());
-  // Servers read their own arguments, and warn in the style of their log.
+  // Only server commands have the argument `private`. They expand paths themselves, to warn in their log's format.
   if (names.includes('private')) return;
   const isPath = (arg: string, index: number): boolean =>
     names.includes('key=value')
@@ -27,6 +27,7 @@ export function expandPaths(command: Command): void {
   const rawArgs = command.args;
   const args = rawArgs.map((arg, index) => (isPath(arg, index) ? expandPath(arg) : arg));
   command.args = args;
+  // Commander has already copied the arguments to `processedArgs`, which it passes to the action.
   for (const [index, { variadic }] of declared.entries()) {
     if (variadic && index < args.length) command.processedArgs[index] = args.slice(index);
     else if (args[index] !== rawArgs[index]) command.processedArgs[index] = args[index];

@@ -1,8 +1,8 @@
 /**
  * # Detecting a build that is out of date
  *
- * Commands run the code in `dist`. In a clone, a verdict on that code would be mistaken for one on the edited sources.
- * So the build records a checksum of each source. The package omits that file, and compares nothing.
+ * Commands run the code in `dist`. After an edit in a clone, a check of the old build would seem to be about the new
+ * sources. So the build records a checksum of each source. The published package has no checksums, and is not checked.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { UsageError } from '../../impl/support/usageError.ts';
 /** Maps paths to checksums. All paths are relative to the project's root. */
 export const SOURCES_FILE = 'dist/sources.json';
 
-/** The compiler creates this file. Like the other, it is not in the package. */
+/** The compiler creates this file, and the published package omits it. So it exists only in a clone. */
 const BUILD_INFO = 'dist/harness.tsbuildinfo';
 
 /** Returns `undefined` if the file cannot be read. */

@@ -6,6 +6,9 @@
  *
  * The rule is explained in `harness/explorer/models/membership.ts`. Each wrong rule overrides one of its methods, and is
  * explored in a minimal instance that has a counterexample.
+ *
+ * Replicas are letters: `members: 'abc'` is a set, and `leaders: 'aba'` lists the leader of each ballot. An operation
+ * of the log is a request, or a change to the members that it names, which takes effect `window` operations later.
  */
 import { UsageError } from '../../impl/support/usageError.ts';
 import type { Visit } from '../explorer/engine/model.ts';
@@ -54,6 +57,7 @@ const NO_CHANGE: MembershipInstance = {
   operations: [REQUEST],
 };
 
+/** For `Truncation`, the model of discarding old log entries: the members from each operation on. */
 const REPLACED = [
   { from: 0, members: 'abc' },
   { from: 1, members: 'bcd' },

@@ -2,8 +2,9 @@
  * Time in a replicated store: a key expires, and no replica reads its clock to decide that. This is a small model of
  * `spec/apps/storeTime.ts`, with one key that is written once.
  *
- * Host `a` also stands for the log: it executes requests in one order, and sends each result to `b`. Both hosts may
- * believe that they lead, and make ticks.
+ * The store has a logical time, which only a *tick* advances: a request in which a leader reports how far its own clock
+ * has moved. Host `a` also stands for the replicated log: it executes requests in one order, and sends each result to
+ * `b`. Both hosts may believe that they lead, and make ticks.
  *
  *     npx ironfleet explore harness/examples/storeTime.ts                     all behaviours
  *     npx ironfleet explore harness/examples/storeTime.ts --wrong own-clock   what happens with a wrong rule
@@ -22,7 +23,7 @@ interface State {
   readonly time: number;
   readonly key: (typeof PHASES)[number];
   readonly deadline: number;
-  /** A leader's clock minus the store's time. The tick of another leader ends its term. */
+  /** A leader's clock minus the store's time; undefined if the host does not lead. Another leader's tick clears it. */
   readonly offset: number | undefined;
 }
 

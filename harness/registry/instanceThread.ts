@@ -1,4 +1,4 @@
-/** # A thread that explores instances */
+/** # A thread of `ironfleet explore`: each job model-checks one *instance*, a small configuration of a system */
 import { threadId } from 'node:worker_threads';
 import type { CampaignSettings } from '../campaign/generation/settings.ts';
 import { LiveCounts } from '../campaign/threads/liveCounts.ts';
@@ -14,7 +14,7 @@ export interface InstanceJob {
   /** The index among the system's instances for these settings. */
   readonly index: number;
   readonly options: Omit<ExploreInstanceOptions, 'signal' | 'onProgress' | 'clock'>;
-  /** The memory of a StopFlag. */
+  /** The shared memory of a `StopFlag`, with which the parent stops the search. */
   readonly stop: Int32Array;
   /** Shared memory: the number of states found in each instance. */
   readonly states: Int32Array;
@@ -30,7 +30,7 @@ export const explore = wrapTask(async (job: InstanceJob): Promise<InstanceFindin
   const { name, exploration } = await loadExploration(job.system);
   const signal = new LiveCounts(job.live).countPolls(new StopFlag(job.stop));
   Atomics.store(threads, index, threadId);
-  // The first poll of the signal arms the watchdog, which detects a function that never returns.
+  // Each read of `aborted` is a heartbeat. The first arms the parent's watchdog, which detects hung user code.
   signal.aborted;
   const instance = exploration.instances(job.settings)[index];
   if (instance === undefined) throw new Error(`${job.system} has no such instance any more`);

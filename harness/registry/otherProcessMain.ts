@@ -1,4 +1,10 @@
-/** # The child of `otherProcess.ts`: runs a user's service on a file's events, and writes its outputs back */
+/**
+ * # The child process of `otherProcess.ts`
+ *
+ * Runs a user's service class with another date and environment, so that the parent can detect nondeterminism. The file
+ * holds *sequences*, which are lists of requests and other events. It is overwritten with a *transcript* of each: the
+ * replies and the final state.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { asDeployed } from '../services/apps/userClass/classCampaign.ts';
@@ -9,7 +15,10 @@ import { importSystem } from './module.ts';
 /** 400 days and 5 hours, which change each part of a date. Backwards, so that the compiler's cache does not expire. */
 const CLOCK_SHIFT_MS = -(400 * 24 + 5) * 3_600_000;
 
-/** During a sequence the clock jumps at each read. A module that has saved `Date.now` bypasses the simulated clock. */
+/**
+ * The number of clock reads in this sequence; undefined while the module loads. Each read advances the clock by over a
+ * year. That exposes a module that has saved `Date.now` at load time, and so bypasses the simulated clock.
+ */
 let stepsTaken: number | undefined;
 const MAX_STEPS = 5_000;
 

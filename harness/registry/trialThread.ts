@@ -1,4 +1,8 @@
-/** # A pool's thread that starts with the trial of a user's module */
+/**
+ * # A pool's thread that starts with the trial of a user's module
+ *
+ * The *trial* is the first import of the module. The parent watches it, in case it hangs or exits; see `trial.ts`.
+ */
 import { parentPort, workerData } from 'node:worker_threads';
 import { runTrial } from './trial.ts';
 

@@ -1,8 +1,8 @@
 /**
  * # Importing a user's TypeScript
  *
- * tsx supports more syntax than Node's built-in loader, and behaves the same on all Node versions. But it takes half as
- * long to start as the harness. Most descriptions import no other file, and need only its compiler, esbuild.
+ * tsx supports more syntax than Node's built-in loader, and behaves the same on all Node versions. But it adds half to
+ * the harness's start-up time. So a module that imports no other file of the user's is compiled with esbuild alone.
  */
 import { realpathSync } from 'node:fs';
 import * as nodeModule from 'node:module';
@@ -53,7 +53,7 @@ const ASYNC_HOOK = `export async function resolve(specifier, context, next) {
 const registerAsyncHook = (code: string): void =>
   nodeModule.register(`data:text/javascript,${encodeURIComponent(code)}`);
 
-/** Its source is sent to the thread of hooks, so it must capture nothing. */
+/** Makes a load hook that serves `source`. Older Node gets this function as text, so it must capture no variable. */
 const loadHookFor =
   (moduleUrl: string, source: string) =>
   (url: string, context: unknown, next: (url: string, context: unknown) => unknown) =>
@@ -65,7 +65,7 @@ const JAVASCRIPT_IMPORT = /^(?:node:|(?:ironfleet|fast-check)(?:\/|$))/;
 /** Code that may load other files at run time. A match in a string costs only time. */
 const DYNAMIC_IMPORT = /\bimport\(|\bimport\.meta\.resolve\b|[rR]equire\b/;
 
-/** Returns `undefined` if the module needs tsx, or has an error, which tsx then reports. */
+/** Compiles one file to JavaScript. Returns `undefined` if it needs tsx, or has an error, which tsx then reports. */
 async function translateAlone(file: string): Promise<string | undefined> {
   // An `import` would first scan the package for its exports.
   const { build }: typeof import('esbuild') = nodeModule.createRequire(import.meta.url)('esbuild');
@@ -97,7 +97,7 @@ async function translateAlone(file: string): Promise<string | undefined> {
 
 const translatedFiles = new Set<string>();
 
-/** Like {@link enableTypeScript}, but perhaps for this file only. */
+/** Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. */
 export async function enableTypeScriptFor(path: string): Promise<void> {
   const file = realpathSync(path);
   if (isLoaderRegistered || translatedFiles.has(file)) return;

@@ -18,7 +18,7 @@ import { runAsync } from '../../campaign/phases/task.ts';
 import { headline } from '../../campaign/report.ts';
 import { type AnyCampaignService, defaultConfigFor } from '../../campaign/services.ts';
 
-/** Saves a failure in case the process is killed. The final write reports errors, and is the only one to a pipe. */
+/** Saves a failure in case the process is killed. Skips pipes and ignores I/O errors: the final write handles both. */
 function saveEarly(path: string, failure: CampaignFailure, module: string | undefined): void {
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() !== false)
@@ -28,7 +28,7 @@ function saveEarly(path: string, failure: CampaignFailure, module: string | unde
   }
 }
 
-/** The callbacks that save failures while a campaign runs. */
+/** Callbacks that save failures during a campaign. `onInterim` may get one before shrinking; `onFailure` follows it. */
 export function earlySaveCallbacks(
   path: string,
   module: string | undefined,

@@ -89,7 +89,7 @@ function chosenCampaign(system: System, options: CampaignCommandOptions): AnyCam
   return campaignOf(system, options.level ?? implied?.level);
 }
 
-/** Returns the values of a setting if the options request their list. */
+/** If a setting's option has the value `LIST`, as in `--wrong list`, returns that setting's possible values. */
 export function valuesToList(system: System, options: CampaignCommandOptions) {
   const { settings } = chosenCampaign(system, options);
   return Object.entries(options)
@@ -122,7 +122,10 @@ function rejectOptionsOfOtherLevels(
 const pickSettings = ({ settings }: AnyCampaignService, options: object): CampaignSettings =>
   Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(settings, name)));
 
-/** Returns the campaigns that run beside the system's own. The length of each is the same share of its default. */
+/**
+ * Returns the *companions*: other built-in campaigns of the same code, which take turns with this one. If this one has
+ * half its default number of runs, so has each of them.
+ */
 async function companionsOf(
   system: System,
   request: CampaignRequest,
@@ -140,7 +143,7 @@ async function companionsOf(
   });
 }
 
-/** True if the options say which behaviours to run, or tie the campaign to a corpus or to workers. */
+/** True if the options restrict the behaviours to run, or tie the campaign to a corpus or to workers. */
 function selectsBehaviours(request: CampaignRequest, { corpus, queue }: CampaignCommandOptions) {
   const { hosts, settings = {} } = request.options;
   return [hosts, corpus, queue, ...Object.values(settings)].some((each) => each !== undefined);

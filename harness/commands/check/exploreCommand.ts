@@ -66,7 +66,7 @@ export async function exploreCommand(
     process.stdout.write(`${options.json ? JSON.stringify(mistakes) : mistakes.join('\n')}\n`);
     return 0;
   }
-  // Reading the signal starts hang detection, so a function that never returns is noticed from here on.
+  // Each read of `aborted` is a heartbeat for the main thread. This first one starts its detection of hung user code.
   options.signal.aborted;
   const { json = false, strict, report: folder } = options;
   const startedAt = performance.now();
@@ -129,7 +129,7 @@ interface Subject {
   readonly isMutant: boolean;
 }
 
-/** Explores one size after the other, until one has a violation. */
+/** Explores the instances of each size (number of hosts) in turn, until one has a violation. */
 async function exploreAllSizes(
   { system, name, exploration, settings: chosenSettings, isMutant }: Subject,
   options: ExploreCommandOptions,
@@ -160,6 +160,7 @@ async function exploreAllSizes(
   for (const [sizeIndex, settings] of sizes.entries()) {
     const instances = exploration.instances(settings);
     if (sizeIndex === 0) prepareViews(options);
+    // An estimate of the instances of later sizes, which share the time limit.
     const later = instances.length * (sizes.length - sizeIndex - 1);
     if (isMutant) {
       for (const result of exploreUntilViolation(instances, options.maxStates, exploreOne))
@@ -191,6 +192,7 @@ const LIMIT_FLAGS = [
   ['maxMemory', '--max-memory'],
 ] as const;
 
+/** The limits that the user typed. Unlike a default limit, reaching one of them does not make the result NOT GREEN. */
 const consentOf = ({ typed }: ExploreCommandOptions, settings: CampaignSettings): Consent => ({
   ...typed,
   limits: LIMIT_FLAGS.flatMap(([limit]) => (typed[limit] === undefined ? [] : limit)),

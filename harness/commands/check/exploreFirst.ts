@@ -23,7 +23,7 @@ import { showProgress } from '../output/progress.ts';
 const HANG_TIMEOUT_AFTER_STOP_MS = 1_000;
 const POLL_MS = 100;
 
-/** Built-in systems are not explored. */
+/** Explores a user's module, and kills the thread if its code hangs. Built-in systems are not explored. */
 export async function exploreFirst(
   { service, module, options, searchesDeep, seconds }: CampaignRequest,
   showsProgress: boolean,
@@ -64,7 +64,7 @@ export async function exploreFirst(
   }
 }
 
-/** Programs are not explored. Their files are prepared instead. */
+/** The first phase of a campaign of whole programs. They are not explored, so it only prepares their files. */
 export async function preparePrograms(
   programs: ProgramSupport,
   { service, seconds }: CampaignRequest,

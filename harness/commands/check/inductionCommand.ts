@@ -1,4 +1,9 @@
-/** # The command `ironfleet induction` */
+/**
+ * # The command `ironfleet induction`
+ *
+ * Tests on random states that no step breaks a system's invariants; see `harness/induction/induction.ts`. A *model* is
+ * one small configuration of the system. A *gap* is something left unchecked, and makes the result NOT GREEN.
+ */
 
 import { formatCommand } from '../../../impl/support/shellQuote.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
@@ -27,7 +32,7 @@ export interface InductionFlags {
 }
 
 export interface InductionCommandOptions extends InductionFlags {
-  /** Read in each state, which signals to the watchdog that the search is making progress. */
+  /** The stop request. Each read of `aborted` is also a heartbeat, which shows that the search is not hung. */
   readonly signal: StopRequest;
 }
 
@@ -126,7 +131,7 @@ function checkAllInvariants<State, Message extends object, Ghost, Spec>(
     });
   });
   const isRefused = lines.length > 0;
-  // A typed number of states is consent to what so few do not reach.
+  // With an explicit `--states`, the user has accepted a smaller search, so untried actions are not gaps.
   const untried = options.states === undefined ? untriedActions(models, stats.actions) : [];
   const { failureModel } = models[0] ?? {};
   const neverCrashed = failureModel && !Object.hasOwn(stats.actions, RESTART) ? [NO_CRASH] : [];
@@ -161,7 +166,7 @@ const NO_CRASH: Gap = {
   remedy: 'Repair `faults.mayCrash`, or raise --states',
 };
 
-/** The models take turns, so fewer `states` than models leave some out. */
+/** The models' own gaps, and one more if some model was never sampled: they are sampled in turn, one state each. */
 function gapsOf<State, Message, Ghost, Spec>(
   models: Models<State, Message, Ghost, Spec>,
   states: number,

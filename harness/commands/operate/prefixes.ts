@@ -2,7 +2,8 @@
  * # Prefixes that were typed as patterns
  *
  * `users list` prints the prefix `secret/` as `secret/*`, and Redis ACLs use the same notation, so users type it. But a
- * key may contain any byte, and a stored right may contain a literal star.
+ * key may contain any byte, and so may the prefix of a *right*, which is a user's access to all keys with that prefix.
+ * So a trailing star is dropped with a warning, unless the user already has a right with that literal star.
  */
 
 import type { Access } from '../../../impl/store/users.ts';
@@ -11,7 +12,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 
 /** Glob and SQL wildcards, regular expression anchors, and the key patterns of Redis ACLs. */
 const PATTERN = /[*?]|\[.*\]|\{.*,.*\}|%$|^\^|^(?:%[RW]+)?~|^allkeys$/;
-/** Matches what remains of `.*` after a separator, or of `\*`, once the star is removed. */
+/** Matches the stem of `a/.*` or `a\*`. That star is a regular expression's or is escaped, so it cannot be dropped. */
 const BEFORE_OTHER_STAR = /(?:^|[/:])\.$|\\$/;
 
 const quoted = (prefix: string): string => `'${prefix}'`;
@@ -43,7 +44,7 @@ export function prefixesToGrant(
   const stem = typed.replace(/\*+$/, '');
   const isPrefix = !PATTERN.test(stem) && !BEFORE_OTHER_STAR.test(stem);
   const isStored = stored.includes(typed);
-  // Repeating a command that stored a literal right must never widen access. It may narrow it.
+  // If the literal `a*` is stored, granting it again must not widen access to all of `a`. `none` applies to both.
   if (isPrefix && (!isStored || access === 'none')) {
     warn(
       `${quoted(typed)} is taken as the prefix ${quoted(stem)}. Add --literal if the star is part of the keys`,

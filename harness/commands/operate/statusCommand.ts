@@ -95,7 +95,7 @@ function describeProblems(hello: ServerHealth['hello']): string {
   ].join('; ');
 }
 
-/** What other servers have against a server's data. */
+/** Returns the servers that have rejected this one because of its data, each with its reason. */
 function rejectionsOf({ friendlyName }: ServerHealth['server'], servers: readonly ServerHealth[]) {
   return servers.flatMap(({ server, connectionError: error, hello }) => {
     const reasons = new Map(Object.entries((error === undefined && hello?.refused) || {}));

@@ -1,4 +1,9 @@
-/** # `--export` to a scenario, which needs the description as well as the behaviour */
+/**
+ * # `--export` to a `.scenario` file
+ *
+ * A *scenario* is a behaviour as an editable list of steps. Writing one needs the system's description, so it is done
+ * here and not in `writeViews.ts`, which writes the other formats.
+ */
 import { writeFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { withSlashes } from '../../../impl/support/slashes.ts';
@@ -8,6 +13,7 @@ import type { CampaignFailure } from '../../campaign/behaviour/failure.ts';
 import type { System } from '../../models/system.ts';
 import { isScenarioFile } from '../../reports/export/exportFile.ts';
 
+/** Removes `export` if it names a scenario, so that the options can be passed to `writeViews`. */
 export const withoutScenarioExport = <Options extends { readonly export?: string | undefined }>(
   options: Options,
 ): Options => (isScenarioFile(options.export ?? '') ? { ...options, export: undefined } : options);
