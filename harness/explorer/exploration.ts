@@ -65,6 +65,8 @@ export interface NamedParts {
   readonly failureModel?: string | undefined;
   /** The sentence that names the scenario with which all behaviours start, if there is one. */
   readonly scenario?: string;
+  /** True if a host restarts in that scenario. */
+  readonly hasRestarted?: boolean;
   /** The origin of the state constraint, if there is one. */
   readonly constraint: 'exploreWhile' | 'default' | undefined;
 }

@@ -40,7 +40,7 @@ export function* enabledSteps<State, Message>(
         }
       }
     }
-    const hostStep = restart(protocol, s, host);
+    const hostStep = allowedRestart(protocol, s, host);
     if (hostStep !== undefined) yield hostStep;
   }
 }
@@ -106,9 +106,13 @@ export function restart<State, Message>(
 ): SystemStep<State, Message> | undefined {
   const before = hosts[host] as State;
   const state = protocol.restart?.(before);
-  if (state === undefined || protocol.failureModel?.allows(host, hosts) === false) return undefined;
+  if (state === undefined) return undefined;
   return { host, action: RESTART, before, packet: undefined, step: { state, sends: [] } };
 }
+
+/** Random walks do not ask the failure model, because it may throw in their malformed states. */
+const allowedRestart: typeof restart = (protocol, s, host) =>
+  protocol.failureModel?.allows(host, s.hosts) === false ? undefined : restart(protocol, s, host);
 
 /** Recomputes an event in another state. Returns `undefined` if it is disabled there. */
 export function replayEvent<State, Message extends object>(
@@ -118,7 +122,7 @@ export function replayEvent<State, Message extends object>(
 ): InductionEvent<State, Message> | undefined {
   if (!isHostStep(event)) return event;
   const { host, action: name, packet, now = 0, choice } = event;
-  if (name === RESTART) return restart(protocol, s, host);
+  if (name === RESTART) return allowedRestart(protocol, s, host);
   if (packet !== undefined && withPackets(s, [packet]) !== s) return undefined;
   const action = protocol.actions.find((each) => each.name === name);
   return action && tryAction(s, host, action, { packet, now }, choice);

@@ -17,6 +17,7 @@ import {
 } from '../../protocol/framework/described/handlers.ts';
 import { QUORUM_ORDER } from '../../protocol/framework/described/quorum.ts';
 import { MAX_PENDING_PACKETS } from '../../refinement/framework/pendingPackets.ts';
+import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { AnyMessage, MessageOf, Messages } from '../../spec/framework/support/messages.ts';
 import { normalForm } from '../../spec/framework/support/normalForm.ts';
 import { startingWith } from '../campaign/behaviour/behaviour.ts';
@@ -237,7 +238,11 @@ function smallSystemOf(
   return {
     ...small,
     ...startingAfter(leadIn.taken),
-    named: { ...small.named, scenario: leadIn.sentence },
+    named: {
+      ...small.named,
+      scenario: leadIn.sentence,
+      hasRestarted: leadIn.taken.some(({ action }) => action === RESTART),
+    },
   };
 }
 

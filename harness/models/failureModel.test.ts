@@ -71,9 +71,14 @@ test('a check in which no host crashes is not green, and repeats the failure mod
 });
 
 test('the explorer obeys the failure model, repeats it, and needs a crash', async () => {
-  const resultOf = async (system: System) => exploreInstance(await instanceOf(system), {});
-  const gapsOf = async (system: System) =>
-    explorationGaps([await resultOf(system)], { notBegun: [], leftOut: 0, isInterrupted: false });
+  const resultOf = async (system: System, settings = {}) =>
+    exploreInstance(await instanceOf(system, settings), {});
+  const gapsOf = async (system: System, settings = {}) =>
+    explorationGaps([await resultOf(system, settings)], {
+      notBegun: [],
+      leftOut: 0,
+      isInterrupted: false,
+    });
   expect((await resultOf(rebooting())).found.counterexample).toBeDefined();
   const result = await resultOf(restricted);
   expect(result.found.complete).toBe(true);
@@ -81,9 +86,24 @@ test('the explorer obeys the failure model, repeats it, and needs a crash', asyn
     'Failure model: a host crashes only if all others are up; a behaviour has at most 2 restarts.',
   );
   expect(await gapsOf(restricted)).toEqual([]);
+  const once = rebooting({ faults: { restarts: 1 } });
+  expect(await gapsOf(once, { from: 'a boot\na restarts' })).toEqual([]);
+  expect(await gapsOf(neverCrashing, { from: 'a boot\n' })).toHaveLength(1);
   expect(await gapsOf(neverCrashing)).toMatchObject([
     { text: 'the failure model never let a host crash' },
   ]);
+});
+
+test('the deep search obeys the failure model, and continues a scenario', () => {
+  const searchDeep = (system: System, settings = {}) =>
+    campaignAt(system).searchDeep?.({ index: 0, seed: 1, randomSteps: 0, options: { settings } });
+  expect(searchDeep(rebooting())?.failure?.refusal.clause).toBe('at most one is down');
+  const from = 'a start\nb start\nclient1 sends write to a\ndeliver\nb restarts';
+  for (const result of [searchDeep(restricted), searchDeep(diskless, { from })]) {
+    expect(result?.failure).toBeUndefined();
+    expect(result?.tally.steps).toBeGreaterThan(0);
+    expect({ ...result?.tally.errors, ...result?.tally.gaps }).toEqual({});
+  }
 });
 
 test('induction tries only the restarts that the failure model allows', async () => {

@@ -178,11 +178,11 @@ function partGaps(results: Results, { skipFaults, allowDeadlock }: Consent): rea
   ];
 }
 
-/** A failure model that allows no crash would hide every bug of recovery. A scenario may have used up its restarts. */
+/** A failure model that allows no crash would hide every bug of recovery. */
 function crashGaps(results: Results): readonly Gap[] {
-  const { failureModel, scenario } = results[0]?.instance.named ?? {};
+  const { failureModel, hasRestarted } = results[0]?.instance.named ?? {};
   const hasCrashed = results.some(({ found }) => (found.coverage[RESTART] ?? 0) > 0);
-  if (failureModel === undefined || scenario !== undefined || hasCrashed) return [];
+  if (failureModel === undefined || hasRestarted || hasCrashed) return [];
   return [
     {
       text: 'the failure model never let a host crash',

@@ -4,11 +4,12 @@
  * The simulator takes the scenario's steps. For a waypoint, the explorer follows the steps so far and searches breadth
  * first from there; the simulator then takes the steps that it has found.
  */
-import { explain } from '../../../spec/framework/verdict.ts';
+
 import { showCount } from '../../../impl/support/counts.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { explain } from '../../../spec/framework/verdict.ts';
 import type { Driver } from '../../campaign/behaviour/behaviourRun.ts';
 import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import { DescribedModel, type DescribedState } from '../../explorer/described/describedModel.ts';
