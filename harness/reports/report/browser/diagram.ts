@@ -184,7 +184,10 @@ export class Diagram {
     const distinct = new Map([...lanes.values()].map((lane) => [lane.x, lane]));
     this.#headers.replaceChildren(
       ...Array.from(distinct.values(), ({ name, kind, x }) => {
-        const head = element('span', { title: kind, class: kind }, name);
+        const isTooLong = kind === 'host' && name.length * CHAR_WIDTH > width / distinct.size;
+        // Hosts of one role differ in their last character.
+        const text = isTooLong ? `${name.at(0)}…${name.at(-1)}` : name;
+        const head = element('span', { title: `${kind} ${name}`, class: kind }, text);
         if (kind === 'connection') head.style.width = `${width / distinct.size}px`;
         head.style.left = `${x}px`;
         return head;
