@@ -151,7 +151,7 @@ test('an option, an error or a line of output is found in the manual, among the 
   const best = page.locator('.results > li:nth-child(-n + 3) .result');
   for (const query of [
     ...['--require-coverage', 'storebytes', 'ChangesForgottenError', 'data='],
-    ...['Another process uses the data folder', 'server1 is killed'],
+    ...['uses the data folder', 'server1 is killed'],
   ]) {
     await page.getByRole('searchbox').fill(query);
     const link = await best.filter({ hasText: query }).first().getAttribute('href');
