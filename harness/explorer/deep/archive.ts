@@ -13,15 +13,14 @@ interface Entry {
 const TOURNAMENT_SIZE = 16;
 const DEPTH_OFFSET = 5;
 
-/** Prefers short behaviours. Otherwise the search would only follow its latest find, like one long random walk. */
-const costOf = ({ visits, position }: Entry): number => visits * (position.depth + DEPTH_OFFSET);
-
 export class Archive {
   readonly #byHash = new Map<number, Entry>();
   readonly #entries: Entry[] = [];
+  readonly #prefersShort: boolean;
 
-  get size(): number {
-    return this.#entries.length;
+  /** Without `prefersShort`, a search among very many situations only follows its latest find, like a random walk. */
+  constructor({ prefersShort }: { readonly prefersShort: boolean }) {
+    this.#prefersShort = prefersShort;
   }
 
   /** Counts one visit for each continuation. Returns true if the situation is new. */
@@ -46,9 +45,13 @@ export class Archive {
     let rarest = random.pick(this.#entries);
     for (let round = 1; round < TOURNAMENT_SIZE; round++) {
       const other = random.pick(this.#entries);
-      if (costOf(other) < costOf(rarest)) rarest = other;
+      if (this.#costOf(other) < this.#costOf(rarest)) rarest = other;
     }
     rarest.visits++;
     return rarest.position;
+  }
+
+  #costOf({ visits, position }: Entry): number {
+    return this.#prefersShort ? visits * (position.depth + DEPTH_OFFSET) : visits;
   }
 }

@@ -61,7 +61,7 @@ export class DeepSearch {
   readonly #situations: Situations;
   readonly #archives: readonly Archive[];
   /** Keyed by the exact states of the hosts. See {@link FEW_SITUATIONS}. */
-  readonly #exactStates = new Archive();
+  readonly #exactStates = new Archive({ prefersShort: true });
   readonly #episodes: Episodes;
   readonly #recentEnds: Position[] = [];
   #continuations = 0;
@@ -84,7 +84,7 @@ export class DeepSearch {
       start.state,
       options.seesStalePackets ? model : undefined,
     );
-    this.#archives = projections.map(() => new Archive());
+    this.#archives = projections.map(() => new Archive({ prefersShort: options.seesStalePackets }));
     this.#episodes = new Episodes(model, random, start, (position) => this.#record(position));
     this.#record(start);
   }
