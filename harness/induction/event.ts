@@ -7,7 +7,7 @@
 import type { Action, Protocol } from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf, type StepInput, stepOf } from '../../protocol/framework/steps.ts';
 import { RESTART, type SystemStep } from '../../refinement/framework/systemRefinement.ts';
-import type { Packet } from '../../spec/framework/environment.ts';
+import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
 import type { Random } from '../simulator/random.ts';
 import { type InductionState, withHost, withPackets } from './systemState.ts';
 
@@ -98,12 +98,13 @@ export function tryAction<State, Message>(
   return { host, action: action.name, before, packet: input.packet, now, choice, step };
 }
 
-/** Returns the host's restart step, or `undefined` if the protocol has no restarts. */
+/** Returns the host's restart step, or `undefined` if the protocol never restarts this host. */
 export function restart<State, Message>(
   protocol: Protocol<State, Message>,
   { hosts }: InductionState<State, Message>,
   host: number,
 ): SystemStep<State, Message> | undefined {
+  if (protocol.mayRestart?.(protocol.hosts[host] as EndPoint) === false) return undefined;
   const before = hosts[host] as State;
   const state = protocol.restart?.(before);
   if (state === undefined) return undefined;

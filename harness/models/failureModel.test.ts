@@ -118,6 +118,34 @@ test('induction tries only the restarts that the failure model allows', async ()
   });
 });
 
+test('induction does not restart a role without `durable`', async () => {
+  const counter = {
+    initial: () => ({ count: 0 }),
+    actions: { add: ({ state, update }) => update({ count: state.count + 1 }) },
+  };
+  const findings = async (durable?: readonly never[]) => {
+    const system = defineSystem({
+      name: 'counters',
+      packetInvariants: {},
+      hosts: { stable: 1, volatile: 1 },
+      messages: {},
+      roles: (role) => ({
+        stable: role({ ...counter, ...(durable && { durable }) }),
+        volatile: role({ ...counter, durable: [] }),
+      }),
+      spec: {
+        view: ({ roles }) => roles.stable[0].state.count,
+        next: { 'it grows': (before, after) => after > before },
+      },
+    });
+    return (await system.induction?.())?.use((models) =>
+      search(models, fullClaim, { seed: 1, states: 200, enough: 1, strange: 0 }),
+    );
+  };
+  expect((await findings([]))?.counterexamples).toHaveLength(1);
+  expect((await findings())?.counterexamples).toEqual([]);
+});
+
 describe('--faults', () => {
   const noCrash = { faults: 'loss,duplication,delay,pause' };
 
