@@ -1,9 +1,10 @@
 /**
  * # Feedback on aimed faults between batches
  *
- * A batch learns which pairs of probe and fault have been tried. Its behaviours must not depend on the number or speed
- * of the threads, so it learns only from a fixed prefix of the batches, about the first half. Those have nearly always
- * finished.
+ * A *probe* marks a rare state in a program's code, and an *aimed* fault is injected when a probe is hit. Each batch
+ * gets the counts of the pairs of probe and fault that were tried, so that it can prefer others. Its behaviours must
+ * not depend on the number or speed of the threads, so the counts are those of a fixed prefix of the earlier batches,
+ * about the first half. Those have nearly always finished.
  */
 import { addAimCounts } from './coverage/aims.ts';
 import type { AimCounts } from './coverage/coverage.ts';

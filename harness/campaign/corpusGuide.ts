@@ -1,10 +1,11 @@
 /**
  * # Guiding a campaign with a corpus
  *
- * For each cell of the coverage map, records a behaviour that reached it and the number of batches that did. The
- * behaviours from earlier campaigns are divided among the first batches, which rerun them. Later batches vary them,
- * using the same configuration and faults with another seed. This reaches more new states than fresh behaviours alone.
- * It finds bugs no sooner, though, and variations that keep a prefix of the schedule find them later.
+ * The *corpus* has the test cases that earlier campaigns saved. A *cell* of the coverage map is a number for a feature
+ * of a behaviour, such as two actions in a row. For each cell, this records a behaviour that reached it and the number
+ * of batches that did. The first batches rerun the corpus. Later batches vary it, using the same configuration and
+ * faults with another seed. This reaches more new states than fresh behaviours alone. It finds bugs no sooner, though,
+ * and variations that keep a prefix of the schedule find them later.
  */
 import { Random } from '../simulator/random.ts';
 import type { TestCase } from './services.ts';

@@ -1,13 +1,13 @@
 /**
  * # Test cases that depend on the results of earlier ones
  *
- * A systematic search runs where the campaign is coordinated, and its test cases run in batches like any others. It
- * receives feedback in batch order, and only when it cannot continue without. So its test cases do not depend on the
- * number or speed of the threads.
+ * A systematic search chooses test cases from *feedback*: plain data that each of its behaviours returns. It runs in
+ * the campaign's main thread, and its test cases run in batches like any others. It receives feedback in batch order,
+ * and only when it cannot continue without. So its test cases do not depend on the number or speed of the threads.
  */
 import type { SystematicSearch, TestCase } from './services.ts';
 
-/** After this many behaviours, some turns go to random ones, since the search may outlast the campaign. */
+/** After this many behaviours, one turn in `RANDOM_EVERY` is random, since the search may outlast the campaign. */
 const SYSTEMATIC_ONLY = 48;
 const RANDOM_EVERY = 4;
 

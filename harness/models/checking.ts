@@ -103,8 +103,9 @@ export function behaviours(
 }
 
 /**
- * The behaviours of a property, and all else that a campaign checks. Any behaviour may be the property's last. So while
- * the verdict is not green, further behaviours run at once, to tell a gap from bad luck.
+ * A campaign that a fast-check property runs one behaviour at a time. Any behaviour may be the property's last, so each
+ * `check` must reach a verdict. While coverage is incomplete, it runs further behaviours itself, so that only a real
+ * gap fails the test, and not bad luck.
  */
 class PropertyCampaign {
   readonly testCases: fc.Arbitrary<TestCase<unknown>>;

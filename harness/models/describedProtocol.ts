@@ -100,7 +100,7 @@ export class DescribedProtocol {
   protected readonly beginning: InitialChoiceIndices | undefined;
   /** Client names. The last client joins once the network has healed. */
   readonly clients: readonly string[];
-  /** The senders other than hosts whose messages are accepted. */
+  /** The senders other than hosts whose messages are accepted, or `true` for all. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
   /** The requests that clients have made in a scenario. */
   protected readonly progress: ClientsProgress;
@@ -256,6 +256,7 @@ export class DescribedProtocol {
           this.firstClients.flatMap((src) => {
             const { id = 0, request: earlier } = this.progress[src] ?? {};
             const open = calls?.open[src];
+            // A client whose latest request is not the scenario's has made its one request, and has been answered.
             if (open === undefined && !equal(calls?.latest[src], earlier && fromJson(earlier)))
               return [];
             const requests = open
@@ -272,7 +273,7 @@ export class DescribedProtocol {
     };
   }
 
-  /** Returns what a search needs that takes single moves. */
+  /** Returns the model's options for the deep search, which takes one move at a time instead of all successors. */
   #samplingOptions(
     isSampled: boolean,
   ): Pick<DescribedOptions, 'isSampled' | 'eagerActions' | 'hasQuorums' | 'callers'> {
@@ -314,7 +315,8 @@ export class DescribedProtocol {
       eventually,
       within,
     } = description;
-    // A collected packet that the network has delivered is no longer among those that may arrive.
+    // These checks read the packets in flight. A network with guarantees removes a collected packet on delivery, so the
+    // explorer must not treat that packet as delivered when it is sent, and `collects` is left empty.
     const readsPackets =
       (packetInvariants ?? pairInvariants) !== undefined || (exploreWhile?.length ?? 0) > 1;
     const fixed = (description.onlyIfAsked ?? [])

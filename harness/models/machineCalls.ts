@@ -79,6 +79,7 @@ export function machineCalls(
   return model;
 }
 
+/** Limits of the search for a linearization. Beyond them, the history is undecided. */
 const LIMITS = { configurations: 100_000, looks: 200_000_000 };
 const QUICK_LIMITS = { configurations: 2_000 };
 

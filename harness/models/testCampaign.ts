@@ -29,7 +29,7 @@ interface TestOptions extends CampaignOptions, Pick<RunChoices, 'seed' | 'runs' 
   readonly from?: string | URL;
 }
 
-/** The seed of the behaviours that tell a gap from bad luck. It is fixed, so that a test is not flaky. */
+/** The seed of the extra behaviours that run while coverage is incomplete. It is fixed, so that a test is not flaky. */
 export const FALLBACK_SEED = 1;
 
 export class TestCampaign {
@@ -70,8 +70,8 @@ export class TestCampaign {
   }
 
   /**
-   * Conducts the campaign, and throws unless it is green. `runBehaviours` calls the methods below. A further call adds
-   * behaviours to the same campaign.
+   * Runs the campaign's phases, and throws unless it is green. `runBehaviours` must run the random phase, through
+   * `add`, `runRandom` or `runUntilGreen`. A further call adds behaviours to the same campaign.
    */
   conduct(runBehaviours: (request: CampaignRequest) => void): void {
     const { service, request } = this;
@@ -118,7 +118,7 @@ export class TestCampaign {
       { ...this.request, seed, runs, searchesDeep },
       isDone,
     );
-    // Fewer runs might have no deep search.
+    // A failure without a plan is from the deep search. Its hint keeps `runs`, since fewer might have no such search.
     const isDeep = result.failure !== undefined && !isPlanned(result.failure);
     const options = { seed, runs: isDeep ? runs : result.tally.behaviours, ...this.#options };
     this.add(result, `Repeat it with check(${show(options)}).`);
@@ -134,7 +134,7 @@ export class TestCampaign {
     if (!isDone(emptyTally())) this.runRandom({ seed: FALLBACK_SEED, runs }, isDone);
   }
 
-  /** Warns of what a green campaign did not have to check. Does nothing unless some of it is new. */
+  /** Emits a warning that lists what a green campaign left unchecked, unless all of it was listed before. */
   warn(): void {
     if (this.#result === undefined) return;
     const { unchecked, optionalGoals } = assess(this.request, this.#result);

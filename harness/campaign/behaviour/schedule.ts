@@ -133,7 +133,11 @@ interface ReplayOptions<P> {
   /** Called with every packet sent before healing. */
   readonly onSent: (packet: P) => void;
   readonly signal: Pick<AbortSignal, 'aborted'> | undefined;
+  /** If true, events are replayed even if the clocks, the clients or the limit on lost disks rule them out. */
   readonly asWritten: boolean | undefined;
+  /**
+   * For each event, the payload that it should receive. Setting this allows substitute packets and waits for timers.
+   */
   readonly wanted?: readonly unknown[] | undefined;
 }
 
@@ -180,6 +184,7 @@ export function replayStart<Payload, P extends SimPacket<Payload>>(
 const WAITS_MS = [100, 1_000, 10_000, 100_000, 1_000_000];
 
 class Replayer<Payload, P extends SimPacket<Payload>> {
+  /** The packets that replayed steps have received. */
   readonly arrived = new Set<P>();
   readonly #world: SimWorld<Payload, P>;
   /** The packets sent on each link, oldest first. */

@@ -27,7 +27,7 @@ function isSpontaneous(replayed: ReplayedEvent | undefined): boolean {
   return 'step' in event ? event.receives === undefined : 'restart' in event || 'from' in event;
 }
 
-/** Removes the event at `index`, and lets two hosts exchange their parts from there on. */
+/** Removes the spontaneous event at `index`, and swaps two hosts in all later events. Yields one for each pair. */
 export function* withHostsSwapped(
   events: Rewrite,
   index: number,

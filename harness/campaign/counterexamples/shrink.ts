@@ -187,6 +187,7 @@ interface Attempt extends Pick<BehaviourRunOptions, 'wanted'> {
 
 class Shrinker {
   best: ShrinkResult;
+  /** Decides whether an attempt's violation is the one being shrunk. `shrinkAll` relaxes it between its phases. */
   accepts: (found: ShrinkTarget) => boolean = () => true;
   #behaviours: Behaviours;
   #events: EventList;
@@ -247,7 +248,7 @@ class Shrinker {
 
   /** Runs the finer passes until none removes an event. After a removal it starts again with the first. */
   #cutFinely(): void {
-    // After healing each host continues with its own clock, so the hosts of a liveness violation keep their parts.
+    // No hosts are swapped in a liveness violation, because the clock readings after healing are fixed for each host.
     const hosts = this.best.schedule.thenFair ? [] : (this.#behaviours.hosts ?? []);
     const isShort = (): boolean => this.size <= MAX_EXHAUSTIVE_EVENTS;
     const passes = [
@@ -457,6 +458,7 @@ const eventsOf = (
   { schedule: remaining = schedule, sent = [] }: BehaviourOutcome,
 ): EventList => new EventList(remaining.events, sent);
 
+/** Ways to group events: by stepping host, sender, restarted host, disk and action. `undefined` is in no group. */
 const KINDS: readonly ((event: ScheduledEvent) => string | undefined)[] = [
   (event) => ('step' in event ? event.step : undefined),
   (event) => ('from' in event ? event.from : undefined),

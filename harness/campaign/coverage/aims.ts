@@ -1,4 +1,8 @@
-/** # The pairs of probe and fault that a campaign has tried */
+/**
+ * # The pairs of probe and fault that a campaign has tried
+ *
+ * A *probe* marks a rare state in a program's code. A fault is *aimed* if it is injected when a probe is hit.
+ */
 import { type AimCounts, addCounts } from './coverage.ts';
 
 export function addAimCounts(into: AimCounts, from: AimCounts): AimCounts {

@@ -28,7 +28,7 @@ type ExercisedTable =
   | 'threwWithoutFaults'
   /** By chosen kind of fault: in how many behaviours it took effect. */
   | 'faults'
-  /** By program, for database servers only: 1 or more. */
+  /** By program: positive if it is a database server, and otherwise absent. */
   | 'servers'
   /** By query: how often it had a new result, and how often it could not be evaluated. */
   | 'results'
@@ -37,9 +37,9 @@ type ExercisedTable =
   | 'uncompared'
   /** By a sentence on a limit of the tool, which the verdict shows if the count stays 0. It is no gap. */
   | 'notes'
-  /** By {@link errorKey}. */
+  /** How often each error occurred, by {@link errorKey} of its subject and its text. */
   | 'errors'
-  /** By {@link errorKey} of the gap of a request, and what happened when it failed. */
+  /** The keys are the data: {@link errorKey} of a failed request's gap, and of its response and logs. */
   | 'transcripts'
   /** By `file:line:column name`: 0 for a function that never ran. */
   | 'functions';

@@ -1,17 +1,18 @@
 /**
  * # How often the checks that have waivers applied
  *
- * A check that is always waived cannot fail. So each has a coverage goal: it must apply once, or on the share of its
- * occasions that its waiver demands.
+ * A *waiver* skips a check under a stated condition. An *occasion* is a moment at which the check is due, and is either
+ * applied or waived. A check that is always waived cannot fail. So each has a coverage goal: it must apply once, or on
+ * the share of its occasions that its waiver demands.
  */
 import type { Occasions } from '../../simulator/waivers.ts';
 import type { CampaignOptions } from '../generation/settings.ts';
 
 export interface WaivableCheck {
   applied: number;
-  /** By the waiver's condition. */
+  /** How often the check was waived, by the waiver's condition. */
   readonly waived: Record<string, number>;
-  /** The goal is a larger share than this. Absent if the campaign's options rule the check out. */
+  /** The check must apply on more than this share of its occasions. Absent if the campaign's options rule it out. */
   minShare?: number | undefined;
 }
 

@@ -56,17 +56,18 @@ const UNLIMITED_EVERY = 4;
 const LOWER_DIGITS = 64;
 
 /**
- * True for the behaviours in which a campaign may cut idle steps. It does not if the user has chosen the configuration
- * or the number of steps.
+ * True if this behaviour may get a limit on idle steps. None may if the user has chosen the configuration or the number
+ * of steps.
  */
 export const mayCutIdling = (options: CampaignOptions, { seed }: Plan): boolean =>
   fixesNothing(options)
   && options.steps === undefined
   && Math.floor((seed >>> 0) / LOWER_DIGITS) % UNLIMITED_EVERY !== 0;
 
-/** Of this many behaviours, `count` have long-lived hosts. A prime, so that it is independent of other choices. */
+/** A prime, so that the selection is independent of other choices by seed. */
 const LONG_LIVED_PERIOD = 7;
 
+/** True for `count` of every `LONG_LIVED_PERIOD` behaviours, selected by seed. They use {@link longLivedPlan}. */
 export const isLongLived = (options: CampaignOptions, { seed }: Plan, count = 1): boolean =>
   fixesNothing(options) && ((seed >>> 0) + 3) % LONG_LIVED_PERIOD < count;
 
@@ -94,6 +95,7 @@ export function longLivedPlan(plan: Plan, steps: number): Plan {
   return { ...plan, steps, faults };
 }
 
+/** `salt` is mixed into the seed, `share` of the behaviours are selected, and `rates` has their `followUpRate`s. */
 const FOLLOW_UP = { salt: 0x7f4a_7c15, share: 0.25, rates: [0.1, 0.3, 0.6] };
 
 /** In a share of the behaviours, faults also follow hand-overs and recoveries. */

@@ -10,7 +10,7 @@ import type { TestCase } from '../services.ts';
 /** Mixed into the plan's seed, so that no other choice depends on this one. */
 const SALT = 0x3c6e_f372;
 
-/** Regions of one continent. A disk takes its delay for each write and each flush. */
+/** Links are as slow as those between regions of one continent. A disk is delayed at each write and each flush. */
 const LIMITS = { maxLinkMs: 40, maxDiskMs: 4 };
 
 /** Gives a share of the behaviours steady delays, which apply once the network has healed. */

@@ -2,7 +2,8 @@
  * # The phases of a campaign
  *
  * A campaign replays the failures in its corpus, explores the shortest behaviours, runs random ones in turn with deep
- * searches, and confirms the failures that it has found. The command and the checks in tests share these steps, and differ only in their runner.
+ * searches, and confirms the failures that it has found. The command and the checks in tests share these steps, and
+ * differ only in their runner. A *companion* is another campaign that runs alongside: see `turns.ts`.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { emptyTally } from '../batch.ts';
@@ -85,6 +86,7 @@ function* exploreAndRun(
   const { known = [], seconds: limit, keepGoing } = request;
   const fewRuns = Math.min(request.runs ?? RUNS_AFTER_FINDING, RUNS_AFTER_FINDING);
   const brief = { runs: fewRuns, searchesDeep: false };
+  // A function of the description is impure. A few random behaviours may show that as a replayable failure.
   if (impurity !== undefined) {
     const result = yield* awaited(runner.run({ ...request, ...brief, keepGoing: false }));
     if (result.failure === undefined) throw new UsageError(impurity);

@@ -1,4 +1,9 @@
-/** # Reruns failures, unless that would delay the end after a signal */
+/**
+ * # Reruns failures, unless that would delay the end after a signal
+ *
+ * A campaign reruns each failure to confirm and print it. Here a *signal* is the user's interrupt, such as Ctrl-C,
+ * which aborts `signal`. The command must then end soon, so a rerun is limited or skipped.
+ */
 import { isOfClass } from '../../simulator/isOfClass.ts';
 import {
   AttemptTimeoutError,
@@ -10,12 +15,12 @@ import { markIfFlaky } from '../counterexamples/explainFailure.ts';
 import type { AnyCampaignService } from '../services.ts';
 import { awaited, type Task } from './task.ts';
 
-/** The time limit for rerunning a behaviour after a signal. */
+/** The time limit for rerunning a behaviour of hosts after an interrupt. */
 const RERUN_MS = 1_500;
 
 /**
- * The result of `rerun`, which runs the failure's behaviour again; undefined if `signal` leaves no time for it. Without
- * a signal, the task is synchronous.
+ * Returns the result of `rerun`, which runs the failure's behaviour again, or `undefined` if an interrupt prevents
+ * that. If `signal` is undefined, the task is synchronous.
  */
 export function* unlessInterrupted<Result>(
   { programs }: AnyCampaignService,
@@ -26,6 +31,7 @@ export function* unlessInterrupted<Result>(
   if (signal === undefined) return rerun();
   try {
     if (programs === undefined) return signal.aborted ? runWithTimeout(RERUN_MS, rerun) : rerun();
+    // Programs are slow, and `rerun` would block the signal handlers. `preload` does not, and caches the run for it.
     if (!signal.aborted) yield* awaited(programs.preload({ config, plan }, signal));
     return signal.aborted ? undefined : rerun();
   } catch (error) {

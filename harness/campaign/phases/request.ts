@@ -59,7 +59,7 @@ export function requestFor(
     hasProbes: service.programs?.steer && true,
     keepGoing: choices.keepGoing ?? hasCorpus,
     searchesDeep: (service.searchDeep && isLongEnoughToSearch(runs, options)) || undefined,
-    // The deep search does for a description what `guided` attempts. A corpus still needs its coverage.
+    // `--guided` is ignored if there is a deep search, which replaces it. A corpus always needs the coverage map.
     guided: (choices.guided === true && service.searchDeep === undefined) || hasCorpus,
   };
 }

@@ -1,12 +1,12 @@
 /**
  * # A thread that has loaded a system
  *
- * The trial of a module, the exploration of its first states and the batches of its campaign follow each other. Each
+ * A user's module is first loaded on trial, then its first states are explored, and then its batches run. Each phase
  * passes its thread on to the next, so the module is not loaded again. An idle thread does not keep the process alive.
  */
 import { ThreadPool } from './threadPool.ts';
 
-/** By the system's path. */
+/** The idle thread of each system, by the path of its module. */
 const spares = new Map<string, ThreadPool<never, unknown>>();
 
 export function keepThread(system: string, thread: ThreadPool<never, unknown>): void {

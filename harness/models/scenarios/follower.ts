@@ -45,7 +45,7 @@ interface Move extends ActionChoice {
 }
 
 const MAX_LISTED_STEPS = 30;
-/** Shrinking removes requests, so a client's next one may have a later `id`. */
+/** How many request `id`s a client may skip. A scenario saved from a shrunk counterexample has such gaps. */
 const MAX_SKIPPED_IDS = 1_000;
 const MAX_IDLE_STEPS = 1_000;
 const MAX_DELIVERIES = 10_000;
@@ -183,6 +183,9 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
     yield deliveries(true);
   }
 
+  /**
+   * The steps of an action without a packet, at the earliest time at which it is enabled. Probing restores the time.
+   */
   #localSteps(host: number, action: Action<unknown, unknown>): readonly PossibleStep[] {
     const movesAfter = (ms: number): readonly Move[] => {
       this.#advance(ms);
@@ -274,7 +277,9 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
       }));
   }
 
-  /** Wakes an implementation's host at its deadlines, and first at once if `isDue`, until it takes an action. */
+  /**
+   * Wakes an implementation's host at each deadline until it takes `action`. With `isDue`, the first wake-up is now.
+   */
   #wakeFor(host: number, action: string, isDue: boolean): void {
     const world = this.#world;
     for (let turn = 0; turn < MAX_IDLE_STEPS; turn++) {

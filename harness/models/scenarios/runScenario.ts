@@ -1,8 +1,8 @@
 /**
  * # Running a scenario
  *
- * The simulator takes the scenario's steps. For a waypoint, the explorer follows the steps so far and searches breadth
- * first from there; the simulator then takes the steps that it has found.
+ * The simulator takes the scenario's steps. For a *waypoint*, a line `reach CONDITIONS`, the explorer follows the steps
+ * so far and searches breadth first from there; the simulator then takes the steps that it has found.
  */
 
 import { showCount } from '../../../impl/support/counts.ts';
@@ -56,7 +56,7 @@ export interface ScenarioRun {
 
 const MAX_WAYPOINT_STATES = 500_000;
 
-/** The explorer stops at a violation, so a waypoint counts as one. */
+/** Marks a state that meets the waypoint. It is posed as a violated invariant, so that the explorer stops there. */
 const REACHED = { failed: 'the waypoint is not reached' };
 
 /** Throws a UsageError if the scenario has an unknown name. */

@@ -169,7 +169,10 @@ export class Scenarios {
     };
   }
 
-  /** The configuration of a campaign whose behaviours start with a scenario. A violation in it is theirs to report. */
+  /**
+   * Returns the configuration whose `start` has the scenario's events, or `undefined` without `from`. A violation in
+   * the scenario does not throw here: the campaign's behaviours repeat it and report it.
+   */
   #startOf(options: CampaignOptions, level: Level) {
     const scenario = this.#scenarioIn(options.settings ?? {});
     if (scenario === undefined) return undefined;
@@ -179,6 +182,7 @@ export class Scenarios {
     return { ...config, start: { events: outcome.schedule?.events ?? [], time, clocks, clients } };
   }
 
+  /** Runs a scenario without its `heal`, since behaviours continue after it. The result is cached. */
   #start(scenario: Scenario, config: ScenarioConfig, level: Level): ScenarioRun {
     const lines = scenario.lines.filter(({ command }) => command.kind !== 'heal');
     const key = JSON.stringify([lines, config, level]);
