@@ -20,7 +20,7 @@ import { DEFAULT_MAX_STATES, firstStates } from './firstStates.ts';
 /** A medium-sized system explores this many states in less than a quarter of a second. */
 const STATES_PER_SECOND_OF_CAMPAIGN = 2_000;
 
-/** With a deep search to follow, a model that breadth first cannot finish gets only this many states. */
+/** If a deep search follows, the exploration stops at this many states when most of them are still unexpanded. */
 const STATES_BEFORE_DEEP_SEARCH = 10_000;
 
 /** `maxSeconds` is the time limit of the whole campaign, which also lowers the limit of states. */

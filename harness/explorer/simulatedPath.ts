@@ -46,6 +46,7 @@ export function pathOf<State, Label>(
     const from = steps[index - 1]?.state ?? initial;
     const step = hosts?.stepOf(label, from);
     if (step === undefined) return [];
+    // The explorer delivers a collected packet in the step that sends it. The simulator needs a step for that.
     const arrivals = (step.arrived ?? []).map((packet) => ({
       ...step,
       host: hosts?.protocol.hosts.indexOf(packet.dst) ?? -1,
@@ -60,7 +61,9 @@ export function pathOf<State, Label>(
   });
 }
 
-/** Shrinks a path's outcome to a failure, if it has a violation. A step that hangs would hang the shrinker, too. */
+/**
+ * Shrinks an outcome's violation, if any, to a failure. A step that never returns is not shrunk: replays would hang.
+ */
 export function failureOf(
   service: AnyCampaignService,
   config: unknown,

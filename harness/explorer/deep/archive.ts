@@ -1,4 +1,8 @@
-/** # The situations of one projection, each with the shortest behaviour that has reached it */
+/**
+ * # The situations of one projection, each with the shortest behaviour that has reached it
+ *
+ * The deep search continues from the rarely visited ones. A *continuation* is one such run of a few episodes.
+ */
 import type { Random } from '../../simulator/random.ts';
 import type { Position } from './episodes.ts';
 
@@ -6,11 +10,13 @@ interface Entry {
   position: Position;
   /** How many continuations have reached it, or begun there. */
   visits: number;
+  /** The number of the continuation that reached it last. */
   lastContinuation: number;
 }
 
 /** The cheapest of this many random entries counts as rare. */
 const TOURNAMENT_SIZE = 16;
+/** Added to a depth in the cost, so that a very short behaviour is not always the cheapest. */
 const DEPTH_OFFSET = 5;
 
 export class Archive {
@@ -18,7 +24,7 @@ export class Archive {
   readonly #entries: Entry[] = [];
   readonly #prefersShort: boolean;
 
-  /** Without `prefersShort`, a search among very many situations only follows its latest find, like a random walk. */
+  /** `prefersShort` favours short behaviours. Otherwise a search among very many situations is like a random walk. */
   constructor({ prefersShort }: { readonly prefersShort: boolean }) {
     this.#prefersShort = prefersShort;
   }

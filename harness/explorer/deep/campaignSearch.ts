@@ -35,12 +35,12 @@ interface SearchedSystem {
   readonly implementation?: AnyCampaignService | undefined;
 }
 
-/** With these limits, a search takes somewhat less time than the two batches of random behaviours around it. */
+/** Limits for `maxWork`. A search then takes somewhat less time than two batches of random behaviours. */
 const WORK_PER_RANDOM_STEP = 1.6;
 const MIN_WORK = 25_000;
 const MAX_WORK = 80_000;
 
-/** A search that sees stale packets has more situations to get through. It gets more work, and the others less. */
+/** Scales `maxWork`. A search that includes stale packets (see `situations.ts`) has more situations to visit. */
 const WORK_FACTORS = { withStalePackets: 1.4, without: 0.7 };
 
 const HUNG =
@@ -65,7 +65,7 @@ interface Finished {
   readonly model: DescribedModel;
   readonly simulated: SimulatedInstance<unknown>;
   readonly violation: Violation | undefined;
-  /** The one that leads to the violation, or else those for the implementation. */
+  /** The behaviour that leads to the violation. Without one, the behaviours that the implementation is to follow. */
   readonly behaviours: readonly Behaviour<DescribedState, DescribedMove>[];
 }
 
@@ -108,7 +108,7 @@ class CampaignSearch {
     const simulated = instance?.simulated;
     if (!(model instanceof DescribedModel) || simulated === undefined) return undefined;
     const { timesOf } = simulated;
-    // The sizes alternate, so this alternates in pairs: no, yes, yes, no, no, and so on.
+    // No, yes, yes, no, no, and so on. Plain alternation would follow the sizes, which alternate too.
     const seesStalePackets = (index + 1) % 4 >= 2;
     const work = Math.min(MAX_WORK, Math.max(MIN_WORK, WORK_PER_RANDOM_STEP * randomSteps));
     const search = new DeepSearch(model, {
@@ -146,6 +146,7 @@ class CampaignSearch {
     return { ...fixed, ...Object.fromEntries(chosen) };
   }
 
+  /** Replays the path in the simulator. If no violation occurs there, records a gap, which is NOT GREEN. */
   #confirm(finished: Finished, { failed }: Violation): CampaignFailure | undefined {
     const { protocol } = this.#system;
     for (const { config, path } of pathsOf(finished)) {

@@ -32,7 +32,7 @@ export interface DeepSearchOptions {
 
 const EPISODES_PER_CONTINUATION = 3;
 
-/** With fewer situations than this, they reveal little about the model. The search then also returns to rare states. */
+/** Fewer situations than this are too coarse a guide, so the search then also returns to rare exact states. */
 const FEW_SITUATIONS = 1_000;
 
 const RECENT_BEHAVIOURS = 100;
@@ -50,7 +50,7 @@ const STARTS_AFRESH = 0.05;
 /** A small model is exhausted once this many continuations have found no new situation and no new move. */
 const MAX_FRUITLESS_CONTINUATIONS = 1_000;
 
-/** Invariants of packets take time for each packet in flight, so they are checked at this share of the ends. */
+/** The share of continuations after which the packets in flight are checked, which is slow. */
 const CHECKS_PACKETS = 0.25;
 
 export class DeepSearch {
@@ -59,6 +59,7 @@ export class DeepSearch {
   readonly #random: Random;
   readonly #initials: readonly DescribedState[];
   readonly #situations: Situations;
+  /** One for each projection. */
   readonly #archives: readonly Archive[];
   /** Keyed by the exact states of the hosts. See {@link FEW_SITUATIONS}. */
   readonly #exactStates = new Archive({ prefersShort: true });

@@ -2,9 +2,10 @@
  * # Episodes
  *
  * An episode is one spontaneous step, such as a timeout, a restart, a request or a late packet, and the messages that
- * it causes within a random group of hosts. They are delivered wave by wave, and the episode may end before any wave.
- * All other packets stay delayed. A few episodes thus make the partial elections and partial writes that a deep bug
- * needs, where independent random deliveries would need luck at every step.
+ * it causes within a random group of hosts. They are delivered in *waves*: each wave has the packets that the previous
+ * one sent. The episode may end before any wave, and all other packets stay delayed. A few episodes thus make the
+ * partial elections and partial writes that a deep bug needs, where independent random deliveries would need luck at
+ * every step.
  */
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
@@ -66,14 +67,17 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   [TICK]: 2,
 };
 
-/** Each continuation multiplies or divides each weight by up to e to this power, as in swarm testing. */
+/** Each call of `run` multiplies or divides each weight by up to e to this power, as in swarm testing. */
 const WEIGHT_SPREAD = 2;
 
+/** The probability that a host is in a new group. The host of the spontaneous step always is. */
 const JOINS_GROUP = 0.7;
+/** The probability that an episode reuses the previous group, if that includes the host of its spontaneous step. */
 const KEEPS_GROUP = 0.5;
-/** Some episodes run to their end, so that a protocol of many rounds gets through them. */
+/** The share of episodes that do not end at random, so that a protocol of many rounds completes them. */
 const RUNS_TO_END = 0.3;
 const ENDS_BEFORE_WAVE = 0.4;
+/** The probability of a *follow-up*: a host at once takes an action that its previous step has enabled. */
 const FOLLOWS_UP = 0.9;
 /** The probability that a late packet is one that has not arrived before. */
 const IS_FIRST_DELIVERY = 0.7;

@@ -1,8 +1,9 @@
 /**
  * # Random projections of the hosts' states
  *
- * A whole state has too many situations to visit them all, and no one part of it suits every protocol. So a search
- * looks at several small sets of fields, which it draws from the shape of the initial states.
+ * The deep search groups states into *situations* by how the hosts' fields compare (`situations.ts`). All fields
+ * together would make too many situations, and no one subset suits every protocol. So a search uses several
+ * *projections*: small sets of comparisons, drawn at random from the fields of the initial states.
  */
 import { kindOf } from '../../../spec/framework/kind.ts';
 import type { Random } from '../../simulator/random.ts';
@@ -74,7 +75,7 @@ interface Extras {
   readonly hasQuorums: boolean;
 }
 
-/** Returns some nested records, and some sets of fields of one record. */
+/** Returns projections of two kinds: the fields of a whole nested record, and a few random fields of one record. */
 export function drawProjections(
   hosts: readonly InternedHost[],
   random: Random,

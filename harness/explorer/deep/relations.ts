@@ -8,6 +8,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Collection = ReadonlySet<unknown> | ReadonlyMap<unknown, unknown>;
 
 const INCOMPARABLE = 2;
+/** The base of the relations between two lists of which neither is a prefix of the other. */
 const DIVERGED = 32;
 
 const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
@@ -21,7 +22,7 @@ export function magnitudeOf(value: unknown): number | undefined {
   return isCollection(value) ? value.size : undefined;
 }
 
-/** -1, 0 or 1, by size or else by the first part that differs. */
+/** Returns -1, 0 or 1 by magnitude or by the first part that differs, or `INCOMPARABLE`, as for two unequal strings. */
 function compare(a: unknown, b: unknown): number {
   if (a === b) return 0;
   const larger = Math.sign((magnitudeOf(a) ?? 0) - (magnitudeOf(b) ?? 0));

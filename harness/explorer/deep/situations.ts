@@ -24,9 +24,10 @@ const MAX_STRINGS = 64;
 const MAX_COUNTED_HOSTS = 3;
 const COUNTS_EVERY = 8;
 
+/** The values on a matrix's diagonal. Strings are numbered from `firstString`, in the order in which they appear. */
 const TAGS = { other: 0, me: 1, host: 2, true: 3, false: 4, absent: 5, firstString: 6 };
 
-/** One comparison between all hosts, in the latest state. */
+/** The results of one comparison for each ordered pair of hosts, in the latest state. */
 class RelationMatrix {
   /** Row by row. The diagonal describes the host itself. */
   readonly cells: Int32Array;
@@ -80,7 +81,7 @@ class RelationMatrix {
 
 type Describe = (value: unknown, host: InternedHost) => number;
 
-/** The diagonal has strings and booleans by value. A field that a role lacks relates to nothing. */
+/** The relation between two hosts' values. It is 0 for missing fields, and for strings and booleans: see `TAGS`. */
 const relate = (a: unknown, b: unknown): number =>
   b === undefined || !(typeof a === 'number' || typeof a === 'object') ? 0 : relationOf(a, b);
 
@@ -90,6 +91,7 @@ interface Projected {
   readonly matrices: readonly RelationMatrix[];
   /** The bits of its fields in {@link DelayedPacket.regressed}. */
   readonly mask: number;
+  /** True if the hash also depends on how often each relation occurs. See `MAX_COUNTED_HOSTS`. */
   readonly countsPairs: boolean;
   hostsHash: number;
 }
@@ -185,7 +187,7 @@ export class Situations {
     return hash;
   }
 
-  /** For each host, the fields in which it has regressed since it sent a stale packet. */
+  /** For each host, a bit for each field that has regressed (see `hasRegressed`) since it sent a stale packet. */
   #staleFields({ state, delayed }: Position): readonly number[] | undefined {
     if (this.#receivers === undefined) return undefined;
     let fields: number[] | undefined;
@@ -221,7 +223,7 @@ export class Situations {
     return regressed;
   }
 
-  /** A list is compared with the view. The name of a host is only that of the host itself, or another. */
+  /** Returns a diagonal cell: a tag, or for a list its relation to the specification's view, if that is a list. */
   readonly #describe: Describe = (value, { seen }) => {
     if (typeof value === 'boolean') return value ? TAGS.true : TAGS.false;
     if (value === undefined || value === null) return TAGS.absent;

@@ -180,6 +180,7 @@ export class DescribedChecks {
     const hasHistory = memory.history !== undefined && before.place !== OUTSIDE;
     const isObserved = (observedHi | observedLo) !== 0 || (hasHistory && move.sends.length > 0);
     if (looksSame && !isObserved) return memory;
+    // The cache key covers all that determines the next memory: this memory, the observed effects, and the new states.
     let hi = (mix(memory.hi) + observedHi) | 0;
     let lo = (mix(memory.lo) + observedLo + Number(looksSame)) | 0;
     for (const host of hosts) {

@@ -60,7 +60,7 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
     model: DescribedModel,
     initial: DescribedState,
   ) => Behaviour<DescribedState, DescribedMove>;
-  /** Whether a search takes single moves. See `SystemExploration.instances`. */
+  /** True for the deep search, which takes one move at a time instead of visiting all successors. */
   readonly isSampled: boolean;
   /** The actions without a timer or a delay. */
   readonly eagerActions: readonly string[];
@@ -156,7 +156,7 @@ export class DescribedState implements Fingerprint {
   }
 }
 
-/** The options of a sampled model. It takes few moves twice, so the cache is small. */
+/** Overrides the options if `isSampled` is set. The deep search seldom repeats a move, so the cache is small. */
 const SAMPLED = { collects: [], checksOrder: false, keepsOrder: true, maxRemembered: 2 ** 15 };
 
 /** A packet index that means that no packet is removed from the network. */
@@ -177,6 +177,7 @@ export class DescribedModel
   readonly #checks: DescribedChecks;
   readonly #losses: DescribedMove[] = [];
   readonly #initials = new Map<DescribedState, Options['initials'][number]>();
+  /** Numbers the expansions. A packet is in flight in the current state if its `lastExpansion` equals this. */
   #expanded = 0;
   /** The violation, if any, in the step being visited. */
   #violation: Verdict;
@@ -312,6 +313,7 @@ export class DescribedModel
     moves.clearIfFull();
     this.#expanded++;
     for (const packet of s.inFlight.all) packet.lastExpansion = this.#expanded;
+    // A tick is one step of each host, in order. `isUrgent` means that a tick has begun, and only it may continue.
     const tick = this.#options.hasTicks ? nextTick(this.wholeOf(s).states) : undefined;
     const { all } = s.inFlight;
     let index = 0;
@@ -375,7 +377,7 @@ export class DescribedModel
     return this.#checks.packetChecks;
   }
 
-  /** If time passes, it must do so for all hosts in their order, without other moves in between. */
+  /** Returns a host's moves of one action. The caller must take a tick at all hosts in order, with no move between. */
   movesOfAction(s: DescribedState, host: number, action: string): readonly DescribedMove[] {
     if (action === RESTART && !this.mayCrash(s, host)) return [];
     this.#moves.clearIfFull();

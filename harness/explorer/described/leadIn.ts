@@ -1,8 +1,9 @@
 /**
  * # A model that starts after given steps
  *
- * Finds the steps of a simulated behaviour in the model of its description. The two number their choices differently,
- * so steps are matched by their results.
+ * A search from a scenario starts after the scenario's steps, its *lead-in*. The simulator has taken those steps, and
+ * this module finds them in the explorer's model. The two number their choices differently, so steps are matched by
+ * their results.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { nextTick, TICK } from '../../../protocol/framework/described/discreteTime.ts';
@@ -85,6 +86,7 @@ function nextStep(
   );
   const step = matching.find(({ label }) => equal(label.chose, wanted.chose)) ?? matching[0];
   if (step !== undefined) return [step, true];
+  // In an ordered channel, the wanted packet can arrive only after the earlier ones are lost.
   const isOvertaking = s.inFlight.all.some(
     ({ value, stays }) => !stays && packet && equal(value, plain(packet)),
   );

@@ -39,6 +39,7 @@ export function exploreInAllOrders<State, Label>(
   });
   const seconds = found.seconds + exact.seconds;
   const second = { model: ordered, found: { ...exact, seconds }, keepsOrder: true };
+  // If a step reads the order, the first search is unsound, so only the second counts.
   if (iterationOrder === 'read' || exact.counterexample !== undefined) return second;
   const first = { model, found: { ...found, seconds } };
   if (exact.bounds.some(({ bound }) => bound !== 'constraint')) {

@@ -12,6 +12,7 @@ import { type Fingerprint, Hasher } from '../../../spec/framework/support/finger
  */
 export type GhostKind = 'state' | 'packets' | 'behaviour';
 
+/** A ghost, with its contribution to the state's fingerprint. */
 export interface GhostPart<Ghost> extends Fingerprint {
   value: Ghost;
   /** For the kind `packets`: the last transition that was applied to the ghost. */

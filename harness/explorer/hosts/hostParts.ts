@@ -2,7 +2,8 @@
  * # Interned host states
  *
  * A host's state is a record, and a step changes only a few of its fields. So field values are interned, and a state is
- * identified by their ids. Looking up a state then hashes only the fields that changed.
+ * identified by their ids. Looking up a state then hashes only the fields that changed. A *part* is an interned value,
+ * and its *images* are its fingerprints under the renamings of `symmetry.ts`.
  */
 import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';

@@ -3,7 +3,8 @@
  *
  * Each state is checked once, when it is first reached. As in a monitor, all invariants are known to hold in its
  * predecessor, so only what the step may have changed is checked. The step itself and its new packets are checked even
- * if it leads to a known state.
+ * if it leads to a known state. `ghostParts.ts` defines the three kinds of ghost, and `transition.ts` the flags `moved`
+ * and `holds`.
  *
  * The verdict for a transition and a ghost is cached in the transition, unless an invariant read other hosts and so may
  * have a different result next time.

@@ -227,6 +227,7 @@ export class SystemModel<State, Message, Ghost, Spec>
     if (this.#ghostKind === 'behaviour' && s !== this.#start) s.ghost = undefined;
   }
 
+  /** Visits a transition that changes its host or sends a new packet. All other transitions are *idle*. */
   #visitEffective(
     s: SystemState<State, Message, Ghost>,
     transition: Transition<State, Message, Ghost>,
@@ -399,7 +400,7 @@ export class SystemModel<State, Message, Ghost, Spec>
     }
   }
 
-  /** Returns the host's transitions for a set of sent packets, from the cache if possible. */
+  /** Returns the host's *row*: its transitions for a set of sent packets. Rows are cached. */
   #row(
     host: HostPart<State, Message, Ghost>,
     sent: InternedPacketSet<Message, Ghost>,

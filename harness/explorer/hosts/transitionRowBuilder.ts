@@ -1,4 +1,10 @@
-/** # Building a host's transitions for a set of sent packets */
+/**
+ * # Building a host's transitions for a set of sent packets
+ *
+ * A *row* lists the transitions of one host state, given the packets sent so far. A transition is *effective* (`loud`)
+ * if it changes the host or sends a new packet, and *idle* otherwise. Unless `separate` is set, idle transitions that
+ * differ only in the received packet are merged into one, whose `times` counts them.
+ */
 import type { HostSteps } from './hostSteps.ts';
 import type { InternedPacketSet, PacketPart, PacketSets } from './packetSets.ts';
 import { type HostMove, type HostPart, Transition, type TransitionRow } from './transition.ts';

@@ -165,8 +165,8 @@ function nextObligation<Label>(
 }
 
 /**
- * The classes that never happen in a fair cycle only because it restarts them. `isInTime` is true if a round can be
- * over before any of them is due, even if it waits for its own timeouts one after the other.
+ * Returns the classes that a fair cycle never takes only because it restarts their timeouts. `isInTime` is true if one
+ * pass through the cycle can end before any of them is due, even if it waits for its own timeouts in sequence.
  */
 export function starvedIn<Label>(
   cycle: readonly Edge<Label>[],

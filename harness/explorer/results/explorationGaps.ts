@@ -1,7 +1,8 @@
 /**
  * # What an exploration without a violation has left unchecked
  *
- * A bound that the user typed is consent, so it is no gap. A default limit is one.
+ * A *gap* is something unchecked that makes the verdict NOT GREEN. A search that ends at a default limit has a gap. One
+ * that ends at a limit from the command line has none, because the user has accepted that limit.
  */
 
 import { plural } from '../../../impl/support/counts.ts';
