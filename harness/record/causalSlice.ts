@@ -58,7 +58,10 @@ export function dependencySlice({
   return { distances, near: near ?? 0 };
 }
 
-/** Like `dependencySlice`, but if there are relevant statements, the near steps are those in the session table. */
+/**
+ * Like `dependencySlice`. But if database statements explain the violation, the steps in the table of sessions get a
+ * distance of at most 1, and all other causes move beyond `near`.
+ */
 export function causalSlice(record: BehaviourRecord): CausalSlice {
   const slice = dependencySlice(record);
   const relevant = record.statements && relevantStatements(record, slice.distances);

@@ -1,15 +1,18 @@
 /**
  * # The statements of a race, among the many that an ORM sends
  *
- * Two statements conflict if different sessions send them, both name one table, and one writes. Tables and columns that
- * differ from a serial order come first.
+ * Ranks the database statements of a behaviour, to show only those that explain a race. A *session* is a client, or
+ * else a connection. Two statements conflict if different sessions send them, both name one table, and one writes.
+ * Statements rank higher if they name a table or column whose content differs from that after a serial order of the
+ * requests.
  */
 import { accessOf } from './accesses.ts';
 import type { BehaviourRecord, RecordedStatement } from './record.ts';
 
-/** Weights, each of which outranks the sum of those after it. */
+/** The weights of a statement's features: see `scoresOf`. Each outranks the sum of those after it. */
 const WEIGHTS = { violating: 32, failed: 16, column: 8, table: 4, conflict: 2, write: 1 };
 
+/** If some statements name a differing table, those that only conflict are added up to this share of the limit. */
 const MERE_CONFLICT_SHARE = 2 / 3;
 
 const sessionOf = ({ client, connection }: RecordedStatement): string =>

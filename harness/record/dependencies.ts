@@ -1,10 +1,11 @@
 /**
  * # Dependencies between steps
  *
- * Actions are pure functions, so a step can be replayed in a different state. For each cell of a host's state, the
- * record shows which steps wrote it and its earlier values. First, as many cells as possible are reset to their initial
- * values without changing the step's effect. Then, for each remaining cell, writes are undone from the latest
- * backwards. The step depends on the first write that cannot be undone.
+ * Actions are pure functions, so a step can be replayed in a different state. A *cell* is a field of a host's state, or
+ * an entry of a map or set (`cells.ts`). The record shows which steps wrote each cell, and its earlier values. First,
+ * as many cells as possible are reset to their initial values without changing the step's effect. Then, for each
+ * remaining cell, writes are undone from the latest backwards. The step depends on the first write that cannot be
+ * undone.
  *
  * A step's effect is the packets that it sent and the values that it wrote. For a step that the protocol does not
  * allow, the effect is the guard clause that fails.
@@ -31,7 +32,9 @@ import type { BehaviourRecord, Dependency, RecordedStep, RecordedViolation } fro
 
 /** The analysis is slow, so it covers at most this many steps. */
 const MAX_STEPS = 1_000;
-/** Each takes time in proportion to the length of the behaviour. This limits the product. */
+/**
+ * Limits the analysed steps times the length of the behaviour, since each analysis takes time in proportion to that.
+ */
 const MAX_WORK = 10_000_000;
 
 /**
@@ -201,6 +204,7 @@ class DependencyAnalysis {
         return false;
       }
     };
+    // A write holds the value that it overwrote, so applying a cell's earliest write restores its initial value.
     const earliestWrites = (cells: typeof writes) => cells.flatMap((cell) => cell.at(-1) ?? []);
     const { needed, undone: others } = findNeeded(writes, (cells) =>
       isSameWithout(earliestWrites(cells)),

@@ -1,4 +1,8 @@
-/** # The steps of a behaviour at which a planted mistake takes effect */
+/**
+ * # The steps of a behaviour at which a planted mistake takes effect
+ *
+ * A *planted mistake* is the deliberate bug that `--wrong` selects. Each step is replayed with and without it.
+ */
 import { choicesOf, guardOf } from '../../protocol/framework/steps.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../spec/framework/equal.ts';

@@ -143,8 +143,9 @@ function selectStatements(all: readonly RankedTransaction[]): ReadonlySet<Record
 }
 
 /**
- * Returns `undefined` if all statements of the requests fit. In a race between requests, the first cause is the step
- * that sent one, and a package may have lost track of which request sent a statement.
+ * Selects the conflicting statements. Returns `undefined` for a liveness violation, or if all candidates fit. In a race
+ * between requests (`differing`), background transactions are candidates too, because a library may have lost track of
+ * which request sent them. `firstCause` is then the step that sent the first racing request.
  */
 function selectByConflict(
   record: BehaviourRecord,

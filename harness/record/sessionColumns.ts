@@ -13,7 +13,7 @@ const SHARED_HEADER = 'statements';
 
 const distinct = <Item>(items: readonly Item[]): readonly Item[] => [...new Set(items)];
 
-/** The clients that never overlap with another session, such as one that only reads the outcome. */
+/** The clients that overlap with no other session. Empty unless at least two other sessions remain as columns. */
 function sequentialClients(
   statements: readonly RecordedStatement[],
 ): ReadonlySet<number | undefined> {

@@ -25,8 +25,8 @@ const miniSearch = {
     prefix: (_: string, index: number, terms: readonly string[]) => index === terms.length - 1,
     fuzzy: (term: string) => (/^\p{L}{6,}$/u.test(term) ? 1 : false),
     boost: { title: 3, text: 2, titles: 0.5 },
-    // The manual ranks above the sources, and a definition above its uses. An option is in a long table, whose
-    // matches count little, and even less if the query lacks the option's `=`.
+    // Source pages rank below the manual, and the glossary above it. A command's options are in one long table, where a
+    // match scores low, so a term that looks like an option (`data=`, `--seed`) is boosted there.
     boostDocument: (page: string, term: string) => {
       if (/\/(?:spec|protocol|refinement|impl|harness)\//.test(page)) return 0.1;
       if (page.includes('/glossary.')) return 2.5;

@@ -30,7 +30,7 @@ const GAP_HEIGHT = 16;
 const NARROW_WIDTH = 800;
 const MAX_LINES = 6;
 const LINE_HEIGHT = 17;
-/** There the verdict on the violating step gets a line, too. */
+/** In the narrow layout, the violating step has an extra line of this height for its verdict. */
 const VERDICT_HEIGHT = 23;
 /** For the narrow layout: an upper bound on the average character width, and the space beside the text. */
 const CHAR_WIDTH = 7;
