@@ -323,6 +323,16 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
     this.#offsets[host] = clock - time;
   }
 
+  /** Leaves the host's clock as it was, also if the pattern names a reading. */
+  isPossible(pattern: StepPattern): boolean {
+    const offsets = [...this.#offsets];
+    const host = this.#world.names.indexOf(pattern.who);
+    if (pattern.clock !== undefined && host >= 0) this.setClock(host, pattern.clock);
+    const found = this.matching(pattern);
+    this.#offsets.splice(0, offsets.length, ...offsets);
+    return found.length > 0;
+  }
+
   #record(step: Omit<TakenStep, 'time'>): void {
     this.taken.push({ ...step, time: this.#world.clocks ? this.#world.time : 0 });
   }

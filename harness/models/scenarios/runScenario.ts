@@ -135,7 +135,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
         follower.take(command.step);
         break;
       case 'impossible':
-        if (follower.matching(command.step).length > 0)
+        if (follower.isPossible(command.step))
           throw new BlockedError('This step is possible here.');
         break;
       case 'deliver':

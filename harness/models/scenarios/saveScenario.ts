@@ -54,7 +54,7 @@ function headerOf(system: AnyDescription, { config, level, module }: SavedBehavi
       `${formatName(host)}(${values.map((each) => show(each, Number.POSITIVE_INFINITY)).join(', ')})`,
   );
   return Object.entries({
-    system: module,
+    system: module.includes('#') ? JSON.stringify(module) : module,
     level: system.implementation && level === 'protocol' ? level : '',
     hosts,
     settings: formatFields(settings),

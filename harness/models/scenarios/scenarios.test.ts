@@ -14,6 +14,7 @@ import ring from '../../examples/ring.ts';
 import { explore } from '../../explorer/engine/breadthFirst.ts';
 import { defineSystem } from '../defineSystem.ts';
 import { campaignAt, type System } from '../system.ts';
+import { parseScenario } from './syntax.ts';
 
 const STALE_REPLY = readFileSync(join(ROOT, 'harness/examples/diskless.scenario'), 'utf8');
 const careless = { recovery: 'careless' };
@@ -35,6 +36,32 @@ describe('a scenario as a test', () => {
     expect(() => diskless.replay(scenario, { settings: careless })).toThrow(
       /scenario:18: expect b.*does not hold.*b\(boot 3, status "ready", value 0\)/s,
     );
+  });
+
+  test.each([
+    ['./a #1/b.ts', './a #1/b.ts'],
+    ['./b.ts  # a comment', './b.ts'],
+    ['"./a # b.ts" # a comment', './a # b.ts'],
+  ])('reads the path in `system: %s`', (value, path) => {
+    const { system, level } = parseScenario('s', `system: ${value}\nlevel: impl #1\na start`);
+    expect([system, level]).toEqual([path, 'impl']);
+  });
+
+  test('applies a clock reading to an impossible step, and only to that', () => {
+    const early = defineSystem({
+      name: 'early',
+      hosts: 1,
+      messages: {},
+      initial: () => ({ isDone: false }),
+      actions: {
+        finish({ now, update }) {
+          if (now < 100) update({ isDone: true });
+        },
+      },
+      invariants: { 'there is one host': ({ hosts }) => hosts.length === 1 },
+    });
+    early.replay(lines('impossible a finish at 150', 'a finish'));
+    expect(() => early.replay(lines('impossible a finish at 50'))).toThrow('is possible here');
   });
 
   test('is read as editors save it', () => {

@@ -82,7 +82,7 @@ export class Scenarios {
     const level = options.level ?? scenario.level ?? (implementation ? 'impl' : 'protocol');
     if (level !== 'protocol' && !(level === 'impl' && implementation))
       throw new UsageError(`${name} cannot be run at the level "${level}"`);
-    const run = runScenario(this.#system, scenario, config, level);
+    const run = requireDecided(runScenario(this.#system, scenario, config, level));
     const { record, seen } = run.outcome;
     const subject = level === 'impl' ? 'implementation' : 'protocol';
     const lines = [
@@ -227,6 +227,13 @@ export class Scenarios {
     return { hosts, settings, ...(Object.keys(initial).length > 0 && { initial }) };
   }
 }
+
+const UNDECIDED = 'The linearizability check stayed undecided. Use fewer concurrent requests.';
+
+const requireDecided = (run: ScenarioRun): ScenarioRun =>
+  run.problem === undefined && run.outcome.historyStats?.undecided
+    ? { ...run, problem: UNDECIDED }
+    : run;
 
 const formatStart = ({ name }: Scenario): string =>
   `Every behaviour starts with the steps of ${name}.`;

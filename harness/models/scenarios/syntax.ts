@@ -96,7 +96,7 @@ export function parseScenario(name: string, text: string): Scenario {
     if (tokens.length === 0) continue;
     const location = `${name}:${index + 1}: ${line.trim()}`;
     try {
-      const [, key, value = ''] = /^\s*(\w+):\s*(.*?)(?:\s+#[^"]*)?\s*$/.exec(line) ?? [];
+      const [, key, value = ''] = /^\s*(\w+):\s*(.*?)\s*$/.exec(line) ?? [];
       if (lines.at(-1)?.command.kind === 'heal') throw new SyntaxError('`heal` must be last');
       if (key === undefined) lines.push({ location, command: parseCommand(tokens) });
       else if (lines.length > 0) throw new SyntaxError('the header must precede the steps');
@@ -115,14 +115,19 @@ function parseHeader(key: string, value: string): ScenarioHeader {
   const tokens = tokenize(value);
   switch (key) {
     case 'system':
-      return { system: value };
+      // A path may contain `#1`, so here a comment needs a space after its mark, too.
+      return {
+        system: value.startsWith('"') ? unquote(tokens[0] ?? '') : value.replace(/\s+#\s.*/, ''),
+      };
     case 'hosts':
       return { hosts: parseNumber(tokens) };
     case 'settings':
       return { settings: parseFields(tokens) };
-    case 'level':
-      if (value === 'impl' || value === 'protocol') return { level: value };
+    case 'level': {
+      const level = join(tokens);
+      if (level === 'impl' || level === 'protocol') return { level };
       throw new SyntaxError('the level must be impl or protocol');
+    }
     case 'initial': {
       const hosts = splitAtCommas(tokens).map(parseTerm);
       const entries = hosts.map(({ name, inner }) => [name, splitAtCommas(inner).map(join)]);
