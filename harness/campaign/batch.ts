@@ -13,19 +13,19 @@ import {
   RERUN_STEP_TIMEOUT_MS,
 } from '../simulator/supervision/stepTimeout.ts';
 import { formatWaiver } from '../simulator/waivers.ts';
-import type { Behaviours } from './behaviour/behaviour.ts';
 import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
 import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
-import { type BehaviourOutcome, endOf } from './behaviour/outcome.ts';
+import type { BehaviourOutcome } from './behaviour/outcome.ts';
 import type { NewCoverage } from './corpusGuide.ts';
 import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
 import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { addWaivable, waivableOf } from './coverage/waivableChecks.ts';
+import { withLimits } from './limitedRuns.ts';
 import { addDeepTally, emptyDeepTally } from './phases/deepSearch.ts';
-import { type SearchRequest, search, unlessStopped } from './search.ts';
-import { type AnyCampaignService, defaultConfigFor, type TestCase } from './services.ts';
+import { type SearchRequest, search } from './search.ts';
+import type { AnyCampaignService, TestCase } from './services.ts';
 
 type StopSignal = Pick<AbortSignal, 'aborted'>;
 
@@ -210,22 +210,7 @@ function shrinkFailure(
   if (end === 'violatedFromArbitraryState') {
     return { ...common, foundIn: config, ...simplestStep(service, testCase, found), length: 1 };
   }
-  // The shrinker's runs get the signal and the step timeout. An aborted run counts as having no violation.
-  const stopped = { ...outcome, ...endOf(undefined) };
-  const stoppable = {
-    usual: defaultConfigFor(service, config),
-    behaviours: (simpler: unknown): Behaviours => {
-      const inner = service.behaviours(simpler);
-      return {
-        ...inner,
-        run: (plan, options) =>
-          unlessStopped(() => inner.run(plan, { ...options, signal, stepTimeoutMs })) ?? stopped,
-        replay: (shorter, options) =>
-          unlessStopped(() => inner.replay(shorter, { ...options, signal, stepTimeoutMs }))
-          ?? stopped,
-      };
-    },
-  };
+  const stoppable = withLimits(service, config, outcome, { signal, stepTimeoutMs });
   const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
   const shrunk = shrinkAll(stoppable, testCase, schedule, found, limit, onShrink);
   const final = shrunk.outcome.violation;

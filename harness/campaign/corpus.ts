@@ -270,8 +270,10 @@ export class Corpus {
     const path = join(this.#folder, name);
     try {
       const failure = readFailureFile(path);
-      if (failure.service !== this.#service.name || failure.level !== this.#service.level)
-        return [];
+      const { name: service, level, searchDeep } = this.#service;
+      // A campaign of an implementation also searches its description, and saves those failures.
+      const isOfLevel = failure.level === level || (searchDeep && failure.level === 'protocol');
+      if (failure.service !== service || !isOfLevel) return [];
       return [{ path, failure, time: this.#stat(name).time }];
     } catch (error) {
       log.addDamaged(name, (error as Error).message);

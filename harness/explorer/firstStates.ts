@@ -136,7 +136,7 @@ function runSearch(
     const path = pathOf(model, counterexample.behaviour, timesOf);
     const startConfig = configAt?.(start) ?? config;
     const outcome = simulatePath(protocol.behaviours(startConfig), path);
-    const failure = outcome && failureOf(protocol, startConfig, outcome, limits.signal);
+    const failure = outcome && failureOf(protocol, startConfig, outcome, { signal: limits.signal });
     if (failure !== undefined) return { explored: [summary], failure };
     needsTimerOrder = outcome?.isBlocked === true && timesOf === undefined;
   } catch {

@@ -21,6 +21,7 @@ import {
 } from '../campaign/behaviour/failure.ts';
 import type { BehaviourOutcome } from '../campaign/behaviour/outcome.ts';
 import { shrinkAll } from '../campaign/counterexamples/shrink.ts';
+import { type RunLimits, withLimits } from '../campaign/limitedRuns.ts';
 import type { AnyCampaignService } from '../campaign/services.ts';
 import type { AnyProtocol } from '../simulator/mutation/protocolChanges.ts';
 import { isTerminationClause } from '../simulator/supervision/stepTimeout.ts';
@@ -68,14 +69,15 @@ export function failureOf(
   service: AnyCampaignService,
   config: unknown,
   outcome: BehaviourOutcome,
-  signal?: Pick<AbortSignal, 'aborted'>,
+  limits: RunLimits,
   onShrink?: (events: number) => void,
 ): CampaignFailure | undefined {
   const { violation, schedule } = outcome;
   if (violation === undefined || schedule === undefined) return undefined;
+  const limited = withLimits(service, config, outcome, limits);
   const shrunk = isTerminationClause(violation.clause)
     ? { config, schedule, outcome, endedEarly: true }
-    : shrinkAll(service, { config }, schedule, violation, signal, onShrink);
+    : shrinkAll(limited, { config }, schedule, violation, limits.signal, onShrink);
   return {
     version: 1,
     service: service.name,

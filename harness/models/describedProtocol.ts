@@ -154,7 +154,8 @@ export class DescribedProtocol {
 
   #handlers(options: RefinementOptions, ticks?: TickOptions): HandlerProtocol {
     const mistake = plantedMistakeIn(this.description, this.configuration, (configuration) => {
-      const correct = this.#handlersIn(configuration, options, ticks);
+      const handlers = this.#handlersIn(configuration, options, ticks);
+      const correct = withFailureModel(handlers, this.description, configuration);
       return ticks ? withTicks(correct, ticks) : correct;
     });
     return { ...this.#handlersIn(this.configuration, options, ticks), ...(mistake && { mistake }) };

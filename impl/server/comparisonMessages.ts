@@ -21,7 +21,7 @@ export const COMPARISON_MESSAGE = taggedUnion({
   requestStates: {},
   /** A majority has disagreed with this server before this operation. Repeated for those that have restarted. */
   outvoted: { server: endPoint, operation: u64 },
-  /** The sender's code and progress. `status` is a `STATUS` of `codeChange.ts`; `CodeRecord` defines the flags. */
+  /** The sender's code and progress. `status` is a `STATUS` of a code change; `CodeRecord` defines the flags. */
   codeReport: {
     status: u64,
     isCandidate: u64,

@@ -78,9 +78,7 @@ export interface DeepTally {
   implementationPaths: number;
   /** The number of searches, by their number of hosts. */
   readonly sizes: Record<string, number>;
-  /** Why searches could not go on, with how often. */
-  readonly errors: Record<string, number>;
-  /** Signs of a bug that have no counterexample, with how often. They make the campaign NOT GREEN. */
+  /** Failed searches, and violations without a counterexample, with how often. They make the campaign NOT GREEN. */
   readonly gaps: Record<string, number>;
 }
 

@@ -60,7 +60,7 @@ export function* conductCampaign(
 ): Task<{ readonly request: CampaignRequest; readonly result: CampaignResult }> {
   const { service, corpus, serviceOf } = subject;
   for (const remark of service.remarks(subject.request.options)) runner.note(remark);
-  const savedFailures = corpus ? replayFailures(corpus, service) : [];
+  const savedFailures = corpus ? replayFailures(corpus, serviceOf) : [];
   const known = savedFailures.map(({ refusal: violation }) => violationKey(violation));
   const results =
     savedFailures.length > 0 && !subject.request.keepGoing

@@ -37,13 +37,12 @@ export const emptyDeepTally = (): DeepTally => ({
   situations: 0,
   implementationPaths: 0,
   sizes: {},
-  errors: {},
   gaps: {},
 });
 
 export function addDeepTally(into: DeepTally, from: DeepTally): DeepTally {
   for (const key of ['steps', 'situations', 'implementationPaths'] as const) into[key] += from[key];
-  for (const key of ['sizes', 'errors', 'gaps'] as const) addCounts(into[key], from[key]);
+  for (const key of ['sizes', 'gaps'] as const) addCounts(into[key], from[key]);
   return into;
 }
 
@@ -62,20 +61,15 @@ export const deepSearchOf = (batch: number): number | undefined =>
 
 /** Sentences for the verdict on what the searches covered. */
 export function formatDeepTally(tally: DeepTally | undefined): readonly string[] {
-  if (tally === undefined) return [];
-  const { steps, situations, implementationPaths, sizes, errors } = tally;
-  const counts = Object.keys(sizes);
+  const counts = Object.keys(tally?.sizes ?? {});
+  if (tally === undefined || counts.length === 0) return [];
+  const { steps, situations, implementationPaths } = tally;
   const hosts = [...counts.slice(0, -1), plural(Number(counts.at(-1)), 'host')].join(' or ');
   const paths =
     implementationPaths === 0
       ? ''
       : `; the implementation ran ${showCount(implementationPaths)} of its paths`;
   return [
-    ...(counts.length === 0
-      ? []
-      : [
-          `The deep search took ${plural(steps, 'step')} through ${plural(situations, 'situation')} of ${hosts}${paths}.`,
-        ]),
-    ...Object.keys(errors).map((error) => `The deep search ended early: ${error}`),
+    `The deep search took ${plural(steps, 'step')} through ${plural(situations, 'situation')} of ${hosts}${paths}.`,
   ];
 }

@@ -27,9 +27,9 @@ export function openCorpus(
 /** Replays the failures that earlier campaigns found, and returns those that still fail. */
 export function replayFailures(
   { failures }: Corpus,
-  service: AnyCampaignService,
+  serviceOf: (failure: CampaignFailure) => AnyCampaignService,
 ): readonly CampaignFailure[] {
-  const failing = failures.flatMap((each) => stillFailing(each, service) ?? []);
+  const failing = failures.flatMap((each) => stillFailing(each, serviceOf(each.failure)) ?? []);
   if (failures.length > 0) {
     log(`Earlier failures that still reproduce: ${failing.length} of ${failures.length}`);
   }

@@ -27,9 +27,8 @@ const NOT_WITH_ONCE = [
 ];
 
 const HELP = `
-Without a system, runs all built-in systems for one minute in total. Your own
-model is first explored up to 50,000 states, and from 300 runs on is also
-searched for deep bugs. Services take --faults and --wrong.
+Without a system, runs all built-in ones for a minute. A model is also explored
+and, from 300 runs on, searched for deep bugs. Services take --faults, --wrong.
 
 The exit code is 0 if every step was allowed, 1 if there was a violation or too
 little was checked, 2 for wrong usage.`;
@@ -85,7 +84,7 @@ export function register(program: Command): void {
     .addOption(
       new Option('--no-keep-going', 'stop at the first violation, even with --corpus').hideHelp(),
     )
-    .option('--guided', 'stop behaviours that no longer reach rare states; no effect on a model')
+    .option('--guided', 'favour rare states (no effect on a model)')
     .option('--corpus <folder>', 'keep behaviours and failures for later campaigns')
     .option(
       '--corpus-size <bytes>',

@@ -2,15 +2,20 @@ import { expect, test } from 'vitest';
 import { decode, encode } from '../../../impl/framework/messageBytes.ts';
 import type { NetworkModel } from '../../../protocol/framework/described/network.ts';
 import { emptyTally } from '../../campaign/batch.ts';
+import { Corpus } from '../../campaign/corpus.ts';
 import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import { addDeepTally, emptyDeepTally, formatDeepTally } from '../../campaign/phases/deepSearch.ts';
 import { requestFor } from '../../campaign/phases/request.ts';
+import { replayFailures } from '../../campaign/phases/savedFailures.ts';
 import { verdictOf } from '../../campaign/verdict.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
 import lease from '../../examples/lease.ts';
 import mutex from '../../examples/mutex.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
 import { campaignAt, type System } from '../../models/system.ts';
+
+const folder = testFolder();
 
 function search(system: System, options: CampaignOptions = {}, index = 0) {
   const result = campaignAt(system).searchDeep?.({ index, seed: 1, options, randomSteps: 0 });
@@ -21,7 +26,7 @@ function search(system: System, options: CampaignOptions = {}, index = 0) {
 /** The clause that the simulator reports for the search's counterexample. */
 function replayedClause(system: System, options?: CampaignOptions, index?: number) {
   const { failure, tally } = search(system, options, index);
-  expect([tally.errors, tally.gaps]).toEqual([{}, {}]);
+  expect(tally.gaps).toEqual({});
   return failure && explainFailure(campaignAt(system, failure.level), failure).violation?.clause;
 }
 
@@ -178,6 +183,31 @@ test('a violation that the simulator does not reproduce is NOT GREEN', () => {
     verdictOf({}, { tally: each, failure, never: [] }),
   );
   expect(verdicts).toEqual(['green', 'incomplete']);
+});
+
+test('an error in a deep state is NOT GREEN', () => {
+  const failing = defineSystem({
+    name: 'failing',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ count: 0 }),
+    durable: ['count'],
+    faults: { mayCrash: ({ state }) => state.count < 5 || state.missing.isDown },
+    actions: { add: ({ state, update }) => update({ count: state.count + 1 }) },
+    invariants: { 'it counts': ({ hosts }) => hosts[0].state.count >= 0 },
+  });
+  expect(Object.keys(search(failing).tally.gaps)).toEqual([
+    expect.stringMatching(/^the deep search failed .*mayCrash/),
+  ]);
+});
+
+test("an implementation's corpus replays the failures of its description", () => {
+  const system = counter(3, 3);
+  const { failure } = search(system);
+  expect(failure?.level).toBe('protocol');
+  const open = () => new Corpus(folder, campaignAt(system), {}, 1e6);
+  open().saveFailure(failure);
+  expect(replayFailures(open(), ({ level }) => campaignAt(system, level))).toHaveLength(1);
 });
 
 test('only a campaign of some length searches, and `guided` adds nothing to it', () => {

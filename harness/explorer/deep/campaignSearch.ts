@@ -89,8 +89,9 @@ class CampaignSearch {
           ? this.#search(signal)
           : withHeartbeat(HANG_TIMEOUT_MS, (heartbeat) => this.#search(heartbeat), signal);
     } catch (error) {
-      if (error instanceof NonTerminationError) tally.gaps[HUNG] = 1;
-      else tally.errors[String(Object(error).message ?? error).split('\n')[0] ?? ''] = 1;
+      const [message] = String(Object(error).message ?? error).split('\n');
+      const isHung = error instanceof NonTerminationError;
+      tally.gaps[isHung ? HUNG : `the deep search failed (${message})`] = 1;
     }
     if (finished === undefined) return { tally };
     const { violation } = finished;
@@ -102,14 +103,13 @@ class CampaignSearch {
 
   #search(signal: DeepSearchRequest['signal']): Finished | undefined {
     const { exploration, implementation } = this.#system;
-    const { index, seed, randomSteps } = this.#request;
-    const [instance] = exploration.instances(this.#settings(), { isSampled: true });
+    const { seed, randomSteps } = this.#request;
+    const { settings, seesStalePackets } = this.#turn();
+    const [instance] = exploration.instances(settings, { isSampled: true });
     const model = instance?.model();
     const simulated = instance?.simulated;
     if (!(model instanceof DescribedModel) || simulated === undefined) return undefined;
     const { timesOf } = simulated;
-    // No, yes, yes, no, no, and so on. Plain alternation would follow the sizes, which alternate too.
-    const seesStalePackets = (index + 1) % 4 >= 2;
     const work = Math.min(MAX_WORK, Math.max(MIN_WORK, WORK_PER_RANDOM_STEP * randomSteps));
     const search = new DeepSearch(model, {
       seed,
@@ -127,23 +127,32 @@ class CampaignSearch {
     return { model, simulated, violation, behaviours };
   }
 
-  /** Every second search has the first size, and the other sizes take turns. Settings that are not fixed are random. */
-  #settings(): CampaignSettings {
+  /**
+   * Every second search has the first size, and the other sizes take turns. Every second search of each size sees stale
+   * packets. Settings that are not fixed are random.
+   */
+  #turn(): { readonly settings: CampaignSettings; readonly seesStalePackets: boolean } {
     const { exploration, varied } = this.#system;
     const { index, seed, options } = this.#request;
     const { hosts, settings } = options;
-    const [first, ...others] = settingsBySize(exploration, {
+    const sizes = settingsBySize(exploration, {
       ...settings,
       ...(hosts !== undefined && { hosts }),
     });
-    const fixed =
-      (index % 2 === 0 ? first : others[Math.floor(index / 2) % others.length]) ?? first;
+    const round = Math.floor(index / 2);
+    const others = Math.max(1, sizes.length - 1);
+    const size = index % 2 === 0 ? 0 : 1 + (round % others);
+    const earlierSearches = size === 0 ? round : Math.floor(round / others);
+    const fixed = sizes[size] ?? sizes[0];
     const random = new Random(~seed);
     const chosen = Object.entries(varied).map(([name, values]) => [
       name,
       fixed?.[name] ?? random.pick(values),
     ]);
-    return { ...fixed, ...Object.fromEntries(chosen) };
+    return {
+      settings: { ...fixed, ...Object.fromEntries(chosen) },
+      seesStalePackets: (size + earlierSearches) % 2 === 1,
+    };
   }
 
   /** Replays the path in the simulator. If no violation occurs there, records a gap, which is NOT GREEN. */
@@ -180,10 +189,11 @@ class CampaignSearch {
     config: unknown,
     outcome: BehaviourOutcome,
   ): CampaignFailure | undefined {
-    const { known, signal, shrinkSignal = signal, onShrink } = this.#request;
+    const { known, signal, shrinkSignal = signal, stepTimeoutMs, onShrink } = this.#request;
     if (outcome.violation === undefined || known?.has(violationKey(outcome.violation)))
       return undefined;
-    const failure = failureOf(service, config, outcome, shrinkSignal, onShrink);
+    const limits = { signal: shrinkSignal, stepTimeoutMs };
+    const failure = failureOf(service, config, outcome, limits, onShrink);
     onShrink?.(0);
     return failure;
   }

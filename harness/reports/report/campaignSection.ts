@@ -71,7 +71,7 @@ export function campaignSection(request: CampaignRequest, result: CampaignResult
   );
   const limits = verdict === 'refused' ? [] : [...(result.scope ?? []), ...formatLimits(exercised)];
   return html`<p class="quiet">${formatSummary(request, result)}</p>
-${limits.map((line) => html`<p>${line}</p>`)}${violation && html`<div class="violation-box"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
+${[...(request.assumptions ?? []), ...limits].map((line) => html`<p>${line}</p>`)}${violation && html`<div class="violation-box"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
 <div class="levels">
 ${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
 ${waivableTable(tally)}

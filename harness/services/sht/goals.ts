@@ -2,8 +2,8 @@
  * # Coverage goals of the hash table
  *
  * A goal is a situation that some behaviour of a campaign must reach. It maps action names to predicates on their
- * steps, or is `false` if the configuration cannot reach it. In the goals' names, an *order* is a shard command, a
- * *piece* is one chunk of its range, an *ask* is a batch of requests, and to *hand on* is to delegate.
+ * steps, or is `false` if the configuration cannot reach it. In the goals' names, an *order* is a shard command, an
+ * *ask* is a batch of requests, and to *hand on* is to delegate.
  */
 import { isHost } from '../../../protocol/sht/configuration.ts';
 import { ownerOf } from '../../../protocol/sht/delegationMap.ts';
