@@ -50,6 +50,7 @@ describe('a scenario as a test', () => {
   test('applies a clock reading to an impossible step, and only to that', () => {
     const early = defineSystem({
       name: 'early',
+      clocks: { drift: 0 },
       hosts: 1,
       messages: {},
       initial: () => ({ isDone: false }),
