@@ -161,6 +161,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #impossible({ who }: StepPattern): BlockedError {
     const others = [...this.#world.names, ...this.#ids.keys()].filter((name) => name !== who);
     const steps = [who, ...others].flatMap((name) => [...this.#stepsOf(name)].flat());
+    if (steps.length === 0) return new BlockedError('No step is possible here.');
     return blocked('This step is not possible here. These are:', distinct(steps));
   }
 
