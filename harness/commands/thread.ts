@@ -35,13 +35,17 @@ interface ThreadData {
   readonly columns: Readonly<Record<StreamName, number | undefined>>;
 }
 
-/** A message from the worker: output, the state of a trial, a progress note, or the id of a hung thread. */
+/**
+ * A message from the worker: output, the state of a trial, a progress note, or a suspected hang. `hangs` is the id of
+ * the thread that has stopped polling, and `live` the shared memory of that thread's {@link LiveCounts}.
+ */
 type WorkerMessage =
   | { readonly stream: StreamName; readonly text: string }
   | TrialMessage
   | { readonly progress: string }
   | { readonly hangs: number; readonly live: Int32Array };
 
+/** True only in the main thread. The worker's copy must stay false, or `inThread` would start yet another worker. */
 let usesWorkers = false;
 
 /** Makes later calls of {@link inThread} start a worker thread. */
@@ -53,9 +57,12 @@ export function enableWorkerThreads(): void {
 export const delegatesToWorker = (): boolean => usesWorkers;
 
 interface ThreadOptions {
-  /** If true, a signal only sets the stop flag, and the work prints its own partial results. */
+  /**
+   * True if the work prints its own partial results when it is stopped. A signal then sets the stop flag and allows it
+   * `REPORT_TIMEOUT_MS` to finish. Otherwise a signal terminates the worker at once.
+   */
   readonly reports?: boolean;
-  /** If true, the work polls the stop flag continually, so it is considered hung when it stops polling. */
+  /** True if the work reads `stop.aborted` continually. A long pause in that polling is then checked for a hang. */
   readonly asks?: boolean;
 }
 
@@ -132,6 +139,7 @@ async function supervise({
       isHandlingHang = true;
       const location = await locateHang(threadId, new LiveCounts(live));
       isHandlingHang = location !== undefined;
+      // No user function is stuck, so the thread may only be slow. If it still does not poll, it is checked again.
       if (location === undefined) return;
       resolve(1);
       void thread.terminate();

@@ -32,7 +32,15 @@ type Predicate = (...args: Untyped[]) => boolean;
 const stateOf = (host: string, { hosts }: Untyped): Untyped =>
   (hosts.find(({ name }: Untyped) => name === host) ?? hosts[0]).state;
 
-/** Each system gets one property of each kind. */
+/**
+ * The candidate properties, by kind. Each system gets one of each kind, named by its key, so a counterexample's
+ * `condition` is the key to remove. `REFINES` and `CORRESPONDS` are the prover's fixed names for the checks of a spec:
+ * of a change of the view (the first host's `n`), and of a packet against the view.
+ *
+ * The fields come from `generate.ts`. A host has a number `n` from 0 to 2 and a flag `f`, and may have a Set `s` of
+ * numbers and a Map `m` from numbers to flags. A message of type 'p' has a number `v`; one of type 'q' may have its
+ * sender's `s`. `ghost` is a number that `withProperties` adds.
+ */
 const PROPERTIES: Readonly<Record<string, readonly Predicate[]>> = {
   invariant: [
     ({ hosts }) => hosts.every(({ state }: Untyped) => state.n < 2),
@@ -99,6 +107,7 @@ export async function compareProver(seed: number, solver: Solver): Promise<Check
   const properties = new Map(
     Object.entries(PROPERTIES).map(([name, options]) => [name, random.pick(options)]),
   );
+  // A quorum needs `collects`, with which the prover supports pair invariants only on a lossy network.
   if (description.network !== 'lossy' && generated.features.has('quorum'))
     properties.delete('pair');
   const outcomes = (await isViolated(withProperties(description, properties)))
@@ -109,6 +118,7 @@ export async function compareProver(seed: number, solver: Solver): Promise<Check
     const outcome = await proveDescription(system, solver);
     if (outcome.verdict === 'undecided') {
       const text = `${outcome.cause}: ${outcome.message}`;
+      // 'mismatch' means that the prover's formulas disagree with the real code. Other causes are not failures.
       return outcome.cause === 'mismatch'
         ? { outcomes, disagreement: text }
         : { outcomes: [...outcomes, text] };

@@ -5,8 +5,17 @@
  * it makes requests with different timeouts, aborts some, and may close the client while requests are in flight. Each
  * call and its result are recorded (B7).
  *
- * Like a host, a caller takes a step when a message or a deadline wakes it. The random choices of a step are recorded
- * as an {@link ActionChoice}, so that schedules can replay them.
+ * Like a host, a caller takes a *step* when a message or a deadline wakes it. A step runs the library's due timers, and
+ * may deliver a message or make one *move*: a call, an abort, a connection fault and so on. A move is recorded as an
+ * {@link ActionChoice}, so that schedules can replay it. Its `action` is the kind of move, and its `choice` the
+ * argument, such as a host. `choose` selects the next move, in one of three modes, and `act` executes it:
+ *
+ * - *Random*, until the network heals: calls and faults, at the rates of a `Profile` that is drawn once.
+ * - *Healed*, from then on: no faults. The caller reconnects, awaits its pending calls, and makes the final ones.
+ * - *Scripted*, once `follow` has been called, whether healed or not: only the moves of the script.
+ *
+ * A connection to a member is *broken* while it is not open. It is *stuck* if it is open, but the library has requested
+ * a replacement.
  */
 
 import type { Settlement, SubmitOptions } from '../../../impl/client/caller.ts';
@@ -48,9 +57,9 @@ export interface CallerProgram<Client extends LibraryClient> {
   decode?(request: Uint8Array): unknown;
   /** Returns true if a request is read-only. Only for libraries that use this. */
   reads?(request: Uint8Array): boolean;
-  /** Supplies the hosts' hello messages. Only for libraries that use them. */
+  /** Returns the hello in which a host announces its capabilities on a new connection. Only if the library uses it. */
   readonly greetingOf?: HelloOf;
-  /** Extracts the request numbers and required capability from a message that the library has sent. */
+  /** Parses a message that the library has sent: its requests' sequence numbers, and the capability that they need. */
   askingIn(message: Uint8Array): RequestSummary;
   /** True if any request may be sent to any host. */
   readonly asksAnyHost: boolean;
@@ -219,7 +228,7 @@ export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
     ];
   }
 
-  /** Describes the library's rare states, and the latest events of its connections. */
+  /** Describes the coverage probes that the library has hit least often, and the latest events of its connections. */
   formatEvents(): readonly string[] {
     return [...this.probes.format(), ...this.connections.formatEvents()];
   }
@@ -230,7 +239,7 @@ export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
     return clock + Math.max(Math.min(this.#timers.next, this.#nextMoveAt) - this.#timeAt(clock), 0);
   }
 
-  /** Returns true if the client library has work to do at this clock reading. */
+  /** True if a step is needed: for a new baseline, a due timer, or a full send buffer that has emptied (drained). */
   isDue(clock: number): boolean {
     return (
       this.#needsNewBaseline(clock)
@@ -268,7 +277,7 @@ export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
     return clock < this.#clock;
   }
 
-  /** Chooses the next action or connection fault, if any. `random` is undefined once the network has healed. */
+  /** Chooses the next move, if any. `random` is undefined once the network has healed. */
   choose(clock: number, random: Random | undefined): ActionChoice | undefined {
     const now = this.#timeAt(clock);
     if (now < this.#nextMoveAt && random !== undefined) return undefined;
@@ -396,7 +405,10 @@ export class SimulatedCaller<Client extends LibraryClient = LibraryClient> {
     }
   }
 
-  /** True if requests are waiting with no connection open, and this host may receive them. */
+  /**
+   * True if the library must send this host a request in the step in which it connects: calls are waiting with no
+   * connection open, and the host may receive them. `ConnectionRules` checks that, as the rule `SENDS_PROMPTLY`.
+   */
   #mustSendOnConnect(host: number): boolean {
     const { connections } = this;
     const now = this.#timers.now();

@@ -79,7 +79,7 @@ export function packet(sequence: number, ...parts: readonly (string | Buffer)[])
   return bytes;
 }
 
-/** Reads a length-encoded integer. */
+/** Reads a length-encoded integer: one byte below 0xfc, or 0xfc, 0xfd or 0xfe followed by 2, 3 or 8 bytes. */
 function readLength(body: Cursor): number {
   const first = body.uintLE(1);
   if (first < 0xfc) return first;
@@ -103,13 +103,14 @@ export function errorOf(payload: Buffer): MariadbError {
 export function handshakeOf(payload: Buffer): Capabilities & { readonly session: number } {
   const body = new Cursor(payload);
   if (body.uintLE(1) !== 10) throw new Error('not a MariaDB handshake');
-  body.string();
+  body.string(); // The server's version.
   const session = body.uintLE(4);
-  body.skip(9);
+  body.skip(9); // The start of the authentication seed (8 bytes), and a filler (1).
   const low = body.uintLE(2);
-  body.skip(3);
+  body.skip(3); // The default collation (1), and the status flags (2).
   const flags = low | (body.uintLE(2) << 16);
-  body.skip(7);
+  body.skip(7); // The length of the authentication data (1), and a filler (6).
+  // A MySQL server sets the `mysql` flag, and has more filler here. MariaDB clears it, and sends its extensions.
   return { session, flags, extensions: flags & CAPABILITY.mysql ? 0 : body.uintLE(4) };
 }
 
@@ -132,7 +133,7 @@ function columnOf(payload: Buffer, { extensions }: Capabilities): MariadbColumn 
   readString(body);
   const isJson =
     (extensions & EXTENSION.extendedMetadata) !== 0 && readString(body).includes('json');
-  body.skip(7);
+  body.skip(7); // The length of the fixed fields (1), the character set (2), the column's size (4).
   return { name, type: body.uintLE(1), isUnsigned: (body.uintLE(2) & UNSIGNED) !== 0, isJson };
 }
 
@@ -153,7 +154,10 @@ function completionOf(payload: Buffer, { flags }: Capabilities): Completion {
   return { affectedRows: readLength(body), insertId: readLength(body), status: body.uintLE(2) };
 }
 
-/** A row starts with the EOF byte only if its first value has 16 MB or more. */
+/**
+ * True for the packet that ends a list of rows or columns. A row starts with the same byte if its first value has 16 MB
+ * or more. `PacketReader` may cut such a row to just under 64 KB, so the limit on the length is lower still.
+ */
 export const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 0xff00;
 
 export function* readColumns(

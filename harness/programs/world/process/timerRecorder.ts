@@ -1,9 +1,10 @@
 /**
  * # Records the timers that are pending after the requests
  *
- * A scheduled job may not have run yet when the outcome of `requests` is read. It may use `setInterval`, a loop that
- * sleeps, or a package. A loop cannot be recognised before it repeats, so every timer that is set outside of a request
- * counts as *background* work. `../../races/pendingTimers.ts` decides whether to wait for it, or to report a gap.
+ * A check of `requests` compares their *outcome*: responses, stored data and calls. A scheduled job may not have run
+ * yet when that is read. It may use `setInterval`, a loop that sleeps, or a package. A loop cannot be recognised before
+ * it repeats, so every timer that is set outside of a request counts as *background* work.
+ * `../../races/pendingTimers.ts` decides whether to wait for a timer, or to report its work as unchecked (a *gap*).
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
@@ -59,7 +60,8 @@ function currentSite({ _onTimeout: callback, _repeat }: NodeTimer): TimerSite | 
   const [caller] = callers;
   if (caller === undefined || !isAbsolute(fileOf(caller))) return undefined;
   const positions = callers.filter((frame) => isAbsolute(fileOf(frame))).map(positionOf);
-  // Several loops may share a helper such as `sleep`. Its caller follows the promise's executor and the helper itself.
+  // Several loops may share `sleep = (ms) => new Promise((done) => setTimeout(done, ms))`, so the timer is named after
+  // the loop. `callers` is then [executor, sleep, loop]. The frame of `new Promise` has no file, so only `all` has it.
   const [, , helpersCaller] = callers;
   const isExecutor = all[all.indexOf(caller) + 1]?.getFunctionName() === 'Promise';
   const named = isExecutor && helpersCaller && isInUserFile(helpersCaller) ? helpersCaller : caller;
@@ -81,7 +83,7 @@ const SCHEDULER_PACKAGE = /cron|schedul/;
 /** The name of a function that follows a call's first argument. */
 const NAMED_JOB = /\([^,]*,\s*(?:[\w$]+\.)*([\w$]+)\s*[,)]/;
 
-/** The text of the user's file at `line`, and of the line after it. */
+/** Returns the source text of `line`, which is a location such as `worker.js:12`, and of the line after it. */
 function callAt(line: string, folder: string): string {
   const [, path = '', number = ''] = /^(.*):(\d+)$/.exec(line) ?? [];
   const file = join(folder, path);
@@ -90,8 +92,8 @@ function callAt(line: string, folder: string): string {
 }
 
 /**
- * Some schedulers wake each second to read the clock, so only their call shows that a job is slow. Returns the period
- * of its cron expression, at most an hour, if that exceeds a minute.
+ * Returns the period of the cron expression in `call` if the job is *slow*: it runs less often than each minute. Fixed
+ * minutes count as hourly. Some schedulers wake each second to read the clock, so their timers do not show the period.
  */
 function slowPeriodOf(call: string): number | undefined {
   const [, minutes = '*'] = CRON_EXPRESSION.exec(call) ?? [];
@@ -133,8 +135,10 @@ export class TimerRecorder {
     if (site === undefined || CONNECTION_PACKAGES.has(site.packageName ?? '')) return;
     const { stack, repeats } = site;
     if (this.#openRequests === 0) this.#backgroundStacks.add(stack);
+    // A loop's later stacks are prefixes of its first: after an `await`, the outer frames that started it are gone.
     const isBackground =
       repeats || [...this.#backgroundStacks].some((each) => each.startsWith(stack));
+    // Without `position`, a package has set the timer. With `userCall`, it did so for the user, as a scheduler does.
     if (isBackground && site.userCall && !site.position) this.#schedules.set(stack, site);
     this.#pending.set(timer, { timer, event, site, isBackground });
   }
@@ -156,6 +160,7 @@ export class TimerRecorder {
     ];
   }
 
+  /** Records a scheduler's job, named by its call's `path:line`. `periodMs: 0` with `job` means an unknown period. */
   #jobOf({ userCall, packageName = '' }: TimerSite): readonly RecordedTimer[] {
     const { folder } = this.#world.config;
     const [name] = userLinesOf(userCall ? [userCall] : [], folder);
