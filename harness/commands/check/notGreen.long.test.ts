@@ -14,7 +14,7 @@ function counter(parts: string): string {
   const path = join(folder, `counter${modules++}.mjs`);
   writeFileSync(
     path,
-    `import { defineSystem } from '${join(CLI, '../system/defineSystem.js')}';
+    `import { defineSystem } from '${join(CLI, '../models/defineSystem.js')}';
     const add = ({ state, update }) => { if (state.n < 2) update({ n: state.n + 1 }); };
     const grow = ({ state, update }) => update({ n: state.n + 1 });
     const sum = ({ hosts }) => hosts.reduce((total, { state }) => total + state.n, 0);

@@ -14,7 +14,7 @@ const MODULE = join(folder, 'echo.mjs');
 
 writeFileSync(
   MODULE,
-  `import { defineSystem } from '${join(CLI, '../system/defineSystem.js')}';
+  `import { defineSystem } from '${join(CLI, '../models/defineSystem.js')}';
   export default defineSystem({
     name: 'echo',
     hosts: [1, 2],
