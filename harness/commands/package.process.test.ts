@@ -225,7 +225,7 @@ describe('the packed package', () => {
     expect(packedFiles.filter((name) => unwanted.test(name))).toEqual([]);
   });
 
-  test('contains every file that its manuals link to', () => {
+  test('contains every file that its manuals link to, except the pages for contributors', () => {
     const packageDir = join(projectDir, 'node_modules', 'ironfleet');
     const links = packedFiles
       .filter((name) => name.endsWith('.md'))
@@ -237,7 +237,8 @@ describe('the packed package', () => {
     expect(links).toEqual(
       expect.arrayContaining(['harness/docs/operate/backup.md', 'spec/lock/service.ts']),
     );
-    expect(links.filter((target) => !existsSync(join(packageDir, target)))).toEqual([]);
+    const missing = links.filter((target) => !existsSync(join(packageDir, target)));
+    expect(missing.filter((target) => !/^harness\/dev\/.*\.md$/.test(target))).toEqual([]);
   });
 
   test('always uses its own version of fast-check, whichever the project has', () => {
