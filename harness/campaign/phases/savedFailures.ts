@@ -24,12 +24,19 @@ export function openCorpus(
   return corpus;
 }
 
+const rankOf = ({ failure }: SavedFailure): number => (failure.level === 'protocol' ? 0 : 1);
+
+/** A bug in the description comes before those of its implementation, as in the campaign that found them. */
+const descriptionsFirst = (a: SavedFailure, b: SavedFailure): number => rankOf(a) - rankOf(b);
+
 /** Replays the failures that earlier campaigns found, and returns those that still fail. */
 export function replayFailures(
   { failures }: Corpus,
   serviceOf: (failure: CampaignFailure) => AnyCampaignService,
 ): readonly CampaignFailure[] {
-  const failing = failures.flatMap((each) => stillFailing(each, serviceOf(each.failure)) ?? []);
+  const failing = failures
+    .toSorted(descriptionsFirst)
+    .flatMap((each) => stillFailing(each, serviceOf(each.failure)) ?? []);
   if (failures.length > 0) {
     log(`Earlier failures that still reproduce: ${failing.length} of ${failures.length}`);
   }
