@@ -44,8 +44,9 @@ export class ServerView {
   /** Wraps the methods with which the replica takes a backup and records a heartbeat. */
   attachReplica(replica: Replica): void {
     this.replica = replica;
-    const { backup } = replica.administration;
-    replica.administration.backup = () => {
+    const { administration } = partsOf(replica);
+    const backup = administration.backup.bind(administration);
+    administration.backup = () => {
       const { app, operationsComplete: operation } = replica.executor;
       const state = this.unobserved(() => Buffer.from(app.serialize()));
       this.backedUp = { operation, leads: replica.leads, state };
@@ -66,6 +67,12 @@ export class ServerView {
       this.lastLed = { step: this.steps, ballot: this.replica.election.view };
   }
 }
+
+type ReplicaParts = Pick<Replica, 'administration' | 'status'>;
+
+/** Upgrades begin with servers of the last release, whose replica has these parts' methods itself. */
+export const partsOf = (replica: Replica): ReplicaParts =>
+  'administration' in replica ? replica : { administration: replica, status: replica };
 
 /** Returns the view of a machine's latest program, which may have ended. */
 export function viewOf(shell: Shell, name: string): ServerView | undefined {
