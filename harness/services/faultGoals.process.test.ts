@@ -28,6 +28,8 @@ const NO_FAULTS = { settings: { faults: 'none' } };
 const HOST_RUNS = {
   'lock impl': 100,
   'lock protocol': 100,
+  'primary-backup impl': 20,
+  'primary-backup protocol': 20,
   'rsl impl': byTier({ gate: 16, deep: 40 }),
   'rsl protocol': 20,
   'sht impl': byTier({ gate: 24, deep: 60 }),
