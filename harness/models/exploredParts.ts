@@ -34,6 +34,7 @@ const SPEC: Record<KeysOf<'spec'>, FindGaps> = {
   initial: NO_GAPS,
   next: NO_GAPS,
   packets: NO_GAPS,
+  invariants: NO_GAPS,
   show: NO_GAPS,
 };
 

@@ -52,9 +52,14 @@ export function namedGoalsOf(
 ): readonly string[] {
   const { actions = {}, on = {}, timers = {}, collects = [], sometimes = {} } = system;
   const handlers = [...[actions, on, timers].flatMap(Object.keys), ...collects.map(String)];
+  const invariants = {
+    ...system.invariants,
+    ...system.spec?.invariants,
+    ...system.packetInvariants,
+  };
   return [
     ...Object.keys(sometimes),
-    ...Object.keys({ ...system.invariants, ...system.packetInvariants }).map(wrongStepGoal),
+    ...Object.keys(invariants).map(wrongStepGoal),
     VIEW_CHANGES,
     ...Object.keys(configGoalsOf(system, varied, undefined, options)),
     ...NAMED_FAULTS,

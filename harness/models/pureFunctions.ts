@@ -86,6 +86,7 @@ export function withPureFunctions(system: AnyDescription, purity?: PurityCheck):
       initial: wrapAll('spec.initial', spec.initial),
       next: wrapAll('spec.next', spec.next),
       packets: wrapAll('spec.packets', spec.packets, copyPacket),
+      invariants: wrapAll('spec.invariants', spec.invariants, freeze, copySnapshot),
       show: wrap('spec.show', spec.show),
     },
     clients: clients && {

@@ -222,7 +222,7 @@ const NESTED_KEYS: Readonly<
 > = {
   ghost: [['initial'], ['sent', 'changed']],
   faults: [[], ['mayCrash', 'restarts']],
-  spec: [['view'], ['next', 'initial', 'packets', 'show']],
+  spec: [['view'], ['next', 'initial', 'packets', 'invariants', 'show']],
   clients: [
     ['request', 'answers', 'machine'],
     ['count', 'sends'],
@@ -242,7 +242,19 @@ function checkNestedKeys(system: AnyDescription): string | undefined {
   const machine =
     system.clients
     && checkKeys('clients.machine', Object(system.clients.machine), ['handle'], ['initial']);
-  return machine ?? checkActions(system, '');
+  return machine ?? checkSpecInvariants(system) ?? checkActions(system, '');
+}
+
+/** Checkers keep all invariants in one table, where one would replace another of the same name. */
+function checkSpecInvariants({ spec, invariants = {} }: AnyDescription): Problem {
+  if (spec?.invariants === undefined) return undefined;
+  const taken = Object.keys(Object(spec.invariants)).find(
+    (name) => Object.hasOwn(invariants, name) || GENERAL_INVARIANTS.includes(name),
+  );
+  return (
+    checkForm('spec.invariants', spec.invariants, 'functions')
+    ?? (taken && `two invariants are called "${taken}"; rename the one in \`spec.invariants\``)
+  );
 }
 
 /** An unknown function would never be called, and invariants about what it records would hold vacuously. */

@@ -7,7 +7,7 @@ import fencing from '../examples/provedFencing.ts';
 import hashTable from '../examples/provedHashTable.ts';
 import multiPaxos from '../examples/provedMultiPaxos.ts';
 import paxos from '../examples/provedPaxos.ts';
-import twoPhase from '../examples/provedTwoPhase.ts';
+import twoPhase from '../examples/twoPhase.ts';
 import { campaignAt } from '../models/system.ts';
 import { proveSubject } from './proof/induction.ts';
 import { openSolver } from './smt/solver.ts';

@@ -3,7 +3,7 @@ import { UsageError } from '../../impl/support/usageError.ts';
 import type { System } from '../models/system.ts';
 import { formatGaps, type Gap, gapsJson, isNotGreen } from '../traces/gaps.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
-import { type Claim, claimOf, type ProofSelection } from './verdict/claim.ts';
+import { type Claim, claimOf, PROPERTIES, type ProofSelection } from './verdict/claim.ts';
 import type { ExplainedCounterexample } from './verdict/counterexample.ts';
 import type { ProofSolverOptions } from './verdict/proofSolver.ts';
 import { proveClaim } from './verdict/proveClaim.ts';
@@ -45,8 +45,10 @@ export async function proofOf(
   { suggest = false, only }: CommandOptions = {},
 ): Promise<Proof> {
   const { property = 'safety' } = selection;
-  if (property !== 'safety' && property !== 'liveness')
-    throw new UsageError(`the property must be safety or liveness, not ${String(property)}`);
+  if (!PROPERTIES.includes(property))
+    throw new UsageError(
+      `the property must be safety, liveness or invariants, not ${String(property)}`,
+    );
   const claim = await serviceClaimOf(system, selection);
   if (claim === undefined) {
     const described = claimOf(system, selection);
@@ -54,15 +56,8 @@ export async function proofOf(
       throw new UsageError(
         `liveness is proved only for lock, rsl and sht; check that of ${system.name} with \`ironfleet explore\``,
       );
-    const lacksLiveness =
-      selection.property === undefined
-      && Object.keys(described.description.eventually ?? {}).length > 0;
     if (only === undefined)
-      return withGaps(
-        describedProof(described, suggest),
-        selection,
-        lacksLiveness ? [LIVENESS] : [],
-      );
+      return withGaps(describedProof(described, suggest), selection, gapsOf(described, selection));
     throw new UsageError(
       `--only is for lock, rsl and sht; to prove less of ${system.name}, fix --hosts or its settings`,
     );
@@ -73,10 +68,24 @@ export async function proofOf(
   );
 }
 
-const LIVENESS: Gap = {
-  text: '`eventually` was not proved',
-  remedy: 'Check it with `ironfleet explore` or a campaign, and pass --property safety here',
-};
+/** The properties that the description and the selection name, and that no proof of a description covers. */
+function gapsOf({ description }: Claim, { property }: ProofSelection): readonly Gap[] {
+  const { clients, eventually = {} } = description;
+  // Linearizability is a safety property, so `safety` does not waive it.
+  const waiver = `pass --property ${clients ? 'invariants' : 'safety'} here`;
+  const linearizability = {
+    text: "the linearizability of the clients' history was not proved",
+    remedy: `Check it with \`ironfleet campaign\`, and ${waiver}`,
+  };
+  const liveness = {
+    text: '`eventually` was not proved',
+    remedy: `Check it with \`ironfleet explore\` or a campaign, and ${waiver}`,
+  };
+  return [
+    ...(clients && property !== 'invariants' ? [linearizability] : []),
+    ...(property === undefined && Object.keys(eventually).length > 0 ? [liveness] : []),
+  ];
+}
 
 const UNDECIDED: Gap = {
   text: 'the proof is undecided',

@@ -31,6 +31,51 @@ test('a system that is defined in a test is proved with the package', async () =
   );
 });
 
+const tickets = (parts: object = {}) =>
+  counter({
+    messages: { take: { id: 'number' }, ticket: { id: 'number' } },
+    actions: {},
+    on: {
+      take({ state, message: { id }, from, send, update }) {
+        update({ count: state.count + 2 });
+        send(from, { type: 'ticket', id });
+      },
+    },
+    clients: {
+      sends: ['take'],
+      request: ({ id }) => ({ type: 'take', id }),
+      answers: (message, { id }) => message.id === id,
+      machine: {
+        initial: 0,
+        handle: (state, { id }) => ({ state, reply: { type: 'ticket', id } }),
+      },
+    },
+    ...parts,
+  });
+
+test('the linearizability of clients is a gap, unless only the invariants are requested', async () => {
+  await expect(prove(tickets(), { ...Z3, property: 'safety' })).rejects.toThrow(
+    /PROVED.*NOT GREEN: the linearizability.*ironfleet campaign.*--property invariants/s,
+  );
+  expect(await prove(tickets(), { ...Z3, property: 'invariants' })).toMatch(
+    /any `take` at any time.*safe integers.*Not proved: linearizability.*`ironfleet campaign` checks/s,
+  );
+});
+
+test('a view must stay the same if it is computed again', async () => {
+  const spec = { view: (_, steps = 0) => steps + 1, next: {} };
+  await expect(prove(counter({ spec }), Z3)).rejects.toThrow(/UNDECIDED.*computed again/s);
+});
+
+test('the searches check `spec.invariants`', async () => {
+  const spec = {
+    view: ({ hosts }, before = 0) => Math.max(before, hosts[0].state.count),
+    next: {},
+    invariants: { low: (highest, { hosts }) => highest + hosts[0].state.count < 8 },
+  };
+  await expect(prove(counter({ spec }), Z3)).rejects.toThrow(/low.*this violation is reachable/s);
+});
+
 test('an initial state is reachable', async () => {
   await expect(prove(counter(never(0)), Z3)).rejects.toThrow(
     /COUNTEREXAMPLE: .*The system is wrong/s,
@@ -95,7 +140,7 @@ test("a stranger's packet is shown as its own step", async () => {
     on: { ping() {} },
     packetInvariants: { rare: ({ msg }) => msg.n !== 123_457 },
   });
-  await expect(prove(system, Z3)).rejects.toThrow(/0 +stranger#\d* +sends ping\(n 123457\) to A/);
+  await expect(prove(system, Z3)).rejects.toThrow(/0 +external#\d* +sends ping\(n 123457\) to A/);
 });
 
 test('a claim has every size and every combination, beyond those that the explorer takes', async () => {

@@ -36,8 +36,8 @@ Examples:
   $ ironfleet prove ./inductiveRing.ts --hosts 2,3 --smt conditions
 
 The exit code is 0 for a proof; 1 for a counterexample, or for NOT GREEN: the proof
-is undecided, or leaves out \`eventually\`; and 2 for wrong usage. After PARTIAL, 0
-means that those parts hold.`;
+is undecided, or leaves out \`eventually\` or the linearizability of \`clients\`; and 2
+for wrong usage. After PARTIAL, 0 means that those parts hold.`;
 
 /** The options that a system adds. Only the lock and systems from `defineSystem`, with a `description`, add any. */
 function settingsOf(system: System): SettingDefinitions {
@@ -73,10 +73,10 @@ export function register(program: Command): void {
   withStrictOption(command)
     .option('--hosts <counts>', 'numbers of hosts, such as 3 or 2,3,5', hostCounts)
     .addOption(
-      new Option('--property <name>', 'prove only this; a description has only safety').choices([
-        'safety',
-        'liveness',
-      ]),
+      new Option(
+        '--property <name>',
+        'prove only this; invariants is safety without linearizability',
+      ).choices(['safety', 'liveness', 'invariants']),
     )
     .option(
       '--only <part>',

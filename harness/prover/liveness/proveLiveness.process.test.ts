@@ -149,7 +149,7 @@ test('one property alone is not the whole proof', async () => {
 });
 
 test('a property that the system lacks is rejected', async () => {
-  await expect(prove(system, { property: 'speed' as never })).rejects.toThrow('safety or liveness');
+  await expect(prove(system, { property: 'speed' as never })).rejects.toThrow('safety, liveness');
   await expect(
     prove(system, { property: 'liveness', settings: { compatible: true } }),
   ).rejects.toThrow('no theorem of liveness with compatible hosts');

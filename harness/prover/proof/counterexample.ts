@@ -90,6 +90,7 @@ function situationIn(
     state: {
       hosts: state.hosts.map((host) => lower(host, model) as Fields),
       ghost: lower(state.ghost, model),
+      view: lower(state.view, model),
       packets,
     },
     packet: packets[symbolic.indexOf(packet)] ?? (lower(packet, model) as AnyPacket | undefined),
@@ -151,8 +152,7 @@ export async function findFalsifying(
 ): Promise<Situation | undefined> {
   const isOpen = (goal: Goal): boolean => goal.name === name && goal.conclusion !== true;
   for (const transition of hypothesis.subject.transitions) {
-    if (transition.isFromStranger || !hypothesis.obligation(transition).goals.some(isOpen))
-      continue;
+    if (transition.isExternal || !hypothesis.obligation(transition).goals.some(isOpen)) continue;
     const obligation = hypothesis.bounded(2).obligation(transition);
     for (const goal of obligation.goals.filter(isOpen)) {
       const violation = and(goal.premise, not(goal.conclusion), not(anyFailure(goal.failures)));

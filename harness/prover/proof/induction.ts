@@ -26,6 +26,7 @@ import {
   FORGE,
   NO_EXCEPTION,
   REFINES,
+  STABLE_VIEW,
   type Subject,
 } from '../systems/subject.ts';
 import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
@@ -131,8 +132,8 @@ function largerSizes(
   { hypothesis, facts }: Obligation,
   { premise, conclusion }: Goal,
 ): readonly number[] {
-  const { hosts, ghost, packets } = hypothesis.types;
-  const nesting = Math.max(1, ...[...hosts, ghost, ...packets.values()].map(nestingOf));
+  const { hosts, ghost, view, packets } = hypothesis.types;
+  const nesting = Math.max(1, ...[...hosts, ghost, view, ...packets.values()].map(nestingOf));
   const constants = subterms(and(facts, premise, not(conclusion)))
     .flatMap(({ args }) => args)
     .filter((each) => typeof each === 'number');
@@ -299,6 +300,16 @@ function initialCounterexample(subject: Subject): Counterexample | undefined {
   return undefined;
 }
 
+/** Only a proof needs a stable view, so another view is no bug of the system. */
+const unlessUnstable = (counterexample: Counterexample): Counterexample | Undecided =>
+  counterexample.condition === STABLE_VIEW
+    ? outsideSubset(
+        'a view that may change when it is computed again for the same state',
+        'Make `view(snapshot, view(snapshot, before))` equal `view(snapshot, before)`, and count steps in `ghost`.',
+        undefined,
+      )
+    : counterexample;
+
 async function proveByInduction(
   subject: Subject,
   samples: readonly Sample[],
@@ -318,7 +329,7 @@ async function proveByInduction(
   if (failure?.verdict === 'undecided' && failure.cause === 'unsupported') return failure;
   // The formulas treat captured data as constant. So a change of it is reported before any failed obligation.
   options.captured.requireUnchanged(() => subject.symbolic.runUnproved(hypothesis.state));
-  if (failure) return failure;
+  if (failure) return failure.verdict === 'undecided' ? failure : unlessUnstable(failure);
   const empty = subject.symbolic.findEmptyCheck(hypothesis.state);
   if (empty) return { verdict: 'undecided', cause: 'vacuous', ...empty };
   const misspelling = findMisspelling(reads.values(), hypothesis);
@@ -326,7 +337,7 @@ async function proveByInduction(
   const counterBits = await proveRanges(obligations, queries);
   if (typeof counterBits !== 'number') return counterBits;
   const names = obligations.flatMap(({ goals }) => goals.map(({ name }) => name));
-  const general = [REFINES, CORRESPONDS, NO_EXCEPTION];
+  const general = [REFINES, CORRESPONDS, STABLE_VIEW, NO_EXCEPTION];
   // The system's own conditions (index -1) come first, by name, and then the general ones.
   const conditions = [...new Set(names)].sort(
     (a, b) => general.indexOf(a) - general.indexOf(b) || (a < b ? -1 : 1),
@@ -360,7 +371,7 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
   const { closures, notChecked } = functionsIn(subject.code);
   rejectDuplicateKeys(closures);
   const atFirst = initialCounterexample(subject);
-  if (atFirst) return atFirst;
+  if (atFirst) return unlessUnstable(atFirst);
   const samples = sampleSteps(subject);
   const outcome = await proveByInduction(subject, samples, queries, { ...options, captured }).catch(
     (error) => {

@@ -95,6 +95,7 @@ export class Hypothesis {
         (type, host) => arbitrary(type, `host${host}`, maxSize) as RecordValue,
       ),
       ghost: arbitrary(types.ghost, 'ghost', maxSize),
+      view: arbitrary(types.view, 'view', maxSize),
     };
     this.invariants = subject.symbolic.invariants(this.state);
   }
@@ -187,7 +188,7 @@ export class Obligation {
       this.step = { ...stutter(state), isEnabled: isPossible };
     else this.step = subject.symbolic.step(state, transition, { packet, now, anyPacket });
     this.used = [
-      ...(packet && !transition?.isFromStranger ? [itemOf(packet)] : []),
+      ...(packet && !transition?.isExternal ? [itemOf(packet)] : []),
       ...this.step.choices.flatMap(({ quorum = [] }) => quorum),
     ];
     this.assumptions = [
@@ -202,7 +203,9 @@ export class Obligation {
   get label(): string {
     const { transition, hypothesis } = this;
     if (transition === undefined) return 'the initial state';
-    return `\`${transition.action}\` at ${hypothesis.subject.hosts[transition.host]}${transition.isFromStranger ? ', from a stranger' : ''}`;
+    const { hosts, externalSender } = hypothesis.subject;
+    const sender = transition.isExternal ? `, from a ${externalSender}` : '';
+    return `\`${transition.action}\` at ${hosts[transition.host]}${sender}`;
   }
 
   get facts(): Bool {
@@ -234,16 +237,16 @@ export class Obligation {
     if (this.transition?.type === undefined) return { isPossible: true };
     const {
       hypothesis,
-      transition: { host, type, isFromStranger },
+      transition: { host, type, isExternal },
     } = this;
     const { hosts } = hypothesis.subject;
     const fields = (
-      isFromStranger ? hypothesis.anyForgedPacket(type) : hypothesis.anyPacket(type, 'received')
+      isExternal ? hypothesis.anyForgedPacket(type) : hypothesis.anyPacket(type, 'received')
     )?.fields;
     if (fields === undefined) return { isPossible: false };
     return {
       packet: new RecordValue({ ...fields, dst: hosts[host] }),
-      isPossible: isFromStranger
+      isPossible: isExternal
         ? not(isOneOf(fields['src'], hosts))
         : samePrimitive(fields['dst'], hosts[host]) !== false,
     };

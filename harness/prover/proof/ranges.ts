@@ -48,7 +48,7 @@ const MAX_RAISES = 4;
 const COUNTER_BITS = [48, 40, 32] as const;
 
 const LENGTH = 'a length';
-const FORGED = 'a stranger';
+const FORGED = 'an external packet';
 
 type Bound = (position: string, number: Int) => Bool;
 
@@ -98,6 +98,7 @@ function boundedState(
         fields === unchanged?.hosts[host] || bounded(fields, `role ${roleOf(host)}`, bound),
     ),
     state.ghost === unchanged?.ghost || bounded(state.ghost, 'ghost', bound),
+    state.view === unchanged?.view || bounded(state.view, 'view', bound),
   );
 }
 
@@ -106,7 +107,7 @@ function boundedInputs(obligation: Obligation, bound: Bound): Bool {
   return and(
     boundedState(obligation, hypothesis.state, bound),
     all(used, ({ value }) => boundedPacket(value, bound)),
-    !transition?.isFromStranger
+    !transition?.isExternal
       || bounded(packet, FORGED, (position, number) =>
         bound(position === LENGTH ? LENGTH : FORGED, number),
       ),
@@ -139,7 +140,7 @@ function hasOnlyCounters(obligations: readonly Obligation[]): boolean {
   const isLarge = (number: unknown): boolean =>
     typeof number === 'number' && Math.abs(number) > SMALL;
   const bringsLargeNumbers = (obligation: Obligation): boolean =>
-    obligation.transition?.isFromStranger === true
+    obligation.transition?.isExternal === true
     || [...outputsOf(obligation).values()]
       .flat()
       .some((number) => isLarge(number) || subterms(number).some(({ args }) => args.some(isLarge)));
@@ -300,7 +301,7 @@ export async function proveRanges(
     verdict: 'undecided',
     cause: 'overflow',
     message: `This ${culprit?.what} may reach 2^53, where JavaScript's integers end.`,
-    hint: "Cap it, as in `Math.min(2 * delay, 60_000)`, add an invariant that bounds its operands, or check a stranger's number.",
+    hint: 'Cap it, as in `Math.min(2 * delay, 60_000)`, add an invariant that bounds its operands, or check the number of a client or a stranger.',
     location: culprit?.locate(),
   };
 }

@@ -10,13 +10,20 @@ import { lift } from '../symbolic/heap.ts';
 import { all, type Items } from '../symbolic/items.ts';
 import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
 import { isExpression, type Value } from '../symbolic/values.ts';
-import type { AnyPacket, ConcreteState, Subject, Transition } from '../systems/subject.ts';
+import type {
+  AnyPacket,
+  ConcreteState,
+  Subject,
+  SymbolicState,
+  Transition,
+} from '../systems/subject.ts';
 import { type RealStep, realSteps, type Situation, unlessHanging } from './concrete.ts';
 
 const BEHAVIOURS = 40;
 const ATTEMPTS_PER_HOST = 80;
 const MAX_PACKETS = 60;
-/** Restarts and strangers are tried less often than other steps, so that hosts make progress. */
+const CLIENTS = 2;
+/** Restarts and external packets are tried less often than other steps, so that hosts make progress. */
 const FAULT_RATE = 0.1;
 const RECENT_PACKET_RATE = 0.7;
 
@@ -40,18 +47,22 @@ export const pickOne =
 function randomPacket(
   subject: Subject,
   { packets }: ConcreteState,
-  { host, type = '', isFromStranger }: Transition,
+  { host, type = '', isExternal }: Transition,
   random: Random,
 ): AnyPacket | undefined {
   const dst = subject.hosts[host] as string;
-  if (isFromStranger) {
+  if (isExternal) {
     const msg = forgedMessage(
       { [type]: subject.messages[type] ?? {} },
       random,
       packets.map((each) => each.msg),
     );
     return hasType(lift(msg), subject.forgeable.get(type) as Type)
-      ? { src: FOREIGN_STRING, dst, msg }
+      ? {
+          src: `${FOREIGN_STRING}${subject.externalSender === 'client' ? random.below(CLIENTS) : ''}`,
+          dst,
+          msg,
+        }
       : undefined;
   }
   const candidates = packets.filter((each) => each.dst === dst && each.msg.type === type);
@@ -64,8 +75,8 @@ function randomPacket(
 /** The steps of random behaviours, with all the freedom that the proof allows. The seed is fixed. */
 export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly Sample[] {
   const initials = initialStates(subject);
-  const isFault = ({ action, isFromStranger }: Transition): boolean =>
-    action === RESTART || isFromStranger === true;
+  const isFault = ({ action, isExternal }: Transition): boolean =>
+    action === RESTART || isExternal === true;
   const walk = (random: Random): readonly Sample[] => {
     const samples: Sample[] = [];
     let state = random.pick(initials);
@@ -115,6 +126,7 @@ export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly
 export interface SystemTypes {
   readonly hosts: readonly Type[];
   readonly ghost: Type;
+  readonly view: Type;
   /** By the type of the message, for those that hosts send. */
   readonly packets: ReadonlyMap<string, Type>;
 }
@@ -156,6 +168,11 @@ export function inferTypes(
       'ghost',
       orderedFrom,
     ),
+    view: inferType(
+      states.map(({ view }) => view),
+      roles,
+      'spec.view',
+    ),
     packets: new Map(
       Object.keys(messages).flatMap((type) => {
         const sent = packets.filter(({ msg }) => msg.type === type);
@@ -168,17 +185,19 @@ export function inferTypes(
 
 export const haveTypes = (
   types: SystemTypes,
-  { hosts, ghost }: { readonly hosts: readonly Value[]; readonly ghost: Value },
+  { hosts, ghost, view }: Omit<SymbolicState, 'hosts'> & { readonly hosts: readonly Value[] },
   packets: Items,
 ): Bool =>
   and(
     ...types.hosts.map((type, host) => hasType(hosts[host], type)),
     hasType(ghost, types.ghost),
+    hasType(view, types.view),
     all(packets, ({ value }) => hasType(value, union([...types.packets.values()]))),
   );
 
 export const formatTypes = ({ hosts }: Subject, types: SystemTypes): readonly string[] => [
   ...types.hosts.map((type, host) => `host ${hosts[host]}: ${formatType(type)}`),
   ...(types.ghost.kind === 'constant' ? [] : [`ghost: ${formatType(types.ghost)}`]),
+  ...(types.view.kind === 'constant' ? [] : [`view: ${formatType(types.view)}`]),
   ...Array.from(types.packets.values(), (type) => `packet: ${formatType(type)}`),
 ];

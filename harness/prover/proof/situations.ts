@@ -82,12 +82,10 @@ export class Situations {
     };
   }
 
-  #isWellTyped({ hosts, ghost, packets }: ConcreteState): boolean {
+  #isWellTyped({ hosts, ghost, view, packets }: ConcreteState): boolean {
+    const state = { hosts: hosts.map(lift), ghost: lift(ghost), view: lift(view) };
     const items = packets.map((each) => itemOf(lift(each)));
-    return (
-      haveTypes(this.#hypothesis.types, { hosts: hosts.map(lift), ghost: lift(ghost) }, items)
-      === true
-    );
+    return haveTypes(this.#hypothesis.types, state, items) === true;
   }
 
   #change(state: ConcreteState): ConcreteState {
@@ -96,6 +94,8 @@ export class Situations {
     if (random.happens(0.6)) return this.#mutator.alter(state, random);
     const host = random.below(state.hosts.length);
     const other = random.happens(0.5) ? this.reachable().state : undefined;
+    if (state.view !== undefined && random.happens(0.3))
+      return { ...state, view: other?.view ?? this.#generate(types.view) };
     if (state.ghost !== undefined && random.happens(0.5))
       return { ...state, ghost: other?.ghost ?? this.#generate(types.ghost) };
     return {

@@ -23,6 +23,7 @@ import {
   chosenValueOf,
   FORGE,
   NO_EXCEPTION,
+  STABLE_VIEW,
   type Subject,
 } from '../systems/subject.ts';
 import {
@@ -61,7 +62,8 @@ export function inputsOf(
   { step: { choices }, hypothesis }: Obligation,
   { state, packet, now, step }: Sample,
 ): Map<string, unknown> {
-  const inputs = new Map(Object.entries({ ghost: state.ghost, received: packet, now }));
+  const { ghost, view } = state;
+  const inputs = new Map(Object.entries({ ghost, view, received: packet, now }));
   for (const [host, fields] of state.hosts.entries()) inputs.set(`host${host}`, fields);
   const picks = [...step.picks];
   const used = [...step.used];
@@ -189,8 +191,11 @@ class Validation {
       (each) => !wasViolated.includes(each.name) && !model.holds(necessary(each)),
     );
     if (assumed) return `assume more than "${assumed.name}"`;
+    // The real code keeps the view if the host keeps its state. The formulas compute it again, and rely on `STABLE_VIEW`.
+    const { host, after: real } = sample.step;
     if (
       wasViolated.includes(NO_EXCEPTION)
+      || (wasViolated.includes(STABLE_VIEW) && real.hosts[host] === sample.state.hosts[host])
       || obligation.step.failures.some(
         ({ kind, condition }) =>
           (kind === 'unsupported' || kind === 'overflow') && model.holds(condition),
@@ -201,12 +206,8 @@ class Validation {
     const { isEnabled, after, sends } = obligation.step;
     if (!sample.step.hasThrown) {
       if (!model.holds(isEnabled)) return 'do not allow a real step';
-      if (
-        !equal(lower(tuple(after.ghost, ...after.hosts), model), [
-          sample.step.after.ghost,
-          ...sample.step.after.hosts,
-        ])
-      )
+      const computed = lower(tuple(after.ghost, after.view, ...after.hosts), model);
+      if (!equal(computed, [real.ghost, real.view, ...real.hosts]))
         return 'compute another state than the real code';
       const packets = lower(new Collection('array', sends), model) as readonly AnyPacket[];
       const areSent = isBounded(sends)
@@ -276,7 +277,9 @@ export async function validate(
 ): Promise<Proved['validation'] | Undecided> {
   const validation = new Validation(hypothesis, samples);
   const neverFalse = () =>
-    conditions.filter((name) => name !== NO_EXCEPTION && !validation.falsified.has(name));
+    conditions.filter(
+      (name) => ![NO_EXCEPTION, STABLE_VIEW].includes(name) && !validation.falsified.has(name),
+    );
   for (
     let tries = 0;
     samples.length > 0

@@ -92,9 +92,15 @@ const movingKeys = defineSystem({
   },
 }).description;
 
+const twoPhaseGuarantees = {
+  ...twoPhase.description,
+  invariants: Object.fromEntries(Object.entries(twoPhase.description.invariants).slice(0, 1)),
+  packetInvariants: {},
+};
+
 test.each([
   ['the repaired ring', { ...inductiveRing.description, invariants: {}, packetInvariants: {} }],
-  ['two-phase commit', twoPhase.description],
+  ['two-phase commit', twoPhaseGuarantees],
   ['a vote, by counting hosts', vote],
   ['moving keys, by their members and pairs of packets', movingKeys],
 ])('a few suggested invariants prove %s', async (_, description) => {

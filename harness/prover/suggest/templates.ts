@@ -218,12 +218,16 @@ const packetRoots = (packets: readonly Type[], prefix = ''): readonly Operand[] 
     cost: 0,
   }));
 
-const forMessage = (template: Template, { strangers }: AnyDescription, type: string): Template => ({
+const forMessage = (
+  template: Template,
+  { strangers, clients }: AnyDescription,
+  type: string,
+): Template => ({
   ...template,
   types: [type],
   exemptions: [
     `msg.type !== ${quote(type)}`,
-    ...(strangers ? ['hosts.every(({ name }) => name !== src)'] : []),
+    ...(strangers || clients ? ['hosts.every(({ name }) => name !== src)'] : []),
   ],
 });
 

@@ -1,6 +1,9 @@
 /** # A described system as the subject of a proof */
 
-import { handlerProtocol } from '../../../protocol/framework/described/handlerProtocol.ts';
+import {
+  type HandlerProtocol,
+  handlerProtocol,
+} from '../../../protocol/framework/described/handlerProtocol.ts';
 import {
   formatThrown,
   type HandlerHostState,
@@ -12,12 +15,15 @@ import { formatChannels } from '../../../protocol/framework/described/network.ts
 import { QUORUM_ORDER } from '../../../protocol/framework/described/quorum.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import {
+  checkOne,
   type Requirements,
   snapshotOf,
   type ViewGhost,
+  type ViewRefinement,
   viewRefinement,
 } from '../../../refinement/framework/viewRefinement.ts';
 import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
+import { equal } from '../../../spec/framework/equal.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
 import { channelsIn } from '../../models/describedProtocol.ts';
 import type { AnyDescription, AnyHostProgram } from '../../models/description.ts';
@@ -33,30 +39,39 @@ import { validateDescription } from '../../models/validateDescription.ts';
 import { reject } from '../symbolic/context.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { NON_INTEGER } from '../symbolic/values.ts';
+import { requireIntegerRequests } from './integerRequests.ts';
 import { messageTypes } from './messageTypes.ts';
 import { covered, irrelevant, type PartTable, requireListed } from './parts.ts';
 import {
   type ConcreteSystem,
+  clientScope,
   LOSSY_SCOPE,
   restartScope,
+  STABLE_VIEW,
   STRANGER_SCOPE,
   type Subject,
   type Transition,
-  withStrangers,
+  withExternalPackets,
 } from './subject.ts';
 import { type InitialChoicesByHost, SymbolicDescription } from './symbolicDescription.ts';
+import { hasMemory } from './symbolicSpec.ts';
 
 const DESCRIPTION_PARTS: PartTable<AnyDescription> = {
-  ...covered('hosts', 'roles', 'counts', 'settings', 'messages', 'network', 'strangers'),
+  ...covered('hosts', 'roles', 'counts', 'settings', 'messages', 'network'),
+  ...covered('strangers', 'clients'),
   ...covered('initial', 'initially', 'actions', 'timers', 'on', 'collects', 'durable', 'faults'),
   ...covered('ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'),
   ...irrelevant('name', 'about', 'onlyIfAsked', 'impossible', 'sometimes', 'exploreWhile'),
   ...irrelevant('eventually', 'within', 'implementation'),
   clocks: 'Model a timeout as an action that may happen at any time.',
-  clients: 'Make the clients a role, and state their guarantees in `spec`.',
+};
+/** A proof lets clients send more than `request` does. Its verdict says that it leaves out `machine`. */
+const CLIENTS_PARTS: PartTable<AnyDescription['clients']> = {
+  ...covered('sends', 'count', 'request'),
+  ...irrelevant('answers', 'machine'),
 };
 const SPEC_PARTS: PartTable<AnyDescription['spec']> = {
-  ...covered('view', 'initial', 'next', 'packets'),
+  ...covered('view', 'initial', 'next', 'packets', 'invariants'),
   ...irrelevant('show'),
 };
 const GHOST_PARTS: PartTable<AnyDescription['ghost']> = covered('initial', 'changed', 'sent');
@@ -70,14 +85,22 @@ const programsOf = (system: AnyDescription): readonly AnyHostProgram[] =>
 
 /** Whether a proof can use `pairInvariants`. */
 export const allowsPairs = (
-  { strangers, collects = [] }: AnyDescription,
+  { strangers, clients, collects = [] }: AnyDescription,
   isLossy: boolean,
-): boolean => isLossy || !(strangers || collects.length > 0);
+): boolean => isLossy || !(strangers || clients || collects.length > 0);
+
+/** The types of the messages that hosts accept from clients or strangers. */
+function externalTypesOf({ strangers, clients, messages }: AnyDescription): readonly string[] {
+  const types = Object.keys(messages);
+  if (strangers) return types;
+  return clients ? types.filter((type) => clients.sends?.includes(type) ?? true) : [];
+}
 
 function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
   requireListed('a description', system, DESCRIPTION_PARTS);
   requireListed('a `spec`', system.spec, SPEC_PARTS);
   requireListed('a `ghost`', system.ghost, GHOST_PARTS);
+  requireListed('`clients`', system.clients, CLIENTS_PARTS);
   for (const program of programsOf(system)) {
     for (const action of Object.values(program.actions ?? {}))
       requireListed('an action', action, ACTION_PARTS);
@@ -100,10 +123,16 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
       '`collects` together with `strangers`',
       'Keep the senders in a Set of the state, after checking `from`.',
     );
+  const collected = externalTypesOf(system).find((type) => collects.includes(type));
+  if (collected !== undefined)
+    reject(
+      `collecting \`${collected}\`, which clients may send`,
+      'List only the messages of clients in `clients.sends`, and give those handlers.',
+    );
   if (pairInvariants && !allowsPairs(system, isLossy)) {
     reject(
-      '`pairInvariants` with `collects` or `strangers` on a network that is not lossy',
-      'Keep received messages in the state, and make strangers a role.',
+      '`pairInvariants` with `collects`, `clients` or `strangers` on a network that is not lossy',
+      'Keep received messages in the state, and make clients and strangers a role.',
     );
   }
   const checks = [
@@ -113,9 +142,14 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
     spec?.initial,
     spec?.next,
     spec?.packets,
+    spec?.invariants,
   ];
   if (!checks.some((each) => typeof each === 'function' || Object.keys(each ?? {}).length > 0)) {
-    reject('a description without anything to prove', 'Add `invariants` or a `spec`.');
+    const campaign = system.clients ? ' Only `ironfleet campaign` checks `clients.machine`.' : '';
+    reject(
+      'a description without anything to prove',
+      `Add \`invariants\` or a \`spec\`.${campaign}`,
+    );
   }
 }
 
@@ -141,6 +175,25 @@ function transitionsOf(
   });
 }
 
+/** The refinement that campaigns check, without the history of clients, and with `STABLE_VIEW` if it is needed. */
+function provedRefinement(
+  protocol: HandlerProtocol,
+  { clients: _, ...system }: AnyDescription,
+  configuration: AnyConfiguration,
+): ViewRefinement {
+  const refinement = viewRefinement(protocol, system as Requirements, configuration);
+  if (!hasMemory(system.spec)) return refinement;
+  const isStable = ({ snapshot, view }: ViewGhost): boolean =>
+    equal(system.spec?.view(snapshot as never, deepFreeze(view)), view);
+  return {
+    ...refinement,
+    systemInvariants: {
+      ...refinement.systemInvariants,
+      [STABLE_VIEW]: ({ ghost }) => checkOne(STABLE_VIEW, isStable, ghost),
+    },
+  };
+}
+
 function concreteSystem(
   system: AnyDescription,
   configuration: AnyConfiguration,
@@ -150,9 +203,11 @@ function concreteSystem(
   const protocol = handlerProtocol(system.name, system, configuration, {
     timed: false,
     consumes: true,
-    senders: system.strangers || [],
+    senders: system.strangers || system.clients !== undefined || [],
+    accepts: externalTypesOf(system),
   });
-  const refinement = viewRefinement(protocol, system as Requirements, configuration);
+  const refinement = provedRefinement(protocol, system, configuration);
+  const remembers = hasMemory(system.spec);
   const { failureModel } = withFailureModel(protocol, system, configuration);
   const timers = Object.fromEntries(
     Object.keys(system.timers ?? {}).map((name) => [name, { at: 0, runs: 0 }]),
@@ -164,7 +219,7 @@ function concreteSystem(
       const states = configuration.hosts.map((me, host) => protocol.start(me, choices[host] ?? []));
       return { refinement, states, ghost: refinement.beginWith(named(states)) };
     }),
-    embed({ hosts, ghost, packets }) {
+    embed({ hosts, ghost, view, packets }) {
       const states = configuration.hosts.map((me, host) => {
         const collected = packets.filter(
           ({ dst, msg }) => dst === me && system.collects?.includes(msg.type),
@@ -181,6 +236,7 @@ function concreteSystem(
         snapshot: snapshotOf(configuration, named(states), 0, deepFreeze(ghost)),
         world: INITIAL_TIME,
       };
+      if (remembers) return { refinement, states, ghost: { ...known, view: deepFreeze(view) } };
       try {
         return {
           refinement,
@@ -194,6 +250,7 @@ function concreteSystem(
     project: ({ states, ghost }) => ({
       hosts: states.map(({ state }) => state),
       ghost: (ghost as ViewGhost).snapshot.ghost,
+      ...(remembers && { view: (ghost as ViewGhost).view }),
     }),
     restarts({ states, ghost }, host) {
       if (failureModel?.allows(host, states, ghost) === false) return [];
@@ -253,9 +310,12 @@ export function describedSubject(
   const system = validateDescription(description);
   const configuration = configurationOf(system, hostNames(system, size), settings);
   const { hosts, roles = { hosts } } = configuration;
-  const { messages, strangers, collects = [], timers = {}, durable } = system;
+  const { messages, strangers, clients, collects = [], timers = {}, durable } = system;
   const channels = channelsIn(system, configuration);
   requireUnderstood(system, channels === undefined);
+  const externalSender = strangers ? 'stranger' : clients && 'client';
+  if (externalSender === 'client') requireIntegerRequests(system);
+  const externalTypes = externalTypesOf(system);
   const transitions = transitionsOf(system, configuration);
   const initials = new InitialStates(system, configuration).all();
   const choicesByHost = hosts.map((_, host) => [
@@ -271,13 +331,18 @@ export function describedSubject(
       ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
       ...(collects.length > 0 ? [QUORUM_ORDER] : []),
       ...(strangers ? [STRANGER_SCOPE] : []),
+      ...(!strangers && externalTypes.length > 0 ? [clientScope(externalTypes)] : []),
     ],
     roles: Object.values(roles),
     messages,
-    forgeable: messageTypes(messages, union([{ kind: 'integer' }, constant(NON_INTEGER)])),
+    externalSender,
+    forgeable: messageTypes(
+      messages,
+      union([{ kind: 'integer' }, ...(strangers ? [constant(NON_INTEGER)] : [])]),
+    ),
     channels,
     collects: collects.map(String),
-    transitions: strangers ? withStrangers(transitions, hosts, messages) : transitions,
+    transitions: withExternalPackets(transitions, hosts, externalTypes),
     code: codeOf(system),
     fixedFields: fixedFieldsOf(system, configuration),
     concrete: concreteSystem(system, configuration, initials, choicesByHost),

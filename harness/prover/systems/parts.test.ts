@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { counter, ZERO } from '../../dev/testing/prover/counter.ts';
+import { CLIENTS, counter, ZERO } from '../../dev/testing/prover/counter.ts';
 import { realSteps } from '../proof/concrete.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import { describedSubject } from './described.ts';
@@ -10,10 +10,18 @@ const holds = () => true;
 test.each([
   ['a description with `lemmas`', { lemmas: { holds } }],
   ['a description with `clocks`', { clocks: {} }],
+  ['`clients` with `guarantees`', { clients: { ...CLIENTS, guarantees: holds } }],
+  ['collecting `value`, which clients may send', { clients: CLIENTS, collects: ['value'] }],
   [
-    'a description with `clients`',
-    { clients: { request: holds, answers: holds, machine: { handle: holds } } },
+    '`clients` or `strangers` on',
+    { clients: CLIENTS, network: 'reliable', pairInvariants: { holds } },
   ],
+  [
+    'the floating-point number 0.5',
+    { clients: { ...CLIENTS, request: ({ choose }) => ({ type: 'value', n: choose([1, 0.5]) }) } },
+  ],
+  ['without anything to prove', { clients: CLIENTS, invariants: {} }],
+  ['two invariants are called "safe"', { spec: { view: holds, invariants: { safe: holds } } }],
   ['a `spec` with `guarantees`', { spec: { view: holds, guarantees: { holds } } }],
   ['`received`', { ghost: { initial: holds, received: holds } }],
   [
@@ -57,7 +65,7 @@ test('the symbolic arguments of `initial` and of handlers have the fields of the
     messages: new Map(),
     timers: [],
     collects: [],
-    hasStrangers: false,
+    hasExternalSenders: false,
   });
   const { fields } = turn.handlerArgument(new RecordValue({}), {
     packet: undefined,

@@ -22,6 +22,8 @@ import type { RecordValue, Value } from '../symbolic/values.ts';
 export const NO_EXCEPTION = 'no function throws';
 export const REFINES = 'B3 (protocol refines specification)';
 export const CORRESPONDS = 'B4 (packets match specification)';
+/** A view with memory stays the same if it is computed again. So it does not matter whether a checker skips that. */
+export const STABLE_VIEW = '`spec.view` changes only with the state';
 
 export type Fields = Readonly<Record<string, unknown>>;
 export type AnyPacket = Packet<AnyMessage>;
@@ -29,6 +31,8 @@ export type AnyPacket = Packet<AnyMessage>;
 export interface ConcreteState {
   readonly hosts: readonly Fields[];
   readonly ghost: unknown;
+  /** Present if `spec.view` reads the previous view, which is then part of the state. */
+  readonly view?: unknown;
   /** The packets of hosts that may still arrive or were collected, oldest first. */
   readonly packets: readonly AnyPacket[];
 }
@@ -48,11 +52,12 @@ export interface Transition {
   readonly action: string;
   /** The type of the message that it receives. */
   readonly type?: string;
-  readonly isFromStranger?: boolean;
+  /** True if a client or a stranger has sent that message. */
+  readonly isExternal?: boolean;
 }
 
-/** The step in which a stranger's packet enters the network. */
-export const FORGE = 'a stranger sends';
+/** The step in which the packet of a client or a stranger enters the network. */
+export const FORGE = 'an external sender sends';
 
 export interface Subject {
   readonly hosts: readonly string[];
@@ -61,7 +66,9 @@ export interface Subject {
   /** The names of the hosts that run the same program. */
   readonly roles: readonly (readonly string[])[];
   readonly messages: Messages;
-  /** The messages that strangers may send, by type. */
+  /** Who sends messages besides hosts. Strangers can do all that clients can. */
+  readonly externalSender: 'client' | 'stranger' | undefined;
+  /** The messages that they may send, by type. */
   readonly forgeable: ReadonlyMap<string, Type>;
   /** `undefined` for a lossy network. */
   readonly channels: ChannelGuarantees | undefined;
@@ -98,6 +105,7 @@ export interface ConcreteSystem {
 export interface SymbolicState {
   readonly hosts: readonly RecordValue[];
   readonly ghost: Value;
+  readonly view?: Value;
 }
 
 /** An evaluated predicate. */
@@ -161,22 +169,22 @@ export interface SymbolicSystem {
   findEmptyCheck(state: SymbolicState): Finding | undefined;
 }
 
-/** Adds the transitions for the packets of strangers. */
-export const withStrangers = (
+/** Adds the transitions for the packets of clients or strangers. */
+export const withExternalPackets = (
   transitions: readonly Transition[],
   hosts: readonly string[],
-  messages: Messages,
+  types: readonly string[],
 ): readonly Transition[] => [
   ...transitions,
   ...[
-    ...hosts.flatMap((_, host) =>
-      Object.keys(messages).map((type) => ({ host, action: FORGE, type })),
-    ),
-    ...transitions.filter(({ type }) => type !== undefined),
-  ].map((transition) => ({ ...transition, isFromStranger: true })),
+    ...hosts.flatMap((_, host) => types.map((type) => ({ host, action: FORGE, type }))),
+    ...transitions.filter(({ type }) => type !== undefined && types.includes(type)),
+  ].map((transition) => ({ ...transition, isExternal: true })),
 ];
 
 export const LOSSY_SCOPE = 'The network may lose, delay, duplicate and reorder packets.';
 export const STRANGER_SCOPE = 'Strangers may send any message.';
+export const clientScope = (types: readonly string[]): string =>
+  `Any number of clients may send any ${types.map((type) => `\`${type}\``).join(' or ')} at any time.`;
 export const restartScope = (mayRestart: boolean): string =>
   mayRestart ? 'Durable hosts may restart at any time.' : 'Hosts do not restart.';

@@ -31,7 +31,6 @@ import {
   type Condition,
   condition,
   type Finding,
-  NO_EXCEPTION,
   type SymbolicInput,
   type SymbolicState,
   type SymbolicStep,
@@ -80,8 +79,15 @@ export class SymbolicDescription implements SymbolicSystem {
       const isEnabled = !initially || isTruthy(interpret(initially, this.#snapshot(after)));
       return { after, isEnabled };
     });
-    const conditions = () => this.#spec.initial(result.after, this.#configuration);
-    return { ...result, failures, sends: [], choices: [], conditions };
+    const { after, failures: ofView } = this.#spec.remember(result);
+    return {
+      isEnabled: result.isEnabled,
+      after,
+      sends: [],
+      choices: [],
+      failures: [...failures, ...ofView],
+      conditions: () => this.#spec.initial(after, this.#configuration),
+    };
   }
 
   step(state: SymbolicState, transition: Transition, input: SymbolicInput): SymbolicStep {
@@ -97,26 +103,28 @@ export class SymbolicDescription implements SymbolicSystem {
       const ghost = this.#ghostAfter(state.ghost, change, turn.sends);
       return { turn, after: { hosts: state.hosts.with(host, change.after), ghost } };
     });
-    const { turn, after } = result;
+    const { turn } = result;
     // The framework discards the effects of a blocked handler, but code outside the subset may have others, or hang.
     const ifBlocked = turn
       .failuresIfBlocked(act)
       .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
       .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
     const crash = execute(() => action !== RESTART || this.#mayCrash(host, state));
+    const isEnabled = and(turn.isEnabled, crash.result);
+    const { after, failures: ofView } = this.#spec.remember({ ...result, isEnabled }, state);
     return {
-      isEnabled: and(turn.isEnabled, crash.result),
+      isEnabled,
       after,
       sends: turn.sends,
       choices: turn.choices,
-      failures: [...turn.effective(failures), ...ifBlocked, ...crash.failures],
+      failures: [...turn.effective(failures), ...ifBlocked, ...crash.failures, ...ofView],
       conditions: () => this.#spec.next(state, after, this.#configuration),
     };
   }
 
   invariants(state: SymbolicState): readonly Condition[] {
     return [
-      { name: NO_EXCEPTION, result: true, failures: this.#spec.executeView(state).failures },
+      ...this.#spec.invariants(state),
       ...evaluateAll(this.#system.invariants, this.#snapshot(state)),
     ];
   }
@@ -149,14 +157,14 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   #turn(host: number): Turn {
-    const { messages, collects = [], strangers } = this.#system;
+    const { messages, collects = [], strangers, clients } = this.#system;
     const constants = this.#constantsOf(host);
     return new Turn({
       constants,
       messages: messageTypes(messages, { kind: 'integer' }),
       timers: Object.keys(programOf(this.#system, constants).timers ?? {}),
       collects: collects.map(String),
-      hasStrangers: Boolean(strangers),
+      hasExternalSenders: Boolean(strangers || clients),
     });
   }
 

@@ -2,25 +2,48 @@
 import type { AnyNode } from 'acorn';
 import type { AnyDescription } from '../../models/description.ts';
 import type { AnyConfiguration } from '../../models/roles.ts';
-import { type Bool, not, or } from '../smt/terms.ts';
+import { and, type Bool, not, or } from '../smt/terms.ts';
 import { context, type Execution, execute } from '../symbolic/context.ts';
 import { asBool, stored, under } from '../symbolic/control.ts';
 import { interpret, reflect } from '../symbolic/heap.ts';
 import { equalValues, isSingle } from '../symbolic/items.ts';
 import { strictEquals } from '../symbolic/operators.ts';
-import { childrenOf } from '../symbolic/syntax.ts';
+import { childrenOf, findNode, namesIn } from '../symbolic/syntax.ts';
 import { Collection, Opaque, RecordValue, type Value } from '../symbolic/values.ts';
-import { CORRESPONDS, condition, type Finding, REFINES, type SymbolicState } from './subject.ts';
+import {
+  CORRESPONDS,
+  type Condition,
+  condition,
+  type Finding,
+  NO_EXCEPTION,
+  REFINES,
+  STABLE_VIEW,
+  type SymbolicState,
+  type SymbolicStep,
+} from './subject.ts';
 
 type Clause = (...args: readonly unknown[]) => Bool;
 
+/** What a view without memory gets as its second argument, so that a mistake of `hasMemory` cannot cause a proof. */
 const PREVIOUS_VIEW = new Opaque(
-  'the second argument of `spec.view`',
-  'Record the past in `ghost`, and compute the view from that.',
+  'this use of the previous view',
+  'Make it the second parameter of `spec.view`.',
 );
+
+/** Whether `spec.view` uses the previous view. Its `length` would not count a default value or a rest parameter. */
+export function hasMemory(spec: AnyDescription['spec']): boolean {
+  const node = spec && reflect().closureOf(spec.view)?.node;
+  if (node === undefined) return false;
+  const names = node.params
+    .filter(({ type }, index) => index > 0 || type === 'RestElement')
+    .flatMap(namesIn);
+  const isUse = (each: AnyNode): boolean => each.type === 'Identifier' && names.includes(each.name);
+  return findNode(node.body, isUse) !== undefined;
+}
 
 export class SymbolicSpec {
   readonly #spec: AnyDescription['spec'];
+  readonly #hasMemory: boolean;
   readonly #snapshotOf: (state: SymbolicState) => Value;
   readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
   /** For each relation that is a function, whether some call may throw. If so, it checks something without a `return`. */
@@ -28,7 +51,39 @@ export class SymbolicSpec {
 
   constructor(spec: AnyDescription['spec'], snapshotOf: (state: SymbolicState) => Value) {
     this.#spec = spec;
+    this.#hasMemory = hasMemory(spec);
     this.#snapshotOf = snapshotOf;
+  }
+
+  /** Adds a view with memory to the state after a step. The initial step has no state `before`. */
+  remember(
+    { after, isEnabled }: Pick<SymbolicStep, 'after' | 'isEnabled'>,
+    before?: SymbolicState,
+  ): Pick<SymbolicStep, 'after' | 'failures'> {
+    if (!this.#hasMemory) return { after, failures: [] };
+    const { result: view, failures } = execute(() =>
+      this.#computeView(after, before && this.#view(before)),
+    );
+    return {
+      after: { ...after, view },
+      failures: failures.map((each) => ({ ...each, condition: and(isEnabled, each.condition) })),
+    };
+  }
+
+  invariants(state: SymbolicState): readonly Condition[] {
+    const isStable = (): Bool => {
+      const view = this.#view(state);
+      return equalValues(this.#computeView(state, view), view);
+    };
+    return [
+      { name: NO_EXCEPTION, result: true, failures: this.executeView(state).failures },
+      ...(this.#hasMemory ? [condition(STABLE_VIEW, isStable)] : []),
+      ...Object.entries(this.#spec?.invariants ?? {}).map(([name, holds]) =>
+        condition(name, () =>
+          strictEquals(interpret(holds, this.#view(state), this.#snapshotOf(state)), true),
+        ),
+      ),
+    ];
   }
 
   initial(state: SymbolicState, configuration: AnyConfiguration) {
@@ -56,12 +111,15 @@ export class SymbolicSpec {
   }
 
   executeView(state: SymbolicState): Execution<Value> {
-    const spec = this.#spec;
     const run = () =>
-      spec && stored(interpret(spec.view, this.#snapshotOf(state), PREVIOUS_VIEW), true);
+      this.#hasMemory ? stored(state.view, true) : this.#computeView(state, PREVIOUS_VIEW);
     const view = this.#views.get(state) ?? execute(run);
     this.#views.set(state, view);
     return view;
+  }
+
+  #computeView(state: SymbolicState, before: Value): Value {
+    return this.#spec && stored(interpret(this.#spec.view, this.#snapshotOf(state), before), true);
   }
 
   /** That the view does not throw is an invariant of its own. */

@@ -14,6 +14,8 @@ import { checkNumbers, validateDescription } from '../../models/validateDescript
 import { describedSubject } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
 
+export const PROPERTIES = ['safety', 'liveness', 'invariants'] as const;
+
 /** Selects the configurations to prove. */
 export interface ProofSelection {
   /**
@@ -24,11 +26,12 @@ export interface ProofSelection {
   /** Fixes these settings. The others take all their values, or only the first if they are `onlyIfAsked`. */
   readonly settings?: Readonly<Record<string, number | string | boolean | undefined>> | undefined;
   /**
-   * Proves only one of the two. Default: both. Only the safety of a description can be proved, so one with
-   * `eventually` needs `'safety'`. Liveness alone presupposes the safety proof, so its verdict is `PARTIAL`.
+   * Proves only this. Default: safety and liveness. Only the safety of a description can be proved, so one with
+   * `eventually` needs `'safety'`. One with `clients` needs `'invariants'`, which also leaves out the linearizability of
+   * their history. Liveness alone presupposes the safety proof, so its verdict is `PARTIAL`.
    */
-  readonly property?: 'safety' | 'liveness' | undefined;
-  /** If false, an undecided proof or an unproved `eventually` is only a note. Default: true. */
+  readonly property?: (typeof PROPERTIES)[number] | undefined;
+  /** If false, an undecided proof, or an unproved `eventually` or `clients`, is only a note. Default: true. */
   readonly strict?: boolean | undefined;
 }
 
@@ -111,6 +114,7 @@ function describedClaim(
       }),
     ),
     notProved: [
+      ...(description.clients ? ['linearizability and progress of `clients`'] : []),
       ...(['eventually', 'sometimes', 'implementation'] as const).flatMap((part) =>
         description[part] === undefined ? [] : `\`${part}\``,
       ),

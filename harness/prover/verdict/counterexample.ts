@@ -34,6 +34,8 @@ export interface ExplainedCounterexample extends Reachability {
 const MAX_VALUE_LENGTH = 2_000;
 
 const STRANGER_HINT = 'Strangers may send any message, so a condition on packets must check `src`.';
+const CLIENT_HINT =
+  'Clients may send any message of `clients.sends`, not only what `request` returns, so handlers must check it.';
 const MISSING =
   'If it is, an invariant is missing: add one that excludes it. Otherwise the system is wrong.';
 const UNREACHABLE =
@@ -68,11 +70,13 @@ export function explainCounterexample(
 ): ExplainedCounterexample {
   const { state, step, violation } = counterexample;
   const title = `${claim.system.name}, ${configuration.name}`;
+  const { strangers } = claim.description;
   const record = recordOf(
     claim.system.name,
     hosts,
     counterexample,
     search.isExhaustive ? UNREACHABLE : undefined,
+    strangers ? 'stranger' : 'client',
   );
   const rename = displayNames(hosts);
   const lines = [
@@ -89,7 +93,8 @@ export function explainCounterexample(
     ...(step
       ? [`COUNTEREXAMPLE to induction: ${title}.`, ...adviceFor(search)]
       : [`COUNTEREXAMPLE: ${title}: an initial state has this violation.`, WRONG]),
-    ...(step?.action === FORGE ? [STRANGER_HINT] : []),
+    ...(strangers && step?.action === FORGE ? [STRANGER_HINT] : []),
+    ...(!strangers && step?.packet && !hosts.includes(step.packet.src) ? [CLIENT_HINT] : []),
     ...(step && claim.timedActions.includes(step.action)
       ? [
           `The proof lets timers fire at any time. If ${step.action} relies on its delay, it must check the state instead.`,
@@ -142,8 +147,9 @@ export function adviceFor({
   ];
 }
 
-const formatEnvironment = ({ ghost, packets }: ConcreteState): readonly string[] => [
+const formatEnvironment = ({ ghost, view, packets }: ConcreteState): readonly string[] => [
   ...(ghost === undefined ? [] : [`ghost: ${show(ghost, MAX_VALUE_LENGTH)}`]),
+  ...(view === undefined ? [] : [`view: ${show(view, MAX_VALUE_LENGTH)}`]),
   ...packets.map(({ src, dst, msg }) => `in flight: ${describe(msg)} from ${src} to ${dst}`),
 ];
 
@@ -174,6 +180,7 @@ export function recordOf(
   hosts: readonly string[],
   { state, step, violation }: Counterexample,
   advice = `The state before it may be unreachable.\n${MISSING}`,
+  externalSender: 'client' | 'stranger' = 'stranger',
 ): BehaviourRecord {
   const forged = step?.action === FORGE ? step.packet : undefined;
   const received = forged ? undefined : step?.packet;
@@ -202,7 +209,7 @@ export function recordOf(
     participants: names.map((name, index) =>
       index < hosts.length
         ? { name, kind: 'host', initial: hostIn(state, index) }
-        : { name, kind: 'stranger' },
+        : { name, kind: externalSender },
     ),
     steps: recorded ? [recorded] : [],
     packets: packets.map(({ src, dst, msg }, index) => ({

@@ -3,6 +3,7 @@
 import { relative } from 'node:path';
 import { plural } from '../../../impl/support/counts.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
+import type { AnyDescription } from '../../models/description.ts';
 import { formatFailureModel } from '../../models/failureModel.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
@@ -12,7 +13,8 @@ import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 export const trustInProver = (solver: string): string =>
   `${solver} and the prover's interpreter are correct`;
 
-function assumptionsOf({ solver, results }: ClaimResult): readonly string[] {
+function assumptionsOf({ claim, solver, results }: ClaimResult): readonly string[] {
+  const { clients, strangers } = claim.description;
   const bits = results.flatMap(({ outcome }) =>
     outcome.verdict === 'proved' ? outcome.counterBits : [],
   );
@@ -21,6 +23,9 @@ function assumptionsOf({ solver, results }: ClaimResult): readonly string[] {
     ...(bits.length > 0 ? [counters] : []),
     ...(results.some(({ scope }) => scope.includes(STRANGER_SCOPE))
       ? ['strangers never send -0']
+      : []),
+    ...(clients && !strangers
+      ? ['the numbers that clients send are safe integers, and not -0']
       : []),
     trustInProver(solver),
   ];
@@ -111,9 +116,18 @@ function formatProved(
       merge(({ notChecked }) => notChecked),
     ),
     `Not proved: ${claim.notProved.join(', ')}.`,
+    ...formatLeftToCampaigns(claim.description),
     '',
     `PROVED: ${claim.system.name}, ${extent}.`,
   ];
+}
+
+function formatLeftToCampaigns({ clients, implementation }: AnyDescription): readonly string[] {
+  const parts = [
+    ...(clients ? ["that the clients' history is linearizable"] : []),
+    ...(implementation ? ['that the implementation refines this protocol'] : []),
+  ];
+  return parts.length > 0 ? [`\`ironfleet campaign\` checks ${parts.join(', and ')}.`] : [];
 }
 
 export const CAUSES: Readonly<Record<Undecided['cause'], string>> = {

@@ -33,8 +33,8 @@ export type Parts = Partial<
     State,
     Record<never, never>,
     number,
-    never,
-    never,
+    { readonly type: 'value'; readonly n: number },
+    number,
     never,
     number
   >
@@ -46,6 +46,14 @@ export const SAFE = 'safe';
 export const always = (holds: (state: State) => boolean): Parts => ({
   invariants: { [SAFE]: ({ hosts }) => hosts.every(({ state }) => holds(state)) },
 });
+
+/** Clients that only ever send the number 0. Their `machine` is no part of a proof. */
+export const CLIENTS: NonNullable<Parts['clients']> = {
+  sends: ['value'],
+  request: () => ({ type: 'value', n: 0 }),
+  answers: ({ type }) => type === 'parts',
+  machine: { initial: 0, handle: (state) => ({ state, reply: { type: 'parts' } }) },
+};
 
 /** By default, one host increments `n`, and `seen` never exceeds it. */
 export function counter(parts: Parts): AnyDescription {

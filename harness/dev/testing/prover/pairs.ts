@@ -12,7 +12,7 @@ import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { defineSystem } from '../../../models/defineSystem.ts';
 import type { AnyDescription } from '../../../models/description.ts';
 import { CORRESPONDS, FORGE, NO_EXCEPTION, REFINES } from '../../../prover/systems/subject.ts';
-import { always, counter, type Parts, SAFE, ZERO } from './counter.ts';
+import { always, CLIENTS, counter, type Parts, SAFE, ZERO } from './counter.ts';
 
 /** Whether the bug acts at this number. In the right system it never does, so `bug(FAR)` means "is the wrong one". */
 type Bug = (n: number) => boolean;
@@ -282,6 +282,81 @@ const NETWORKS = {
   })),
 };
 
+const WITH_CLIENTS = {
+  'a client sends more than `request` does': pair(SAFE, 'value', (bug) => ({
+    clients: CLIENTS,
+    on: {
+      value({ state, message: { n }, update }) {
+        if (n <= state.n || bug(n)) update({ seen: n });
+      },
+    },
+  })),
+  'a client sends only what `sends` lists': pair(SAFE, 'parts', (bug) => ({
+    clients: { ...CLIENTS, sends: bug(FAR) ? ['value', 'parts'] : ['value'] },
+    on: {
+      parts({ state: { n }, update }) {
+        if (n >= FAR) update({ seen: n + 1 });
+      },
+    },
+  })),
+  'clients have any number of names': pair(SAFE, 'value', (bug) => ({
+    clients: CLIENTS,
+    on: {
+      value({ state: { n, word }, from, update }) {
+        const isKnown = word === from || ['client1', 'client2', 'client3'].includes(from);
+        update({ word: from, seen: bug(n) && !isKnown ? n + 1 : n });
+      },
+    },
+  })),
+  'a reply to a client': pair(CORRESPONDS, 'value', (bug) => ({
+    clients: CLIENTS,
+    on: {
+      value: ({ state: { n }, from, send }) => send(from, { type: 'parts', n: bug(n) ? 0 : n }),
+    },
+    spec: {
+      view: ({ hosts }) => hosts[0].state.n,
+      next: {},
+      packets: { current: ({ msg }, n) => msg.type === 'value' || msg.n === n },
+    },
+  })),
+  'the packet of a client': pair(PACKET, FORGE, (bug) => ({
+    clients: CLIENTS,
+    packetInvariants: { [PACKET]: ({ msg }) => msg.type === 'value' && !bug(msg.n) },
+  })),
+};
+
+/** The view is the highest `n` so far. */
+const HIGHEST: NonNullable<Parts['spec']> = {
+  view: ({ hosts }, before = 0) => Math.max(before, hosts[0].state.n),
+  next: { 'by one': (a, b) => b === a + 1 },
+};
+
+const MEMORY = {
+  'a view that remembers': pair(REFINES, 'tick', (bug) => ({
+    actions: { tick: ({ state: { n }, update }) => update({ n: n + (bug(n) ? 2 : 1) }) },
+    durable: [],
+    spec: HIGHEST,
+  })),
+  // Without its memory, the view would always equal `n`.
+  'an invariant of the view': pair(SAFE, RESTART, (bug) => ({
+    durable: bug(FAR) ? [] : ['n'],
+    invariants: {},
+    spec: {
+      ...HIGHEST,
+      invariants: { [SAFE]: (highest, { hosts }) => highest < FAR || highest === hosts[0].state.n },
+    },
+  })),
+  'a view that throws at its memory': pair(NO_EXCEPTION, 'tick', (bug) => ({
+    spec: {
+      view(...[{ hosts }, before = 0]) {
+        if (bug(before) && hosts[0].state.n > before) throw new RangeError('too far');
+        return hosts[0].state.n;
+      },
+      next: {},
+    },
+  })),
+};
+
 const BLOCKING = {
   'a quorum has different senders, and matches its pattern': pair(SAFE, 'agree', (bug) => ({
     ...SENDER_HAS_REACHED,
@@ -446,4 +521,12 @@ const DATA = {
   })),
 };
 
-export const PAIRS = { ...CONDITIONS, ...HOSTS, ...NETWORKS, ...BLOCKING, ...DATA };
+export const PAIRS = {
+  ...CONDITIONS,
+  ...HOSTS,
+  ...NETWORKS,
+  ...WITH_CLIENTS,
+  ...MEMORY,
+  ...BLOCKING,
+  ...DATA,
+};
