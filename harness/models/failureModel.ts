@@ -21,7 +21,7 @@ import { chosenFaults } from '../campaign/generation/faultSetting.ts';
 import type { CampaignSettings } from '../campaign/generation/settings.ts';
 import { callUserFunction } from './checkedFunctions.ts';
 import { type AnyDescription, settingValuesOf } from './description.ts';
-import type { AnyConfiguration } from './roles.ts';
+import { type AnyConfiguration, configurationOf, hostNames, programOf } from './roles.ts';
 
 type CrashCondition = (host: AnySnapshot['hosts'][number], snapshot: AnySnapshot) => boolean;
 
@@ -46,6 +46,26 @@ export function formatFailureModel(system: AnyDescription): string | undefined {
   ];
   return `Failure model: ${parts.join('; ')}.`;
 }
+
+/** The failure model, as far as it can be applied to real servers, whose states are unknown. */
+export interface CrashRules {
+  /** Whether the role of the server with this index has `durable`. */
+  mayRestart(server: number, servers: number): boolean;
+  /** The maximum number of restarts of all servers together. */
+  readonly maxRestarts: number | undefined;
+  /** The names of the conditions under which a host may crash. */
+  readonly conditions: readonly string[];
+}
+
+export const crashRulesOf = (system: AnyDescription): CrashRules => ({
+  mayRestart(server, servers) {
+    const configuration = configurationOf(system, hostNames(system, servers), {});
+    const me = configuration.hosts[server] ?? '';
+    return programOf(system, { ...configuration, me }).durable !== undefined;
+  },
+  maxRestarts: system.faults?.restarts,
+  conditions: Object.keys(crashConditionsOf(system)),
+});
 
 /** Returns the protocol with the description's failure model, if it has one. */
 export function withFailureModel<P extends Protocol<HandlerHostState, AnyMessage>>(

@@ -25,9 +25,10 @@ import { isAnswer } from './checkedFunctions.ts';
 import type { ClientWorkload } from './clientsProgram.ts';
 import { channelsIn } from './describedProtocol.ts';
 import { type AnyDescription, settingValuesOf } from './description.ts';
+import { type CrashRules, crashRulesOf } from './failureModel.ts';
 import { SystemInstance } from './instance.ts';
 import { machineCalls } from './machineCalls.ts';
-import { configurationOf, fixedHostCount } from './roles.ts';
+import { configurationOf, fixedHostCount, sizesOf } from './roles.ts';
 
 /** How a system's hosts run as servers. */
 export interface ServerDefinition {
@@ -40,6 +41,9 @@ export interface ServerDefinition {
   readonly settings: Readonly<Record<string, SettingValues>>;
   /** Whether hosts have durable state. */
   readonly isDurable: boolean;
+  readonly crashRules?: CrashRules;
+  /** The numbers of hosts that the description lists. */
+  readonly sizes?: readonly number[];
   /** Whether the description relies on a reliable network, with these hosts and settings. */
   needsReliable?(
     hosts: readonly EndPoint[],
@@ -70,6 +74,8 @@ export const serverDefinitionOf = (system: AnyDescription): ServerDefinition => 
   clients: workloadOf(system),
   settings: settingValuesOf(system),
   isDurable: system.durable !== undefined,
+  crashRules: crashRulesOf(system),
+  sizes: sizesOf(system),
   needsReliable: (hosts, settings) =>
     channelsIn(system, configurationOf(system, hosts, settings))?.isReliable === true,
   createHost(me, hosts, settings, storage) {

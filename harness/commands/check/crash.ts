@@ -17,11 +17,15 @@ replace a leader, and may be killed again before that. The checks run every 100
 cycles; until then the files grow by up to 5 MB a cycle.
 
 For your own service, clients send the requests of its \`request\` function; see
-\`ironfleet clients --help\`.
+\`ironfleet clients --help\`. A described system needs an \`implementation\` and
+\`durable\`, and runs under its \`clients\`. Only roles with \`durable\` are killed. After
+\`faults.restarts\` kills, the checks run and a new service starts. With
+\`faults.mayCrash\`, servers are killed one at a time, whatever their states.
 
 Examples:
   $ ironfleet crash kv --cycles 1000
   $ ironfleet crash sht --time 10m --seed 7
+  $ ironfleet crash ./raftHost.ts --cycles 20
 
 The exit code is 0 if all checks passed; 1 if one failed, or for NOT GREEN, as when
 no client used the service; and 2 for wrong usage.`;
@@ -30,7 +34,7 @@ interface Options {
   readonly cycles: number;
   readonly time?: number;
   readonly seed?: number;
-  readonly servers: number;
+  readonly servers?: number;
   readonly rate: number;
   readonly data?: string;
   readonly strict: boolean;
@@ -48,7 +52,7 @@ export function register(program: Command): void {
       'random seed: which servers are killed, and when',
       wholeNumber(0, 2 ** 31 - 1),
     )
-    .option('--servers <count>', 'number of servers', wholeNumber(1, 99), 3)
+    .option('--servers <count>', 'number of servers  (3, or as described)', wholeNumber(1, 99))
     .option('--rate <count>', 'client requests per second', wholeNumber(1, 100_000), 200)
     .option('--data <folder>', 'where to keep files until they are checked  (ironfleet-crash)')
     .option('--json', 'print the result as one line of JSON')
@@ -75,10 +79,6 @@ async function run(name: string, options: Options): Promise<void> {
   const progress: ProgressDisplay = showProgress(`crash ${service.name}`, cycles, !json);
   const startedAt = performance.now();
   const onCycle = (tally: { readonly cycles: number; readonly kills: number }): void => {
-    if (tally.cycles === cycles || tally.cycles % CYCLES_PER_ROUND === 0) {
-      progress.update(undefined, 'checking histories and traces');
-      return;
-    }
     const timeFraction = time === undefined ? 0 : (performance.now() - startedAt) / 1_000 / time;
     const done = Math.max(tally.cycles, timeFraction * cycles);
     progress.update(done, `servers were killed ${tally.kills} times`);
@@ -93,6 +93,7 @@ async function run(name: string, options: Options): Promise<void> {
       folder: options.data ?? 'ironfleet-crash',
       signal: AbortSignal.any(limits),
       onCycle,
+      onCheck: () => progress.update(undefined, 'checking histories and traces'),
     });
     progress.stop();
     const gaps = crashGaps(service, report, interrupt.aborted && report.cycles < cycles);

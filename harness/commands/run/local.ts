@@ -13,7 +13,8 @@ Services:
 
 Creates keys, starts three servers on local ports, and prints how to use them.
 Ctrl-C stops them all. Run the same command again to resume with the same keys,
-ports and data.
+ports and data. The data of a described system is its \`durable\` fields. Without
+them, a server cannot restart, and each run starts empty.
 
 While they run, type "kill 1" to see what happens when server1 crashes, "stop 1" to
 shut it down cleanly, and "start 1" to restart it. "lose 1" also deletes its disk; in
@@ -35,7 +36,11 @@ export function register(program: Command): void {
     .description('run a service on this machine, with all its servers')
     .argument('<service>', 'what to run, see below')
     .option('--data <folder>', 'where keys, data and output are kept  (ironfleet-store for store)')
-    .option('--servers <count>', 'number of servers  (3)', wholeNumber(1, MAX_SERVERS))
+    .option(
+      '--servers <count>',
+      'number of servers  (3, or as described)',
+      wholeNumber(1, MAX_SERVERS),
+    )
     .option(
       '--port <number>',
       'port of the first server; the others use the following ports',

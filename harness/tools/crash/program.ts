@@ -13,7 +13,7 @@ import { openFolder } from '../local/folder.ts';
 import type { LocalService } from '../local/services.ts';
 import { checkRound, type RoundResult } from './check.ts';
 import type { CrashPlan } from './round.ts';
-import { CrashRound, ProcessFailure } from './round.ts';
+import { CrashRound, killsOf, ProcessFailure } from './round.ts';
 
 export interface CrashOptions {
   /** The total number of cycles. */
@@ -21,7 +21,7 @@ export interface CrashOptions {
   /** The number of cycles per round. */
   readonly round: number;
   readonly seed: number;
-  readonly servers: number;
+  readonly servers: number | undefined;
   /** Client requests per second. */
   readonly rate: number;
   /** The working folder, which must not exist yet. The files of passing rounds are deleted. */
@@ -29,6 +29,8 @@ export interface CrashOptions {
   /** No further cycle starts once this is aborted. */
   readonly signal: AbortSignal;
   readonly onCycle: (tally: CrashTally) => void;
+  /** Called before the checks of each round. */
+  readonly onCheck?: () => void;
 }
 
 /** Counters of a crash test. */
@@ -60,11 +62,10 @@ export async function runCrashes(
 ): Promise<CrashReport> {
   const { cycles, seed, servers, rate, signal, folder: parent, onCycle } = options;
   const tally = { cycles: 0, kills: 0, allAtOnce: 0, calls: 0, steps: 0, restarts: 0 };
-  const countCrash = ({ victims, again }: CrashPlan): void => {
-    const times = again === undefined ? 1 : 2;
+  const countCrash = (crash: CrashPlan, serverCount: number): void => {
     tally.cycles++;
-    tally.kills += times * victims.length;
-    if (victims.length === servers) tally.allAtOnce += times;
+    tally.kills += killsOf(crash);
+    if (crash.victims.length === serverCount) tally.allAtOnce += killsOf(crash) / serverCount;
     onCycle(tally);
   };
   if (process.platform === 'win32') {
@@ -75,7 +76,8 @@ export async function runCrashes(
   }
   if (!service.isDurable) {
     throw new UsageError(
-      `Servers of ${service.name} keep their state in memory only, so they cannot start again`,
+      `Servers of ${service.name} keep their state in memory only, so they cannot start again; `
+        + 'declare `durable` in its description',
     );
   }
   const random = new Random(seed);
@@ -95,23 +97,32 @@ export async function runCrashes(
       cycles: roundCycles,
       rate,
       signal,
-      onCycle: countCrash,
+      onCycle: (crash) => countCrash(crash, folder.servers.length),
     });
     const failure = await failureOf(async () => {
       await round.run(random);
+      options.onCheck?.();
       const result = await checkRound(service, folder, round.histories);
       for (const counter of ['calls', 'steps', 'restarts'] as const)
         tally[counter] += result[counter];
       for (const gap of result.gaps) gaps.set(gap.text, gap);
       return result;
     });
-    if (failure !== undefined)
-      return { ...tally, gaps: [], failure: { reason: failure, folder: path } };
+    if (failure !== undefined) {
+      const reason = [failure, ...crashConditionsNote(service)].join('\n');
+      return { ...tally, gaps: [], failure: { reason, folder: path } };
+    }
     removeTree(path);
   }
   removeTree(parent);
   return { ...tally, gaps: [...gaps.values()] };
 }
+
+const crashConditionsNote = ({ crashRules }: LocalService): readonly string[] =>
+  (crashRules?.conditions ?? []).map(
+    (condition) =>
+      `  A kill may have broken the failure model, in which a host crashes only if ${condition}.`,
+  );
 
 async function failureOf(check: () => Promise<RoundResult>): Promise<string | undefined> {
   try {

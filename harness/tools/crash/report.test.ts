@@ -5,7 +5,7 @@ const PASSED = { cycles: 5, kills: 7, allAtOnce: 1, calls: 9, steps: 99, restart
 const UNDECIDED = { text: 'in check-history, the search gave up', remedy: 'Try again' };
 
 test.each([
-  ['no client used the service', { module: 'poll.ts' }, PASSED, false],
+  ['no client used the service', { missingLoad: 'Export `request`' }, PASSED, false],
   ['the test was interrupted', {}, PASSED, true],
   ['no crash was checked', {}, { ...PASSED, cycles: 0 }, false],
   [UNDECIDED.text, {}, { ...PASSED, gaps: [UNDECIDED] }, false],

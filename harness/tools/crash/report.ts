@@ -8,7 +8,7 @@ import type { CrashReport } from './program.ts';
 
 /** Lists all that the test has left out. `isInterrupted` means that a signal ended it before its last cycle. */
 export function crashGaps(
-  { module, load }: Pick<LocalService, 'module' | 'load'>,
+  { missingLoad }: Pick<LocalService, 'missingLoad'>,
   { cycles, failure, gaps }: CrashReport,
   isInterrupted: boolean,
 ): readonly Gap[] {
@@ -16,7 +16,7 @@ export function crashGaps(
   if (cycles === 0) return [NO_CYCLES];
   return [
     ...(isInterrupted ? [INTERRUPTED] : []),
-    ...(module !== undefined && load === undefined ? [NO_CLIENTS] : []),
+    ...(missingLoad === undefined ? [] : [{ text: NO_CLIENTS, remedy: missingLoad }]),
     ...gaps,
   ];
 }
@@ -28,10 +28,7 @@ const INTERRUPTED: Gap = {
   remedy: 'Let it finish, or set a limit with --cycles or --time',
 };
 
-const NO_CLIENTS: Gap = {
-  text: 'no client used the service, so no write could be lost',
-  remedy: 'Have its module export a function `request`; see `ironfleet clients --help`',
-};
+const NO_CLIENTS = 'no client used the service, so no write could be lost';
 
 export function formatCrashReport(
   { name }: Pick<LocalService, 'name'>,

@@ -8,7 +8,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Random } from '../../simulator/random.ts';
-import { type ServiceFolder, serverArgs } from '../local/folder.ts';
+import { restartableServers, type ServiceFolder, serverArgs } from '../local/folder.ts';
 import { GuardedProcess } from '../local/guardedProcess.ts';
 import { CLI, type LoadCommand, type LocalService } from '../local/services.ts';
 
@@ -20,12 +20,16 @@ const START_TIMEOUT_MS = 60_000;
 /** On a slow machine, a client may give up on its first connection. */
 const MAX_LOAD_STARTS = 3;
 
+/** The time that a restarted server gets to recover, if the failure model may forbid another crash before that. */
+const RECOVERY_MS = 1_000;
+
 const NO_ANSWER = 'The clients got no answer, although all servers were running';
 
 /** How long clients read after the last cycle. Each further attempt is made only if none had a reply yet. */
 const FINAL_READ_SECONDS = [2, 8, 30];
 
 export interface RoundOptions {
+  /** The round has fewer if the failure model allows no further restart. */
   readonly cycles: number;
   /** Client requests per second. */
   readonly rate: number;
@@ -88,7 +92,6 @@ export class CrashRound {
 
   /** Runs all cycles. Throws a {@link ProcessFailure} if a server or client fails. */
   async run(random: Random): Promise<void> {
-    const { cycles, signal, onCycle } = this.#options;
     const pollTimer = setInterval(() => {
       for (const server of this.#servers) server.readOutput();
     }, OUTPUT_POLL_MS);
@@ -96,12 +99,7 @@ export class CrashRound {
     try {
       await this.#start(this.#servers);
       if (load !== undefined) await this.#startLoad(load);
-      for (let cycle = 0; cycle < cycles && !signal.aborted && !this.#failure; cycle++) {
-        const crash = nextCrash(random, this.#servers.length);
-        this.#startAdminCommand(random);
-        await this.#crash(crash);
-        onCycle(crash);
-      }
+      await this.#runCycles(random);
       await this.#adminCommand?.exited;
       await load?.stop();
       await this.#readFinalState();
@@ -112,6 +110,26 @@ export class CrashRound {
       clearInterval(pollTimer);
     }
     if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  async #runCycles(random: Random): Promise<void> {
+    const { cycles, signal, onCycle } = this.#options;
+    const { maxRestarts = Number.POSITIVE_INFINITY, conditions = [] } =
+      this.#service.crashRules ?? {};
+    const names = restartableServers(this.#service, this.#folder).map(({ name }) => name);
+    const candidates = this.#servers.filter(({ name }) => names.includes(name));
+    // The conditions read the hosts' states, which are unknown here. Most ask that the others have recovered.
+    const isCautious = conditions.length > 0;
+    let restartsLeft = maxRestarts;
+    for (let cycle = 0; cycle < cycles && restartsLeft > 0; cycle++) {
+      if (signal.aborted || this.#failure !== undefined) return;
+      const crash = nextCrash(random, candidates.length, isCautious ? 1 : restartsLeft);
+      restartsLeft -= killsOf(crash);
+      this.#startAdminCommand(random);
+      if (isCautious) await pause(RECOVERY_MS);
+      await this.#crash(crash, candidates);
+      onCycle(crash);
+    }
   }
 
   /** Waits for the first reply, because a service that has acknowledged nothing can lose nothing. */
@@ -138,8 +156,11 @@ export class CrashRound {
     this.#adminCommand.start();
   }
 
-  async #crash({ victims, after, down, again }: CrashPlan): Promise<void> {
-    const killed = this.#servers.filter((_, index) => victims.includes(index));
+  async #crash(
+    { victims, after, down, again }: CrashPlan,
+    candidates: readonly GuardedProcess[],
+  ): Promise<void> {
+    const killed = candidates.filter((_, index) => victims.includes(index));
     await pause(after);
     await Promise.all(killed.map((server) => server.kill()));
     await pause(down);
@@ -214,7 +235,7 @@ const hasReply = (history: string): boolean =>
 
 /** The plan of one cycle, in which some servers are killed and restarted. Times are in milliseconds. */
 export interface CrashPlan {
-  /** The indexes of the servers that are killed together. */
+  /** The servers that are killed together, as indexes among those that may restart. */
   readonly victims: readonly number[];
   /** How long all servers run before the kill. */
   readonly after: number;
@@ -230,21 +251,30 @@ const MAX_DOWNTIME_MS = 1_000;
 const MAX_SECOND_KILL_DELAY_MS = 600;
 
 /** Chooses which servers to kill, and when. The same seed produces the same plan. */
-export function nextCrash(random: Random, servers: number): CrashPlan {
+export function nextCrash(
+  random: Random,
+  servers: number,
+  maxKills = Number.POSITIVE_INFINITY,
+): CrashPlan {
   const victims = Array.from({ length: servers }, (_, index) => index);
   const count = random.happens(KILL_ALL_PROBABILITY)
     ? servers
     : 1 + random.below(Math.max(1, servers - 1));
-  while (victims.length > count) victims.splice(random.below(victims.length), 1);
+  while (victims.length > Math.min(count, maxKills))
+    victims.splice(random.below(victims.length), 1);
   return {
     victims,
     after: random.below(MAX_UPTIME_MS),
     down: random.happens(IMMEDIATE_RESTART_PROBABILITY) ? 0 : random.below(MAX_DOWNTIME_MS),
-    again: random.happens(SECOND_KILL_PROBABILITY)
-      ? random.below(MAX_SECOND_KILL_DELAY_MS)
-      : undefined,
+    again:
+      2 * victims.length <= maxKills && random.happens(SECOND_KILL_PROBABILITY)
+        ? random.below(MAX_SECOND_KILL_DELAY_MS)
+        : undefined,
   };
 }
+
+export const killsOf = ({ victims, again }: CrashPlan): number =>
+  (again === undefined ? 1 : 2) * victims.length;
 
 /** The probabilities of killing all servers, of an immediate restart, and of a second kill during start-up. */
 const KILL_ALL_PROBABILITY = 0.3;

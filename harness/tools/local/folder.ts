@@ -49,7 +49,7 @@ export interface ServiceFolder extends UserFiles {
   readonly isTraced: boolean;
 }
 
-/** Returns the Node arguments that run a server. */
+/** Returns the Node arguments that run a server. One without data starts afresh, and so does its trace. */
 export const serverArgs = (
   { program, options, isDurable }: LocalService,
   { service, isTraced }: ServiceFolder,
@@ -61,10 +61,22 @@ export const serverArgs = (
   ...options,
   'startwait=0', // Fail immediately, so that the user sees why a server cannot start.
   ...(isDurable ? [`data=${data}`] : []),
-  ...(isTraced ? [`trace=${trace}`, ...(isDurable ? [] : ['overwrite=true'])] : []),
+  ...(isTraced ? [`trace=${trace}`, ...(existsSync(data) ? [] : ['overwrite=true'])] : []),
 ];
 
 const DEFAULT_SERVERS = 3;
+
+const defaultServers = ({ sizes = [] }: LocalService): number =>
+  sizes.includes(DEFAULT_SERVERS) ? DEFAULT_SERVERS : (sizes[0] ?? DEFAULT_SERVERS);
+
+/** Returns the servers that may run again after they have stopped. */
+export const restartableServers = (
+  { isDurable, crashRules }: LocalService,
+  { servers }: ServiceFolder,
+): readonly ServerFiles[] =>
+  servers.filter(
+    (_, index) => isDurable && crashRules?.mayRestart(index, servers.length) !== false,
+  );
 
 /** RSA keys of this length are quick to generate, and long enough for local use. */
 export const KEY_BITS = 2048;
@@ -94,14 +106,15 @@ export function hideFromGit(path: string): void {
  */
 export async function openFolder(
   path: string,
-  { serviceType, administrators, port }: LocalService,
+  definition: LocalService,
   options: FolderOptions,
 ): Promise<ServiceFolder> {
+  const { serviceType, administrators, port } = definition;
   const service = join(path, `Local.${serviceType}.service.txt`);
   const isNew = !existsSync(service);
   if (isNew) {
     rejectOtherService(path);
-    const { servers = DEFAULT_SERVERS } = options;
+    const { servers = defaultServers(definition) } = options;
     const ports =
       options.port === undefined
         ? await freePorts(port, servers)

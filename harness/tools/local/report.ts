@@ -1,7 +1,7 @@
 /** # The output of `ironfleet local` */
 import { shellQuote } from '../../../impl/support/shellQuote.ts';
 import { terminalLine } from '../../../impl/support/terminalText.ts';
-import { canReplace, type ServiceFolder } from './folder.ts';
+import { canReplace, restartableServers, type ServiceFolder } from './folder.ts';
 import { HOST } from './ports.ts';
 import type { LocalEvent } from './run.ts';
 import type { LocalService } from './services.ts';
@@ -74,11 +74,15 @@ export class EventReport {
         this.#print(`This cannot be done: ${event.reason}`);
         break;
       case 'stopped':
-        this.#print(
-          `All servers are stopped. ${this.#service.isDurable ? RESUME_NOTE : IN_MEMORY_NOTE}`,
-        );
+        this.#print(`All servers are stopped. ${this.#nextRunNote}`);
         if (this.#folder.isTraced) this.#print(`Check what they did: ${this.#checkCommand}`);
     }
+  }
+
+  get #nextRunNote(): string {
+    const { length } = restartableServers(this.#service, this.#folder);
+    if (length === 0) return IN_MEMORY_NOTE;
+    return length < this.#folder.servers.length ? DURABLE_ROLES_NOTE : RESUME_NOTE;
   }
 
   get #checkCommand(): string {
@@ -96,22 +100,25 @@ export class EventReport {
     const remaining =
       running.length === 0 ? 'no server runs now' : `running: ${running.join(', ')}`;
     this.#log(`${server} ${isWanted ? requested : unexpected}; ${remaining}`);
-    const { role, isDurable } = this.#service;
+    const { role } = this.#service;
     if (server === this.#leader && role !== undefined && running.length > 0) {
       this.#leader = undefined;
       this.#log(role.vacancy);
     }
     if (isWanted) return;
-    const { name, log } = this.#folder.servers.find((each) => each.name === server) ?? {};
+    const { log } = this.#folder.servers.find(({ name }) => name === server) ?? {};
     this.#print(`  Its last lines, from ${log}:`);
     for (const line of lastLines) this.#print(`    ${line}`);
-    if (isDurable) this.#print(`  Type "start ${name?.replace('server', '')}" to start it again.`);
+    if (restartableServers(this.#service, this.#folder).some(({ name }) => name === server))
+      this.#print(`  Type "start ${server.replace('server', '')}" to start it again.`);
   }
 }
 
 type ServerExit = Extract<LocalEvent, { event: 'ended' }>;
 
 const RESUME_NOTE = 'Run the same command again to resume.';
+const DURABLE_ROLES_NOTE =
+  'The same command resumes only those whose role has `durable`; with --fresh, all start from scratch.';
 const IN_MEMORY_NOTE =
   'They kept their state in memory only, so the same command starts with an empty state.';
 
@@ -138,7 +145,7 @@ function usageLines(
       return `  ${server.name}  ${HOST}:${server.port}${roleLabel}`;
     }),
     ...(role === undefined || leader !== undefined ? [] : [`  ${role.vacancy}`]),
-    `Its keys, its data and the output of its servers are in ${folder.path}`,
+    `Its keys${service.isDurable ? ', its data' : ''} and the output of its servers are in ${folder.path}`,
     ...(program.length === 0 ? [] : ['', 'In a program:', ...program.map((line) => `  ${line}`)]),
     ...(shell.length === 0 ? [] : ['', 'In another terminal:']),
     ...shell.map((line) => `  npx ironfleet ${line}`),

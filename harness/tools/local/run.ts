@@ -5,6 +5,7 @@
  * exits, the others keep running.
  */
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readCredentials, serversByIndex } from '../../../impl/identity/identity.ts';
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
@@ -15,6 +16,7 @@ import {
   filesOf,
   isLost,
   KEY_BITS,
+  restartableServers,
   type ServerFiles,
   type ServiceFolder,
   serverArgs,
@@ -113,8 +115,16 @@ export class LocalRun {
   }
 
   #start(server: GuardedProcess): void {
-    if (this.#service.isDurable && isLost(this.#filesOf(server))) {
+    const files = this.#filesOf(server);
+    if (this.#service.isDurable && isLost(files)) {
       this.#emit({ event: 'lost', server: server.name });
+      return;
+    }
+    if (
+      existsSync(files.data)
+      && !restartableServers(this.#service, this.#folder).includes(files)
+    ) {
+      this.#emit({ event: 'refused', reason: cannotRestartRole(server.name) });
       return;
     }
     server.start();
@@ -196,7 +206,8 @@ export class LocalRun {
   #unsupportedReason(action: ServerAction): string | undefined {
     if (action === 'start' && !this.#service.isDurable) return CANNOT_RESTART;
     const isReplacing = action === 'lose' || action === 'replace';
-    return isReplacing && !canReplace(this.#folder) ? CANNOT_REPLACE : undefined;
+    if (!isReplacing || canReplace(this.#folder)) return undefined;
+    return this.#service.crashRules === undefined ? CANNOT_REPLACE : FIXED_HOSTS;
   }
 
   #applyAction({ action, servers }: ConsoleCommand): void {
@@ -249,9 +260,16 @@ const CANNOT_REPLACE =
   'only a replicated service can get a new server for one whose disk is lost, and only if it has an '
   + 'administrator; services of earlier releases have none, so start from scratch with --fresh';
 
+const FIXED_HOSTS =
+  'the hosts of a described system are fixed, so no new server can take the place of one whose disk is lost';
+
+const cannotRestartRole = (server: string): string =>
+  `${server} has run before, and its role has no \`durable\`, so no check covers its restart; `
+  + 'declare that, even as [], or start from scratch with --fresh';
+
 const CANNOT_RESTART =
   'these servers keep their state in memory only, so a restarted server would forget what it '
-  + 'promised the others; stop them all with Ctrl-C, and start from scratch';
+  + 'promised the others; declare `durable` fields, or stop them all with Ctrl-C and start from scratch';
 
 // Commands that can be typed while the servers run, such as `kill 1` to simulate a crash.
 

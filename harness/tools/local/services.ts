@@ -6,7 +6,9 @@
 import { basename, extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { closest } from '../../../impl/support/spelling.ts';
+import { shellQuote } from '../../../impl/support/shellQuote.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
+import type { CrashRules } from '../../models/failureModel.ts';
 import { isModule } from '../../models/system.ts';
 import type { Random } from '../../simulator/random.ts';
 
@@ -48,6 +50,12 @@ export interface LocalService {
   readonly busyOptions?: readonly string[];
   /** True if servers keep data, and can be restarted. */
   readonly isDurable: boolean;
+  /** The failure model of a described system. Other services have none, and may crash at any time. */
+  readonly crashRules?: CrashRules | undefined;
+  /** The numbers of servers for which a described system is checked. */
+  readonly sizes?: readonly number[] | undefined;
+  /** How to give a user's service the clients that it lacks. Absent if it has some, or accepts none. */
+  readonly missingLoad?: string;
   readonly role?: Role;
   /** The first port to try for the first server. */
   readonly port: number;
@@ -231,7 +239,7 @@ export async function findService(nameOrPath: string): Promise<LocalService> {
 /** Loads the service that a module passes to `defineServer`, or the system that it exports. */
 async function loadUserService(path: string): Promise<LocalService> {
   const { loadSystem } = await import('../../registry/load.ts');
-  const { serving, clients, traces = {} } = await loadSystem(path);
+  const { serving, clients = serving?.clients, traces = {} } = await loadSystem(path);
   const serviceType = serving?.serviceType ?? Object.keys(traces)[0];
   if (serviceType === undefined) {
     throw new UsageError(
@@ -244,20 +252,32 @@ async function loadUserService(path: string): Promise<LocalService> {
     serviceType,
     port: 4041,
     administrators: 0,
-    inShell: () => [],
+    options: [],
+    ...(clients && { load: { command: ['clients', resolve(path)], options: [], reading: [] } }),
+    inShell: ({ service }: UserFiles) =>
+      clients ? [`clients ${shellQuote(path)} ${service} duration=10`] : [],
   };
   if (serving !== undefined) {
-    const program = [CLI, 'serve', resolve(path)];
-    return { ...common, program, options: [], isDurable: false, inProgram: () => [] };
+    const { isDurable, crashRules, sizes, acceptsClients } = serving;
+    return {
+      ...common,
+      program: [CLI, 'serve', resolve(path)],
+      isDurable,
+      crashRules,
+      sizes,
+      ...(acceptsClients && !clients && { missingLoad: 'Give its description `clients`' }),
+      inProgram: () => [],
+    };
   }
   return {
     ...common,
     program: [RUN_MODULE, resolve(path)],
-    options: [],
     isDurable: true,
     administrators: 1,
     role: LEADER,
-    ...(clients && { load: { command: ['clients', common.module], options: [], reading: [] } }),
+    ...(!clients && {
+      missingLoad: 'Have its module export a function `request`; see `ironfleet clients --help`',
+    }),
     inProgram: ({ service }) =>
       clientExample('RslClient', service, [
         "console.log(await client.submit(new TextEncoder().encode('a request')));",
