@@ -42,12 +42,16 @@ export async function checkRound(
     ['data', 'verify'],
     [...moduleArgs, ...servers.map(({ data }) => data)],
   );
+  // The histories have the replies that a trace check left unchecked, with their real times.
+  const { unchecked } = traceCheck.report;
+  const isCovered = ({ text }: Gap): boolean =>
+    historyCheck !== undefined && typeof unchecked === 'string' && text.endsWith(unchecked);
   return {
     calls: Number(historyCheck?.report['calls'] ?? 0),
     steps: Number(traceCheck.report['steps'] ?? 0),
     restarts: Number(Object(traceCheck.report['checked'])['B5'] ?? 0),
     violation: historyCheck?.violation ?? traceCheck.violation ?? dataCheck.violation,
-    gaps: [...(historyCheck?.gaps ?? []), ...traceCheck.gaps],
+    gaps: [...(historyCheck?.gaps ?? []), ...traceCheck.gaps.filter((gap) => !isCovered(gap))],
   };
 }
 

@@ -94,6 +94,52 @@ describe('ironfleet crash', () => {
   });
 });
 
+describe('ironfleet crash, for a described system', { tags: 'deep' }, () => {
+  const fixture = (name: string): string =>
+    JSON.stringify(new URL(`../../../dist/harness/${name}.js`, import.meta.url).href);
+
+  /** Runs a module whose default export is `system`. */
+  function crash(name: string, system: string, ...args: readonly string[]) {
+    const module = join(home, `${name}.mjs`);
+    writeFileSync(
+      module,
+      `import { defineSystem } from ${fixture('index')};
+import { tickets } from ${fixture('dev/testing/checkers/tickets')};
+export default ${system};`,
+    );
+    const options = ['--cycles', '2', '--seed', '1', '--rate', '50', '--data', join(home, name)];
+    return ironfleet('crash', module, ...options, ...args);
+  }
+
+  test('kills only roles with `durable`, and starts a new service after `faults.restarts`', async () => {
+    const system = `(({ hosts, initial, durable, on, implementation, ...shared }) => defineSystem({
+  ...shared,
+  hosts: { office: 1, visitor: 1 },
+  roles: { office: { initial, durable, on }, visitor: { initial, on: { take() {} } } },
+  faults: { restarts: 1 },
+  implementation: {
+    ...implementation,
+    create: (place, recovered) =>
+      place.me === place.hosts[0] ? implementation.create(place, recovered) : { given: [], receive() {} },
+  },
+}))(tickets().description)`;
+    const { code, stdout, stderr } = await crash('roles', system, '--json');
+    expect([code, stderr], stdout).toEqual([0, '']);
+    const report = JSON.parse(stdout);
+    expect(report).toMatchObject({ cycles: 2, kills: 2, restarts: 2, allAtOnce: 0, gaps: [] });
+    expect(report.calls).toBeGreaterThan(0);
+  });
+
+  test.each([
+    ['field', /^REFUSED: server1 exited unexpectedly.*the host has a different `given`/s],
+    ['count', /^REFUSED: check-history failed/],
+    ['durable', /^REFUSED: check-history failed/],
+  ])('refuses a host that forgets: %s', async (slip, verdict) => {
+    const { code, stdout } = await crash(slip, `tickets('${slip}')`);
+    expect([code, stdout]).toEqual([1, expect.stringMatching(verdict)]);
+  });
+});
+
 const IMPL = JSON.stringify(new URL('../../../dist/impl/index.js', import.meta.url).href);
 
 /** A service that keeps its latest requests. Its server stalls for longer than the first attempt of the final reads. */

@@ -2,13 +2,15 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { readServiceIdentity } from '../../../impl/identity/identity.ts';
 import { KvClient } from '../../../impl/rsl/client/keyValueClient.ts';
+import tickets from '../../dev/testing/checkers/tickets.ts';
 import { CLI, ironfleet } from '../../dev/testing/serverProcess.ts';
 import { until } from '../../dev/testing/servers/transports.ts';
 import { testFolder } from '../../dev/testing/testFolder.ts';
+import { SystemClient } from '../../models/systemClient.ts';
 
 const home = testFolder();
 const commands = new Set<ChildProcess>();
@@ -151,6 +153,33 @@ describe('ironfleet local', () => {
     expect(lastLines).toContainEqual(expect.stringContaining('it has 3 bytes'));
     local.child.stdin?.end();
     expect(await local.ended()).toBe(1);
+  });
+
+  test('keeps the durable fields of a described system, until --fresh', {
+    tags: 'deep',
+  }, async () => {
+    const module = join(dirname(CLI), 'dev/testing/checkers/tickets.js');
+    const takeTicket = async (): Promise<unknown> => {
+      const service = join(home, 'ironfleet-tickets/Local.Tickets.service.txt');
+      const client = await SystemClient.connect(tickets, service);
+      const reply = await client.submit({ type: 'take', id: 1 }).finally(() => client.close());
+      return reply.type === 'ticket' && reply.number;
+    };
+    const numbers: unknown[] = [];
+    for (const options of [[], [], ['--fresh']]) {
+      const local = new LocalCommand(module, '--trace', ...options);
+      expect((await local.waitFor({ event: 'ready' }))['servers']).toHaveLength(1);
+      numbers.push(await takeTicket());
+      if (numbers.length === 1) {
+        local.type('kill 1');
+        await local.waitFor({ event: 'ended' });
+        local.type('start 1');
+        numbers.push(await takeTicket());
+      }
+      local.type('exit');
+      expect(await local.ended()).toBe(0);
+    }
+    expect(numbers).toEqual([1, 2, 3, 1]);
   });
 
   test('rejects invalid arguments with advice', async () => {

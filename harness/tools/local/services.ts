@@ -5,8 +5,8 @@
  */
 import { basename, extname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { closest } from '../../../impl/support/spelling.ts';
 import { shellQuote } from '../../../impl/support/shellQuote.ts';
+import { closest } from '../../../impl/support/spelling.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import type { CrashRules } from '../../models/failureModel.ts';
 import { isModule } from '../../models/system.ts';
