@@ -50,6 +50,14 @@ export class Model {
     );
   }
 
+  /** The model in which the variables have these values. */
+  where(variables: readonly Term[], values: readonly Constant[]): Model {
+    return variables.reduce<Model>(
+      (model, variable, index) => model.#with(variable, values[index] as Constant),
+      this,
+    );
+  }
+
   #valuesOf(sort: Sort): readonly Constant[] {
     return this.#domain.filter((value) => typeof value === sort);
   }

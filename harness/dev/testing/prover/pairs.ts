@@ -499,6 +499,21 @@ const DATA = {
     },
     ...always(({ n, list }) => list.every((each) => each <= n)),
   })),
+  'the length of a filtered array in a message': pair(PACKET, 'announce', (bug) => ({
+    actions: {
+      append({ state: { n, list }, update }) {
+        if (list.length < 3 || n >= FAR) update({ list: [...list, n] });
+      },
+      announce({ state: { n, list }, me, send }) {
+        for (const limit of list)
+          send(me, { type: 'parts', n: list.filter((each) => each < limit).length, list: [n] });
+      },
+    },
+    packetInvariants: {
+      [PACKET]: ({ msg }) =>
+        msg.type === 'parts' && (msg.n === 0 || ((msg.n ?? 0) > 0 && !msg.list?.some(bug))),
+    },
+  })),
   // Each step stores a value that no random behaviour shows, and enables the next: `high`, `undefined`, then -1.
   'types that widen in several rounds': pair(SAFE, 'advance', (bug) => ({
     actions: {
