@@ -7,7 +7,6 @@
 
 import type { Storage } from '../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
-import { fromJson } from '../../impl/framework/json.ts';
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import type { HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
 import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
@@ -20,6 +19,7 @@ import type { CallModel } from '../../refinement/framework/linearizability.ts';
 import { difference, show } from '../../spec/framework/difference.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { AnyMessage, Messages } from '../../spec/framework/support/messages.ts';
+import { plainValueOf } from '../traces/deltaDecoder.ts';
 import { type TracedService, tracedService } from '../traces/tracedService.ts';
 import { isAnswer } from './checkedFunctions.ts';
 import type { ClientWorkload } from './clientsProgram.ts';
@@ -125,7 +125,7 @@ export const callModelOf = ({ clients, messages, name }: AnyDescription): CallMo
 export const traceOf = (system: AnyDescription): TracedService =>
   tracedService(
     {
-      state: z.unknown().transform(fromJson),
+      state: z.unknown().transform(plainValueOf),
       parameters: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])),
     },
     (hosts, settings) => {

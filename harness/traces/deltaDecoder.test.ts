@@ -1,11 +1,18 @@
-import { statSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { PlainState } from '../../impl/framework/plainState.ts';
 import { PREFIX_BYTES } from '../../impl/trace/payloads.ts';
 import { TraceWriter } from '../../impl/trace/traceWriter.ts';
+import tickets from '../dev/testing/checkers/tickets.ts';
 import { endPoint } from '../dev/testing/hosts/recordedHosts.ts';
-import { withDirectory } from '../dev/testing/hosts/traces.ts';
+import { forge, withDirectory } from '../dev/testing/hosts/traces.ts';
+import { ROOT } from '../dev/testing/pages.ts';
+import { Random } from '../simulator/random.ts';
+import { checkTracesOf } from './checkTraces.ts';
+import { plainValueOf } from './deltaDecoder.ts';
 import { TraceReader, type TraceStep } from './reader.ts';
 
 const HEADER = {
@@ -98,6 +105,88 @@ describe('a compact trace', () => {
       writer.endStep('act', {});
       writer.close(true);
       expect(statSync(path).size).toBeLessThan(22_000);
+    });
+  });
+});
+
+describe('a trace of a described system', () => {
+  const entryOf = (id: number) => ({ id, payload: Uint8Array.of(id % 256), isAcknowledged: false });
+
+  /** Records a host that changes its compacted log and its map in place, and restarts once. Returns its states. */
+  function record(path: string, steps: number): readonly unknown[] {
+    const random = new Random(1);
+    const host = { log: [entryOf(0)], sessions: new Map<string, number>() };
+    const header = { ...HEADER, start: new PlainState(host) };
+    const states: unknown[] = [];
+    let writer = TraceWriter.create(path, true);
+    writer.begin(header);
+    for (let id = 1; id <= steps; id++) {
+      if (id === steps / 2) {
+        writer.close(false);
+        writer = TraceWriter.resume(path);
+        writer.begin(header);
+        states.push(structuredClone(host));
+      }
+      if (random.happens(0.8)) {
+        host.log.push(entryOf(id));
+        host.sessions.set(`client ${id}`, id);
+        if (random.happens(0.1)) host.log.splice(0, random.below(Math.min(5, host.log.length)));
+        if (random.happens(0.3)) random.pick(host.log).isAcknowledged = true;
+        if (random.happens(0.3)) host.sessions.delete(`client ${random.below(id)}`);
+      }
+      writer.endStep('act', new PlainState(host));
+      states.push(structuredClone(host));
+    }
+    writer.close(true);
+    return states;
+  }
+
+  test('has every state, in a size that is linear in the steps', () => {
+    withDirectory((directory) => {
+      const path = join(directory, 'x.trace');
+      const states = record(path, 100);
+      expect(stepsIn(path).map(({ state }) => plainValueOf(state))).toEqual(states);
+      const { size } = statSync(path);
+      record(path, 400);
+      expect(statSync(path).size / size).toBeLessThan(4.5);
+    });
+  });
+
+  test('is refused at a delta that does not fit the state', () => {
+    withDirectory((directory) => {
+      const path = join(directory, 'x.trace');
+      record(path, 10);
+      forge(path, (lines) => {
+        lines[2].delta = { in: [['log', { edits: [[50, 1, []]] }]] };
+      });
+      expect(() => stepsIn(path)).toThrow('the delta does not fit the state: needs a list of 51');
+    });
+  });
+
+  test('ends with the name of a field that is not plain data', () => {
+    withDirectory((directory) => {
+      const warnings: string[] = [];
+      const path = join(directory, 'x.trace');
+      const writer = TraceWriter.create(path, false, undefined, (line) => warnings.push(line));
+      writer.begin(HEADER);
+      writer.endStep('act', new PlainState({ count: 1, since: undefined }));
+      writer.endStep('act', new PlainState({ count: 2, since: new Date() }));
+      writer.close(true);
+      expect(warnings).toEqual([expect.stringMatching(/after 1 steps.*the field `since`/)]);
+    });
+  });
+
+  test('is checked if 0.7.0 has recorded it, with whole fields', () => {
+    withDirectory((directory) => {
+      const path = join(directory, 'x.trace');
+      const stored = join(ROOT, 'harness/dev/stored/traces-0.7.0/tickets.trace.gz');
+      writeFileSync(path, gunzipSync(readFileSync(stored)));
+      const check = () => checkTracesOf(tickets.traces, [path]);
+      expect(check()).toMatchObject({ steps: 6, checked: { B5: 1 }, violation: undefined });
+      forge(path, (lines) => {
+        lines.findLast(({ action }) => action).state = { given: [] };
+      });
+      expect(check().violation?.cause).toMatchObject({ boundary: 'B1' });
     });
   });
 });

@@ -4,6 +4,9 @@
  * A trace stores repeated payloads as back-references, and states as changes. This restores the full values. Steps must
  * be decoded in order.
  */
+import { applyDelta, type Delta } from '../../impl/framework/delta.ts';
+import { fromJson } from '../../impl/framework/json.ts';
+import { PlainState } from '../../impl/framework/plainState.ts';
 import { PREFIX_BYTES, RecentPayloads } from '../../impl/trace/payloads.ts';
 
 /** If `again` is set, `bytes` is only a prefix, and the rest is that of the previous payload of `again` bytes. */
@@ -11,6 +14,17 @@ interface EncodedPayload {
   readonly bytes: string;
   readonly again?: number | undefined;
 }
+
+/** A step has one of these. */
+interface EncodedState {
+  readonly state?: unknown;
+  readonly changes?: object | undefined;
+  readonly delta?: Delta | undefined;
+}
+
+/** Returns the value of a described system's recorded state. Headers, restarts and older steps have it as JSON. */
+export const plainValueOf = (state: unknown): unknown =>
+  state instanceof PlainState ? state.value : fromJson(state);
 
 export class DeltaDecoder {
   #payloads = new RecentPayloads<string>();
@@ -33,9 +47,18 @@ export class DeltaDecoder {
     return previous.startsWith(bytes) ? previous : bytes + previous.slice(bytes.length);
   }
 
-  /** Returns the full state after a step. */
-  state({ state, changes }: { readonly state?: unknown; readonly changes?: object | undefined }) {
-    this.#state = changes === undefined ? state : { ...Object(this.#state), ...changes };
+  /**
+   * Returns the full state after a step. It shares its unchanged parts with earlier ones, which stay as they are.
+   * Throws if a delta does not fit.
+   */
+  state({ state, changes, delta }: EncodedState): unknown {
+    if (delta !== undefined) this.#state = this.#apply(delta);
+    else this.#state = changes === undefined ? state : { ...Object(this.#state), ...changes };
     return this.#state;
+  }
+
+  #apply(delta: Delta): PlainState {
+    const before = this.#state instanceof PlainState ? this.#state.value : undefined;
+    return new PlainState(Object.keys(delta).length === 0 ? before : applyDelta(before, delta));
   }
 }

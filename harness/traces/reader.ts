@@ -18,6 +18,7 @@ import {
   CONTINUED_TRACE_VERSION,
   DURABLE_TRACE_VERSION,
   FORGETTING_TRACE_VERSION,
+  FORGOTTEN_REQUESTS_TRACE_VERSION,
   LATEST_TRACE_VERSION,
   MEMBERS_TRACE_VERSION,
   SEAL_LENGTH,
@@ -52,6 +53,7 @@ export const TRACE = {
     CONTINUED_TRACE_VERSION,
     CATCH_UP_TRACE_VERSION,
     FORGETTING_TRACE_VERSION,
+    FORGOTTEN_REQUESTS_TRACE_VERSION,
     LATEST_TRACE_VERSION,
   ] as const,
 };
@@ -94,6 +96,7 @@ export const stepSchema = z.object({
   io: z.array(operation),
   state: z.unknown().optional(),
   changes: z.looseObject({}).optional(),
+  delta: z.looseObject({}).optional(),
 });
 
 const packet = z.object({ src: party, ...payload });
@@ -256,13 +259,21 @@ export class TraceReader extends FileReader<LineReader> {
       if (each.op === 'R' && typeof each.src === 'string') each.src = this.#intern(each.src);
     }
     this.#pending.record(io);
-    const state = this.#decoder.state(after);
+    const state = this.#stateOf(after);
     return {
       ...this.#location,
       action: storedActionNames(this.header.serviceType).decode(action),
       io: io.map((each) => this.#reindex(attributeHelloToStranger(each))),
       state,
     };
+  }
+
+  #stateOf(written: Parameters<DeltaDecoder['state']>[0]): unknown {
+    try {
+      return this.#decoder.state(written);
+    } catch (error) {
+      throw this.#violation(`the delta does not fit the state: ${(error as Error).message}`);
+    }
   }
 
   /** Shares one string per client, because checkers keep the client of each request. */

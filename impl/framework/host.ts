@@ -20,7 +20,7 @@ export interface Host {
   step(io: Io, wake: WakeReason): string;
   /** Returns the local time at which to wake the host if no packet arrives: −∞ for immediately, ∞ for never. */
   nextDeadline(): number;
-  /** The state to record in a trace, as a JSON-serialisable object. */
+  /** The state to record in a trace: a short, JSON-serialisable object, or a `PlainState`. */
   snapshot(): unknown;
   /**
    * Whether the host must take an action before it can receive a packet; one action is enough.
