@@ -125,7 +125,7 @@ async function supervise({
   };
   const counts = new LiveCounts();
   const data: ThreadData = { stop: stop.shared, live: counts.shared, columns };
-  const thread = new Worker(new URL('../cli.js', import.meta.url), {
+  const thread = new Worker(new URL('../main.js', import.meta.url), {
     argv: process.argv.slice(2),
     workerData: data,
   });

@@ -176,7 +176,7 @@ export const watch = (
     }
   });
 
-/** Waits until stdout has drained. If the reader closes the pipe, the process exits; see harness/cli.ts. */
+/** Waits until stdout has drained. If the reader closes the pipe, the process exits; see harness/main.ts. */
 export async function waitForDrain(): Promise<void> {
   const { stdout } = process;
   if (stdout.writableNeedDrain) await new Promise<void>((done) => stdout.once('drain', done));

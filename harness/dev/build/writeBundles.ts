@@ -1,11 +1,12 @@
 /**
- * # Build script: bundles two packages
+ * # Build script: bundles two packages, and the commands that must start quickly
  *
- * They are re-exported by modules of `impl/`, whose compiled files this replaces by bundles.
+ * The packages are re-exported by modules of `impl/`, whose compiled files this replaces by bundles.
  */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
 
@@ -41,19 +42,58 @@ const asn1Only: Plugin = {
     })),
 };
 
+/** Omits the modules that only other commands than `kv`, `sht` and `counter` load. */
+const storeCommandsOnly: Plugin = {
+  name: 'store commands only',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\./ }, ({ kind, importer, path }) => {
+      const isOptional =
+        kind === 'dynamic-import' && /(?:main|runCommand|thread)\.js$/.test(importer);
+      return isOptional && path !== './operate/store.js' ? { external: true } : undefined;
+    }),
+};
+
+/**
+ * Leaves packages outside the bundle, except commander. They are required when they are needed: an `import` would be
+ * hoisted, and would evaluate the lazy exports of Node's own modules. The bundle of node-forge is too large to parse.
+ */
+const requirePackages: Plugin = {
+  name: 'require packages',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^[\w@]/ }, ({ kind, path }) => {
+      if (path === 'commander') return undefined;
+      return kind === 'require-call' ? { external: true } : { path, namespace: 'required' };
+    });
+    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = require('${path}');`,
+    }));
+    onLoad({ filter: /identity.forge\.js$/ }, () => ({
+      contents: "export const forge = require('node-forge');",
+    }));
+  },
+};
+
+const DEFINE_REQUIRE = `import { createRequire } from 'node:module';
+const require = createRequire(import.meta.url);`;
+
+const OPTIONS: BuildOptions = {
+  absWorkingDir: root,
+  bundle: true,
+  platform: 'node',
+  format: 'esm',
+  minifyWhitespace: true,
+  lineLimit: 200,
+};
+
+const licenceOf = (name: string): string =>
+  `/*! ${name}\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}*/`;
+
 async function bundle(name: string, module: string, plugin: Plugin): Promise<void> {
-  const manifest = import.meta.resolve(`${name}/package.json`);
-  const licence = readFileSync(new URL('LICENSE', manifest), 'utf8');
   await build({
-    absWorkingDir: root,
+    ...OPTIONS,
     entryPoints: [`${module}.ts`],
     outfile: `dist/${module}.js`,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    minifyWhitespace: true,
-    lineLimit: 200,
-    banner: { js: `/*! ${name}\n${licence}*/` },
+    banner: { js: licenceOf(name) },
     plugins: [plugin],
   });
 }
@@ -61,3 +101,12 @@ async function bundle(name: string, module: string, plugin: Plugin): Promise<voi
 await bundle('zod', 'impl/zod', englishOnly);
 await bundle('node-forge', 'impl/identity/forge', importCrypto);
 await bundle('node-forge', 'impl/identity/forgeAsn1', asn1Only);
+
+// See `harness/cli.ts`. The depth of the folder matters: `impl/support/version.ts` reads a file by a relative path.
+await build({
+  ...OPTIONS,
+  entryPoints: ['./dist/harness/main.js'],
+  outfile: 'dist/harness/commands/bundle.js',
+  banner: { js: `${licenceOf('commander')}\n${DEFINE_REQUIRE}` },
+  plugins: [storeCommandsOnly, requirePackages],
+});

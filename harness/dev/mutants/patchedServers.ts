@@ -8,7 +8,7 @@ const SCRIPTS = 'servers/cluster/scripts';
 
 /** The campaign's scripts must use the patched code too, because `probes` rebuilds copies of hosts from snapshots. */
 const build = new PatchedBuild(
-  'harness/cli.js',
+  'harness/main.js',
   ...['client', 'probes', ...Object.values(CLIENT_SCRIPTS)].map(
     (name) => `harness/${SCRIPTS}/${name}.js`,
   ),

@@ -149,7 +149,7 @@ test.for(Object.keys(AVAILABILITY_BUGS))('reports the bug: %s', { tags: 'deep' }
   const violationIn = (modules, seed = 1) =>
     run(availabilityPrograms(modules), behaviour, seed, undefined).violation;
   expect(violationIn(undefined)?.message).toBeUndefined();
-  const build = new PatchedBuild('harness/cli.js', `harness/${CLIENT}`, `harness/${PROBES}`);
+  const build = new PatchedBuild('harness/main.js', `harness/${CLIENT}`, `harness/${PROBES}`);
   return build.with(AVAILABILITY_BUGS[name], async (cli) => {
     const pathOf = (script: string): string => fileURLToPath(new URL(script, cli));
     const modules = { cli: fileURLToPath(cli), client: pathOf(CLIENT), probes: pathOf(PROBES) };

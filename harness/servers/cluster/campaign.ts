@@ -212,7 +212,7 @@ export const parseTasks = (setting: unknown) =>
 export const findMainModule = (folder: unknown): string | undefined =>
   folder === undefined
     ? undefined
-    : ['dist/harness/cli.js', 'harness/cli.ts']
+    : ['dist/harness/main.js', 'dist/harness/cli.js', 'harness/cli.ts']
         .map((file) => resolve(`${folder}`, file))
         .find(existsSync);
 

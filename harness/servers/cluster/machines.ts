@@ -15,7 +15,7 @@ const BUILT_MODULE = import.meta.url.replace(/harness\/servers\/cluster\/\w+\.ts
 export const builtPath = (path: string): string =>
   fileURLToPath(new URL(`../${path}`, BUILT_MODULE));
 
-export const CLI = builtPath('../cli.js');
+export const CLI = builtPath('../main.js');
 export const PROBES = builtPath('cluster/scripts/probes.js');
 
 /** Packages that are slow to load and keep no state for this project's programs, so machines can share them. */

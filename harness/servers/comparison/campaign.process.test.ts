@@ -49,7 +49,7 @@ function violationOf(
 }
 
 test('a slower client is a regression, and a faster or an equal one is not', async () => {
-  const build = new PatchedBuild('harness/cli.js', 'impl/client.js');
+  const build = new PatchedBuild('harness/main.js', 'impl/client.js');
   await build.with([SERVER_BUGS['a client waits before it sends a call']], async (main) => {
     const slower = fileURLToPath(main);
     expect(violationOf(CLI, slower)).toContain(CLAUSES.inTime);
@@ -77,7 +77,7 @@ test('a distant client that throttles itself after a timeout is a regression', a
     { file, find: 'this.#fixed.advance(now, TIMEOUT_SHARE * timeoutMs)', replace: 'false' },
   ];
   const calls = [arrivals(1, 12.5, 350), arrivals(2, 143, 130)];
-  await new PatchedBuild('harness/cli.js', 'impl/client.js').with(patches, async (main) => {
+  await new PatchedBuild('harness/main.js', 'impl/client.js').with(patches, async (main) => {
     expect(violationOf(CLI, fileURLToPath(main), calls, FAR_MS)).toContain(CLAUSES.succeeds);
     expect(violationOf(CLI, CLI, calls, FAR_MS)).toBeUndefined();
   });
