@@ -20,8 +20,13 @@ type LoadCommand = () => Promise<{ register(program: Command): void }>;
 const loadStores: LoadCommand = () => import('./operate/store.ts');
 const loadRslServers: LoadCommand = () => import('./run/rslServer.ts');
 
-/** Clients and servers must start quickly, so they do not load the definitions of the other commands. */
+/** The commands that must start quickly. They do not load the definitions of the other commands. */
 export const QUICK_COMMANDS = new Map<string, LoadCommand>([
+  ['campaign', () => import('./check/campaign.ts')],
+  ['explore', () => import('./check/explore.ts')],
+  ['prove', () => import('./check/prove.ts')],
+  ['replay', () => import('./results/replay.ts')],
+  ['check-trace', () => import('./results/checkTrace.ts')],
   ['kv', loadStores],
   ['sht', loadStores],
   ['counter', loadStores],

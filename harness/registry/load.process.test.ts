@@ -40,6 +40,8 @@ test.each([
   ['explore', 1, 'enum Limit { max = 2 } const { max } = Limit;'],
   ['explore', 1, "const { max } = await import(['.', 'max.ts'].join('/'));"],
   ['campaign --seed 1 --runs 10', 2, "import { max } from './max';"],
+  ['campaign --seed 1 --runs 10', 2, 'const max = 2;'],
+  ['explore', 1, 'const max = await Promise.resolve(2);'],
 ])('%s loads a description %d times: %s', (command, loads, prelude) => {
   expect(run(command, prelude)).toMatchObject({ status: 0, loads });
 });
@@ -55,6 +57,12 @@ test.each([
   const { status, stdout, stderr } = run(command, prelude);
   expect({ status, stdout }).toEqual({ status: 2, stdout: '' });
   expect(stderr.trim().split('\n')).toEqual([expect.stringContaining(message)]);
+});
+
+test('a model gets the same functions as a module that imports the whole entry point', () => {
+  const prelude = `import * as whole from 'ironfleet/harness';
+    const max = whole.defineSystem === defineSystem ? 2 : process.exit(3);`;
+  expect(run('explore', prelude)).toMatchObject({ status: 0, stderr: '' });
 });
 
 // A campaign lowers the limits, and counts the probes, that the loaded modules declare.

@@ -4,9 +4,10 @@
  * tsx supports more syntax than Node's built-in loader, and behaves the same on all Node versions. But it adds half to
  * the harness's start-up time. So a module that imports no other file of the user's is compiled with esbuild alone.
  */
-import { realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import * as nodeModule from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 type Resolve = (specifier: string, context: unknown) => { readonly url: string };
 
@@ -95,17 +96,76 @@ async function translateAlone(file: string): Promise<string | undefined> {
   }
 }
 
+/**
+ * Like {@link translateAlone}, but threads that this one starts later reuse the result, unless the file has changed.
+ * So they need not start the compiler.
+ */
+export async function translateOnce(path: string): Promise<string | undefined> {
+  const file = realpathSync(path);
+  const key = `ironfleet has translated ${file}\n${readFileSync(file, 'utf8')}`;
+  if (getEnvironmentData(key) === undefined) setEnvironmentData(key, [await translateAlone(file)]);
+  return (getEnvironmentData(key) as readonly (string | undefined)[])[0];
+}
+
+const MODEL_ENTRY = new URL('../models/defineSystem.js', import.meta.url).href;
+
+/** An import of nothing but the exports of {@link MODEL_ENTRY}, as esbuild writes it. */
+const MODEL_IMPORT = /import(\{(?:define(?:System|Messages),?)+\})from"ironfleet\/harness";/;
+
+/** True if the file imports this very copy of the package. */
+function importsThisPackage(file: string): boolean {
+  try {
+    const entry = nodeModule.createRequire(file).resolve('ironfleet/harness');
+    return entry === fileURLToPath(new URL('../index.js', import.meta.url));
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * A model needs none of the modules that check whole programs, which are a quarter of the package's entry point. The
+ * new import comes last, so that the source map stays valid.
+ */
+function importModelEntry(source: string): string | undefined {
+  const [statement, names] = MODEL_IMPORT.exec(source) ?? [];
+  if (statement === undefined) return undefined;
+  const blanked = source.replace(statement, ';'.padEnd(statement.length));
+  return `${blanked}\nimport${names}from${JSON.stringify(MODEL_ENTRY)};`;
+}
+
 const translatedFiles = new Set<string>();
 
-/** Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. */
+const IS_NODE_20 = process.versions.node.startsWith('20.');
+
+/**
+ * Evaluates a model as `require` would. A later import gets that module. This spares Node 20 the thread of a hook,
+ * through which all later imports would pass, and its slow asynchronous reads.
+ */
+function requireModel(file: string, source: string): void {
+  nodeModule.createRequire(file)(fileURLToPath(MODEL_ENTRY));
+  translatedFiles.add(file);
+  process.setSourceMapsEnabled(true);
+  const module = new nodeModule.Module(file);
+  Reflect.get(module, '_compile').call(module, source, file, 'module');
+}
+
+/**
+ * Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. It may
+ * already evaluate the module, and throw its exception.
+ */
 export async function enableTypeScriptFor(path: string): Promise<void> {
   const file = realpathSync(path);
   if (isLoaderRegistered || translatedFiles.has(file)) return;
-  const [source] = await Promise.all([translateAlone(file), import('../index.ts')]);
-  if (source === undefined) return enableTypeScript();
+  const translated = await translateOnce(file);
+  if (translated === undefined) return enableTypeScript();
+  const model = importsThisPackage(file) ? importModelEntry(translated) : undefined;
+  if (model !== undefined && IS_NODE_20 && !/\bawait\b/.test(translated))
+    return requireModel(file, model);
+  // Hooks and source maps slow down module loading.
+  await (model === undefined ? import('../index.ts') : import('../models/defineSystem.ts'));
   translatedFiles.add(file);
   process.setSourceMapsEnabled(true);
-  const args = [pathToFileURL(file).href, source] as const;
+  const args = [pathToFileURL(file).href, model ?? translated] as const;
   if (registerHooks !== undefined) registerHooks({ load: loadHookFor(...args) });
   else registerAsyncHook(`export const load = (${loadHookFor})(...${JSON.stringify(args)});`);
 }
