@@ -8,6 +8,7 @@
 
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
+import { counterName } from '../simulator/faults/counters.ts';
 import {
   isTerminationClause,
   RERUN_STEP_TIMEOUT_MS,
@@ -22,9 +23,10 @@ import { addAimCounts } from './coverage/aims.ts';
 import { addCounts, addCoverage, type CampaignTally, emptyCoverage } from './coverage/coverage.ts';
 import { addExercised } from './coverage/gaps.ts';
 import { addWaivable, waivableOf } from './coverage/waivableChecks.ts';
+import { addLargest, searchLargeNumbers } from './largeNumbers.ts';
 import { withLimits } from './limitedRuns.ts';
 import { addDeepTally, emptyDeepTally } from './phases/deepSearch.ts';
-import { type SearchRequest, search } from './search.ts';
+import { type SearchRequest, search, type TestCaseResult } from './search.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
 
 type StopSignal = Pick<AbortSignal, 'aborted'>;
@@ -110,23 +112,10 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     ...(isGuided && { reached }),
     ...(feedback.length > 0 && { feedback }),
   });
-  for (const result of search(service, request)) {
-    const { repeated, never, reached: cells, lone } = result;
-    // A behaviour may be followed by the run of a lone host on invented packets. Either of them may fail.
-    const { shape: testCase, outcome, failed } = lone?.failed ? lone : result;
-    tally.behaviours++;
-    if (repeated) tally.repeated++;
-    addOutcome(tally, result.outcome, never);
-    addWaivable(tally, waivableOf(result.outcome.occasions, request.options));
-    if (lone !== undefined) addLoneHost(tally, lone.outcome);
-    request.onBehaviour?.(tally);
-    if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
-    if (!failed) {
-      if (cells !== undefined && cells.length > 0) reached.push({ shape: testCase, cells });
-      continue;
-    }
+  /** Shrinks and records a failure, unless it is known. Returns true if the batch ends with it. */
+  const endsWith = ({ shape: testCase, outcome }: TestCaseResult): boolean => {
     const key = violationKey(outcome.violation);
-    if (known?.has(key)) continue;
+    if (known?.has(key)) return false;
     request.onInterim?.(
       resultWith([...failures, unshrunkFailure(service, testCase, outcome, true)]),
     );
@@ -135,11 +124,32 @@ export function runBatch(service: AnyCampaignService, request: BatchRequest): Ba
     onShrink?.(0);
     if (failure !== undefined) failures.push(failure);
     request.onInterim?.(resultWith(failures));
-    if (failure === undefined) continue;
-    if (known === undefined) return resultWith(failures);
-    known.add(key);
+    if (failure !== undefined) known?.add(key);
+    return failure !== undefined && known === undefined;
+  };
+  for (const result of search(service, request)) {
+    const { repeated, never, reached: cells, lone } = result;
+    // A behaviour may be followed by the run of a lone host on invented packets. Either of them may fail.
+    const decisive = lone?.failed ? lone : result;
+    const { shape: testCase, outcome, failed } = decisive;
+    tally.behaviours++;
+    if (repeated) tally.repeated++;
+    addOutcome(tally, result.outcome, never);
+    addWaivable(tally, waivableOf(result.outcome.occasions, request.options));
+    if (lone !== undefined) addLoneHost(tally, lone.outcome);
+    request.onBehaviour?.(tally);
+    if (request.planned?.length) feedback.push(failed ? undefined : outcome.feedback);
+    if (failed && endsWith(decisive)) return resultWith(failures);
+    if (!failed && cells !== undefined && cells.length > 0)
+      reached.push({ shape: testCase, cells });
   }
   const { deepSearch: index } = request;
+  for (const result of searchLargeNumbers(service, request, index)) {
+    addLargest(tally, {});
+    for (const { field, reached: value } of result.outcome.counters ?? [])
+      addLargest(tally, { [counterName(field)]: value });
+    if (result.failed && endsWith(result)) return resultWith(failures);
+  }
   if (index !== undefined && service.searchDeep !== undefined && !request.signal?.aborted) {
     request.onInterim?.(resultWith(failures));
     const result = service.searchDeep({ ...request, index, known, randomSteps: tally.steps });
@@ -317,6 +327,7 @@ export function addTally(into: CampaignTally, from: CampaignTally): void {
   addOptional(into, 'work', from.work);
   addOptional(into, 'waived', from.waived);
   addWaivable(into, from.waivable);
+  addLargest(into, from.largest);
   if (from.exercised) into.exercised = addExercised(into.exercised ?? {}, from.exercised);
   if (from.aimed) into.aimed = addAimCounts(into.aimed ?? {}, from.aimed);
   if (from.deep) into.deep = addDeepTally(into.deep ?? emptyDeepTally(), from.deep);

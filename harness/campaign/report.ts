@@ -36,6 +36,7 @@ import {
 } from './coverage/gaps.ts';
 import { formatShare, shareOf, type WaivableChecks } from './coverage/waivableChecks.ts';
 import { firstItems } from './firstItems.ts';
+import { formatLargest } from './largeNumbers.ts';
 import { formatDeepTally } from './phases/deepSearch.ts';
 import { isLoneConfig, type ProgramSupport } from './services.ts';
 import { type Assessment, assess, hasFixedOption, isDefaultCampaign } from './verdict.ts';
@@ -378,7 +379,12 @@ export function conclusion(
   const maxGoals = isBrief ? MAX_BRIEF_REASONS : Number.POSITIVE_INFINITY;
   const limits = result.failure
     ? []
-    : [...(scope ?? []), ...formatDeepTally(tally.deep), ...formatLimits(tally.exercised)];
+    : [
+        ...(scope ?? []),
+        ...formatDeepTally(tally.deep),
+        ...formatLargest(tally),
+        ...formatLimits(tally.exercised),
+      ];
   const isUndetected = request.mistake !== undefined && assessment.verdict !== 'refused';
   return [
     ...formatVerdict(request, result, assessment, maxGoals),

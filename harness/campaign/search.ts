@@ -145,7 +145,7 @@ export function unlessStopped<Result>(run: () => Result): Result | undefined {
 }
 
 /** Runs a test case. With `twice`, runs it again and compares the digests. */
-function runTestCase(
+export function runTestCase(
   service: AnyCampaignService,
   { config, plan: planned }: TestCase<unknown>,
   { options, signal, stepTimeoutMs }: SearchRequest,

@@ -72,6 +72,10 @@ export class RetryingClient implements SimulatedClient<AnyMessage> {
     return [{ src: this.name, dst, msg: this.#request }];
   }
 
+  skipTo(id: number): void {
+    this.#id = Math.max(this.#id, id - 1);
+  }
+
   hear({ src, msg }: Packet<AnyMessage>, now: number): void {
     if (this.#request === undefined || !isAnswer(this.#clients, msg, this.#request)) return;
     this.#request = undefined;

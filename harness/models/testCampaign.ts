@@ -118,8 +118,9 @@ export class TestCampaign {
       { ...this.request, seed, runs, searchesDeep },
       isDone,
     );
-    // A failure without a plan is from the deep search. Its hint keeps `runs`, since fewer might have no such search.
-    const isDeep = result.failure !== undefined && !isPlanned(result.failure);
+    // The hint keeps `runs` after a deep search or a long behaviour, since fewer might have neither.
+    const { failure } = result;
+    const isDeep = failure !== undefined && (!isPlanned(failure) || 'counting' in failure.plan);
     const options = { seed, runs: isDeep ? runs : result.tally.behaviours, ...this.#options };
     this.add(result, `Repeat it with check(${show(options)}).`);
   }

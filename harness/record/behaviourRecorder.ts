@@ -15,11 +15,12 @@ import {
 } from '../../refinement/framework/violation.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
+import { formatRaise } from '../simulator/faults/leaps.ts';
 import type { HealPlan } from '../simulator/faults/plan.ts';
 import type { RecoveryReport } from '../simulator/hosts/machine.ts';
 import type { Level } from '../simulator/simulatedLevel.ts';
 import type { SimWorld, StepReport, WorldListener } from '../simulator/world.ts';
-import type { FaultEvent, SimPacket, WorldEvent } from '../simulator/worldEvent.ts';
+import type { FaultEvent, Raise, SimPacket, WorldEvent } from '../simulator/worldEvent.ts';
 import { ghostRecorder } from './describedStates.ts';
 import { findLostStep, SNAPSHOT_STARTED } from './findLostStep.ts';
 import type { BehaviourRecord, Participant, RecordedSpec } from './record.ts';
@@ -140,18 +141,22 @@ export class BehaviourRecorder<Payload, P extends SimPacket<Payload>>
       this.#delivered = event.packet && this.#packets.get(event.packet);
       if (this.#delivered !== undefined) this.#queued.push(this.#delivered);
     } else if (event.type === 'send') {
-      this.#recordExternalSend(event.packet, event.repeats);
+      this.#recordExternalSend(event.packet, event.repeats, event.raise);
     } else if (event.type === 'disk') {
       this.#addFault('disk flushed', [event.host]);
     }
   }
 
   /** Records a packet sent by a client or a stranger. */
-  #recordExternalSend(simPacket: P, repeated: P | undefined): void {
+  #recordExternalSend(simPacket: P, repeated: P | undefined, raise: Raise | undefined): void {
     const { src } = simPacket;
     const kind = this.#kindOf(src);
     this.#builder.addParticipant({ name: src, kind });
-    const step = this.#addStep({ participant: src, sent: [] });
+    const step = this.#addStep({
+      participant: src,
+      sent: [],
+      ...(raise && { note: formatRaise(raise) }),
+    });
     const packet = this.#draftPacket(simPacket, step);
     if (repeated !== undefined) packet.repeats = this.#packets.get(repeated);
     else if (kind === 'stranger') packet.forged = true;

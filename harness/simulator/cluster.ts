@@ -352,8 +352,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     return packet;
   }
 
-  protected observeSent(packet: FramedPacket): void {
-    this.monitor.observeStranger(packet.src, packet.dst, packet.msg);
+  protected observeSent(packet: FramedPacket, isRaised: boolean): void {
+    this.monitor.observeStranger(packet.src, packet.dst, packet.msg, isRaised);
     this.#recorder?.asked(packet);
   }
 
@@ -373,6 +373,15 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
 
   messageOf(msg: Uint8Array): unknown {
     return this.#service.refinement.read(msg);
+  }
+
+  override payloadOf(message: unknown): Uint8Array | undefined {
+    try {
+      return this.#service.encode?.(message as Message);
+    } catch {
+      // A user's wire format need not have room for every value.
+      return undefined;
+    }
   }
 
   write(msg: Uint8Array): string {

@@ -25,6 +25,7 @@ export function runningHosts<Impl extends Host, State, Message extends object, G
   const codec = { encode: memoise(encode), decode: system.refinement.readAsImpl };
   return {
     ...shared,
+    encode,
     clients: (random) => clients(random).map((client) => encodingClient(client, codec)),
     forge: (random, captured) => {
       if (atLimits === undefined) return encode(forge(random, captured.map(codec.decode)));
@@ -71,6 +72,7 @@ const encodingClient = <Message>(
     get wakeAt() {
       return client.wakeAt;
     },
+    skipTo: (id) => client.skipTo?.(id),
     act: (now) => client.act(now).map(encodePacket),
     hear: (packet, now) => client.hear({ ...packet, msg: decode(packet.msg) }, now),
   };

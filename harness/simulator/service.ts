@@ -200,6 +200,7 @@ export interface SimulatedService<Impl extends Host, State, Message, Ghost, Spec
     ImplementationParts<Impl, State, Message, Ghost, Spec> {
   /** Forges a message, possibly based on captured ones. If absent, strangers make up only malformed bytes. */
   forge?(random: Random, captured: readonly Uint8Array[]): Uint8Array;
+  encode?(msg: Message): Uint8Array;
 }
 
 /**

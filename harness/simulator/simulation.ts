@@ -12,6 +12,8 @@
  * *Quiet phases* may interrupt the fault phase to check liveness. A second simulator runs each as its healed phase, so
  * a failure replays like one at the end. The packets in flight arrive afterwards, and one host may then stay paused.
  *
+ * A plan may begin with a *counting phase*, in which numbers grow large: see `faults/counters.ts` and `faults/leaps.ts`.
+ *
  * `run` and `heal` drive the phases through `#processNextEvent`. A packet passes `#transmit`, `#deliver` and `#step`.
  */
 
@@ -20,8 +22,10 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { SimulatedClient } from './clients/client.ts';
 import { Adversary } from './faults/adversary.ts';
 import { Clocks, TURN_MS } from './faults/clocks.ts';
+import { type Counter, type CountingPhase, LongPhase } from './faults/counters.ts';
 import { emptyFaultCounts, type FaultCounts, NO_FAULTS } from './faults/faults.ts';
 import type { InFlightPackets } from './faults/inFlight.ts';
+import { LeapPhase } from './faults/leaps.ts';
 import { FaultyNetwork, HealedNetwork } from './faults/network.ts';
 import { type HealPlan, type Plan, randomHealPlan } from './faults/plan.ts';
 import { TrafficSummary } from './faults/traffic.ts';
@@ -60,6 +64,11 @@ const LEFTOVER_DELAYS_MS = [1, 100, 3_000] as const;
 /** The probability that a host misses all steps between two quiet phases. */
 const LONG_PAUSE_RATE = 0.5;
 
+/** In a calm counting phase, a packet takes at most this long. */
+const CALM_LATENCY_MS = 5;
+/** A deadline is chosen for ordinary behaviours. After a long one, a host may have far more to catch up on. */
+const LONG_DEADLINE_FACTOR = 10;
+
 export class Simulation<Payload, P extends SimPacket<Payload>> {
   readonly faults: FaultCounts = emptyFaultCounts();
   /** The packets sent during the fault phase. */
@@ -72,6 +81,8 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   livenessResult: LivenessResult | undefined;
   /** The step count at which the run was cut short, if it was. A plan with that many steps reproduces it. */
   endedAfter: number | undefined;
+  /** What the counting phase has shown, if there was one. */
+  counters: readonly Counter[] | undefined;
   readonly #world: SimWorld<Payload, P>;
   readonly #plan: Plan;
   readonly #signal: Pick<AbortSignal, 'aborted'> | undefined;
@@ -97,6 +108,9 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   #healed: HealedNetwork | undefined;
   #steps = 0;
   #hasUndecidedQuietPhase = false;
+  /** Set during the counting phase. */
+  #counting: CountingPhase<Payload, P> | undefined;
+  #isCalm = false;
   /** The running liveness check, once the network has healed. */
   #livenessCheck: LivenessCheck<Payload> | undefined;
 
@@ -162,9 +176,13 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     for (const host of this.#world.names.keys()) this.#wake(host, this.#now);
     for (const client of this.#clients.keys()) this.#wakeClient(client);
     this.#queue.put(TURN_MS, { type: 'turn' });
+    this.#runCountingPhase();
+    if (this.#plan.counting && 'leaps' in this.#plan.counting && !this.counters?.length) return;
+    const startedAt = this.#now;
     let events = 0;
     const fitsBudgetOf = (stepCount: number): boolean =>
-      this.#now < stepCount * MAX_MS_PER_STEP && events < stepCount * MAX_EVENTS_PER_STEP;
+      this.#now - startedAt < stepCount * MAX_MS_PER_STEP
+      && events < stepCount * MAX_EVENTS_PER_STEP;
     const continues = (): boolean =>
       this.#steps < steps && fitsBudgetOf(steps) && this.#world.idleSteps < maxIdleSteps;
     // Quiet phases divide the fault phase into equal parts.
@@ -189,6 +207,29 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     this.onHeal?.(healPlan);
     this.heal(healPlan);
     if (this.#hasUndecidedQuietPhase) this.livenessResult = 'undecided';
+  }
+
+  #runCountingPhase(): void {
+    const { counting } = this.#plan;
+    if (counting === undefined) return;
+    const phase: CountingPhase<Payload, P> =
+      'leaps' in counting
+        ? new LeapPhase(this.#world, this.#clients, counting.leaps)
+        : new LongPhase(this.#world, counting.maxSteps);
+    this.#counting = phase;
+    this.#isCalm = counting.isCalm;
+    try {
+      for (let budget = phase.maxSteps * MAX_EVENTS_PER_STEP; budget > 0; budget--) {
+        const steps = this.#steps;
+        if (steps >= phase.maxSteps || !this.#processNextEvent()) break;
+        if (this.#steps > steps && phase.isDone()) break;
+      }
+    } finally {
+      this.counters = phase.counters;
+    }
+    this.#counting = undefined;
+    this.#isCalm = false;
+    this.#steps = 0;
   }
 
   #runQuietPhase(): void {
@@ -242,7 +283,9 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     // The liveness check is derived from the hosts' states, so they must first receive all queued packets.
     for (const sent of this.#world.receiveQueued(live, healPlan.clocks)) this.#transmit(sent);
     for (const host of live) this.#pollMachine(host);
-    this.#runLivenessChecks(liveness.begin(healed), healed);
+    const check = liveness.begin(healed);
+    const { deadlineFactor: factor } = healPlan;
+    this.#runLivenessChecks(factor ? { ...check, bound: check.bound * factor } : check, healed);
     if (!isQuietPhase) this.#world.checkAll();
   }
 
@@ -300,7 +343,9 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const clock = this.#clocks;
     // A host that is down starts now, and its clock with it.
     const clocks = this.#downUntil.map((until, host) => (until > now ? 0 : clock.read(host, now)));
-    return randomHealPlan(this.#random, clocks, maxSilent, this.#world.machines?.gone);
+    const plan = randomHealPlan(this.#random, clocks, maxSilent, this.#world.machines?.gone);
+    const isLong = this.#plan.counting !== undefined && this.#world.raises.length === 0;
+    return isLong ? { ...plan, deadlineFactor: LONG_DEADLINE_FACTOR } : plan;
   }
 
   #resetForHealing({ seed, clocks, silent }: HealPlan): HealedNetwork {
@@ -351,7 +396,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
         this.#scheduleWake(event.host, false);
         break;
       case 'turn':
-        this.#adversary.takeTurn(time);
+        if (!this.#isCalm) this.#adversary.takeTurn(time);
         this.#queue.put(time + TURN_MS, { type: 'turn' });
         break;
     }
@@ -439,9 +484,10 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
       }
     } while (this.#world.needsRedelivery);
     this.#pollMachine(host);
-    if (!this.#healed) this.#adversary.afterStep(host, this.#now);
-    if (sent?.length && !this.#healed) this.#adversary.afterSend(host, this.#now);
-    if (sent && !this.#healed) this.#adversary.followUp(host, this.#now);
+    const hasFaults = !this.#healed && !this.#isCalm;
+    if (hasFaults) this.#adversary.afterStep(host, this.#now);
+    if (sent?.length && hasFaults) this.#adversary.afterSend(host, this.#now);
+    if (sent && hasFaults) this.#adversary.followUp(host, this.#now);
     const wasDeadlineStep = packet === undefined && sent !== undefined;
     this.#scheduleWake(host, wasDeadlineStep);
     if (this.#held.length > 0) this.#receiveReleased();
@@ -499,7 +545,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const actor = this.#clients[client];
     if (actor === undefined || actor.wakeAt > this.#now) return;
     for (const { src, dst, msg } of actor.act(this.#now))
-      this.#transmit(this.#world.send(src, dst, msg));
+      this.#transmit(this.#world.send(src, dst, msg, this.#counting?.raiseIn?.(msg)));
     this.#wakeClient(client);
   }
 
@@ -524,6 +570,12 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
       return;
     }
     this.#livenessCheck?.observePacket?.(packet);
+    const raised = this.#counting?.observe(packet);
+    if (raised !== undefined) this.#scheduleArrival(raised, 0);
+    if (this.#isCalm) {
+      this.#scheduleArrival(packet, 1 + this.#random.below(CALM_LATENCY_MS));
+      return;
+    }
     const copies = this.#healed
       ? [this.#healed.latency(this.#network.sourceOf(packet), this.#network.destinationOf(packet))]
       : this.#network.transmit(packet, this.#channelsOf(packet));

@@ -33,7 +33,7 @@ import type { Random } from './random.ts';
 import type { GoalWatcher, SimulatedBase, WorkCounter } from './service.ts';
 import type { Level } from './simulatedLevel.ts';
 import { WaiverLog } from './waivers.ts';
-import type { ActionChoice, FaultEvent, SimPacket, WorldEvent } from './worldEvent.ts';
+import type { ActionChoice, FaultEvent, Raise, SimPacket, WorldEvent } from './worldEvent.ts';
 
 /** A step as it is known before it is checked, without the host's states. */
 export interface StepReport<Payload> extends Omit<SystemStep<unknown, Payload>, 'before' | 'step'> {
@@ -155,6 +155,8 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
       >
     | undefined;
   readonly waived = new WaiverLog();
+  /** The leaps so far. */
+  readonly raises: Raise[] = [];
   /** The number of packets sent, by destination and source. */
   readonly #sent = new Map<EndPoint, Map<EndPoint, number>>();
   readonly #system: AnySimulated<Payload>;
@@ -239,9 +241,10 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
     return this.#system.maySend?.(this.monitor.ghost, { src, msg }) ?? true;
   }
 
-  /** Sends a message from a client or stranger. */
-  send(src: EndPoint, dst: EndPoint, msg: Payload): P {
-    return this.#inject(this.packetOf(src, dst, msg), undefined);
+  /** Sends a message from a client or stranger, or one with a raised counter. */
+  send(src: EndPoint, dst: EndPoint, msg: Payload, raise?: Raise): P {
+    if (raise !== undefined) this.raises.push(raise);
+    return this.#inject(this.packetOf(src, dst, msg), undefined, raise);
   }
 
   /** Replays a captured packet from a stranger. */
@@ -249,16 +252,16 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
     return this.#inject(this.packetOf(src, dst, captured.msg), captured);
   }
 
-  #inject(packet: P, repeats: P | undefined): P {
-    this.listener?.event({ type: 'send', packet, repeats });
-    this.observeSent(packet);
+  #inject(packet: P, repeats: P | undefined, raise?: Raise): P {
+    this.listener?.event({ type: 'send', packet, repeats, ...(raise && { raise }) });
+    this.observeSent(packet, raise !== undefined);
     this.listener?.passed();
     return packet;
   }
 
   protected abstract packetOf(src: EndPoint, dst: EndPoint, msg: Payload): P;
   /** Checks a packet that a client or stranger has sent. */
-  protected abstract observeSent(packet: P): void;
+  protected abstract observeSent(packet: P, isRaised: boolean): void;
   /** Forges a message, possibly based on captured packets. */
   abstract forge(random: Random, captured: readonly P[]): ForgedMessage<Payload>;
 
@@ -298,6 +301,11 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
 
   /** Converts a payload to a protocol message. */
   abstract messageOf(msg: Payload): unknown;
+
+  /** The inverse of `messageOf`. Returns `undefined` if the message cannot be encoded. */
+  payloadOf(_message: unknown): Payload | undefined {
+    return undefined;
+  }
 
   /** Formats a payload for display. */
   describe(msg: Payload): string {

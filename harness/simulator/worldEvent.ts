@@ -26,6 +26,13 @@ export interface ActionChoice {
   readonly choice?: unknown;
 }
 
+/** A leap has raised a message's `field` `to` a number near `limit`: see `faults/leaps.ts`. */
+export interface Raise {
+  readonly field: string;
+  readonly to: number;
+  readonly limit: number;
+}
+
 /** An input to a world. A behaviour is a sequence of these events. */
 export type WorldEvent<P> =
   | {
@@ -43,6 +50,8 @@ export type WorldEvent<P> =
       readonly packet: P;
       /** The original packet, if this is a replay. */
       readonly repeats: P | undefined;
+      /** With this, the sender may also be a host. */
+      readonly raise?: Raise | undefined;
     }
   | {
       readonly type: 'restart';

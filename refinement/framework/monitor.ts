@@ -74,9 +74,12 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     this.#checker.checkStart(this.#location(host, 'begins'), impl, this.states[host] as State);
   }
 
-  /** Records a packet whose sender is not a host. */
-  observeStranger(src: EndPoint, dst: EndPoint, bytes: Uint8Array): void {
-    this.#system.observeExternalPacket({ src, dst, msg: this.#checker.read(bytes) });
+  /** Records a packet whose sender is not a host, or with `mayImpersonate`, one that the checker has made up. */
+  observeStranger(src: EndPoint, dst: EndPoint, bytes: Uint8Array, mayImpersonate = false): void {
+    this.#system.observeExternalPacket(
+      { src, dst, msg: this.#checker.read(bytes) },
+      mayImpersonate,
+    );
   }
 
   /** Checks that a frame on a stream carries `payload`, and nothing else (B0). */

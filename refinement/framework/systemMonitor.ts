@@ -287,8 +287,12 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     if (isLast) this.#proof = undefined;
   }
 
-  /** Records and checks a packet sent by a client. */
-  observeExternalPacket(packet: Packet<Message>): void {
+  /** Records and checks a packet sent by a client. With `mayImpersonate`, one under a host's name is only recorded. */
+  observeExternalPacket(packet: Packet<Message>, mayImpersonate = false): void {
+    if (mayImpersonate && this.#indexOf.has(packet.src)) {
+      this.#sent.add(this.#keys.of(packet));
+      return;
+    }
     this.#actor = packet.src;
     this.#action = 'sends';
     this.#assertB4(

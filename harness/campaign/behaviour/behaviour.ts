@@ -198,7 +198,11 @@ function createBehaviours<State, Message, Ghost, Spec, Payload, P extends SimPac
     run: (plan, options = {}) => {
       const simulate = (run: BehaviourRun<Payload, P>): BehaviourOutcome => run.simulate(plan);
       const isObserved = Boolean(
-        level === 'protocol' || options.schedule || options.record || options.transcript,
+        level === 'protocol'
+          || plan.counting
+          || options.schedule
+          || options.record
+          || options.transcript,
       );
       const outcome = perform(options, simulate, isObserved);
       if (isObserved || outcome.violation === undefined) return outcome;

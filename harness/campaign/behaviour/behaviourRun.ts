@@ -13,6 +13,7 @@ import { BehaviourRecorder } from '../../record/behaviourRecorder.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
+import { violationAfterLeaps } from '../../simulator/faults/leaps.ts';
 import type { HealPlan, Plan } from '../../simulator/faults/plan.ts';
 import type { StateCoverage } from '../../simulator/goals/stateCoverage.ts';
 import type { LivenessResult } from '../../simulator/liveness.ts';
@@ -120,13 +121,13 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       if (start) simulation.continueFrom(start.clocks, replayStart(this.#world, start));
       simulation.run();
     });
-    const { faults, livenessResult, endedAfter } = simulation;
+    const { faults, livenessResult, endedAfter, counters } = simulation;
     const end =
       violation && !hasStarted
         ? violatedFromArbitraryState(violation)
         : endOf(violation, livenessResult, endedAfter);
     const ruledOut = simulation.traffic.ruledOut().filter((fault) => faults[fault] === 0);
-    return { ...this.#outcome(end, faults), ruledOut };
+    return { ...this.#outcome(end, faults), ruledOut, ...(counters && { counters }) };
   }
 
   replay(schedule: Schedule): BehaviourOutcome {
@@ -153,8 +154,12 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
     return this.#outcome(endOf(violation), emptyFaultCounts());
   }
 
-  /** Returns the violation that `run` throws, if any. Throws `AttemptTimeoutError` if the run needs more time. */
+  /** Returns the violation that `run` throws, if it counts. Throws `AttemptTimeoutError` if the run needs more time. */
   #catchViolation(run: () => void): BoundaryViolation | undefined {
+    return violationAfterLeaps(this.#runWithTimeout(run), this.#world.raises);
+  }
+
+  #runWithTimeout(run: () => void): BoundaryViolation | undefined {
     const { stepTimeoutMs } = this.#options;
     if (stepTimeoutMs === undefined) return catchViolation(run);
     const attempts = this.#attempts ?? new TimedAttempts(stepTimeoutMs);

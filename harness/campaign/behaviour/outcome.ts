@@ -9,6 +9,7 @@ import type { Boundary, BoundaryViolation } from '../../../refinement/framework/
 import type { BehaviourRecord } from '../../record/record.ts';
 import type { TranscriptStep } from '../../record/transcript.ts';
 import type { HistoryCheckStats } from '../../simulator/clients/historyRecorder.ts';
+import type { Counter } from '../../simulator/faults/counters.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
 import type { LivenessResult } from '../../simulator/liveness.ts';
 import type { Occasions, Waiver } from '../../simulator/waivers.ts';
@@ -65,6 +66,8 @@ export interface BehaviourCounts {
   readonly faults: FaultCounts;
   /** Faults that could not occur, because they need packets that were never sent. */
   readonly ruledOut?: readonly string[];
+  /** The counters of the counting phase, if there was one. */
+  readonly counters?: readonly Counter[];
   /** Whether each coverage goal was met. */
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The checks that were skipped. */

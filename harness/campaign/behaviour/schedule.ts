@@ -12,7 +12,7 @@
  *     restart, fault      a host crashes and restarts, perhaps with a fault of its machine
  *     disk                a host's disk completes its next operation
  *     heal                the faults of machines and connections end
- *     from, to, says      a client or stranger sends a message
+ *     from, to, says      a client or stranger sends a message, or a leap raises a counter
  *     from, to, repeats   a stranger replays a packet
  */
 
@@ -61,7 +61,13 @@ export const scheduledEvent = z.union([
   /** Ends the machine and connection faults of implementation hosts. */
   z.strictObject({ heal: z.literal('machines') }),
   /** A client or stranger sends a message, as a record or as bytes in hexadecimal. */
-  z.strictObject({ from: z.string(), to: z.string(), says: z.unknown() }),
+  z.strictObject({
+    from: z.string(),
+    to: z.string(),
+    says: z.unknown(),
+    /** Set if the message's `field` was raised `to` a number near `limit`. The sender may then be a host. */
+    raise: z.strictObject({ field: z.string(), to: z.int(), limit: z.int() }).optional(),
+  }),
   /** A stranger replays a packet that `src` has sent to `dst`. */
   z.strictObject({
     from: z.string(),
@@ -100,7 +106,9 @@ export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
   switch (event.type) {
     case 'send': {
       const { src: from, dst: to, msg } = event.packet;
-      if (event.repeats === undefined) return { from, to, says: world.write(msg) };
+      const { raise } = event;
+      if (event.repeats === undefined)
+        return { from, to, says: world.write(msg), ...(raise && { raise }) };
       const { src, dst } = event.repeats;
       return { from, to, repeats: { src, dst, back: backOf(event.repeats) } };
     }
@@ -225,7 +233,7 @@ class Replayer<Payload, P extends SimPacket<Payload>> {
     } else if ('says' in event) {
       const payload = world.read(event.says);
       if (this.#asWritten || world.maySend(event.from, payload))
-        this.#post(world.send(event.from, event.to, payload));
+        this.#post(world.send(event.from, event.to, payload, event.raise));
     } else if ('repeats' in event) {
       const { src, dst, back } = event.repeats;
       const original = this.#channel(src, dst).at(-1 - back);

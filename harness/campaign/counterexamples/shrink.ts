@@ -34,6 +34,11 @@ import {
  * so that the result does not depend on the machine's load.
  */
 const EVENT_BUDGET = 1_000_000;
+/**
+ * After a counting phase, a replay of more events than this costs more of the budget, in proportion. Its states are
+ * large, and most of its events are needed for counting.
+ */
+const CHEAP_EVENTS = 100;
 /** Up to this many events, every window and every pair is tried. The cost of that is cubic in the number of events. */
 const MAX_EXHAUSTIVE_EVENTS = 24;
 /** Up to this many events, rewrites are tried, at a quadratic cost. Above it, shrinking ends early. */
@@ -99,12 +104,14 @@ export function shrinkAll(
   const shrinker = new Shrinker(service.behaviours(config), schedule, signal, onProgress);
   const { violation } = shrinker.best.outcome;
   if (violation === undefined) return { ...shrinker.best, config };
+  if (plan?.counting) shrinker.cheapEvents = CHEAP_EVENTS;
   const wanted = violation.clause === target.clause ? target : violation;
   const isLiveness = wanted.boundary === 'liveness';
   let simple = config;
   let round = 0;
   for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
     shrinker.accepts = (found) => matches(found, wanted);
+    shrinker.cutBeforeLeap();
     // Round 0 may simplify the configuration only coarsely, so a second round always follows.
     for (let before = Number.POSITIVE_INFINITY; shrinker.size < before || round < 2; round++) {
       before = shrinker.size;
@@ -189,6 +196,7 @@ class Shrinker {
   best: ShrinkResult;
   /** Decides whether an attempt's violation is the one being shrunk. `shrinkAll` relaxes it between its phases. */
   accepts: (found: ShrinkTarget) => boolean = () => true;
+  cheapEvents = Number.POSITIVE_INFINITY;
   #behaviours: Behaviours;
   #events: EventList;
   readonly #signal: Signal | undefined;
@@ -243,6 +251,18 @@ class Shrinker {
     this.#cutFinely();
     for (let index = 0; index < this.size; index++) {
       this.#tryIf(withPreviousClock(this.#events.all, index));
+    }
+  }
+
+  /** Tries to begin with the last leap that is needed, because a raised packet depends on no earlier event. */
+  cutBeforeLeap(): void {
+    const limits = this.#events.all.map((event) =>
+      'raise' in event ? event.raise?.limit : undefined,
+    );
+    for (const limit of new Set(limits.toReversed())) {
+      const first = limits.indexOf(limit);
+      if (limit !== undefined && this.#try(this.#events.filter((_, index) => index >= first)))
+        return;
     }
   }
 
@@ -417,7 +437,8 @@ class Shrinker {
 
   #replay(schedule: Schedule, options: BehaviourRunOptions): BehaviourOutcome {
     const outcome = this.#behaviours.replay(schedule, { ...options, schedule: true });
-    this.#budget -= schedule.events.length + outcome.seen.steps;
+    const { length } = schedule.events;
+    this.#budget -= (length + outcome.seen.steps) * Math.max(1, length / this.cheapEvents);
     return outcome;
   }
 

@@ -69,6 +69,8 @@ export interface CampaignTally extends Coverage {
   aimed?: AimCounts;
   /** Only for described systems. No other field includes the steps of deep searches. */
   deep?: DeepTally;
+  /** The largest value of each counter in long behaviours and after leaps. No other field includes those behaviours. */
+  largest?: Readonly<Record<string, number>>;
 }
 
 export interface DeepTally {

@@ -14,4 +14,6 @@ export interface SimulatedClient<Payload> {
   act(now: number): readonly Packet<Payload>[];
   /** Called with each packet that arrives from a host. */
   hear(packet: Packet<Payload>, now: number): void;
+  /** Makes the id of the next request at least `id`. */
+  skipTo?(id: number): void;
 }

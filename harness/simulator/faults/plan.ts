@@ -8,6 +8,13 @@ import { z } from '../../../impl/zod.ts';
 import type { Random } from '../random.ts';
 import { faultPlan } from './faults.ts';
 
+const counter = z.strictObject({
+  field: z.string(),
+  reached: z.int(),
+  stepsPerIncrement: z.int().min(0),
+  isSentToHosts: z.boolean(),
+});
+
 /** The seed, length and fault rates of the fault phase. */
 export const plan = z.strictObject({
   seed: z.int(),
@@ -16,6 +23,13 @@ export const plan = z.strictObject({
   /** If set, the network heals early after this many consecutive steps without useful work. */
   maxIdleSteps: z.int().min(1).optional(),
   faults: faultPlan,
+  /** A phase before those steps, in which counters grow by themselves or by `leaps`. If `isCalm`, it has no faults. */
+  counting: z
+    .union([
+      z.strictObject({ isCalm: z.boolean(), maxSteps: z.int().min(0).max(100_000_000) }),
+      z.strictObject({ isCalm: z.boolean(), leaps: counter }),
+    ])
+    .optional(),
 });
 export type Plan = Readonly<z.infer<typeof plan>>;
 
@@ -26,6 +40,8 @@ export const healPlan = z.strictObject({
   clocks: z.array(z.number()).readonly(),
   /** The indices of the hosts that stay silent. */
   silent: z.array(z.int().min(0)).readonly(),
+  /** Multiplies the deadline of the liveness check. */
+  deadlineFactor: z.int().min(1).optional(),
 });
 export type HealPlan = Readonly<z.infer<typeof healPlan>>;
 

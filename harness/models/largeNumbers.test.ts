@@ -1,0 +1,187 @@
+import { describe, expect, it } from 'vitest';
+import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import { runBatch } from '../campaign/batch.ts';
+import { parseFailure } from '../campaign/behaviour/failure.ts';
+import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
+import { formatLargest } from '../campaign/largeNumbers.ts';
+import { defineMessages, defineSystem } from './defineSystem.ts';
+import { campaignAt, type System } from './system.ts';
+
+const messages = defineMessages({ term: { term: 'number' } });
+
+interface Variant {
+  /** The term that follows, in the description and the implementation. */
+  next?(term: number): number;
+  /** What the implementation keeps of a new term. */
+  store?(term: number, before: number): number;
+  /** An invariant. */
+  readonly max?: number;
+  /** Whether hosts keep a character for each term. */
+  readonly hasHistory?: boolean;
+}
+
+/** Hosts increment a term, and adopt larger ones. */
+function terms({
+  next = (term) => term + 1,
+  store = (term) => term,
+  max = Number.POSITIVE_INFINITY,
+  hasHistory = false,
+}: Variant) {
+  const stateIn = (term: number) => ({ term, history: hasHistory ? '.'.repeat(term) : '' });
+  return defineSystem({
+    name: 'terms',
+    hosts: 2,
+    messages,
+    initial: ({ set }) => {
+      set('timeout', 50);
+      return stateIn(0);
+    },
+    timers: {
+      timeout({ state, others, set, send, update }) {
+        set('timeout', 50);
+        update(stateIn(next(state.term)));
+        send(others, { type: 'term', term: next(state.term) });
+      },
+    },
+    on: {
+      term: ({ state, message, update }) => update(stateIn(Math.max(state.term, message.term))),
+    },
+    invariants: {
+      'terms are bounded': ({ hosts }) => hosts.every(({ state }) => state.term <= max),
+    },
+    implementation: {
+      create: ({ next: peer }) => ({
+        term: 0,
+        start: (world) => world.set('timeout', 50),
+        timer(_, world) {
+          world.set('timeout', 50);
+          this.term = store(next(this.term), this.term);
+          world.send(peer, encode(messages, { type: 'term', term: this.term }));
+        },
+        receive(_, bytes) {
+          const term = decode(messages, bytes)?.term ?? 0;
+          if (term > this.term) this.term = store(term, this.term);
+        },
+      }),
+      state: ({ term }) => stateIn(term),
+    },
+  });
+}
+
+const calls = defineMessages({ call: { id: 'number' }, done: { id: 'number' } });
+
+/** A server that answers requests. With `isStrict`, it relies on ids that count from 1. */
+const server = (store: (id: number) => number, isStrict = false) =>
+  defineSystem({
+    name: 'server',
+    hosts: 1,
+    messages: calls,
+    initial: () => ({ largest: 0, count: 0 }),
+    on: {
+      call({ state, message: { id }, from, send, update }) {
+        if (id > state.largest) update({ largest: id, count: state.count + 1 });
+        send(from, { type: 'done', id });
+      },
+    },
+    invariants: {
+      'no id is skipped': ({ hosts: [{ state }] }) => !isStrict || state.count === state.largest,
+    },
+    clients: {
+      request: ({ id }) => ({ type: 'call', id }),
+      answers: (message, { id }) => message.id === id,
+      machine: { initial: 0, handle: (state, { id }) => ({ state, reply: { type: 'done', id } }) },
+    },
+    implementation: {
+      create: () => ({
+        largest: 0,
+        count: 0,
+        receive(from, bytes, world) {
+          const id = decode(calls, bytes)?.id ?? 0;
+          if (id > this.largest) Object.assign(this, { largest: store(id), count: this.count + 1 });
+          world.send(from, encode(calls, { type: 'done', id }));
+        },
+      }),
+      state: ({ largest, count }) => ({ largest, count }),
+    },
+  });
+
+/** Runs only the long behaviours and leaps of a campaign's first batch. */
+function runLong(system: System) {
+  const { searchDeep: _, ...service } = campaignAt(system, 'impl');
+  const { tally, failure } = runBatch(service, { options: {}, seed: 1, runs: 0, deepSearch: 0 });
+  const saved = failure && parseFailure('file', JSON.parse(JSON.stringify(failure)));
+  return { tally, failure, text: saved && explainFailure(service, saved).text };
+}
+
+describe('an implementation that overflows', () => {
+  it('is refused at 2^8 without a leap', { tags: ['deep'] }, () => {
+    const { text } = runLong(terms({ store: (term) => term & 0xff }));
+    expect(text).toMatch(/expected {2}25[56]\n {4}actual {4}0/);
+    expect(text).not.toContain('raised');
+  });
+
+  it.each([
+    ['65,536', (term: number) => term & 0xffff],
+    ['32,768', (term: number) => Buffer.alloc(2).writeInt16BE(term) && term],
+    ['2,147,483,648', (term: number) => term | 0],
+    ['4,294,967,296', (term: number) => term >>> 0],
+  ])('is refused at %s, in a few events', (limit, store) => {
+    const { failure, text } = runLong(terms({ store }));
+    expect(text).toContain('`term.term` raised to');
+    expect(text).toContain(`The description counts on to ${limit}`);
+    expect(failure?.length).toBeLessThan(10);
+  });
+
+  it("is refused for a client's id in 16 bits", () => {
+    expect(runLong(server((id) => id & 0xffff)).text).toContain('`call.id` raised to 65,53');
+  });
+
+  it('is refused by check()', { tags: ['deep'] }, () => {
+    const system = terms({ store: (term) => term & 0xffff });
+    expect(() => system.check({ seed: 1 })).toThrow(/the implementation overflows.*runs: 300/s);
+  });
+});
+
+describe('a correct implementation', () => {
+  it('is brought beyond 2^32, and the verdict says so', () => {
+    const { tally, text } = runLong(terms({}));
+    expect(text).toBeUndefined();
+    expect(formatLargest(tally)).toEqual([
+      "The implementation's largest counters: `term` 4,294,967,297.",
+    ]);
+  });
+
+  const requireSmallGap = (term: number, before: number): number => {
+    if (term > before + 5_000) throw new RangeError(`${term} is out of range`);
+    return term;
+  };
+  const requireGapIn16Bits = (term: number, before: number): number =>
+    Buffer.alloc(2).writeUInt16BE(term - before) && term;
+  const in16Bits = (term: number): number => term & 0xffff;
+
+  it.each<[string, Variant]>([
+    [
+      'wraps as its description does',
+      { next: (n) => (n === 77 ? 0 : n + 1), store: (n) => n & 0xff },
+    ],
+    ['stops at a bound', { next: (n) => Math.min(n + 1, 50_000), store: in16Bits }],
+    ['stops at a round number', { next: (n) => (n === 10_000 ? n : n + 1), store: in16Bits }],
+    ['has an invariant', { next: (n) => (n === 7_777 ? n : n + 1), store: in16Bits, max: 7_777 }],
+    ['relies on small gaps', { store: requireSmallGap }],
+    ['grows with the counter', { hasHistory: true }],
+  ])('is not refused if it %s', (_, variant) => {
+    const { tally, text } = runLong(terms(variant));
+    expect(text).toBeUndefined();
+    expect(tally.largest?.['term'] ?? 0).toBeLessThan(2 ** 16);
+  });
+
+  it('is not refused if it keeps a gap in 16 bits', () => {
+    expect(runLong(terms({ store: requireGapIn16Bits })).text).toBeUndefined();
+  });
+
+  it('is not refused if its description relies on ids that count from 1', () => {
+    const { tally, text } = runLong(server((id) => id, true));
+    expect(text).toBeUndefined();
+    expect(tally.largest?.['id']).toBeGreaterThan(2 ** 8);
+  });
+});
