@@ -38,6 +38,7 @@ export const QUICK_COMMANDS = new Map<string, LoadCommand>([
   ['rsl-kv-server', loadRslServers],
   ['rsl-counter-server', loadRslServers],
   ['sht-server', () => import('./run/shtServer.ts')],
+  ['check-history', () => import('./results/checkHistory.ts')],
   ['lock-server', () => import('./run/lockServer.ts')],
 ]);
 

@@ -64,7 +64,7 @@ export class CounterCalls implements CallModel<CallRequest> {
       const { f, value } = this.#ops.at(op);
       return { reads: f === 'read', value };
     };
-    const counter = { machine: this, initial: this.#sum(this.initial), meaningOf };
+    const counter = { initial: this.#sum(this.initial), meaningOf };
     return findCounterViolation(table, counter, effort);
   }
 

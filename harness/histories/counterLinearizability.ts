@@ -7,8 +7,6 @@
  */
 import type { OrderViolation } from '../../refinement/framework/linearizability.ts';
 import type { WorkBudget } from '../../refinement/framework/linearizing/contradiction.ts';
-import type { SequentialMachine } from '../../refinement/framework/linearizing/machine.ts';
-import { StateIndex } from '../../refinement/framework/linearizing/stateIndex.ts';
 import { type CallTable, Timeline } from '../../refinement/framework/linearizing/timeline.ts';
 import { UnlinearizedCalls } from '../../refinement/framework/linearizing/unlinearizedCalls.ts';
 
@@ -18,9 +16,8 @@ export interface CounterOp {
   readonly value: number;
 }
 
-/** A counter's state machine, its initial sum, and a decoder for its operations. */
+/** A counter's initial sum, and a decoder for its operations. */
 export interface CounterModel {
-  readonly machine: SequentialMachine;
   readonly initial: number;
   readonly meaningOf: (op: number) => CounterOp;
 }
@@ -145,15 +142,11 @@ class Search {
   #farthest = -1;
   #failingCall = 0;
 
-  constructor(
-    timeline: Timeline,
-    { machine, initial, meaningOf }: CounterModel,
-    budget: WorkBudget,
-  ) {
+  constructor(timeline: Timeline, { initial, meaningOf }: CounterModel, budget: WorkBudget) {
     this.#timeline = timeline;
     this.#meaningOf = meaningOf;
     this.#budget = budget;
-    this.#remaining = new UnlinearizedCalls(timeline, new StateIndex(timeline, machine));
+    this.#remaining = new UnlinearizedCalls(timeline);
     this.#sum = initial;
   }
 
@@ -263,7 +256,8 @@ class Search {
       this.#farthest = limit;
       this.#failingCall = due;
     }
-    const key = `${limit} ${additions} ${reads} ${this.#remaining.used}`;
+    const used = this.#remaining.usedKinds.map((kind) => [kind, this.#remaining.usedOf(kind)]);
+    const key = `${limit} ${additions} ${reads} ${used}`;
     if (this.#seen.has(key)) return false;
     this.#seen.add(key);
     return true;

@@ -9,12 +9,17 @@ import { EncodingError, UserTextDecoder } from '../../impl/support/userText.ts';
 import { InputFile, type InputSource } from '../traces/inputFile.ts';
 import { type EdnFields, EdnParser, IncompleteForm } from './edn.ts';
 
-const CHUNK_BYTES = 1024 * 1024;
+/** Small chunks stay in the processor's cache. They grow with a long form, which is parsed again after each. */
+const MIN_CHUNK_BYTES = 64 * 1024;
+const MAX_CHUNK_BYTES = 1024 * 1024;
+
+/** A map that a chunk cuts costs an exception, so the next chunk is read when this many characters remain. */
+const READ_AHEAD = 512;
 
 /** These bytes determine the format. */
 const PEEKED_BYTES = 1024;
 
-const MAX_FORM_LENGTH = 64 * CHUNK_BYTES;
+const MAX_FORM_LENGTH = 64 * MAX_CHUNK_BYTES;
 
 /** Matches the start of an EDN file. The only JSON that matches is an array. */
 const EDN_START = /^[\s,]*(?:\{[\s,]*:|[;([#])/;
@@ -36,7 +41,7 @@ export function isJepsenHistory(file: InputFile): boolean {
 
 export class EdnFile extends InputFile {
   readonly #decoder = new UserTextDecoder();
-  readonly #chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  readonly #chunk = Buffer.allocUnsafe(MAX_CHUNK_BYTES);
   /** Holds the buffered text. */
   #parser = new EdnParser('');
   /** The offset of the first line break that has not been counted. */
@@ -76,6 +81,14 @@ export class EdnFile extends InputFile {
       throw this.parseError('this is not an operation; it must be a map such as {:type :invoke …}');
     if (fields.length % 2 !== 0) throw this.parseError('this map has a key without a value');
     return fields;
+  }
+
+  /** Advances to the next map, which the caller may read from the parser instead of calling `next`. */
+  protected parserAtNext(): EdnParser {
+    const { text, offset } = this.#parser;
+    if (text.length - offset < READ_AHEAD && !this.#isAtEof) this.#readChunk(offset);
+    this.#skipToForm();
+    return this.#parser;
   }
 
   /** Creates an error for a line, by default that of the latest map. */
@@ -128,7 +141,8 @@ export class EdnFile extends InputFile {
 
   /** Drops the text before `start`, and appends the next chunk. */
   #readChunk(start: number): void {
-    const count = this.readInto(this.#chunk);
+    const size = Math.max(MIN_CHUNK_BYTES, this.#parser.text.length - start);
+    const count = this.readInto(this.#chunk.subarray(0, size));
     this.#isAtEof = count === 0;
     const decoded = this.withUsageErrors(() => {
       if (count > 0) return this.#decoder.decode(this.#chunk.subarray(0, count));

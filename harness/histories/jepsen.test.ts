@@ -14,8 +14,8 @@ import {
   GROWING_LIST_WORKLOAD,
   REGISTER_WORKLOAD,
 } from '../dev/testing/checkers/toyStateMachines.ts';
-import { checkHistoriesOf } from './checkHistories.ts';
-import type { JepsenOptions } from './jepsen.ts';
+import { checkHistories } from './checkHistories.ts';
+import { type JepsenOptions, JepsenReader } from './jepsen.ts';
 import { describeReport, verdictOf } from './report.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'jepsen-'));
@@ -24,7 +24,8 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function check(content: string, options?: JepsenOptions) {
   const path = join(folder, 'history');
   writeFileSync(path, content);
-  return checkHistoriesOf({}, [path], options);
+  const reader = JepsenReader.open(path, options);
+  return checkHistories({ readers: [reader], model: reader.model }, options);
 }
 
 /** Expands lines of the form `process type f value` to EDN, with optional extra fields per line. */

@@ -13,7 +13,6 @@
  * A value that the client does not know at invocation is nil, and the completion supplies it.
  */
 
-import { match } from 'ts-pattern';
 import { UsageError } from '../../impl/support/usageError.ts';
 import type { CallModel, HistoryCall } from '../../refinement/framework/linearizability.ts';
 import { FileReader, readerOf } from '../traces/fileReader.ts';
@@ -21,8 +20,8 @@ import type { InputSource } from '../traces/inputFile.ts';
 import type { CallRequest } from './callRequest.ts';
 import { CounterCalls } from './counterCalls.ts';
 import { EdnParser, type EdnValue, EMPTY_STRING, NIL, textOf } from './edn.ts';
-import { FUNCTIONS, type JepsenOperation, OperationFile } from './jepsenOperations.ts';
-import { isInNanoseconds, type OperationTime, shownTime } from './jepsenTime.ts';
+import { type JepsenOperation, OperationFile } from './jepsenOperations.ts';
+import { compareTimes, isInNanoseconds, type OperationTime, shownTime } from './jepsenTime.ts';
 import { OperationOrder } from './operationOrder.ts';
 import { RegisterCalls } from './registerCalls.ts';
 import { VersionedRegisterCalls } from './versionedRegisterCalls.ts';
@@ -54,18 +53,18 @@ interface ValueLayout {
  *     read  nil         [nil nil]         [key nil]         [key [nil nil]]
  *     cas   [old new]   [nil [old new]]   [key [old new]]   [key [nil [old new]]]
  */
-function inferLayout({ type, f, key, value }: JepsenOperation): ValueLayout {
-  const isCounter = FUNCTIONS.get(f) === 'read' ? undefined : f === ':add';
+function inferLayout({ type, kind, key, value }: JepsenOperation): ValueLayout {
+  const isCounter = kind === 'read' ? undefined : kind === 'add';
   if (key !== undefined) return { isCounter, hasKeys: false, hasVersions: false };
   if (type !== ':invoke') return { isCounter };
-  const isCas = FUNCTIONS.get(f) === 'cas';
+  const isCas = kind === 'cas';
   /** True if the pair is a still unknown (nil) version followed by the request's argument. */
   const isVersioned = (pair: Pair): boolean =>
     pair[0] === NIL && (isCas ? parsePair(pair[1]) !== undefined : pair[1] === NIL);
   const pair = parsePair(value);
   if (isCas && value === NIL) return { isCounter };
   if (pair === undefined) return { isCounter, hasKeys: false, hasVersions: false };
-  if (!isCas && FUNCTIONS.get(f) !== 'read') return { isCounter };
+  if (!isCas && kind !== 'read') return { isCounter };
   if (isVersioned(pair)) return { isCounter, hasKeys: false, hasVersions: true };
   const inner = parsePair(pair[1]);
   return {
@@ -84,6 +83,12 @@ function layoutOfWrites(operations: readonly JepsenOperation[]): Partial<ValueLa
   return { hasVersions: pairs.every((pair) => pair && parsePair(pair[1])?.[0] === NIL) };
 }
 
+function serviceName(isCounter: boolean, hasKeys: boolean, hasKeyField: boolean): string {
+  if (isCounter) return hasKeys || hasKeyField ? 'counters' : 'a counter';
+  if (hasKeyField) return 'a key-value store';
+  return hasKeys ? 'registers' : 'a register';
+}
+
 /** The decoded key, version and value of an operation. */
 interface Payload {
   readonly key: string | undefined;
@@ -93,9 +98,13 @@ interface Payload {
 
 type JepsenCall = HistoryCall<CallRequest>;
 
-interface OpenCall {
-  readonly invocation: JepsenOperation;
-  readonly invoked: number;
+/** A client, and its pending call if it has one. */
+interface Process {
+  readonly client: string;
+  invocation: JepsenOperation | undefined;
+  invoked: number;
+  /** The number of invocations before that call's. */
+  rank: number;
 }
 
 /** Facts about a Jepsen history that the file itself does not contain. */
@@ -118,7 +127,10 @@ export class JepsenReader extends FileReader<OperationFile> {
   readonly #isCounter: boolean;
   readonly #hasKeys: boolean;
   readonly #hasVersions: boolean;
-  readonly #open = new Map<string, OpenCall>();
+  readonly #processes = new Map<string, Process>();
+  #invocations = 0;
+  /** At the end of the file, the processes with a pending call, latest first. */
+  #unfinished: Process[] | undefined;
   /** Undefined unless times are in nanoseconds. */
   readonly #firstTime: OperationTime | undefined;
   #lastTime: OperationTime | undefined;
@@ -164,24 +176,18 @@ export class JepsenReader extends FileReader<OperationFile> {
     // If still undecided, all writes were invoked with pairs, which are taken to be `[key value]`.
     this.#hasKeys = hasKeys ?? true;
     this.#hasVersions = !isCounter && (hasVersions ?? false);
-    const service = match({ isCounter, isKeyed: this.#hasKeys || Boolean(first.key) })
-      .with({ isCounter: true, isKeyed: true }, () => 'counters')
-      .with({ isCounter: true, isKeyed: false }, () => 'a counter')
-      .with({ isKeyed: true }, () => (first.key === undefined ? 'registers' : 'a key-value store'))
-      .with({ isKeyed: false }, () => 'a register')
-      .exhaustive();
+    const service = serviceName(isCounter, this.#hasKeys, first.key !== undefined);
     this.header = { service, clock: undefined };
-    this.#firstTime = first.time && isInNanoseconds(first.time) ? first.time : undefined;
+    this.#firstTime =
+      first.time !== undefined && isInNanoseconds(first.time) ? first.time : undefined;
     this.unit = this.#firstTime === undefined ? 'events' : 'nanoseconds';
     // Without `initial`, the values of a key-value store (with `:key`) start as "", and other models use their default.
     const value =
       initial === undefined ? first.key && EMPTY_STRING : parseInitialValue(initial, isCounter);
     if (isCounter && initial !== undefined) this.#maxSum = Math.abs(Number(value));
-    this.model = match({ isCounter, hasVersions: this.#hasVersions })
-      .with({ isCounter: true }, () => new CounterCalls(initial && value, ignoreNilReads))
-      .with({ hasVersions: true }, () => new VersionedRegisterCalls(value, ignoreNilReads))
-      .with({ hasVersions: false }, () => new RegisterCalls(value, ignoreNilReads))
-      .exhaustive();
+    if (isCounter) this.model = new CounterCalls(initial && value, ignoreNilReads);
+    else if (this.#hasVersions) this.model = new VersionedRegisterCalls(value, ignoreNilReads);
+    else this.model = new RegisterCalls(value, ignoreNilReads);
   }
 
   /**
@@ -203,11 +209,11 @@ export class JepsenReader extends FileReader<OperationFile> {
       const call = this.#process(operation);
       if (call !== undefined) return call;
     }
-    const [open] = this.#open;
-    if (open === undefined) return undefined;
-    const [process, unfinished] = open;
-    this.#open.delete(process);
-    return this.#callOf(unfinished);
+    this.#unfinished ??= [...this.#processes.values()]
+      .filter(({ invocation }) => invocation !== undefined)
+      .sort((a, b) => b.rank - a.rank);
+    const open = this.#unfinished.pop();
+    return open?.invocation && this.#callOf(open, open.invocation);
   }
 
   #read(): JepsenOperation | undefined {
@@ -218,9 +224,10 @@ export class JepsenReader extends FileReader<OperationFile> {
   #process(operation: JepsenOperation): JepsenCall | undefined {
     const { type, process, time, line } = operation;
     this.#advanceTo(time);
-    const open = this.#open.get(process);
+    const open = this.#processOf(process);
+    const { invocation } = open;
     if (type === ':invoke') {
-      if (open !== undefined) {
+      if (invocation !== undefined) {
         throw this.file.parseError(
           `process ${process} invokes while its previous call is pending`,
           line,
@@ -228,17 +235,28 @@ export class JepsenReader extends FileReader<OperationFile> {
       }
       this.#requireSupported(operation);
       this.#start ??= this.#now;
-      this.#open.set(process, { invocation: operation, invoked: this.#elapsed });
+      open.invocation = operation;
+      open.invoked = this.#elapsed;
+      open.rank = this.#invocations++;
       return undefined;
     }
-    if (open === undefined) {
+    if (invocation === undefined) {
       throw this.file.parseError(`process ${process} has no call to complete`, line);
     }
-    this.#open.delete(process);
-    if (type !== ':info' && FUNCTIONS.get(operation.f) !== FUNCTIONS.get(open.invocation.f))
-      throw this.#mismatch(operation, `has invoked ${open.invocation.f}, not ${operation.f}`);
+    open.invocation = undefined;
+    if (type !== ':info' && operation.kind !== invocation.kind)
+      throw this.#mismatch(operation, `has invoked ${invocation.f}, not ${operation.f}`);
     if (type === ':fail') return undefined;
-    return this.#callOf(open, type === ':ok' ? operation : undefined);
+    return this.#callOf(open, invocation, type === ':ok' ? operation : undefined);
+  }
+
+  #processOf(name: string): Process {
+    let process = this.#processes.get(name);
+    if (process === undefined) {
+      process = { client: `process ${name}`, invocation: undefined, invoked: 0, rank: 0 };
+      this.#processes.set(name, process);
+    }
+    return process;
   }
 
   #mismatch({ process, line }: JepsenOperation, problem: string): UsageError {
@@ -254,14 +272,17 @@ export class JepsenReader extends FileReader<OperationFile> {
 
   /** If the order is known, no two events get the same time. */
   #advanceTo(time: OperationTime | undefined): void {
-    if (this.#order.isByTime && time?.scaled === this.#lastTime?.scaled) return;
+    const first = this.#firstTime;
+    const last = this.#lastTime;
     this.#lastTime = time;
-    const shown = time && this.#firstTime ? shownTime(time, this.#firstTime) : 0;
+    const isTimed = time !== undefined;
+    if (this.#order.isByTime && isTimed && last !== undefined && compareTimes(time, last) === 0)
+      return;
+    const shown = isTimed && first !== undefined ? shownTime(time, first) : 0;
     this.#now = Math.max(shown, this.#now + 1);
   }
 
-  #requireSupported({ f, line }: JepsenOperation): void {
-    const kind = FUNCTIONS.get(f);
+  #requireSupported({ f, kind, line }: JepsenOperation): void {
     if (kind === 'append' && this.#hasVersions)
       throw this.file.parseError(`${f} is not supported for registers with versions`, line);
     if (kind !== undefined && (kind === 'read' || this.#isCounter === (kind === 'add'))) return;
@@ -272,12 +293,16 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   /** Builds a call. Without `completion`, its outcome is unknown. */
-  #callOf({ invocation, invoked }: OpenCall, completion?: JepsenOperation): JepsenCall {
+  #callOf(
+    { client, invoked }: Process,
+    invocation: JepsenOperation,
+    completion?: JepsenOperation,
+  ): JepsenCall {
     const payload = this.#payloadOf(invocation);
     const answer = completion && this.#completedPayload(completion, payload);
     const version = completion && answer && this.#versionOf(answer, completion.line);
     return {
-      client: `process ${invocation.process}`,
+      client,
       invoked,
       completed: completion && this.#elapsed,
       request: this.#requestOf(invocation, answer ?? payload, version),
@@ -286,11 +311,10 @@ export class JepsenReader extends FileReader<OperationFile> {
   }
 
   #requestOf(
-    { f, line }: JepsenOperation,
+    { kind = 'read', line }: JepsenOperation,
     { key, value }: Payload,
     version: number | undefined,
   ): CallRequest {
-    const kind = FUNCTIONS.get(f) as CallRequest['f'];
     const values = kind === 'read' ? [] : kind === 'cas' ? parsePair(value) : [value];
     if (values === undefined) {
       throw this.file.parseError(
@@ -311,8 +335,8 @@ export class JepsenReader extends FileReader<OperationFile> {
     return version === NIL ? undefined : this.#integerOf(version, 'versions', line);
   }
 
-  #replyOf({ f, line }: JepsenOperation, { value }: Payload): string {
-    if (FUNCTIONS.get(f) !== 'read') return 'ok';
+  #replyOf({ kind, line }: JepsenOperation, { value }: Payload): string {
+    if (kind !== 'read') return 'ok';
     if (value === NIL) this.#nilReads++;
     else if (this.#isCounter) this.#integerOf(value, 'counter values', line);
     return textOf(value);
@@ -328,7 +352,7 @@ export class JepsenReader extends FileReader<OperationFile> {
 
   /** Merges a completion's payload with that of its invocation, which normally has the written value already. */
   #completedPayload(operation: JepsenOperation, request: Payload): Payload {
-    const isRead = FUNCTIONS.get(operation.f) === 'read';
+    const isRead = operation.kind === 'read';
     const isKnown = !isRead && request.value !== NIL;
     const key = operation.key ?? (this.#hasKeys ? parsePair(operation.value)?.[0] : undefined);
     if (key !== undefined && key !== NIL && textOf(key) !== request.key)

@@ -11,6 +11,12 @@ import type { CallRequest } from './callRequest.ts';
 import { type EdnFields, type EdnValue, NIL, textOf } from './edn.ts';
 import { EdnFile } from './ednFile.ts';
 import { type OperationTime, parseTime } from './jepsenTime.ts';
+import {
+  type FieldName,
+  type KnownFields,
+  noFields,
+  OperationTemplate,
+} from './operationTemplate.ts';
 
 const TYPES = [':invoke', ':ok', ':fail', ':info'] as const;
 
@@ -19,6 +25,8 @@ export interface JepsenOperation {
   readonly process: string;
   /** The function called, such as `:write`. */
   readonly f: string;
+  /** What that function does, if it is supported. */
+  readonly kind: CallRequest['f'] | undefined;
   readonly value: EdnValue;
   /** The `:key` field, if present. */
   readonly key: string | undefined;
@@ -30,7 +38,7 @@ export interface JepsenOperation {
   readonly line: number;
 }
 
-export const FUNCTIONS: ReadonlyMap<string, CallRequest['f']> = new Map([
+const FUNCTIONS: ReadonlyMap<string, CallRequest['f']> = new Map([
   [':read', 'read'],
   [':get', 'read'],
   [':write', 'write'],
@@ -43,20 +51,22 @@ export const FUNCTIONS: ReadonlyMap<string, CallRequest['f']> = new Map([
 /** Maps the spellings of each keyword to a result. JSON has a string, with or without the colon. */
 const bySpelling = <Keyword extends string, Result>(
   keywords: readonly Keyword[],
-  resultOf: (keyword: Keyword, index: number) => Result,
+  resultOf: (keyword: Keyword) => Result,
 ): ReadonlyMap<unknown, Result> =>
   new Map(
-    keywords.flatMap((keyword, index) =>
+    keywords.flatMap((keyword) =>
       [keyword, `"${keyword}"`, `"${keyword.slice(1)}"`].map(
-        (spelling) => [spelling, resultOf(keyword, index)] as const,
+        (spelling) => [spelling, resultOf(keyword)] as const,
       ),
     ),
   );
 
-const FIELDS = [':process', ':type', ':f', ':value', ':key', ':time', ':index'];
-const FIELD_INDICES = bySpelling(FIELDS, (_, index) => index);
+const FIELD_NAMES = bySpelling(
+  Object.keys(noFields()).map((name) => `:${name}`),
+  (keyword) => keyword.slice(1) as FieldName,
+);
 const TYPE_KEYWORDS = bySpelling(TYPES, (type) => type);
-const FUNCTION_KEYWORDS = bySpelling([...FUNCTIONS.keys()], (f) => f);
+const FUNCTION_KEYWORDS = bySpelling([...FUNCTIONS.keys()], (f) => ({ f, kind: FUNCTIONS.get(f) }));
 const NEMESIS = bySpelling([':nemesis'], () => true);
 
 /** Other fault-injecting processes are named by keywords too, but so may clients be. */
@@ -67,14 +77,24 @@ const isMissing = (form: string): boolean => form === NIL || form === '-1';
 
 type Field = EdnFields[number] | undefined;
 
+/** An operation that fits no template is tried against all of them. */
+const MAX_TEMPLATES = 8;
+
+/** Templates are derived from this many operations that fit none. */
+const MAX_SAMPLES = 1_000;
+
 export class OperationFile extends EdnFile {
   #position = -1;
+  #parsed = 0;
+  readonly #templates: OperationTemplate[] = [];
+  /** The lists of keys for which a template was tried. */
+  readonly #layouts = new Set<string>();
 
   /** Returns the next client operation. Throws a UsageError on a malformed one. */
   nextOperation(): JepsenOperation | undefined {
-    for (let fields = this.next(); fields !== undefined; fields = this.next()) {
+    for (let fields = this.#nextKnown(); fields !== undefined; fields = this.#nextKnown()) {
       this.#position++;
-      const [processField, typeField, fField, value, key, time, indexField] = this.#known(fields);
+      const { process: processField, type: typeField, f: fField, value, key, time } = fields;
       const process = this.#text(processField);
       if (process === undefined) throw this.parseError('an operation must have a :process');
       const clientFunction = FUNCTION_KEYWORDS.get(fField);
@@ -82,17 +102,18 @@ export class OperationFile extends EdnFile {
       const type = TYPE_KEYWORDS.get(typeField);
       if (type === undefined)
         throw this.parseError(`the :type of an operation must be one of ${TYPES.join(', ')}`);
-      const f = clientFunction ?? this.#text(fField)?.replace(/^":?(.*)"$/, ':$1');
+      const f = clientFunction?.f ?? this.#text(fField)?.replace(/^":?(.*)"$/, ':$1');
       if (f === undefined) {
         throw this.parseError(
           'an operation must have an :f, such as :read; transactions are not checked',
         );
       }
-      const index = this.#indexOf(this.#text(indexField));
+      const index = this.#indexOf(this.#text(fields.index));
       return {
         type,
         process: unquoted(process),
         f,
+        kind: clientFunction === undefined ? FUNCTIONS.get(f) : clientFunction.kind,
         value: this.#valid(value) ?? NIL,
         key: this.#text(key),
         time: this.#timeOf(this.#text(time), index),
@@ -104,17 +125,36 @@ export class OperationFile extends EdnFile {
     return undefined;
   }
 
-  /** Returns the values of {@link FIELDS}, in that order. */
-  #known(fields: EdnFields): readonly Field[] {
-    const values = new Array<Field>(FIELDS.length);
-    for (let at = 0; at < fields.length; at += 2) {
-      const index = FIELD_INDICES.get(fields[at]);
-      if (index === undefined) continue;
-      if (values[index] !== undefined)
-        throw this.parseError(`this operation has more than one ${FIELDS[index]}`);
-      values[index] = fields[at + 1];
+  #nextKnown(): KnownFields<Field> | undefined {
+    const parser = this.parserAtNext();
+    for (let at = 0; at < this.#templates.length; at++) {
+      const known = this.#templates[at]?.read(parser);
+      if (known !== undefined) return known;
     }
-    return values;
+    const fields = this.next();
+    return fields && this.#known(fields);
+  }
+
+  #known(fields: EdnFields): KnownFields<Field> {
+    const known = noFields<Field>();
+    for (let at = 0; at < fields.length; at += 2) {
+      const name = FIELD_NAMES.get(fields[at]);
+      if (name === undefined) continue;
+      if (known[name] !== undefined)
+        throw this.parseError(`this operation has more than one :${name}`);
+      known[name] = fields[at + 1];
+    }
+    this.#addTemplate(fields);
+    return known;
+  }
+
+  #addTemplate(fields: EdnFields): void {
+    if (this.#layouts.size === MAX_TEMPLATES || ++this.#parsed > MAX_SAMPLES) return;
+    const layout = fields.filter((_, index) => index % 2 === 0).join();
+    if (this.#layouts.has(layout)) return;
+    this.#layouts.add(layout);
+    const template = OperationTemplate.of(fields, (key) => FIELD_NAMES.get(key));
+    if (template !== undefined) this.#templates.push(template);
   }
 
   #valid(field: Field): EdnValue | undefined {
@@ -123,6 +163,7 @@ export class OperationFile extends EdnFile {
   }
 
   #text(field: Field): string | undefined {
+    if (typeof field !== 'object') return field;
     const value = this.#valid(field);
     return value && textOf(value);
   }

@@ -9,7 +9,7 @@
  * Jepsen is streamed, as is one without indices and times; any other is read into memory.
  */
 import type { JepsenOperation, OperationFile } from './jepsenOperations.ts';
-import type { OperationTime } from './jepsenTime.ts';
+import { compareTimes, kindOf, type OperationTime } from './jepsenTime.ts';
 
 type TimedOperation = JepsenOperation & { readonly time: OperationTime };
 
@@ -24,8 +24,7 @@ const isInPlace = ({ index, place }: JepsenOperation): boolean => index === plac
 const hasOnlyLine = ({ index, time }: JepsenOperation): boolean =>
   index === undefined && time === undefined;
 
-const compareTimes = (a: TimedOperation, b: TimedOperation): number =>
-  Number(a.time.scaled - b.time.scaled);
+const byTime = (a: TimedOperation, b: TimedOperation): number => compareTimes(a.time, b.time);
 
 export class OperationOrder {
   readonly #file: OperationFile;
@@ -68,8 +67,7 @@ export class OperationOrder {
     const indices = all.flatMap(({ index }) => index ?? []);
     // A streamed operation without an index has no time either, so it is rejected there.
     if (indices.length === 0) return this.#sortByTime(all);
-    const isInOrder =
-      isSorted(indices, (a, b) => a - b) && isSorted(all.filter(isTimed), compareTimes);
+    const isInOrder = isSorted(indices, (a, b) => a - b) && isSorted(all.filter(isTimed), byTime);
     if (isInOrder) return operations;
     throw this.#file.parseError(
       'this operation has no :index, and the others are out of order; add an :index to every operation',
@@ -99,9 +97,9 @@ export class OperationOrder {
     if (first === undefined) return operations;
     const timed = this.#withCheckedTimes(operations, first);
     // If the times agree with the lines, those also order the operations with equal times.
-    if (isSorted(operations.filter(isTimed), compareTimes)) return operations;
+    if (isSorted(operations.filter(isTimed), byTime)) return operations;
     this.#isByTime = true;
-    return timed.sort(compareTimes);
+    return timed.sort(byTime);
   }
 
   /** A call that has failed or has no outcome needs no time of completion. It gets that of its invocation. */
@@ -121,14 +119,14 @@ export class OperationOrder {
       const time = operation.time ?? (type === ':info' || type === ':fail' ? previous : undefined);
       if (time === undefined)
         throw reject(`this operation has no :time, unlike line ${first.line}`);
-      if (time.kind !== first.time.kind)
+      if (kindOf(time) !== kindOf(first.time))
         throw reject(
-          `this :time is a ${time.kind}, but line ${first.line} has a ${first.time.kind}`,
+          `this :time is a ${kindOf(time)}, but line ${first.line} has a ${kindOf(first.time)}`,
         );
-      if (previous !== undefined && time.scaled < previous.scaled)
+      if (previous !== undefined && compareTimes(time, previous) < 0)
         throw reject(`the :time of process ${process} goes backwards`);
       latest.set(process, time);
-      return { ...operation, time };
+      return isTimed(operation) ? operation : { ...operation, time };
     });
   }
 }

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { withDirectory } from '../dev/testing/hosts/traces.ts';
 import { HistoryReader, type RecordedCall } from './reader.ts';
-import { HistoryWriter } from './writer.ts';
+import { type FinishedCall, HistoryWriter } from './writer.ts';
 
 function readAll(path: string, maxLine?: number): readonly RecordedCall[] {
   const reader = HistoryReader.open(path, maxLine);
@@ -18,9 +18,9 @@ function readAll(path: string, maxLine?: number): readonly RecordedCall[] {
   }
 }
 
-const TIME = fc.oneof(fc.bigInt(0n, 100n), fc.bigInt(0n, 2n ** 63n - 1n));
-const BYTES = fc.uint8Array({ maxLength: 20 });
-const CALL: fc.Arbitrary<RecordedCall> = fc
+const TIME = fc.oneof(fc.bigInt(0n, 100n), fc.bigInt(0n, 2n ** 54n), fc.bigInt(0n, 2n ** 63n - 1n));
+const BYTES = fc.uint8Array({ maxLength: 60, size: 'max' });
+const CALL: fc.Arbitrary<FinishedCall> = fc
   .record({
     client: fc.string({ unit: 'binary' }),
     times: fc.tuple(TIME, TIME),
@@ -34,11 +34,14 @@ const CALL: fc.Arbitrary<RecordedCall> = fc
     answer: reply && { completed: a < b ? b : a, reply },
   }));
 
-const toComparable = ({ client, invoked, request, answer }: RecordedCall) => ({
+const exact = (time: bigint) => (time <= Number.MAX_SAFE_INTEGER ? Number(time) : time);
+
+const asRecorded = ({ client, invoked, request, answer }: FinishedCall): RecordedCall => ({
   client,
-  invoked,
-  request: [...request],
-  answer: answer && { completed: answer.completed, reply: [...answer.reply] },
+  invoked: exact(invoked),
+  completed: answer && exact(answer.completed),
+  request: String.fromCharCode(...request),
+  reply: answer && String.fromCharCode(...answer.reply),
 });
 
 test('calls round-trip with nanosecond precision', () => {
@@ -49,7 +52,7 @@ test('calls round-trip with nanosecond precision', () => {
         const writer = HistoryWriter.create(path, app, false);
         for (const call of calls) writer.write(call);
         writer.close();
-        expect(readAll(path).map(toComparable)).toEqual(calls.map(toComparable));
+        expect(readAll(path)).toEqual(calls.map(asRecorded));
         const reader = HistoryReader.open(path);
         expect(reader.header.service).toBe(app);
         reader.close();

@@ -9,10 +9,11 @@ import { firstIssue } from '../../impl/support/firstIssue.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { MAX_LINE } from '../../impl/trace/traceFormat.ts';
 import { z } from '../../impl/zod.ts';
+import type { Bytes } from '../../spec/framework/bytes.ts';
 import { FileReader, readerOf, requireFormat } from '../traces/fileReader.ts';
 import type { InputSource } from '../traces/inputFile.ts';
 import { LineReader } from '../traces/lineReader.ts';
-import { HISTORY_FORMAT, HISTORY_VERSION } from './writer.ts';
+import { HISTORY_FORMAT, HISTORY_VERSION } from './format.ts';
 
 /** The first line. */
 export interface HistoryHeader {
@@ -21,14 +22,26 @@ export interface HistoryHeader {
   readonly clock: string | undefined;
 }
 
-/** A call read from a history. Times are in nanoseconds. */
+/** A `bigint` only if a `number` would lose precision. */
+export type Nanoseconds = number | bigint;
+
+/** A call read from a history. It has no `completed` and no `reply` if its outcome is unknown. */
 export interface RecordedCall {
   readonly client: string;
-  readonly invoked: bigint;
-  readonly request: Uint8Array;
-  /** `undefined` if the outcome is unknown. */
-  readonly answer: { readonly completed: bigint; readonly reply: Uint8Array } | undefined;
+  readonly invoked: Nanoseconds;
+  readonly completed: Nanoseconds | undefined;
+  readonly request: Bytes;
+  readonly reply: Bytes | undefined;
 }
+
+const TIME = String.raw`(0|[1-9]\d{0,14}|[1-8]\d{15}|"\d{1,18}")`;
+const HEX = '"([0-9a-f]*)"';
+
+/** Matches a call as the writer formats it. Unless it has half a byte, it is valid and needs no schema. */
+const WRITTEN_CALL = new RegExp(
+  String.raw`^\{"client":"([^"\\\0-\x1f]*)","invoked":${TIME},"request":${HEX}`
+    + String.raw`(?:,"completed":${TIME},"reply":${HEX})?\}$`,
+);
 
 export class HistoryReader extends FileReader<LineReader> {
   readonly header: HistoryHeader;
@@ -38,7 +51,7 @@ export class HistoryReader extends FileReader<LineReader> {
   private constructor(lines: LineReader) {
     super(lines);
     const { path } = lines;
-    const first = this.#nextLine();
+    const first = this.#parse(lines.nextText());
     if (first === undefined) {
       throw new UsageError(`History ${path} has no first line; nothing was recorded in it`);
     }
@@ -57,7 +70,18 @@ export class HistoryReader extends FileReader<LineReader> {
    * the end marker is missing.
    */
   next(): RecordedCall | undefined {
-    const content = this.#nextLine();
+    const line = this.file.nextText();
+    const written = line === undefined || this.#ended ? null : WRITTEN_CALL.exec(line);
+    if (written !== null && isWholeBytes(written[3]) && isWholeBytes(written[5])) {
+      return this.#callOf({
+        client: written[1] as string,
+        invoked: unquoted(written[2] as string),
+        completed: written[4] && unquoted(written[4]),
+        request: written[3] as string,
+        reply: written[5],
+      });
+    }
+    const content = this.#parse(line);
     if (content === undefined) return this.#atEnd();
     if (typeof content === 'object' && content !== null && 'end' in content) {
       const { calls } = this.#validate(endSchema, content);
@@ -66,7 +90,6 @@ export class HistoryReader extends FileReader<LineReader> {
       this.#ended = true;
       return this.next();
     }
-    this.#calls++;
     return this.#callOf(this.#validate(callSchema, content));
   }
 
@@ -88,25 +111,25 @@ export class HistoryReader extends FileReader<LineReader> {
     if ((completed === undefined) !== (reply === undefined)) {
       throw this.#parseError('a call has a reply if and only if it has a time of completion');
     }
-    const invocation = {
+    const call = {
       client,
-      invoked: BigInt(invoked),
-      request: Buffer.from(request, 'hex'),
+      invoked: exactTime(invoked),
+      completed: completed === undefined ? undefined : exactTime(completed),
+      request: decodeHex(request),
+      reply: reply && decodeHex(reply),
     };
-    if (completed === undefined || reply === undefined) return { ...invocation, answer: undefined };
-    const answer = { completed: BigInt(completed), reply: Buffer.from(reply, 'hex') };
-    if (answer.completed < invocation.invoked) {
+    if (call.completed !== undefined && call.completed < call.invoked) {
       throw this.#parseError('the reply came before the call was made');
     }
-    return { ...invocation, answer };
+    this.#calls++;
+    return call;
   }
 
-  #nextLine(): unknown {
-    const line = this.file.next();
+  #parse(line: string | undefined): unknown {
     if (line === undefined) return undefined;
     if (this.#ended) throw this.#parseError('unexpected data after the end marker');
     try {
-      return JSON.parse(line.toString('utf8'));
+      return JSON.parse(line);
     } catch {
       if (this.line === 1) requireFormat(this.path, undefined, HISTORY);
       // A torn last line is treated as missing.
@@ -126,12 +149,39 @@ export class HistoryReader extends FileReader<LineReader> {
   }
 }
 
+const isWholeBytes = (hex = ''): boolean => hex.length % 2 === 0;
+
+const unquoted = (time: string): number | string =>
+  time.startsWith('"') ? time.slice(1, -1) : Number(time);
+
+function exactTime(time: number | string): Nanoseconds {
+  const number = Number(time);
+  return Number.isSafeInteger(number) ? number : BigInt(time);
+}
+
+/** A loop decodes up to this many digits faster than a call into Node does. */
+const MAX_SHORT_HEX = 96;
+
+/** Decodes valid digits in lower case. */
+function decodeHex(hex: string): Bytes {
+  if (hex.length > MAX_SHORT_HEX) return Buffer.from(hex, 'hex').toString('latin1');
+  const codes = new Array<number>(hex.length / 2);
+  for (let index = 0; index < codes.length; index++)
+    codes[index] = 16 * digitAt(hex, 2 * index) + digitAt(hex, 2 * index + 1);
+  return String.fromCharCode(...codes);
+}
+
+function digitAt(hex: string, index: number): number {
+  const code = hex.charCodeAt(index);
+  return code <= 0x39 ? code - 0x30 : code - 0x57;
+}
+
 const HISTORY = { called: 'history', format: HISTORY_FORMAT, versions: [HISTORY_VERSION] };
 
 const hexadecimal = z
   .string()
   .regex(/^[0-9a-f]*$/, 'not bytes in hexadecimal')
-  .refine(({ length }) => length % 2 === 0, 'half a byte');
+  .refine(isWholeBytes, 'half a byte');
 
 /** No nanosecond clock reaches this value. */
 const TIME_LIMIT_NS = 2n ** 63n;

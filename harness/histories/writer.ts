@@ -33,9 +33,7 @@ import { openPrivateFile } from '../../impl/storage/privateFile.ts';
 import { bootId } from '../../impl/support/bootId.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { MAX_LINE } from '../../impl/trace/traceFormat.ts';
-
-export const HISTORY_FORMAT = 'ironfleet-history';
-export const HISTORY_VERSION = 1;
+import { HISTORY_FORMAT, HISTORY_VERSION } from './format.ts';
 
 const MAX_BUFFERED_CHARS = 256 * 1024;
 

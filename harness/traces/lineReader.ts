@@ -5,6 +5,7 @@
  * whitespace are ignored, because editors add them.
  */
 
+import { isUtf8 } from 'node:buffer';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { UserTextDecoder } from '../../impl/support/userText.ts';
 import { MAX_LINE } from '../../impl/trace/traceFormat.ts';
@@ -23,8 +24,11 @@ export class LineReader extends InputFile {
   #start = 0;
   #end = 0;
   readonly #decoder = new UserTextDecoder();
-  /** The text that has been decoded but not yet returned. In UTF-16, the byte of a newline need not end a line. */
+  /** The decoded text, which has been returned up to `#textStart`. In UTF-16, the byte of a newline need not end a line. */
   #text = '';
+  #textStart = 0;
+  /** True once `#nextValidLines` has looked at the latest chunk. */
+  #isChunkTried = true;
   #isAtEnd = false;
   #line = 0;
   #isTorn = false;
@@ -54,7 +58,11 @@ export class LineReader extends InputFile {
    * Returns `undefined` at the end of the file; a later call may find more if the file grows.
    */
   next(): Buffer | undefined {
-    for (let line = this.#nextLine(); line !== undefined; line = this.#nextLine()) {
+    if (!this.grows) {
+      const text = this.nextText();
+      return text === undefined ? undefined : Buffer.from(text);
+    }
+    for (let line = this.#nextBytes(); line !== undefined; line = this.#nextBytes()) {
       this.#line++;
       let end = line.length;
       while (end > 0 && WHITE_SPACE.includes(line[end - 1])) end--;
@@ -63,27 +71,49 @@ export class LineReader extends InputFile {
     return undefined;
   }
 
-  #nextLine(): Buffer | undefined {
-    return this.grows ? this.#nextBytes() : this.#nextDecodedLine();
+  /** Like `next`, but returns text. The file must not grow. */
+  nextText(): string | undefined {
+    for (;;) {
+      const newline = this.#decodeLine();
+      const text = this.#text;
+      const start = this.#textStart;
+      if (start === text.length) return undefined;
+      this.#line++;
+      this.#isTorn = newline < 0;
+      let end = newline < 0 ? text.length : newline;
+      this.#textStart = newline < 0 ? end : end + 1;
+      while (end > start && WHITE_SPACE.includes(text.charCodeAt(end - 1))) end--;
+      if (end > start) return text.slice(start, end);
+    }
   }
 
-  #nextDecodedLine(): Buffer | undefined {
-    while (!this.#text.includes('\n')) {
-      const bytes = this.#nextBytes();
-      if (bytes === undefined) break;
+  /** Decodes until the text has a whole line. Returns the index of its newline, or -1 at the end of the file. */
+  #decodeLine(): number {
+    for (;;) {
+      const newline = this.#text.indexOf('\n', this.#textStart);
+      if (newline >= 0) return newline;
+      const bytes = this.#nextValidLines() ?? this.#nextBytes();
+      if (bytes === undefined) return -1;
+      this.#text = this.#text.slice(this.#textStart);
+      this.#textStart = 0;
       this.withUsageErrors(() => this.#decode(bytes));
     }
-    const length = this.#text.indexOf('\n') + 1 || this.#text.length;
-    if (length === 0) return undefined;
-    const line = this.#text.slice(0, length);
-    this.#text = this.#text.slice(length);
-    this.#isTorn = !line.endsWith('\n');
-    return Buffer.from(line);
+  }
+
+  /** Returns all whole lines of the buffer, unless one is invalid, which must not hide the lines before it. */
+  #nextValidLines(): Buffer | undefined {
+    if (this.#isChunkTried) return undefined;
+    this.#isChunkTried = true;
+    const unread = this.#buffer.subarray(this.#start, this.#end);
+    const lines = unread.subarray(0, unread.lastIndexOf(NEWLINE) + 1);
+    if (lines.length === 0 || !isUtf8(lines) || lines.includes(0)) return undefined;
+    this.#start += lines.length;
+    return lines;
   }
 
   #decode(bytes: Buffer): void {
     try {
-      for (const text of this.#decoder.write(bytes)) this.#text += text;
+      this.#text += this.#decoder.decode(bytes);
       if (this.#isAtEnd) this.#decoder.end();
     } catch (error) {
       if (!this.#isAtEnd || this.#line === 0) throw error;
@@ -138,6 +168,7 @@ export class LineReader extends InputFile {
     this.#compactOrGrow();
     const count = this.readInto(this.#buffer, this.#end);
     this.#end += count;
+    this.#isChunkTried = false;
     return count > 0;
   }
 

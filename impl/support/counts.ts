@@ -1,7 +1,12 @@
 /** # Formatting counts and sizes */
 
 /** Rounded, with commas between the thousands. */
-export const showCount = (count: number): string => Math.round(count).toLocaleString('en-US');
+export function showCount(count: number): string {
+  const rounded = Math.round(count);
+  // The first call of `toLocaleString` loads locale data, which takes as long as a small check.
+  if (!Number.isSafeInteger(rounded)) return rounded.toLocaleString('en-US');
+  return `${rounded}`.replace(/\B(?=(?:\d{3})+$)/g, ',');
+}
 
 /** Formats a count with its noun: `1 step`, `2 steps`. */
 export const plural = (count: number, noun: string): string =>

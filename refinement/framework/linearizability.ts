@@ -37,6 +37,7 @@ import {
   type ViolationCause,
   writersFor,
 } from './linearizing/formatCalls.ts';
+import { hasGreedyOrder } from './linearizing/greedySearch.ts';
 import type { PrintableMachine, SequentialMachine } from './linearizing/machine.ts';
 import { findOrder, type SearchLimits } from './linearizing/search.ts';
 import {
@@ -221,6 +222,8 @@ export type HistoryOutcome =
 export interface HistoryOptions {
   /** How much work is done before a partition counts as undecided. */
   readonly limits?: HistoryLimits;
+  /** Whether to try a greedy search first, which saves time if few calls of a partition overlap. */
+  readonly startsGreedily?: boolean;
   /** Formats a time, relative to the first call that is shown. */
   readonly showTime?: (time: number) => string;
   /** Called after each partition with the number of calls that have been checked. */
@@ -468,6 +471,8 @@ export class CallHistory<Request = Bytes> {
       if (orderViolation === undefined) return 'linearizable';
       return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
+    if (options.startsGreedily && !isLast && hasGreedyOrder(new Timeline(partition), model))
+      return 'linearizable';
     // 1. Search depth first. The verdict is `order` (found), `none` (there is none) or `unsure` (a limit was reached).
     // `anonymise` maps interchangeable unanswered calls to one operation, so that the search does not try each.
     const table = anonymise(partition, model);

@@ -2,13 +2,15 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkHistoriesOf } from '../../histories/checkHistories.ts';
+import { checkHistories } from '../../histories/checkHistories.ts';
+import { JepsenReader } from '../../histories/jepsen.ts';
 import { JSON_CALLS } from './checkHistory.ts';
 
 const outcomeOf = (lines: string) => {
   const path = join(mkdtempSync(join(tmpdir(), 'history-')), 'my.json');
   writeFileSync(path, lines);
-  const { outcome, calls, unanswered } = checkHistoriesOf({}, [path]);
+  const reader = JepsenReader.open(path);
+  const { outcome, calls, unanswered } = checkHistories({ readers: [reader], model: reader.model });
   return [outcome.verdict, calls, unanswered];
 };
 

@@ -104,9 +104,10 @@ const DEFAULT_SEARCH_SECONDS = 300;
 async function run(args: readonly string[], options: Options): Promise<number> {
   const { json, strict, model, initial, ignoreNilReads, report: folder } = options;
   const { time = DEFAULT_SEARCH_SECONDS } = options;
-  const { checkHistoriesOf } = await import('../../histories/checkHistories.ts');
+  const { openHistories } = await import('../../histories/openHistories.ts');
+  const { checkHistories } = await import('../../histories/checkHistories.ts');
   const { describeReport, gapsOf, reportJson } = await import('../../histories/report.ts');
-  const { models, files } = await openHistories(args);
+  const { models, files } = await resolveArguments(args);
   const views =
     folder === undefined ? undefined : await import('../../reports/report/writeReport.ts');
   const { writeResults } = await import('../output/writeResults.ts');
@@ -114,11 +115,10 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   const progress = await historyProgress(!json);
   let report: HistoryReport;
   try {
-    report = checkHistoriesOf(models, files, {
+    const history = await openHistories(models, files, { model, initial, ignoreNilReads });
+    report = checkHistories(history, {
       progress: progress.update,
       searching: (elapsed) => progress.search(elapsed, time),
-      model,
-      initial,
       ignoreNilReads,
       time,
       record: folder !== undefined,
@@ -134,20 +134,19 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   });
 }
 
-/** Loading the built-in systems takes longer than most checks, and a Jepsen history needs none of them. */
-async function openHistories(args: readonly string[]) {
+/** If the first argument is a module, the histories belong to its system. */
+async function resolveArguments(args: readonly string[]) {
   const { expandFolders } = await import('../../traces/folders.ts');
-  const { isJepsenHistory } = await import('../../histories/ednFile.ts');
   const { InputFile } = await import('../../traces/inputFile.ts');
   const { isProgram } = await import('../../models/system.ts');
   const [first = '', ...others] = args;
   const hasModule = isProgram(first);
   const paths = expandFolders(hasModule ? others : args, '.history');
   const files = paths.map((path) => new InputFile(path, 'history'));
-  if (!hasModule && files.every(isJepsenHistory)) return { models: {}, files };
-  const { systemsOf } = await import('../../registry/load.ts');
-  const { systems } = await systemsOf(args);
-  return { models: Object.assign({}, ...systems.map(({ histories }) => histories)), files };
+  if (!hasModule)
+    return { models: (await import('../../registry/registry.ts')).HISTORY_MODELS, files };
+  const { loadSystem } = await import('../../registry/load.ts');
+  return { models: (await loadSystem(first)).histories ?? {}, files };
 }
 
 const PROGRESS_DELAY_MS = 2_000;

@@ -39,7 +39,7 @@ interface RecordedCall {
 }
 
 /** The sequential model of each application. */
-export const CALL_MODELS: Readonly<Record<ApplicationName, () => CallModel>> = {
+const CALL_MODELS: Readonly<Record<ApplicationName, () => CallModel>> = {
   counter: () => counterCalls,
   kv: () => new KeyValueCalls(),
   store: () => new StoreCalls(),

@@ -9,7 +9,6 @@ import { withSmallLimits } from '../../campaign/smallLimits.ts';
 import type { System } from '../../models/system.ts';
 import { rslHostCampaign, rslProtocolCampaign } from './campaign.ts';
 import { CATALOGUE } from './catalogue.ts';
-import { CALL_MODELS } from './historyRecorder.ts';
 import { loneReplicas } from './lone/campaign.ts';
 import { REPLICA_STORES } from './stores.ts';
 import { REPLICA_TRACES } from './trace.ts';
@@ -45,6 +44,5 @@ export const system: System = {
   hasOriginal: true,
   induction: async () => (await import('./induction/model.ts')).induction,
   traces: REPLICA_TRACES,
-  histories: CALL_MODELS,
   stores: REPLICA_STORES,
 };

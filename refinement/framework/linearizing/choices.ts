@@ -108,7 +108,13 @@ export class CallChoices {
     const { events, ops } = this.#timeline;
     const goal = ops[~(events[this.#limit] as number)] as number;
     const isLegal = this.#machine.step(this.#state, goal) !== ILLEGAL;
-    const usable = this.#remaining.usable(this.#machine, this.#state, this.#pending, this.#limit);
+    const usable = this.#remaining.usable(
+      this.#machine,
+      this.#stateIndex,
+      this.#state,
+      this.#pending,
+      this.#limit,
+    );
     if (!isLegal && !this.#canBeEnabled(goal, usable)) return [];
     const choices = this.#candidates().filter((call) => call !== tried);
     for (const kind of usable) if (this.#canBeNext(~kind)) choices.push(~kind);

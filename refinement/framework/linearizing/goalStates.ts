@@ -73,9 +73,14 @@ export class GoalStates {
     this.#goals = goals.sort((a, b) => (completedAt[a] as number) - (completedAt[b] as number));
   }
 
-  /** True if a state that another call requires is unreachable once `next` has led to `after`. */
+  /**
+   * True if a state that another call requires is unreachable once `next` has led to `after`. Also true if `next` is
+   * unanswered and leads to no goal: it would be overwritten unobserved, so any order is also legal without it.
+   */
   isLost(next: number, after: number): boolean {
     if (this.#machine.mayBecome === undefined) return false;
+    const isOptional = next < 0 && this.#machine.hasExactWants === true;
+    if (isOptional && !this.#goals.some((goal) => this.#mayBecome(after, goal))) return true;
     return this.#goals.some(
       (goal) => goal !== next && !this.#mayBecome(after, goal) && !this.#mayBeProduced(goal, next),
     );

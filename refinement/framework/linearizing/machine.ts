@@ -37,6 +37,9 @@ export interface SequentialMachine {
   /** The state that the operation *requires*: the only one in which it is legal. Otherwise `NO_STATE`. */
   wants(op: number): number;
 
+  /** True if each operation that requires no state is legal in every state. */
+  readonly hasExactWants?: boolean;
+
   /**
    * The state that the operation *produces* from every state in which it is legal; `NO_STATE` if that depends on the
    * previous state.

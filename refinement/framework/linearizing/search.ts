@@ -87,7 +87,7 @@ class Search {
     this.#timeline = timeline;
     this.#machine = machine;
     const stateIndex = new StateIndex(timeline, machine);
-    this.#remaining = new UnlinearizedCalls(timeline, stateIndex);
+    this.#remaining = new UnlinearizedCalls(timeline);
     this.#chooser = new CallChoices(timeline, machine, stateIndex, this.#remaining);
     this.#state = machine.initial;
   }
@@ -201,15 +201,14 @@ class Search {
   #markVisited(): boolean {
     // The key is an exact encoding of the configuration as a string, with 15 bits of a number in each character.
     const codes: number[] = [];
-    const write = (n: number): void => {
-      codes.push(n & 0x7fff, (n >>> 15) & 0x7fff, Math.floor(n / 2 ** 30) & 0x7fff);
-    };
-    write(this.#limit);
-    write(this.#state);
-    codes.push(Math.floor(this.#state / 2 ** 45));
-    write(this.#pending.length);
-    for (const call of this.#pending) write(call);
-    for (const kind of this.#remaining.used) write(kind);
+    writeNumber(codes, this.#limit);
+    writeNumber(codes, this.#state);
+    writeNumber(codes, this.#pending.length);
+    for (const call of this.#pending) writeNumber(codes, call);
+    for (const kind of this.#remaining.usedKinds) {
+      writeNumber(codes, kind);
+      writeNumber(codes, this.#remaining.usedOf(kind));
+    }
     let key = '';
     for (let offset = 0; offset < codes.length; offset += 1024) {
       key += String.fromCharCode(...codes.slice(offset, offset + 1024));
@@ -220,4 +219,13 @@ class Search {
     seen.add(key);
     return true;
   }
+}
+
+const DIGIT = 1 << 15;
+
+/** Appends a number from 0 in base `DIGIT`. The top bit of a code means that another follows. */
+function writeNumber(codes: number[], number: number): void {
+  let rest = number;
+  for (; rest >= DIGIT; rest = Math.floor(rest / DIGIT)) codes.push(DIGIT + (rest % DIGIT));
+  codes.push(rest);
 }

@@ -45,14 +45,11 @@ export class Timeline {
   constructor(table: CallTable) {
     const { invoked, completed, op } = table;
     const count = invoked.length;
-    const rows = sortedIndices(count, invoked);
+    const rows = sortedIndices(invoked);
     this.calls = count;
     this.rows = rows;
-    this.ops = Array.from(rows, (row) => op[row] as number);
-    const byCompletion = sortedIndices(
-      count,
-      Array.from(rows, (row) => completed[row] as number),
-    );
+    this.ops = pick(op, rows);
+    const byCompletion = sortedIndices(pick(completed, rows));
     let answered = count;
     while (answered > 0 && !this.#isAnswered(table, byCompletion[answered - 1])) answered--;
     this.answered = answered;
@@ -99,8 +96,9 @@ export class Timeline {
     const { ops, invokedAt, completedAt, kinds, events } = this;
     const kindOf = new Map<number, number>();
     const unanswered: { op: number; since: number[] }[] = [];
-    for (const [call, op] of ops.entries()) {
+    for (let call = 0; call < ops.length; call++) {
       if ((completedAt[call] as number) < events.length) continue;
+      const op = ops[call] as number;
       let kind = kindOf.get(op);
       if (kind === undefined) {
         kind = unanswered.length;
@@ -114,14 +112,29 @@ export class Timeline {
   }
 }
 
+function pick(values: readonly number[], indices: Int32Array): readonly number[] {
+  const picked: number[] = [];
+  for (let at = 0; at < indices.length; at++) picked.push(values[indices[at] as number] as number);
+  return picked;
+}
+
+/** Times are nearly sorted, which suits an insertion sort. It is abandoned after this many moves for each value. */
+const MAX_MOVES = 32;
+
 /** Returns the indices of the values, stably sorted by value. */
-function sortedIndices(count: number, values: readonly number[]): Int32Array {
-  const order = Int32Array.from({ length: count }, (_, index) => index);
-  let sorted = true;
-  for (let index = 1; index < count && sorted; index++) {
-    sorted = (values[index - 1] as number) <= (values[index] as number);
+function sortedIndices(values: readonly number[]): Int32Array {
+  const order = new Int32Array(values.length);
+  let moves = MAX_MOVES * values.length;
+  for (let index = 0; index < values.length; index++) {
+    const value = values[index] as number;
+    let at = index;
+    for (; at > 0 && moves > 0 && (values[order[at - 1] as number] as number) > value; moves--) {
+      order[at] = order[at - 1] as number;
+      at--;
+    }
+    order[at] = index;
   }
-  if (sorted) return order;
+  if (moves > 0) return order;
   return order.sort((a, b) => {
     const left = values[a] as number;
     const right = values[b] as number;

@@ -5,32 +5,32 @@
  * The events of the remaining calls form a doubly linked list, so both operations take constant time. Unanswered calls
  * are not in the list. They are counted by *kind*, a group with the same operation: see `timeline.ts`.
  */
+import { firstIndex } from '../firstIndex.ts';
 import { ILLEGAL, NO_STATE, type SequentialMachine } from './machine.ts';
 import type { StateIndex } from './stateIndex.ts';
 import type { Timeline, UnansweredKind } from './timeline.ts';
 
 export class UnlinearizedCalls {
   readonly #timeline: Timeline;
-  readonly #stateIndex: StateIndex;
   /** The successor of each position. A sentinel entry, `end`, precedes the first position and follows the last. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly end: number;
   /** How many unanswered calls of each kind were taken, and the kinds with a non-zero count. */
   readonly #used: Int32Array;
-  readonly #usedKinds = new Set<number>();
+  readonly #usedKinds: number[] = [];
   readonly #trail: number[] = [];
 
-  constructor(timeline: Timeline, stateIndex: StateIndex) {
+  constructor(timeline: Timeline) {
     const { events, kinds, unanswered } = timeline;
     this.#timeline = timeline;
-    this.#stateIndex = stateIndex;
     this.#used = new Int32Array(unanswered.length);
     this.end = events.length;
     this.#next = new Int32Array(events.length + 1);
     this.#previous = new Int32Array(events.length + 1);
     let last = this.end;
-    for (const [position, event] of events.entries()) {
+    for (let position = 0; position < events.length; position++) {
+      const event = events[position] as number;
       if (event >= 0 && kinds[event] !== -1) continue;
       this.#next[last] = position;
       this.#previous[position] = last;
@@ -60,18 +60,17 @@ export class UnlinearizedCalls {
     return this.#trail;
   }
 
-  /** The unanswered calls that were taken, as a flat list of (kind, count) pairs, sorted by kind. */
-  get used(): readonly number[] {
-    const kinds = [...this.#usedKinds].sort((a, b) => a - b);
-    return kinds.flatMap((kind) => [kind, this.#used[kind] as number]);
+  /** The kinds of which an unanswered call was taken, in ascending order. */
+  get usedKinds(): readonly number[] {
+    return this.#usedKinds;
   }
 
   /** Takes a call, or an unanswered call if `choice` is `~kind`. */
   take(choice: number): void {
     this.#trail.push(choice);
     if (choice < 0) {
+      if (this.#used[~choice] === 0) this.#usedKinds.splice(this.#indexOfKind(~choice), 0, ~choice);
       (this.#used[~choice] as number)++;
-      this.#usedKinds.add(~choice);
       return;
     }
     const { invokedAt, completedAt } = this.#timeline;
@@ -88,7 +87,7 @@ export class UnlinearizedCalls {
       const choice = trail.pop() as number;
       if (choice < 0) {
         (this.#used[~choice] as number)--;
-        if (this.#used[~choice] === 0) this.#usedKinds.delete(~choice);
+        if (this.#used[~choice] === 0) this.#usedKinds.splice(this.#indexOfKind(~choice), 1);
       } else {
         this.#relink(invokedAt[choice] as number);
         this.#relink(completedAt[choice] as number);
@@ -108,17 +107,17 @@ export class UnlinearizedCalls {
    */
   usable(
     machine: SequentialMachine,
+    { allOverwrite, producers, requires }: StateIndex,
     state: number,
     pending: readonly number[],
     limit: number,
   ): readonly number[] {
     const { unanswered, ops } = this.#timeline;
-    const { allOverwrite, producers, requires } = this.#stateIndex;
     if (unanswered.length === 0) return [];
     if (!allOverwrite) {
       const changes = ({ op }: UnansweredKind): boolean => machine.step(state, op) !== state;
       return [...unanswered.keys()].filter(
-        (kind) => this.#isAvailable(kind, limit) && changes(unanswered[kind] as UnansweredKind),
+        (kind) => this.isAvailable(kind, limit) && changes(unanswered[kind] as UnansweredKind),
       );
     }
     const usable = new Set<number>();
@@ -129,7 +128,7 @@ export class UnlinearizedCalls {
       const kinds =
         required === NO_STATE ? unanswered.keys() : (producers[required] as readonly number[]);
       for (const kind of kinds) {
-        if (!this.#isAvailable(kind, limit)) continue;
+        if (!this.isAvailable(kind, limit)) continue;
         const after = machine.step(state, unanswered[kind]?.op as number);
         if (machine.step(after, op) !== ILLEGAL) usable.add(kind);
       }
@@ -137,9 +136,15 @@ export class UnlinearizedCalls {
     return [...usable];
   }
 
-  #isAvailable(kind: number, limit: number): boolean {
+  /** True if an unanswered call of the kind remains that was invoked before position `limit`. */
+  isAvailable(kind: number, limit: number): boolean {
     const since = this.#timeline.unanswered[kind]?.since[this.#used[kind] as number];
     return since !== undefined && since < limit;
+  }
+
+  #indexOfKind(kind: number): number {
+    const kinds = this.#usedKinds;
+    return firstIndex(kinds.length, (index) => (kinds[index] as number) >= kind);
   }
 
   #unlink(position: number): void {
