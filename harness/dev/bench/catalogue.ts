@@ -15,6 +15,7 @@ import { DISTANT_CLIENT } from './distantClient.ts';
 import { DISTANT_FOLLOWER } from './distantFollower.ts';
 import { EXPLORER } from './explorers.ts';
 import { FAILED_CALLS } from './failedCalls.ts';
+import { HISTORIES } from './histories.ts';
 import { FAILOVER } from './leaderLoss.ts';
 import { LOCK } from './lockServers.ts';
 import { OVERLOAD } from './overload.ts';
@@ -72,7 +73,10 @@ export const RESULT_PAGE: Page = {
       heading: "The original's services, in memory",
       benchmarks: [LOCK, WRITES_IN_MEMORY, HASH_TABLE],
     },
-    { heading: 'Checks', benchmarks: [CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, TRACES] },
+    {
+      heading: 'Checks',
+      benchmarks: [CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, HISTORIES, TRACES],
+    },
   ],
 };
 
