@@ -281,6 +281,7 @@ function addOutcome(
   const { seen, liveness, historyStats } = outcome;
   addCounts(tally.checked, outcome.checked ?? {});
   addOptional(tally, 'work', outcome.work);
+  addOptional(tally, 'differences', seen.differences);
   for (const waiver of new Set(outcome.waived?.map(formatWaiver)))
     addOptional(tally, 'waived', { [waiver]: 1 });
   if (outcome.exercised) tally.exercised = addExercised(tally.exercised ?? {}, outcome.exercised);
@@ -305,7 +306,7 @@ function addOutcome(
 
 function addOptional(
   tally: CampaignTally,
-  table: 'work' | 'waived',
+  table: 'work' | 'differences' | 'waived',
   counts: Readonly<Record<string, number>> | undefined,
 ): void {
   if (counts === undefined) return;
@@ -325,6 +326,7 @@ export function addTally(into: CampaignTally, from: CampaignTally): void {
     into[key] += from[key];
   addCounts(into.checked, from.checked);
   addOptional(into, 'work', from.work);
+  addOptional(into, 'differences', from.differences);
   addOptional(into, 'waived', from.waived);
   addWaivable(into, from.waivable);
   addLargest(into, from.largest);

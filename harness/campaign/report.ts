@@ -318,6 +318,9 @@ function boundaryRows({ level }: CampaignRequest, tally: CampaignTally): readonl
   const impl = [
     row('B0', 'byte strings'),
     row('B1', `steps, and ${showCount(tally.anyStateSteps)} from arbitrary states`),
+    ...Object.entries(tally.differences ?? {})
+      .sort()
+      .map(([kind, count]): Row => ['', showCount(count), kind]),
     row('B2', 'steps'),
     ...protocol,
   ];

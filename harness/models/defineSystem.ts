@@ -157,13 +157,14 @@ export function defineSystem<
   const H extends RoleCounts = never,
   Roles extends RolePrograms = never,
   Ghost = unknown,
+  Own = never,
 >(
-  description: Description<M, State, S, View, Request, Register, Running, H, Roles, Ghost>,
+  description: Description<M, State, S, View, Request, Register, Running, H, Roles, Ghost, Own>,
 ): DescribedSystem<
   IfRoles<
     Roles,
     Extract<typeof description, { readonly roles: unknown }>,
-    SystemDescription<M, State, S, View, Request, Register, Running, Ghost>
+    SystemDescription<M, State, S, View, Request, Register, Running, Ghost, Own>
   >
 > {
   const system = withRuntimeChecks(validateDescription(description as unknown as AnyDescription));
@@ -481,14 +482,12 @@ function validateOptions(
 }
 
 /**
- * Normalises the messages returned by `clients` and `implementation.decode`. Messages that handlers send or the message
- * table decodes are in normal form already.
+ * Normalises the messages returned by `clients`. Messages that handlers send or hosts decode are in normal form already.
  */
 export function withNormalMessages(system: AnyDescription): AnyDescription {
   const normalize = normalForm(system.messages);
   if (normalize === undefined) return system;
-  const { clients, implementation } = system;
-  const decode = implementation?.decode;
+  const { clients } = system;
   return {
     ...system,
     ...(clients && {
@@ -501,15 +500,6 @@ export function withNormalMessages(system: AnyDescription): AnyDescription {
             const { state: next, reply } = clients.machine.handle(state, request);
             return { state: next, reply: normalize(reply as AnyMessage) };
           },
-        },
-      },
-    }),
-    ...(decode && {
-      implementation: {
-        ...implementation,
-        decode(bytes) {
-          const message = implementation.decode?.(bytes);
-          return message && normalize(message as AnyMessage);
         },
       },
     }),

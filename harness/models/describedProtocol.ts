@@ -5,7 +5,6 @@
  */
 
 import { fromJson } from '../../impl/framework/json.ts';
-import { encode } from '../../impl/framework/messageBytes.ts';
 import { showCount } from '../../impl/support/counts.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { forEveryChoice } from '../../protocol/framework/described/choices.ts';
@@ -55,6 +54,7 @@ import { checkHandlers, withPureFunctions } from './pureFunctions.ts';
 import type { PurityCheck } from './purityCheck.ts';
 import type { ClientsProgress } from './retryingClient.ts';
 import { type AnyConfiguration, configurationOf, programOf } from './roles.ts';
+import { wireFormatOf } from './wireFormat.ts';
 import { plantedMistakeIn } from './wrongRule.ts';
 
 const DEFAULT_CLIENTS = 2;
@@ -83,7 +83,7 @@ export const channelsIn = (
 
 export type RefinementOptions = Pick<
   HandlerOptions,
-  'timed' | 'samplesTimers' | 'ignores' | 'rests' | 'timeOf' | 'begins'
+  'timed' | 'samplesTimers' | 'ignores' | 'exactTimers' | 'rests' | 'timeOf' | 'begins'
 >;
 
 type LivenessPredicate = (now: AnySnapshot, then: AnySnapshot) => boolean;
@@ -361,7 +361,7 @@ export class DescribedProtocol {
           const initial = (initials[start] ?? initials[0])?.chosen ?? {};
           return Object.keys(initial).length > 0 ? { ...config, initial } : config;
         },
-        encode: (message: unknown) => encode(description.messages, message as never),
+        encode: (message: unknown) => wireFormatOf(description).encode(message as AnyMessage),
         hasClients: description.clients !== undefined,
         ...(ticks && { timesOf: (host: HandlerHostState) => timesOf(host, ticks.length) }),
       },

@@ -65,23 +65,56 @@ export interface Clients<M, Request extends MessageOf<M>, Register> {
   };
 }
 
+/** The state that an implementation exposes: its own kind, or else the description's. */
+type OwnState<Own, State> = [Own] extends [never] ? State : Own;
+
 /**
- * Executable hosts. Each of their steps is checked against the description. `--level protocol` checks the description
+ * Executable hosts. Each of their steps must refine the description: it has the effect of zero or more of its steps,
+ * and differs from them only as the description's network and clocks allow. `--level protocol` checks the description
  * alone.
  */
-export interface Implementation<M, State, S, Running extends RunningHost, RoleContext = unknown> {
+export interface Implementation<
+  M,
+  State,
+  S,
+  Running extends RunningHost,
+  RoleContext = unknown,
+  Own = never,
+> {
+  /**
+   * Maps the result of `state` to the description's state, if they differ. `before` is the description's state before
+   * the step or the crash, from which it can take what the host has discarded, such as the start of a log. Only
+   * checkers call it. Write it first, and declare the type of `state`.
+   */
+  toModel?(state: Own, before: NoInfer<State>): NoInfer<State>;
   /**
    * Creates a host. `context` has `me`, `hosts`, `others`, `next`, `settings`, `roles` and `choose`, which returns the
    * choices that `initial` made; on real servers, the first options. After a restart, `recovered` holds the `durable`
    * fields. It is undefined at the first start, and if the host stopped before it had done anything.
    */
-  create(context: Place<S> & Chooser & RoleContext, recovered?: Partial<NoInfer<State>>): Running;
+  create(
+    context: Place<S> & Chooser & RoleContext,
+    recovered?: Partial<NoInfer<OwnState<Own, State>>>,
+  ): Running;
   /**
-   * Maps a running host to its state in the description. After each step the `durable` fields are compared with those
-   * on disk. For a large collection this is much faster if its values are deeply frozen (`Object.freeze`).
+   * Returns a running host's state as plain data: that of the description, unless there is `toModel`. After each step
+   * the `durable` fields are compared with those on disk. For a large collection this is much faster if its values are
+   * deeply frozen (`Object.freeze`).
    */
-  state(host: NoInfer<Running>): State;
-  /** Decodes a message. Needed only if hosts do not use {@link encode} and {@link decode}. */
+  state(host: NoInfer<Running>): OwnState<NoInfer<Own>, State>;
+  /** The fields of `state` that a host stores. Default: the description's `durable`. */
+  readonly durable?: readonly NoInfer<keyof OwnState<Own, State> & string>[];
+  /**
+   * Message types that a host must send and handle exactly when the description does, and timers that it must not fire
+   * early. Default: none.
+   */
+  readonly exact?: readonly string[];
+  /** Encodes a message in your own wire format, which clients then use too. Needs `decode`. */
+  encode?(message: MessageOf<M>): Uint8Array;
+  /**
+   * Decodes a message, and returns `undefined` for invalid bytes. With `encode`, it defines the wire format, and may
+   * also throw. Alone, it is the host's own parser for the format of {@link encode}, and is compared with ours.
+   */
   decode?(bytes: Uint8Array): MessageOf<M> | undefined;
 }
 
@@ -119,6 +152,7 @@ export interface CommonDescription<
   RoleContext = unknown,
   RoleStates = unknown,
   Ghost = unknown,
+  Own = never,
 > extends SharedDefinition<M, S> {
   /**
    * What reports and servers call the system.
@@ -320,7 +354,7 @@ export interface CommonDescription<
    *   state: ({ term, leads, until }) => ({ term, leads, until }),
    * }
    */
-  readonly implementation?: Implementation<M, State, S, Running, RoleContext>;
+  readonly implementation?: Implementation<M, State, S, Running, RoleContext, Own>;
 }
 
 type HostCount = number | readonly [number, ...number[]];
@@ -345,7 +379,20 @@ export interface SystemDescription<
   Register,
   Running extends RunningHost,
   Ghost = unknown,
-> extends CommonDescription<M, State, S, View, Request, Register, Running, unknown, unknown, Ghost>,
+  Own = never,
+> extends CommonDescription<
+      M,
+      State,
+      S,
+      View,
+      Request,
+      Register,
+      Running,
+      unknown,
+      unknown,
+      Ghost,
+      Own
+    >,
     UniformHosts<M, State, S> {
   /**
    * Set if this was derived from a description with roles: the programs that it dispatches to, and their host counts.
@@ -428,6 +475,7 @@ export type Description<
   H,
   Roles,
   Ghost = unknown,
+  Own = never,
   // Systems with and without roles must share the types of their checks, or the compiler cannot infer them.
 > = CommonDescription<
   M,
@@ -439,7 +487,8 @@ export type Description<
   Running,
   NoInfer<IfRoles<Roles, RoleNames<keyof H>, unknown>>,
   NoInfer<IfRoles<Roles, HostsByRole<Roles>, unknown>>,
-  Ghost
+  Ghost,
+  Own
 > &
   // Only `settings` determines `S`, so that a description that is derived from another can add settings.
   Pick<SharedDefinition<M, S>, 'settings'> &

@@ -6,10 +6,7 @@
  */
 
 import type { Storage } from '../../impl/framework/durable.ts';
-import { findNonPlainField } from '../../impl/framework/json.ts';
-import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import { HostAdapter, type RunningHost } from '../../impl/framework/runningHost.ts';
-import type { StateFields } from '../../impl/framework/storedFields.ts';
 import { IGNORE } from '../../protocol/framework/described/handlerProtocol.ts';
 import {
   type HandlerHostState,
@@ -21,13 +18,8 @@ import {
   clockBounds,
   durableFields,
 } from '../../protocol/framework/described/handlers.ts';
-import {
-  actionOfHandler,
-  entryOf,
-  handlerOfAction,
-} from '../../protocol/framework/described/names.ts';
+import { actionOfHandler, entryOf } from '../../protocol/framework/described/names.ts';
 import { isUndecided, isWaiting } from '../../refinement/framework/clientCalls.ts';
-import { INVALID, messageReader } from '../../refinement/framework/messageReader.ts';
 import {
   type AnySnapshot,
   snapshotOf,
@@ -35,7 +27,6 @@ import {
   type ViewGhost,
 } from '../../refinement/framework/viewRefinement.ts';
 import { INITIAL_TIME } from '../../refinement/framework/worldTime.ts';
-import { type Difference, difference } from '../../spec/framework/difference.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import {
@@ -67,8 +58,10 @@ import {
 import type { AnyDescription } from './description.ts';
 import { formatFailureModel } from './failureModel.ts';
 import { forgedMessage } from './forgedMessage.ts';
-import { progressOf } from './progress.ts';
+import { hostComparison, UsedMessages } from './hostComparison.ts';
+import { hasLiveness, progressOf } from './progress.ts';
 import { RetryingClient } from './retryingClient.ts';
+import { UnencodableError, wireFormatOf } from './wireFormat.ts';
 
 /** Generous, because reports show only the part of a long view that changes. */
 const MAX_VIEW_LENGTH = 10_000;
@@ -140,7 +133,19 @@ export class SystemInstance extends DescribedProtocol {
     const faults = this.description.strangers ? [] : [...STRANGER_FAULTS, IGNORE];
     const { forge, ...hosts } = runningHosts(this.#simulatedSystem(this.hostRefinement(), faults));
     // Without messages there is nothing to forge: strangers send only malformed bytes.
-    return forge && Object.keys(this.description.messages).length > 0 ? { ...hosts, forge } : hosts;
+    if (forge === undefined || Object.keys(this.description.messages).length === 0) return hosts;
+    return {
+      ...hosts,
+      forge(random, captured) {
+        try {
+          return forge(random, captured);
+        } catch (error) {
+          // A user's wire format need not have room for every value.
+          if (!(error instanceof UnencodableError)) throw error;
+          return error.bytes;
+        }
+      },
+    };
   }
 
   #simulatedSystem(
@@ -172,7 +177,9 @@ export class SystemInstance extends DescribedProtocol {
       refinement: {
         ...hostRefinement,
         network: readsPackets ? { channels } : undefined,
-        compare: (host, { state }) => differenceOf(state, host),
+        ...hostComparison(this.description, this.configuration, (host: HostAdapter<RunningHost>) =>
+          host.hasStopped ? undefined : { state: host.state },
+        ),
       },
       isMessage: (value): value is AnyMessage => receivers.has(String(Object(value).type)),
       receivers: ({ type }) => receivers.get(type) ?? [],
@@ -192,7 +199,7 @@ export class SystemInstance extends DescribedProtocol {
       },
       createHost: (me) => createHost(me),
       ...(durable && { createDurable: (me, _, storage) => createHost(me, storage) }),
-      encode: (message) => encode(messages, message as never),
+      encode: wireFormatOf(this.description).encode,
       forge: (random, observed) => forgedMessage(messages, random, observed),
       clients: (random) => this.#createClients(random),
       maySend: ({ calls }, { src, msg }) =>
@@ -234,7 +241,6 @@ export class SystemInstance extends DescribedProtocol {
           ),
         state: (host: RunningHost) => implementation.state(host),
         durable: this.durableFieldsOf(me),
-        actions: new Set(protocol.actions.map((action) => handlerOfAction(action.name))),
         actionOf: actionOfHandler,
         actionNames: protocol.actions.map((action) => action.name),
         nameOf,
@@ -268,24 +274,20 @@ export class SystemInstance extends DescribedProtocol {
   }
 
   /** Returns the refinement from implementation to protocol. The caller adds the comparison of states. */
-  hostRefinement(options: RefinementOptions = { timed: false, ignores: true }) {
-    const { implementation, messages } = this.description;
+  hostRefinement(options?: RefinementOptions) {
+    const exactTimers = this.description.implementation?.exact;
     return {
-      ...this.refinement(options),
-      read: messageReader(messages),
-      readAsImpl: (bytes: Uint8Array): AnyMessage => {
-        const message = implementation?.decode
-          ? implementation.decode(bytes)
-          : decode(messages, bytes);
-        return (message as AnyMessage | undefined) ?? INVALID;
-      },
-      invalid: INVALID,
+      ...this.refinement(options ?? { timed: false, ignores: true, exactTimers }),
+      ...wireFormatOf(this.description).readers,
     };
   }
 
-  /** The fields of a host that survive a crash. */
+  /** The fields of an implementation's state that survive a crash. */
   durableFieldsOf(me: string): readonly string[] {
-    return durableFields(this.description, hostContextOf(this.configuration, me));
+    return (
+      this.description.implementation?.durable
+      ?? durableFields(this.description, hostContextOf(this.configuration, me))
+    );
   }
 
   /** Replays the choices of `initial` to a host of the implementation. */
@@ -337,8 +339,11 @@ export class SystemInstance extends DescribedProtocol {
     const mayViewChange = hasChecks(spec?.next);
     goals.evaluate(latest);
     premises?.evaluate(latest);
+    const used = new UsedMessages();
+    const checksOmissions = this.description.implementation && !hasLiveness(this.description);
     return {
-      step: (_, { snapshot, view, calls }) => {
+      step: (step, { snapshot, view, calls }) => {
+        if (checksOmissions) used.step(step);
         wasUndecided ||= isUndecided(calls);
         if (snapshot === latest) return;
         goals.evaluate(snapshot);
@@ -349,46 +354,27 @@ export class SystemInstance extends DescribedProtocol {
       premises: () => premises?.counts,
       // Calls are not counted here: they are checked at B3.
       historyStats: () => first.calls && { calls: 0, undecided: Number(wasUndecided) },
-      sometimes: () => ({ ...goals.met, ...(mayViewChange && { [VIEW_CHANGES]: hasViewChanged }) }),
+      sometimes: () => ({
+        ...goals.met,
+        ...used.goals(),
+        ...(mayViewChange && { [VIEW_CHANGES]: hasViewChanged }),
+      }),
     };
   }
 
   /** After the network heals, `eventually` must become true and a new client must be answered. */
   #livenessCheck(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown>['expect'] {
-    const { clients, eventually } = this.description;
-    if (clients === undefined && eventually === undefined) return undefined;
+    if (!hasLiveness(this.description)) return undefined;
     // `states` belongs to the monitor, which keeps it up to date.
     return (states, clock, monitor) =>
       progressOf(
         this.description,
-        this.configuration.hosts,
+        this.configuration,
         this.clients.at(-1),
         states,
         () => this.#snapshot(states, clock.time, monitor?.ghost),
         this.progress,
+        (host) => monitor?.heldBy?.(host),
       );
-  }
-}
-
-/**
- * Returns the first difference between the protocol's state and the implementation's. A state that cannot be compared
- * counts as different.
- */
-export function differenceOf(
-  expected: StateFields,
-  host: HostAdapter<RunningHost>,
-): Difference | undefined {
-  // A host that crashed in the middle of a step will restart, and its state is lost.
-  if (host.hasStopped) return undefined;
-  let state: StateFields | undefined;
-  try {
-    ({ state } = host);
-    return difference(expected, state);
-  } catch (error) {
-    const name = state && findNonPlainField(state);
-    const actual = error instanceof Error ? error.message : String(error);
-    return name === undefined
-      ? { path: '', expected, actual }
-      : { path: `.${name}`, expected: expected[name], actual };
   }
 }

@@ -12,6 +12,7 @@ import type { CampaignOptions } from '../campaign/generation/settings.ts';
 import type { FaultCounts } from '../simulator/faults/faults.ts';
 import { wrongStepGoal } from '../simulator/mutation/wrongSteps.ts';
 import { type AnyDescription, settingValuesOf } from './description.ts';
+import { handlesGoal, sendsGoal } from './hostComparison.ts';
 import { sizesOf } from './roles.ts';
 
 type VariedSettings = Readonly<Record<string, readonly SettingValue[]>>;
@@ -63,6 +64,7 @@ export function namedGoalsOf(
     VIEW_CHANGES,
     ...Object.keys(configGoalsOf(system, varied, undefined, options)),
     ...NAMED_FAULTS,
+    ...Object.keys(system.messages).flatMap((type) => [sendsGoal(type), handlesGoal(type)]),
     ...(excludesConfigs(system, options) ? [] : handlers.map(actionOfHandler).map(takenKey)),
   ];
 }

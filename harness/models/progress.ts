@@ -5,30 +5,45 @@
  * violation reports what each host did in that time, and what it is waiting for.
  */
 import { plural } from '../../impl/support/counts.ts';
+import { describe } from '../../protocol/framework/described/handlerProtocol.ts';
 import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
+import type { HeldPackets } from '../../refinement/framework/heldPackets.ts';
+import { type AnyHistoryVariable, ghostAfter } from '../../refinement/framework/historyVariable.ts';
 import type { AnySnapshot } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import { GoalTracker } from '../simulator/goals/goalTracker.ts';
 import type { BoundedLiveness } from '../simulator/liveness.ts';
 import { Random } from '../simulator/random.ts';
 import type { AnyDescription } from './description.ts';
 import { type ClientsProgress, RetryingClient } from './retryingClient.ts';
+import type { AnyConfiguration } from './roles.ts';
 
 const DEFAULT_DEADLINE_MS = 10_000;
 
 /** In characters. Generous, because the field that explains a stall may come last. */
 const MAX_STATE_LENGTH = 1_000;
 
-/** Returns the liveness check. `client` names the client that joins when the network heals. */
+export const hasLiveness = ({ clients, eventually }: AnyDescription): boolean =>
+  clients !== undefined || eventually !== undefined;
+
+type Held = Pick<HeldPackets<AnyMessage>, 'unsent' | 'ignored'> | undefined;
+
+/**
+ * Returns the liveness check. `client` names the client that joins when the network heals. `heldBy` has the packets
+ * that a host of the implementation has delayed or dropped.
+ */
 export function progressOf(
-  { clients, eventually, within = DEFAULT_DEADLINE_MS }: AnyDescription,
-  hosts: readonly string[],
+  { clients, eventually, ghost, within = DEFAULT_DEADLINE_MS }: AnyDescription,
+  configuration: AnyConfiguration,
   client: string | undefined,
   states: readonly HandlerHostState[],
   takeSnapshot: () => AnySnapshot,
   progress: ClientsProgress,
+  heldBy: (host: number) => Held,
 ): BoundedLiveness<AnyMessage> {
+  const { hosts } = configuration;
   return {
     silent: 0,
     begin: ({ latency }) => {
@@ -40,6 +55,9 @@ export function progressOf(
           ? new RetryingClient(client, clients, hosts, new Random(0), progress[client])
           : undefined;
       const actionCounts = hosts.map(() => new Map<string, number>());
+      const heldAtHealing = new Set(hosts.flatMap((_, host) => packetsIn(heldBy(host))));
+      const actual =
+        eventually && ghost?.sent && heldBy(0) && new ActualGhost(ghost, configuration, atHealing);
       const missing = (): readonly string[] => [
         ...goals.unmet,
         ...(newClient?.replyCount === 0 ? [`${newClient.name} gets an answer`] : []),
@@ -52,8 +70,9 @@ export function progressOf(
         observe(host, action) {
           const counts = actionCounts[host];
           counts?.set(action, (counts.get(action) ?? 0) + 1);
-          goals.evaluate(takeSnapshot(), atHealing);
+          goals.evaluate(actual ? actual.after(takeSnapshot()) : takeSnapshot(), atHealing);
         },
+        ...(actual && { observePacket: (packet) => actual.sent.push(packet) }),
         // Only the first is the violated clause. The message lists the others separately.
         waitsFor: () => missing().slice(0, 1),
         details: () => [
@@ -64,11 +83,61 @@ export function progressOf(
           ...states.flatMap((state, host) => [
             `    ${state.me.padEnd(9)} ${formatActivity(state, actionCounts[host])}`,
             `              ${show(state.state, MAX_STATE_LENGTH)}`,
+            ...formatHeld(heldBy(host), heldAtHealing),
           ]),
         ],
       };
     },
   };
+}
+
+/** The history variable since the network healed, with only those packets that the implementation has really sent. */
+class ActualGhost {
+  /** The packets since the last call of `after`. */
+  readonly sent: Packet<AnyMessage>[] = [];
+  readonly #variable: AnyHistoryVariable;
+  readonly #configuration: AnyConfiguration;
+  #latest: AnySnapshot;
+
+  constructor(variable: AnyHistoryVariable, configuration: AnyConfiguration, start: AnySnapshot) {
+    this.#variable = variable;
+    this.#configuration = configuration;
+    this.#latest = start;
+  }
+
+  /** Returns the snapshot after a step, with this ghost state in place of the model's. */
+  after(snapshot: AnySnapshot): AnySnapshot {
+    const packets = this.sent.splice(0);
+    let { ghost } = this.#latest;
+    for (const [host, { name, state }] of snapshot.hosts.entries()) {
+      const change = { name, before: this.#latest.hosts[host]?.state, after: state };
+      const sends = packets.filter(({ src }) => src === name);
+      ghost = ghostAfter(this.#variable, ghost, change, sends, this.#configuration);
+    }
+    this.#latest = { ...snapshot, ghost };
+    return this.#latest;
+  }
+}
+
+const packetsIn = (held: Held): readonly Packet<AnyMessage>[] =>
+  held ? [...held.unsent, ...held.ignored] : [];
+
+/** For each message type, the latest packet that the model would have sent or handled since the network healed. */
+function formatHeld(held: Held, earlier: ReadonlySet<Packet<AnyMessage>>): readonly string[] {
+  const lines = (
+    packets: readonly Packet<AnyMessage>[] = [],
+    format: (packet: Packet<AnyMessage>) => string,
+  ): readonly string[] => {
+    const recent = packets.filter((packet) => !earlier.has(packet));
+    return [...new Map(recent.map((packet) => [packet.msg.type, packet]))].map(([type, last]) => {
+      const others = recent.filter(({ msg }) => msg.type === type).length - 1;
+      return `              ${format(last)}${others > 0 ? `, and ${others} more of this type` : ''}`;
+    });
+  };
+  return [
+    ...lines(held?.unsent, ({ dst, msg }) => `omitted the send of ${describe(msg)} to ${dst}`),
+    ...lines(held?.ignored, ({ src, msg }) => `ignored ${describe(msg)} from ${src}`),
+  ];
 }
 
 /** The clause that is violated if the new client receives no reply. */

@@ -7,35 +7,36 @@
 
 import type { Storage } from '../../impl/framework/durable.ts';
 import { NO_FLOW_CONTROL } from '../../impl/framework/io.ts';
-import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import type { HostAdapter, RunningHost } from '../../impl/framework/runningHost.ts';
 import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { z } from '../../impl/zod.ts';
-import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
 import type { SettingValue, SettingValues } from '../../protocol/framework/described/handlers.ts';
 import type { ClientSpec } from '../../refinement/framework/clientCalls.ts';
 import type { CallModel } from '../../refinement/framework/linearizability.ts';
-import { difference, show } from '../../spec/framework/difference.ts';
+import { show } from '../../spec/framework/difference.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
-import type { AnyMessage, Messages } from '../../spec/framework/support/messages.ts';
 import { plainValueOf } from '../traces/deltaDecoder.ts';
+import type { Messages } from '../../spec/framework/support/messages.ts';
 import { type TracedService, tracedService } from '../traces/tracedService.ts';
 import { isAnswer } from './checkedFunctions.ts';
 import type { ClientWorkload } from './clientsProgram.ts';
 import { channelsIn } from './describedProtocol.ts';
 import { type AnyDescription, settingValuesOf } from './description.ts';
 import { type CrashRules, crashRulesOf } from './failureModel.ts';
+import { hostComparison } from './hostComparison.ts';
 import { SystemInstance } from './instance.ts';
 import { machineCalls } from './machineCalls.ts';
 import { configurationOf, fixedHostCount, sizesOf } from './roles.ts';
+import { type WireFormat, wireFormatOf } from './wireFormat.ts';
 
 /** How a system's hosts run as servers. */
 export interface ServerDefinition {
   /** The service type in the system's service files. */
   readonly serviceType: string;
   readonly acceptsClients: boolean;
-  readonly messages?: Messages;
+  /** The table that peers must share. Absent if the system has its own wire format. */
+  readonly messages?: Messages | undefined;
   readonly clients?: ClientWorkload | undefined;
   /** The settings that must be equal on all servers, each with its allowed values, the default first. */
   readonly settings: Readonly<Record<string, SettingValues>>;
@@ -70,7 +71,7 @@ export const serviceTypeOf = (name: string): string =>
 export const serverDefinitionOf = (system: AnyDescription): ServerDefinition => ({
   serviceType: serviceTypeOf(system.name),
   acceptsClients: system.clients !== undefined || system.strangers === true,
-  messages: system.messages,
+  messages: wireFormatOf(system).table,
   clients: workloadOf(system),
   settings: settingValuesOf(system),
   isDurable: system.durable !== undefined,
@@ -85,19 +86,21 @@ export const serverDefinitionOf = (system: AnyDescription): ServerDefinition => 
   },
 });
 
-function workloadOf({ clients, messages }: AnyDescription): ClientWorkload | undefined {
+function workloadOf(system: AnyDescription): ClientWorkload | undefined {
+  const { clients } = system;
+  const wire = wireFormatOf(system);
   if (clients === undefined) return undefined;
   const { count = 2, request } = clients;
   return {
     count,
     request: (id, random) => {
       const choose = <Option>(options: readonly Option[]): Option => random.pick(options);
-      return encode(messages, request({ id, choose }) as never);
+      return wire.encode(request({ id, choose }));
     },
     async connect(service, key) {
       const { ServerClient } = await import('../../impl/client/serverClient.ts');
-      return ServerClient.connect(service, replyPredicate(messages, clients), {
-        messages: layoutOf(messages),
+      return ServerClient.connect(service, replyPredicate(wire, clients), {
+        messages: wire.table && layoutOf(wire.table),
         key,
       });
     },
@@ -106,20 +109,20 @@ function workloadOf({ clients, messages }: AnyDescription): ClientWorkload | und
 
 /** Returns `clients.answers` for encoded messages. */
 export const replyPredicate =
-  (messages: Messages, clients: Pick<ClientSpec, 'answers'>) =>
+  ({ decode }: WireFormat, clients: Pick<ClientSpec, 'answers'>) =>
   (replyBytes: Uint8Array, requestBytes: Uint8Array): boolean => {
-    const reply = decode(messages, replyBytes);
-    const request = decode(messages, requestBytes);
+    const reply = decode(replyBytes);
+    const request = decode(requestBytes);
     return reply !== undefined && request !== undefined && isAnswer(clients, reply, request);
   };
 
 /** Returns the model against which recorded client histories are checked. */
-export const callModelOf = ({ clients, messages, name }: AnyDescription): CallModel =>
-  machineCalls(
-    name,
-    clients as unknown as ClientSpec,
-    (bytes) => decode(messages, Buffer.from(bytes, 'latin1')) as AnyMessage | undefined,
+export function callModelOf(system: AnyDescription): CallModel {
+  const { decode } = wireFormatOf(system);
+  return machineCalls(system.name, system.clients as unknown as ClientSpec, (bytes) =>
+    decode(Buffer.from(bytes, 'latin1')),
   );
+}
 
 /** Real hosts identify each other by end point, so traces use end points as host names. */
 export const traceOf = (system: AnyDescription): TracedService =>
@@ -130,9 +133,11 @@ export const traceOf = (system: AnyDescription): TracedService =>
     },
     (hosts, settings) => {
       const refinement = serverInstance(system, hosts, settings).hostRefinement();
-      const compare = (recorded: unknown, { state }: HandlerHostState) =>
-        difference(state, recorded);
-      return { ...refinement, compare };
+      const configuration = configurationOf(system, hosts, settings);
+      return {
+        ...refinement,
+        ...hostComparison(system, configuration, (state: unknown) => ({ state })),
+      };
     },
     'endPoint',
     (view) => system.spec?.show?.(view) ?? (typeof view === 'string' ? view : show(view)),

@@ -35,6 +35,10 @@ export const storesOf = (system: AnyDescription): StoredService => ({
   compare(stores, onUnchecked) {
     const [{ hosts, parameters: settings } = { hosts: [], parameters: {} }] = stores;
     if (stores.length < hosts.length) return undefined;
+    if (system.implementation?.toModel) {
+      onUnchecked?.('`toModel` needs the earlier states of a host, which are not stored');
+      return [];
+    }
     const states = new Map(
       stores.map((store) => [store.endPoint, recoverHost(system, store).state]),
     );

@@ -1,13 +1,13 @@
 /** # The typed client of a described system */
 import type { ConnectionOptions, SubmitOptions } from '../../impl/client/caller.ts';
 import type { ServerClient } from '../../impl/client/serverClient.ts';
-import { decode, encode } from '../../impl/framework/messageBytes.ts';
 import type { ServiceIdentity } from '../../impl/identity/identity.ts';
 import { layoutOf } from '../../impl/network/wire/messageLayout.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
-import type { MessageOf, Messages } from '../../spec/framework/support/messages.ts';
+import type { AnyMessage, MessageOf, Messages } from '../../spec/framework/support/messages.ts';
 import type { AnyDescription } from './description.ts';
 import { replyPredicate, serviceTypeOf } from './serving.ts';
+import { type WireFormat, wireFormatOf } from './wireFormat.ts';
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 
@@ -38,11 +38,13 @@ export interface SystemClientOptions
 export class SystemClient<M extends Messages> {
   readonly #client: ServerClient;
   readonly #description: AnyDescription;
+  readonly #wire: WireFormat;
   readonly #timeout: number;
 
   private constructor(client: ServerClient, description: AnyDescription, timeout: number) {
     this.#client = client;
     this.#description = description;
+    this.#wire = wireFormatOf(description);
     this.#timeout = timeout;
   }
 
@@ -66,12 +68,13 @@ export class SystemClient<M extends Messages> {
     const { readServiceIdentity, requireServiceType } = await import(
       '../../impl/identity/identity.ts'
     );
-    const { name, messages, clients } = description;
+    const { name, clients } = description;
+    const wire = wireFormatOf(description);
     const identity = typeof service === 'string' ? readServiceIdentity(service) : service;
     requireServiceType(identity, serviceTypeOf(name));
-    const client = await ServerClient.open(identity, replyPredicate(messages, clients), {
+    const client = await ServerClient.open(identity, replyPredicate(wire, clients), {
       ...options,
-      messages: layoutOf(messages),
+      messages: wire.table && layoutOf(wire.table),
     });
     return new SystemClient(client, description, timeout);
   }
@@ -85,14 +88,14 @@ export class SystemClient<M extends Messages> {
     { timeout = this.#timeout, signal }: SubmitOptions = {},
   ): Promise<MessageOf<M>> {
     const { clients, strangers } = this.#description;
-    const messages: M = this.#description.messages;
-    const bytes = encode(messages, request);
+    const { encode, decode } = this.#wire;
+    const bytes = encode(request as AnyMessage);
     if (!strangers && clients?.sends?.includes(request.type) === false) {
       throw new RangeError(
         `cannot send \`${String(request.type)}\`: \`clients.sends\` has only ${clients.sends.join(', ')}`,
       );
     }
-    return decode(messages, await this.#client.ask(bytes, { timeout, signal })) as MessageOf<M>;
+    return decode(await this.#client.ask(bytes, { timeout, signal })) as MessageOf<M>;
   }
 
   /** Closes all connections. Pending requests fail. */

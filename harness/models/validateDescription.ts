@@ -7,6 +7,7 @@
  */
 
 import { findNonPlainField } from '../../impl/framework/json.ts';
+import { encode as encodeTable } from '../../impl/framework/messageBytes.ts';
 import { closest } from '../../impl/support/spelling.ts';
 import { formatThrown, hostContextOf } from '../../protocol/framework/described/handlerRunner.ts';
 import {
@@ -27,12 +28,14 @@ import {
 } from '../../spec/framework/support/fieldKind.ts';
 import type { Field, Messages } from '../../spec/framework/support/messages.ts';
 import { STRANGERS } from '../simulator/faults/strangers.ts';
+import { Random } from '../simulator/random.ts';
 import {
   type AnyDescription,
   type AnyHostProgram,
   type RoleCounts,
   settingValuesOf,
 } from './description.ts';
+import { forgedMessage } from './forgedMessage.ts';
 import {
   type AnyConfiguration,
   configurationOf,
@@ -60,6 +63,7 @@ export function validateDescription(description: AnyDescription): AnyDescription
       ?? checkFaults(system)
       ?? checkMessages(system.messages)
       ?? checkNames(system)
+      ?? checkImplementation(system)
       ?? checkReservedNames(system)
       ?? (roles && checkHostNames(system))
       ?? checkInitialStates(system),
@@ -227,7 +231,10 @@ const NESTED_KEYS: Readonly<
     ['request', 'answers', 'machine'],
     ['count', 'sends'],
   ],
-  implementation: [['create', 'state'], ['decode']],
+  implementation: [
+    ['create', 'state'],
+    ['toModel', 'durable', 'exact', 'encode', 'decode'],
+  ],
   clocks: [[], ['drift', 'skew', 'jump', 'tick', 'wall']],
 };
 
@@ -279,6 +286,42 @@ function checkFaults({ faults, durable }: AnyDescription): Problem {
     checkForm('faults.mayCrash', mayCrash, 'functions')
     ?? (isEmpty ? '`faults` needs `mayCrash` or `restarts`' : undefined)
   );
+}
+
+function checkImplementation(system: AnyDescription): Problem {
+  const { implementation, messages, timers } = system;
+  if (implementation === undefined) return undefined;
+  const { durable = [], exact = [], encode, decode } = implementation;
+  const problem =
+    checkForm('implementation.durable', durable, 'list')
+    ?? checkForm('implementation.exact', exact, 'list');
+  if (problem !== undefined) return problem;
+  if (durable.length > 0 && system.durable === undefined)
+    return '`implementation.durable` needs `durable` in the description, which says what survives a crash';
+  const names = Object.keys({ ...messages, ...timers });
+  const unknown = exact.find((name) => !names.includes(name));
+  if (unknown !== undefined)
+    return `\`implementation.exact\` has ${show(unknown, 40)}, which is no message type or timer; there are ${names.join(', ')}`;
+  if (encode) return decode ? undefined : '`implementation.encode` needs `decode`';
+  return decode && rejectsTableFormat(system)
+    ? '`implementation.decode` cannot read the default wire format; for your own, add `implementation.encode`'
+    : undefined;
+}
+
+const SAMPLE_MESSAGES = 50;
+
+function rejectsTableFormat({ messages, implementation }: AnyDescription): boolean {
+  const random = new Random(0);
+  for (let count = 0; count < SAMPLE_MESSAGES; count++) {
+    if (Object.keys(messages).length === 0) return false;
+    const bytes = encodeTable(messages, forgedMessage(messages, random, []) as never);
+    try {
+      if (implementation?.decode?.(bytes)) return false;
+    } catch {
+      // A parser for another format may throw.
+    }
+  }
+  return true;
 }
 
 function checkActions({ actions = {} }: AnyHostProgram, prefix: string): Problem {

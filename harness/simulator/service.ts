@@ -10,7 +10,7 @@ import type { DurableHost, SnapshotChunk, Storage } from '../../impl/framework/d
 import type { Host } from '../../impl/framework/host.ts';
 import type { FlowControl } from '../../impl/framework/io.ts';
 import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
-import type { Refinement } from '../../refinement/framework/monitor.ts';
+import type { Monitor, Refinement } from '../../refinement/framework/monitor.ts';
 import type {
   MonitoredRefinement,
   SystemStep,
@@ -77,7 +77,9 @@ export interface SimulatedBase<State, Message, Ghost, Spec, Payload> {
   expect?(
     states: readonly State[],
     clock: { readonly time: number },
-    monitor?: { readonly ghost: Ghost },
+    monitor?: { readonly ghost: Ghost } & Partial<
+      Pick<Monitor<never, State, Message, Ghost, Spec>, 'heldBy'>
+    >,
   ): BoundedLiveness<Payload>;
   /**
    * Called when a liveness check begins. Returns a function that describes a livelock since then, if there is one. The

@@ -34,8 +34,8 @@ export function followRestart<Impl, State, Message, Ghost, Spec>(
   const packets = received.map(({ src, bytes }) => ({ src, dst, msg: read(bytes) }));
   const before = monitor.states[host] as State;
   const enumerator = new StepEnumerator(protocol, host);
-  let unrecorded: readonly SystemStep<State, Message>[] | undefined;
-  for (const path of candidatePaths(enumerator, before, packets)) {
+  let unrecorded = monitor.unrecordedSteps(host, packets, impl);
+  for (const path of unrecorded ? [] : candidatePaths(enumerator, before, packets)) {
     unrecorded ??= path;
     const state = path.at(-1)?.step.state ?? before;
     if (restart === undefined || compare(impl, restart(state)) !== undefined) continue;

@@ -35,7 +35,7 @@ type ReplyPredicate = (reply: Uint8Array, request: Uint8Array) => boolean;
 interface ServerClientOptions
   extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log' | 'key'> {
   /** Servers that would misread these messages reject the client. */
-  readonly messages?: TableLayout;
+  readonly messages?: TableLayout | undefined;
 }
 
 interface PendingRequest {

@@ -34,7 +34,6 @@ const program = <Running extends RunningHost>(
   create,
   state: (host) => ({ ...host }),
   durable: ['count'],
-  actions: new Set(['tick', 'tock']),
   nameOf: (_, bytes) => (bytes.length > 0 ? 'count' : undefined),
 });
 
@@ -233,7 +232,7 @@ describe('timers', () => {
   });
 
   test.each([
-    [(world: World) => world.set('tack', 10), /sets the timer tack, which .* it has tick, tock/],
+    [(world: World) => world.set(10, 'tick'), /sets the timer 10, which is not a name/],
     [(world: World) => world.set('tick', [20, 10]), /the timer tick is set for \[20,10\]/],
     [(world: World) => world.set('tick', Number.NaN), /the timer tick is set for null/],
   ])('are rejected if the name or duration is invalid', (receive, expected) => {
@@ -253,11 +252,9 @@ describe('a bug in a host is reported when', () => {
     );
   });
 
-  test('it returns an unknown action name', () => {
-    const act = () => 'tack';
-    expect(() => step(hostOf({ receive, act }))).toThrow(
-      /`act` returns the name tack, which .* tick/,
-    );
+  test('it returns something other than the name of an action', () => {
+    const act = () => true;
+    expect(() => step(hostOf({ receive, act }))).toThrow('`act` returns true, which is not a name');
   });
 
   test('it sets a timer without a timer method', () => {

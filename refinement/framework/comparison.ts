@@ -12,11 +12,13 @@ import { toBytes } from './byteStrings.ts';
 /**
  * Returns the first difference, or `undefined`. `known` is the state that `actual` was equal to before its latest step.
  * If a collection is the same object in `known` and in `expected`, only its size is compared again.
+ * `before` is the protocol's previous state, for an abstraction function that remembers; by default it is `expected`.
  */
 export type Comparison<Actual, Expected> = (
   actual: Actual,
   expected: Expected,
   known?: Expected,
+  before?: Expected,
 ) => Difference | undefined;
 
 /**

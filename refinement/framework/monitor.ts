@@ -8,9 +8,11 @@
  *
  * The first violation is thrown as a `BoundaryViolation`. After that the monitor cannot be used any more.
  */
-import { IDLE } from '../../protocol/framework/action.ts';
-import type { EndPoint } from '../../spec/framework/environment.ts';
+import { IDLE, unchanged } from '../../protocol/framework/action.ts';
+import type { EndPoint, Packet } from '../../spec/framework/environment.ts';
+import type { HeldPackets } from './heldPackets.ts';
 import { type HostRefinement, HostStepChecker, type ObservedStep } from './hostStep.ts';
+import { StepMatcher } from './stepMatcher.ts';
 import { SystemMonitor, type SystemStats } from './systemMonitor.ts';
 import { type MonitoredRefinement, RESTART, type SystemStep } from './systemRefinement.ts';
 import type { StepLocation } from './violation.ts';
@@ -30,6 +32,8 @@ export interface MonitorStats extends SystemStats {
   messages: number;
   /** Recoveries that were checked without a restart. */
   trialRecoveries?: number;
+  /** How often hosts have differed from their protocol in a way that it allows, by the kind of difference. */
+  differences?: Record<string, number>;
 }
 
 /** The complete host state is compared at least once in this many steps. */
@@ -45,6 +49,8 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
   readonly #refinement: Refinement<Impl, State, Message, Ghost, Spec>;
   readonly #checker: HostStepChecker<Impl, State, Message>;
   readonly #system: SystemMonitor<State, Message, Ghost, Spec>;
+  /** One for each host, if the refinement has a `tolerance`. */
+  readonly #matchers: readonly StepMatcher<Impl, State, Message>[];
   #restarts = 0;
 
   /** Expensive invariants are evaluated once every `sampleEvery` steps. */
@@ -54,6 +60,16 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     this.#system = new SystemMonitor(refinement, sampleEvery);
     this.seen = Object.assign(this.#system.seen, { messages: 0 });
     this.seen.actions[IDLE] = 0;
+    const { tolerance, protocol } = refinement;
+    const wasSent = this.#system.wasSent.bind(this.#system);
+    this.#matchers = tolerance
+      ? protocol.hosts.map(() => new StepMatcher(refinement, tolerance, wasSent))
+      : [];
+  }
+
+  /** The packets that a host has delayed or dropped, if it may do so. */
+  heldBy(host: number): Pick<HeldPackets<Message>, 'unsent' | 'ignored'> | undefined {
+    return this.#matchers[host]?.held;
   }
 
   get states(): readonly State[] {
@@ -97,12 +113,15 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
    * Checks one step of a host at every boundary. `impl` is the host after the step. Returns the corresponding protocol
    * step.
    */
-  observe({ host, action, io, time }: ObservedStep, impl: Impl): SystemStep<State, Message> {
+  observe(observed: ObservedStep, impl: Impl): SystemStep<State, Message> {
+    const { host, action, io, time } = observed;
     const location = this.#location(host, action);
     const before = this.states[host];
     if (before === undefined) {
       throw new HostViolation(location, { failed: 'the step is taken by a configured host' });
     }
+    const matcher = this.#matchers[host];
+    if (matcher !== undefined) return this.#observeWith(matcher, location, observed, impl);
     const { packet, now, choice, step } = this.#checker.check(
       location,
       location.host,
@@ -117,6 +136,39 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     return systemStep;
   }
 
+  /** Applies the protocol steps that explain the host's step. Together they count as one step. */
+  #observeWith(
+    matcher: StepMatcher<Impl, State, Message>,
+    location: StepLocation,
+    { host, action, io, time }: ObservedStep,
+    impl: Impl,
+  ): SystemStep<State, Message> {
+    const before = this.states[host] as State;
+    const decoded = this.#checker.checkIo(location, location.host, io);
+    const { packet, now, sends } = decoded;
+    const { steps, unsent, handled } = matcher.match(location, before, decoded, impl);
+    if (steps.length === 0) {
+      const step = unchanged(before);
+      this.#system.observe({ host, action: IDLE, before, packet, now, time, step });
+    }
+    for (const each of steps) {
+      this.seen.steps = location.step;
+      this.#system.observe({ host, now, time, ...each });
+    }
+    this.seen.messages = this.#checker.messages;
+    if (unsent?.length) this.#count('sends delayed or omitted', unsent.length);
+    if (packet && handled?.includes(packet) === false) this.#count('packets deferred or ignored');
+    if (steps.length > 1) this.#count('batches of steps');
+    const step = { state: this.states[host] as State, sends };
+    const choice = steps.length === 1 ? steps[0]?.choice : undefined;
+    return { host, action, before, packet, now, time, choice, step, unsent, handled };
+  }
+
+  #count(difference: string, times = 1): void {
+    this.seen.differences ??= {};
+    this.seen.differences[difference] = (this.seen.differences[difference] ?? 0) + times;
+  }
+
   /**
    * Checks that a restarted host has recovered the state that the protocol's restart step preserves (B5). Throws a
    * RangeError if the protocol has no restart step.
@@ -124,7 +176,8 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
   observeRestart(host: number, impl: Impl): SystemStep<State, Message> {
     const systemStep = this.#system.restartOf(host);
     this.#restarts++;
-    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep.step.state);
+    this.#matchers[host]?.restart();
+    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep);
     this.#system.observe(systemStep);
     return systemStep;
   }
@@ -134,18 +187,32 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
    * copy matches the protocol's restart step, applied to the current state (B5).
    */
   observeSave(host: number, action = SAVES): (recovered: Impl) => void {
-    const { state } = this.#system.restartOf(host).step;
+    const restart = this.#system.restartOf(host);
     return (recovered) => {
       this.seen.trialRecoveries = (this.seen.trialRecoveries ?? 0) + 1;
-      this.#checkRecovered(this.#location(host, action), recovered, state);
+      this.#checkRecovered(this.#location(host, action), recovered, restart);
     };
   }
 
-  #checkRecovered(location: StepLocation, impl: Impl, state: State): void {
-    const diff = this.#refinement.compare(impl, state);
+  #checkRecovered(
+    location: StepLocation,
+    impl: Impl,
+    { before, step }: SystemStep<State, Message>,
+  ): void {
+    const diff = this.#refinement.compare(impl, step.state, undefined, before);
     if (diff === undefined) return;
     const clauseName = 'the host recovers what the protocol lets it keep';
     throw new RecoveryViolation(location, { failed: clauseName }, diff);
+  }
+
+  /** See {@link StepMatcher.unrecorded}. Returns `undefined` if the refinement has no `tolerance`. */
+  unrecordedSteps(
+    host: number,
+    packets: readonly Packet<Message>[],
+    impl: Impl,
+  ): readonly SystemStep<State, Message>[] | undefined {
+    const steps = this.#matchers[host]?.unrecorded(this.states[host] as State, packets, impl);
+    return steps?.map((step) => ({ host, ...step }));
   }
 
   /** Applies a protocol step that must have occurred, but was not recorded. */

@@ -307,6 +307,10 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#checkPacket(packet);
   }
 
+  wasSent(packet: Packet<Message>): boolean {
+    return this.#sent.has(this.#keys.of(packet));
+  }
+
   /** Frees memory. Future steps are checked as before. */
   forget(): void {
     const { ghost } = this.#globalState;
@@ -331,7 +335,7 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
 
   /** Packets may arrive late, twice, out of order or never, but each must have been sent. */
   #checkReceived(packet: Packet<Message>): void {
-    if (packet.dst === this.#actor && this.#sent.has(this.#keys.of(packet))) return;
+    if (packet.dst === this.#actor && this.wasSent(packet)) return;
     this.#assertB4(
       packet.dst === this.#actor
         ? {

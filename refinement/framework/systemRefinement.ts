@@ -33,6 +33,10 @@ export interface SystemStep<State, Message> {
   /** The choice made by a nondeterministic action, if known. */
   readonly choice?: unknown;
   readonly step: Step<State, Message>;
+  /** For a running host, the packets that its protocol sends in this step, and that it has not sent. */
+  readonly unsent?: readonly Packet<Message>[] | undefined;
+  /** For a running host, the packets that it has handled in this step, if they are not just `packet`. */
+  readonly handled?: readonly Packet<Message>[] | undefined;
 }
 
 /** The action name reported for a restart, which is not a protocol action. */

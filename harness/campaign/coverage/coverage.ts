@@ -34,6 +34,8 @@ export interface CampaignTally extends Coverage {
   readonly checked: Record<string, number>;
   /** The useful work that was done, such as `executed requests`. Absent if the system does not count it. */
   work?: Record<string, number>;
+  /** How often hosts differed from their protocol in a way that it allows, by kind. Absent if they never did. */
+  differences?: Record<string, number>;
   /** In how many behaviours each check was waived. Absent if none was. */
   waived?: Record<string, number>;
   /** How often each check that has a waiver was applied and waived. Absent if there was no such check. */

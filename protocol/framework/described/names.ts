@@ -16,6 +16,7 @@ export const BUILT_IN_STEPS: readonly string[] = [
   'network loses',
   'client sends',
   'a stranger sends',
+  'an external sender sends',
 ];
 
 const SUFFIX = ' (handler)';

@@ -1,0 +1,216 @@
+/**
+ * # The protocol steps of a batch
+ *
+ * A host that batches takes several steps of its protocol at once: it handles packets that it has deferred, and takes
+ * spontaneous actions. This best-first search finds them, guided by the distance to the host's state and sends. It
+ * first tries all waiting packets in their order of arrival, so an ordinary batch costs one try for each step.
+ */
+import type { Action, Step } from '../../protocol/framework/action.ts';
+import { choicesOf, guardOf, stepOf } from '../../protocol/framework/steps.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
+import { equal } from '../../spec/framework/equal.ts';
+import { type HeldPackets, isBalanced, type SendAccount } from './heldPackets.ts';
+import type { DecodedIo, Tolerance } from './hostStep.ts';
+
+/** One step of the protocol, with its input. */
+export interface ProtocolStep<State, Message> {
+  readonly action: string;
+  readonly before: State;
+  readonly packet: Packet<Message> | undefined;
+  readonly choice: unknown;
+  readonly step: Step<State, Message>;
+}
+
+/** Returns an action's steps for all choices that its guard allows. */
+export function protocolSteps<State, Message>(
+  action: Action<State, Message>,
+  before: State,
+  packet: Packet<Message> | undefined,
+  now: number,
+): ProtocolStep<State, Message>[] {
+  const input = { packet, now };
+  const steps: ProtocolStep<State, Message>[] = [];
+  for (const choice of choicesOf(action, before, input)) {
+    if (guardOf(action, before, input, choice) !== undefined) continue;
+    const step = stepOf(action, before, input, choice);
+    steps.push({ action: action.name, before, packet, choice, step });
+  }
+  return steps;
+}
+
+/** A sequence of steps, and where it leads. */
+export interface Batch<State, Message> extends Pick<HeldPackets<Message>, 'deferred' | 'waiting'> {
+  readonly steps: readonly ProtocolStep<State, Message>[];
+  readonly state: State;
+  readonly sends: readonly Packet<Message>[];
+  readonly account: SendAccount<Message>;
+  /** The distance to the host's state, plus the number of its sends that are still unexplained. */
+  readonly cost: number;
+  /** The steps that had an effect and did not lower the cost. They make the search postpone a batch. */
+  readonly detours: number;
+  /** Produced on demand. */
+  successors?: Iterator<ProtocolStep<State, Message>>;
+}
+
+/** The search tries this many steps, and some more for each deferred packet. */
+const MAX_TRIES = 1_000;
+const TRIES_PER_PACKET = 100;
+
+const rankOf = ({ cost, detours }: Batch<unknown, unknown>): number => cost + detours;
+
+const byCost = (a: { cost: number }, b: { cost: number }): number => a.cost - b.cost;
+
+/** The state that the host has reached. */
+export interface Target<State> {
+  distance(state: State): number;
+  isReached(state: State): boolean;
+}
+
+export class BatchSearch<State, Message> {
+  readonly #actions: readonly Action<State, Message>[];
+  readonly #tolerance: Tolerance<never, State, Message>;
+  readonly #held: HeldPackets<Message>;
+  readonly #observed: DecodedIo<Message>;
+  readonly #target: Target<State>;
+  readonly #root: Batch<State, Message>;
+  #closest: Batch<State, Message>;
+
+  constructor(
+    actions: readonly Action<State, Message>[],
+    tolerance: Tolerance<never, State, Message>,
+    held: HeldPackets<Message>,
+    before: State,
+    observed: DecodedIo<Message>,
+    target: Target<State>,
+  ) {
+    const { packet, sends } = observed;
+    this.#actions = actions;
+    this.#tolerance = tolerance;
+    this.#held = held;
+    this.#observed = observed;
+    this.#target = target;
+    const account = held.account([], sends);
+    this.#root = {
+      steps: [],
+      state: before,
+      sends: [],
+      deferred: packet ? [...held.deferred, packet] : held.deferred,
+      waiting: held.waiting + (packet ? 1 : 0),
+      account,
+      cost: this.#target.distance(before) + account.extra.length,
+      detours: 0,
+    };
+    this.#closest = this.#root;
+  }
+
+  /** Returns a batch that explains the host's step, or `undefined` if it finds none. Changes nothing. */
+  run(): Batch<State, Message> | undefined {
+    /** By falling rank. Among equal ranks, the newest comes last and is extended first. */
+    const open = [this.#root];
+    const add = (batch: Batch<State, Message>): void => {
+      if (batch.cost < this.#closest.cost) this.#closest = batch;
+      open.splice(open.findLastIndex((each) => rankOf(each) >= rankOf(batch)) + 1, 0, batch);
+    };
+    for (const batch of this.#inOrderOfArrival()) {
+      if (this.#explains(batch)) return batch;
+      add(batch);
+    }
+    for (let left = MAX_TRIES + TRIES_PER_PACKET * this.#root.deferred.length; left > 0; left--) {
+      const batch = open.at(-1);
+      if (batch === undefined) return undefined;
+      batch.successors ??= this.#successorsOf(batch);
+      const { done, value: step } = batch.successors.next();
+      if (done) {
+        open.pop();
+        continue;
+      }
+      const next = this.#extend(batch, step);
+      if (this.#explains(next)) return next;
+      const isUseful = next.cost < batch.cost || next.detours > batch.detours;
+      if (isUseful || (step.packet && step.packet === this.#observed.packet)) add(next);
+    }
+    return undefined;
+  }
+
+  /** After a failed search, returns the batch to compare the host with. `named` are the steps that it claims to take. */
+  closestTo(named: readonly ProtocolStep<State, Message>[]): Batch<State, Message> {
+    const closest = this.#closest;
+    const batches = named.map((step) => this.#extend(this.#root, step));
+    const [single] = batches.sort(byCost);
+    return single && !(this.isBatch(closest) && closest.cost < single.cost) ? single : closest;
+  }
+
+  /** True if it handles a packet that the host has deferred. */
+  isBatch({ steps }: Batch<State, Message>): boolean {
+    return steps.some(({ packet }) => packet && this.#held.deferred.includes(packet));
+  }
+
+  #explains({ account, deferred, state, cost }: Batch<State, Message>): boolean {
+    const { packet } = this.#observed;
+    if (packet && this.#tolerance.guaranteesOf(packet)?.isReliable && deferred.includes(packet))
+      return false;
+    return isBalanced(account) && !(cost > 0) && this.#target.isReached(state);
+  }
+
+  /** Yields the batch after each waiting packet, and then after each spontaneous step that lowers the cost. */
+  *#inOrderOfArrival(): Generator<Batch<State, Message>> {
+    let batch = this.#root;
+    const cheapestWith = (packet: Packet<Message> | undefined) =>
+      this.#stepsWith(batch.state, packet)
+        .map((step) => this.#extend(batch, step))
+        .sort(byCost)[0];
+    const { deferred, waiting } = batch;
+    for (const packet of deferred.slice(Math.max(0, deferred.length - waiting))) {
+      batch = cheapestWith(packet) ?? batch;
+      yield batch;
+    }
+    for (let count = 0; count < MAX_TRIES; count++) {
+      const next = cheapestWith(undefined);
+      if (next === undefined || !(next.cost < batch.cost)) return;
+      batch = next;
+      yield batch;
+    }
+  }
+
+  /** Without a packet, returns the spontaneous steps. */
+  #stepsWith(state: State, packet: Packet<Message> | undefined): ProtocolStep<State, Message>[] {
+    const { now = 0 } = this.#observed;
+    return this.#actions
+      .filter(({ takes }) => (takes === 'packet') === (packet !== undefined))
+      .flatMap((action) => protocolSteps(action, state, packet, now));
+  }
+
+  *#successorsOf(batch: Batch<State, Message>): Generator<ProtocolStep<State, Message>> {
+    const { deferred, waiting, state, steps } = batch;
+    const first = Math.max(0, deferred.length - waiting);
+    const again = this.#held.withoutEffect.filter((each) =>
+      steps.every(({ packet }) => packet !== each),
+    );
+    const inputs = [...deferred.slice(first), undefined, ...deferred.slice(0, first), ...again];
+    for (const packet of inputs) yield* this.#stepsWith(state, packet);
+  }
+
+  #extend(batch: Batch<State, Message>, next: ProtocolStep<State, Message>): Batch<State, Message> {
+    const { packet, step } = next;
+    const hasSends = step.sends.length > 0;
+    const sends = hasSends ? [...batch.sends, ...step.sends] : batch.sends;
+    const account = hasSends ? this.#held.account(sends, this.#observed.sends) : batch.account;
+    const cost = this.#target.distance(step.state) + account.extra.length;
+    // A spontaneous step may matter only because it sets a timer. On an ordered channel, a send may overtake others.
+    const hasEffect = packet
+      ? this.#tolerance.hasEffect(batch.state, step.state)
+        || !equal(account.extra, batch.account.extra)
+      : batch.state !== step.state;
+    const position = packet ? batch.deferred.indexOf(packet) : -1;
+    return {
+      steps: [...batch.steps, next],
+      state: step.state,
+      sends,
+      deferred: packet ? this.#held.after(batch.deferred, packet) : batch.deferred,
+      waiting: position < 0 ? batch.waiting : batch.deferred.length - position - 1,
+      account,
+      cost,
+      detours: batch.detours + Number(hasEffect && !(cost < batch.cost)),
+    };
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * # The packets that a host holds back
+ *
+ * A host may do to packets what the protocol's network may do. A packet that the protocol has sent, and the host has
+ * not, is *unsent*. One that the host has received, and the protocol has not, is *deferred*. For the protocol both are
+ * still in the network, which may deliver them later or lose them.
+ *
+ * | network | a host may send a packet | and handle one |
+ * | --- | --- | --- |
+ * | lossy | in any order, later, again, or never | likewise |
+ * | in order | later or never, in the order of its channel | likewise |
+ * | reliable | in the same step, once | in the step that receives it |
+ */
+import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
+import type { Packet } from '../../spec/framework/environment.ts';
+import { equal } from '../../spec/framework/equal.ts';
+
+/** Returns `undefined` for a packet on a lossy network. */
+export type GuaranteesOf<Message> = (packet: Packet<Message>) => ChannelGuarantees | undefined;
+
+/** Older packets count as lost. A server receives up to 512 packets between two of its spontaneous steps. */
+const MAX_HELD = 2_048;
+/** Most packets that have no effect at first are stale, and never will have one. */
+const MAX_WITHOUT_EFFECT = 64;
+
+/** How the sends of a host's step compare with those of the protocol. */
+export interface SendAccount<Message> {
+  /** What the host has sent, and the network could not have delivered. */
+  readonly extra: readonly Packet<Message>[];
+  /** What the host has not sent, and the network could not have lost. */
+  readonly missing: readonly Packet<Message>[];
+  /** The protocol's packets, of this step or an earlier one, that the host has now sent or can no longer send. */
+  readonly settled: ReadonlySet<number>;
+  /** Those of `settled` that it has not sent. Both hold indices into `unsent`, followed by the step's packets. */
+  readonly overtaken: ReadonlySet<number>;
+}
+
+export const isBalanced = ({ extra, missing }: SendAccount<unknown>): boolean =>
+  extra.length + missing.length === 0;
+
+export class HeldPackets<Message> {
+  /** Oldest first. */
+  unsent: readonly Packet<Message>[] = [];
+  /** Those that would have had an effect when they arrived, and all that have arrived behind them. Oldest first. */
+  deferred: Packet<Message>[] = [];
+  /** How many of the last deferred packets came after every handled one. The host has probably dropped the others. */
+  waiting = 0;
+  /** Received packets that had no effect, but might have one in a later state. Oldest first. */
+  readonly withoutEffect: Packet<Message>[] = [];
+  readonly #kept = new WeakSet<Packet<Message>>();
+  /** For each unsent reply to a kept packet of an ordered channel, that packet. */
+  readonly #causes = new WeakMap<Packet<Message>, Packet<Message>>();
+  readonly #guaranteesOf: GuaranteesOf<Message>;
+  /** True if the protocol has sent a packet in an earlier step. */
+  readonly wasSent: (packet: Packet<Message>) => boolean;
+
+  constructor(guaranteesOf: GuaranteesOf<Message>, wasSent: (packet: Packet<Message>) => boolean) {
+    this.#guaranteesOf = guaranteesOf;
+    this.wasSent = wasSent;
+  }
+
+  /** The deferred packets that the protocol has not received at all. */
+  get ignored(): readonly Packet<Message>[] {
+    return this.deferred.filter((packet) => !this.#kept.has(packet));
+  }
+
+  /** Compares the protocol's sends with the host's. Changes nothing. */
+  account(
+    expected: readonly Packet<Message>[],
+    actual: readonly Packet<Message>[],
+  ): SendAccount<Message> {
+    const queue = expected.length === 0 ? this.unsent : [...this.unsent, ...expected];
+    const settled = new Set<number>();
+    const overtaken = new Set<number>();
+    const extra = actual.filter((packet) => {
+      const guarantees = this.#guaranteesOf(packet);
+      const isSame = ({ dst, msg }: Packet<Message>, index: number): boolean =>
+        dst === packet.dst && !(guarantees && settled.has(index)) && equal(msg, packet.msg);
+      const index = guarantees?.isInOrder ? queue.findIndex(isSame) : queue.findLastIndex(isSame);
+      if (index < 0) return guarantees !== undefined || !this.wasSent(packet);
+      settled.add(index);
+      for (let earlier = guarantees?.isInOrder ? index - 1 : -1; earlier >= 0; earlier--) {
+        if (queue[earlier]?.dst !== packet.dst || settled.has(earlier)) continue;
+        settled.add(earlier);
+        overtaken.add(earlier);
+      }
+      return false;
+    });
+    const missing = expected.filter((packet, offset) => {
+      const index = this.unsent.length + offset;
+      const isSent = settled.has(index) && !overtaken.has(index);
+      return !isSent && this.#guaranteesOf(packet)?.isReliable;
+    });
+    return { extra, missing, settled, overtaken };
+  }
+
+  /** Applies an account. Returns those of `expected` that remain unsent. */
+  settle(
+    expected: readonly Packet<Message>[],
+    { settled, overtaken }: SendAccount<Message>,
+  ): readonly Packet<Message>[] {
+    const { unsent } = this;
+    for (const index of settled) {
+      const cause = !overtaken.has(index) && unsent[index] && this.#causes.get(unsent[index]);
+      if (cause && this.deferred.includes(cause)) this.consume(cause);
+    }
+    const added = expected.filter((_, offset) => !settled.has(unsent.length + offset));
+    this.unsent = [...unsent.filter((_, index) => !settled.has(index)), ...added].slice(-MAX_HELD);
+    return added;
+  }
+
+  defer(packet: Packet<Message>): void {
+    if (this.deferred.push(packet) > MAX_HELD) this.deferred.shift();
+    this.waiting++;
+  }
+
+  /**
+   * Keeps a packet whose step has changed no state, so that the protocol can receive it again. On an ordered channel,
+   * either that happens or the host sends the step's `replies`.
+   */
+  keep(packet: Packet<Message>, replies: readonly Packet<Message>[]): void {
+    const isLossy = this.#guaranteesOf(packet) === undefined;
+    if (!isLossy) for (const reply of replies) this.#causes.set(reply, packet);
+    if (this.waiting > 0 || (!isLossy && replies.length > 0)) {
+      this.#kept.add(packet);
+      this.defer(packet);
+    } else if (isLossy && this.withoutEffect.push(packet) > MAX_WITHOUT_EFFECT)
+      this.withoutEffect.shift();
+  }
+
+  /** Called when the protocol has received a packet for good. */
+  consume(packet: Packet<Message>): void {
+    if (this.deferred.length > 0 && this.#guaranteesOf(packet)?.isInOrder)
+      this.deferred = this.after(this.deferred, packet);
+  }
+
+  /** Called when the protocol has received these packets again; see `keep`. */
+  withdrawReplies(packets: readonly Packet<Message>[]): void {
+    this.unsent = this.unsent.filter((reply) => {
+      const cause = this.#causes.get(reply);
+      return cause === undefined || !packets.includes(cause);
+    });
+  }
+
+  /** Returns the packets of `deferred` that the protocol can still receive after it has received this one. */
+  after(deferred: Packet<Message>[], packet: Packet<Message>): Packet<Message>[] {
+    const position = deferred.indexOf(packet);
+    const isInOrder = this.#guaranteesOf(packet)?.isInOrder;
+    const isGone = (each: Packet<Message>, index: number): boolean =>
+      each === packet
+      || (isInOrder === true && each.src === packet.src && (position < 0 || index < position));
+    return deferred.filter((each, index) => !isGone(each, index));
+  }
+}
