@@ -54,6 +54,12 @@ class Machine {
     await this.#server.printed('[[READY]]');
   }
 
+  /** Flushes the new data folder. A server that had lost all of it would wait for its peers, and answer no client. */
+  async flushOnceAdmitted(): Promise<void> {
+    await this.#server?.printed('Enough other servers know the data of this one now');
+    execFileSync('sync', ['--file-system', this.#folder]);
+  }
+
   async kill(): Promise<void> {
     expect(await this.#server?.stop('SIGKILL')).toMatchObject({ code: 'SIGKILL' });
   }
@@ -112,11 +118,13 @@ async function missingKeys(service: TestService, writes: readonly [string, strin
 }
 
 /** Cuts the power after each load. Returns the acknowledged keys that the first bad cut lost. */
-async function lostInPowerCuts(loads: readonly Load[], prefix: readonly string[] = []) {
+async function lostInPowerCuts(loads: readonly Load[], ignoresFlushes = false) {
+  const prefix = ignoresFlushes ? ['eatmydata'] : [];
   const service = await TestService.create('IronRSLStore', join(directory, 'certs'));
   for (const number of [1, 2, 3]) machines.push(new Machine(service, number));
   const start = (some: readonly Machine[]) => Promise.all(some.map((each) => each.start(prefix)));
   await start(machines);
+  if (ignoresFlushes) await Promise.all(machines.map((machine) => machine.flushOnceAdmitted()));
   const acknowledged: [string, string][] = [];
   for (const [cut, load] of loads.entries()) {
     acknowledged.push(...(await writeUntilKilled(service, `cut${cut}`, load)));
@@ -138,6 +146,6 @@ describe.skipIf(LACKS.loopDevices)('power cuts of three servers under load', () 
   });
 
   test.skipIf(LACKS.eatmydata)('lose acknowledged writes if flushes do nothing', async () => {
-    expect(await lostInPowerCuts([LIGHT], ['eatmydata'])).not.toEqual([]);
+    expect(await lostInPowerCuts([LIGHT], true)).not.toEqual([]);
   });
 });
