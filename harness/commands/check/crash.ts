@@ -19,7 +19,7 @@ cycles; until then the files grow by up to 5 MB a cycle.
 For your own service, clients send the requests of its \`request\` function; see
 \`ironfleet clients --help\`. A described system needs an \`implementation\` and
 \`durable\`, and runs under its \`clients\`. Only roles with \`durable\` are killed. After
-\`faults.restarts\` kills, the checks run and a new service starts. With
+10 cycles or \`faults.restarts\` kills, the checks run and a new service starts. With
 \`faults.mayCrash\`, servers are killed one at a time, whatever their states.
 
 Examples:
@@ -62,6 +62,8 @@ export function register(program: Command): void {
 
 /** The number of cycles between two checks. */
 const CYCLES_PER_ROUND = 100;
+/** Checking a step of a description takes time in proportion to its state, which may grow with every request. */
+const CYCLES_PER_DESCRIBED_ROUND = 10;
 
 async function run(name: string, options: Options): Promise<void> {
   const { randomInt } = await import('node:crypto');
@@ -86,7 +88,7 @@ async function run(name: string, options: Options): Promise<void> {
   try {
     const report = await runCrashes(service, {
       cycles,
-      round: CYCLES_PER_ROUND,
+      round: service.crashRules === undefined ? CYCLES_PER_ROUND : CYCLES_PER_DESCRIBED_ROUND,
       seed,
       servers,
       rate,

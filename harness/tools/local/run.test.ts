@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { parseCommand } from './run.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
+import { type LocalEvent, LocalRun, parseCommand } from './run.ts';
+import { findService } from './services.ts';
+
+const home = testFolder();
 
 const SERVERS = ['server1', 'server2', 'server11'];
 
@@ -28,4 +32,16 @@ test.each([
   ['quit', 'exit'],
 ])('%j is parsed without a server', (line, command) => {
   expect(parseCommand(line, SERVERS)).toBe(command);
+});
+
+test('a server whose role has no durable fields does not run a second time', async () => {
+  const service = { ...(await findService('kv')), crashRules: { mayRestart: () => false } };
+  const servers = [{ name: 'server1', privateKey: home, data: home }];
+  const events: LocalEvent[] = [];
+  const run = new LocalRun(service, { servers }, (event) => events.push(event));
+  await run.run(AbortSignal.abort(), []);
+  expect(events).toEqual([
+    { event: 'refused', reason: expect.stringMatching(/^server1 has run before.*--fresh$/) },
+    { event: 'stopped' },
+  ]);
 });
