@@ -19,6 +19,7 @@ import { register as users } from './operate/users.ts';
 import { register as checkHistory } from './results/checkHistory.ts';
 import { register as checkTrace } from './results/checkTrace.ts';
 import { register as data } from './results/data.ts';
+import { register as page } from './results/page.ts';
 import { register as replay } from './results/replay.ts';
 import { register as clients } from './run/clients.ts';
 import { register as createCerts } from './run/createCerts.ts';
@@ -40,7 +41,7 @@ const COMMANDS = {
     'kill real servers, check for lost writes': [crash],
   },
   'Look at results:': {
-    'replay a counterexample, step by step': [replay],
+    'replay a counterexample; browse a model': [replay, page],
     'check traces, histories and data folders': [checkTrace, checkHistory, data],
   },
   'Run services:': {

@@ -265,6 +265,14 @@ describe('the packed package', () => {
     );
   });
 
+  test('makes a page of a description', { tags: 'deep' }, async () => {
+    const cli = join('node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
+    expect(await node(cli, 'page', './twoPhase.ts')).toMatchObject({ code: 0, stderr: '' });
+    const page = readFileSync(join(projectDir, 'twoPhase.html'), 'utf8');
+    expect(page).toContain('Message handlers');
+    expect(page).not.toContain(directory);
+  });
+
   test('proves the lock with a Z3 on the PATH', async () => {
     const cli = join(projectDir, 'node_modules', 'ironfleet', 'dist', 'harness', 'cli.js');
     const args = ['prove', 'lock', '--durable', '--solver', 'z3', '--jobs', '1'];

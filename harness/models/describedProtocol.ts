@@ -208,6 +208,7 @@ export class DescribedProtocol {
   /** Returns the system for the explorer, in which each client makes one request, besides those of a scenario. */
   smallSystem(
     isSampled = false,
+    options: Pick<RefinementOptions, 'ignores'> = {},
   ): SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown> & DescribedOptions {
     const { clients, eventually, sometimes = {} } = this.description;
     const { hosts } = this.configuration;
@@ -215,7 +216,7 @@ export class DescribedProtocol {
     const exploreWhile = this.description.exploreWhile ?? (ticks && withinDefaultTicks(ticks));
     const livenessChecks = Object.entries(eventually ?? {}) as [string, LivenessPredicate][];
     return {
-      ...this.#explorerSetup(ticks, isSampled),
+      ...this.#explorerSetup(ticks, { ...options, samplesTimers: isSampled }),
       ...this.#samplingOptions(isSampled),
       purity: this.#purity,
       mayViewChange: hasChecks(this.description.spec?.next),
@@ -297,16 +298,13 @@ export class DescribedProtocol {
   }
 
   /** Returns the explorer's initial states and network, and the equivalent campaign configuration. */
-  #explorerSetup(ticks: TickOptions | undefined, isSampled: boolean) {
+  #explorerSetup(ticks: TickOptions | undefined, options: Partial<RefinementOptions>) {
     const { channels, configuration, description } = this;
     const initials = new InitialStates(description, configuration)
       .all()
       .filter((each) => this.beginning === undefined || equal(each.indicesByHost, this.beginning));
     const begins = initials[0]?.indicesByHost;
-    const handlers = this.#handlers(
-      { timed: false, rests: true, begins, samplesTimers: isSampled },
-      ticks,
-    );
+    const handlers = this.#handlers({ ...options, timed: false, rests: true, begins }, ticks);
     const refinement = this.#refinementOf(handlers, ticks);
     const {
       collects = [],

@@ -5,9 +5,11 @@
  */
 import { join } from 'node:path';
 import { withSlashes } from '../../../impl/support/slashes.ts';
+import { nodeStub } from '../../page/nodeStub.ts';
 import { ROOT } from './sources.ts';
 
-const STEP_FOLDER = join(ROOT, 'harness', 'dev', 'site', 'step');
+/** Vite's prefix of modules without a file. */
+const STUB = '\0stub:';
 
 export const browserShims = () => ({
   name: 'ironfleet-in-browser',
@@ -17,7 +19,8 @@ export const browserShims = () => ({
   resolveId(id: string, importer = ''): string | undefined {
     if (!importer.startsWith(withSlashes(ROOT)) || importer.includes('node_modules'))
       return undefined;
-    if (id === 'ironfleet/harness') return join(STEP_FOLDER, 'describe.ts');
-    return id.startsWith('node:') ? join(STEP_FOLDER, 'node.ts') : undefined;
+    if (id === 'ironfleet/harness') return join(ROOT, 'harness', 'page', 'browser', 'harness.ts');
+    return id.startsWith('node:') ? STUB + id : undefined;
   },
+  load: (id: string) => (id.startsWith(STUB) ? nodeStub(id.slice(STUB.length)) : undefined),
 });

@@ -1,14 +1,11 @@
 /** # Comments as markdown */
 import { posix } from 'node:path';
+import { withoutDelimiters } from '../../page/prose.ts';
 import type { SiteContext } from './siteContext.ts';
 import type { ParsedModule, Span } from './syntax.ts';
 
 export const commentText = ({ text }: ParsedModule, { start, end }: Span): string =>
-  text
-    .slice(start, end)
-    .replace(/^\/\*\*[ \n]?|\s*\*\/$/g, '')
-    .replace(/^ *\* ?/gm, '')
-    .replace(/\{@link ([\w.]+)\}/g, '`$1`');
+  withoutDelimiters(text.slice(start, end));
 
 export const firstSentence = (text: string): string => text.replace(/(?<=\.)\s[\s\S]*/, '');
 

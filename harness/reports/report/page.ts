@@ -104,7 +104,7 @@ function initialStatesOf(record: BehaviourRecord): Markup | undefined {
 }
 
 /** Allows only this script and this style sheet. */
-function contentSecurityPolicy(script: string, style: string): string {
+export function contentSecurityPolicy(script: string, style: string): string {
   const hashOf = (text: string): string =>
     `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
   return [
@@ -119,7 +119,7 @@ function contentSecurityPolicy(script: string, style: string): string {
 }
 
 /** Serialises data for a script element, escaped so that no string can close the element or hide the text after it. */
-function embedJson(data: PageData): Markup {
+export function embedJson(data: unknown): Markup {
   const escapeControls = (_: string, value: unknown): unknown =>
     typeof value === 'string' ? terminalText(value) : value;
   return verbatim(JSON.stringify(data, escapeControls).replace(/</g, '\\u003c'));
@@ -205,7 +205,7 @@ function headingOfHistory(history: HistoryRecord): Heading {
 
 const HERE = dirname(fileURLToPath(import.meta.url));
 /** The project root, whether this module runs from source or from the build. */
-const ROOT = join(HERE, HERE.includes(join('dist', 'harness')) ? '../../../..' : '../../..');
+export const ROOT = join(HERE, HERE.includes(join('dist', 'harness')) ? '../../../..' : '../../..');
 const FOLDER = join('harness', 'reports', 'report', 'browser');
 
 const IMPORT = /^import .*? from '(\..+?)';\n/gm;

@@ -8,8 +8,12 @@ import serviceSource from '../../../../spec/lock/service.ts?raw';
 import { mutationsNamed } from '../../../campaign/generation/mutation.ts';
 import { SystemModel } from '../../../explorer/hosts/systemModel.ts';
 import { withoutInvariants } from '../../../explorer/variant.ts';
+import {
+  type HostLine,
+  type SteppedSystem,
+  sourceText,
+} from '../../../page/stepper/steppedSystem.ts';
 import { MUTATIONS } from '../../../services/lock/mistakes.ts';
-import { type SteppedSystem, sourceText } from './steppedSystem.ts';
 
 const HOSTS = ['A', 'B', 'C'];
 
@@ -22,6 +26,14 @@ const SELECTABLE_MUTATIONS = mutationsNamed(MUTATIONS, [
   'never offers again',
 ]);
 
+function formatHost(state: unknown): readonly HostLine[] {
+  const { held, epoch, offeredAt } = state as Host;
+  if (held) return [{ field: 'held', text: `holds the lock in epoch ${epoch}` }];
+  const epochText = epoch === 0 ? 'remembers no epoch' : `had the lock in epoch ${epoch}`;
+  const offer = { field: 'offeredAt', text: `offers epoch ${epoch + 1}` };
+  return [{ field: 'epoch', text: epochText }, ...(offeredAt === undefined ? [] : [offer])];
+}
+
 export const lock: SteppedSystem = {
   name: 'lock',
   mutations: SELECTABLE_MUTATIONS.map(({ name, caughtBy }) => [
@@ -29,7 +41,7 @@ export const lock: SteppedSystem = {
     `a host ${name}`,
     caughtBy === 'liveness',
   ]),
-  model(rule) {
+  instance(rule) {
     const mutation = SELECTABLE_MUTATIONS.find(({ name }) => name === rule);
     const { settings: { durable = true } = {} } = Object(mutation?.options);
     // More epochs than a reader will ever step through.
@@ -38,28 +50,27 @@ export const lock: SteppedSystem = {
     const protocol = mutation?.change(system.protocol) ?? system.protocol;
     // Check only L3. Other invariants would fail before two hosts hold the lock, which is what the reader should see.
     const { L3 = () => undefined } = system.systemInvariants;
-    return new SystemModel(
+    const model = new SystemModel(
       { ...withoutInvariants(system), systemInvariants: { L3 }, protocol },
       { separate: true, showSpec: ({ history }) => `${history.last} in epoch ${history.length}` },
     );
+    return {
+      model,
+      isGoal: (state: Parameters<typeof model.hosts.statesOf>[0]) =>
+        (model.hosts.statesOf(state) as Host[]).some(
+          ({ held, epoch }) => held && epoch > HOSTS.length,
+        ),
+      formatHost,
+      formatAction: ({ action, sends: [sent] }) =>
+        ({
+          grant: `grant the lock to ${sent?.dst}`,
+          offer: 'offer it again',
+          accept: 'accept it',
+          answer: 'confirm it again',
+        })[action],
+    };
   },
   specificationLabel: 'the lock is held by, or on its way to, ',
-  goal: (hosts) => hosts.some((host) => (host as Host).held && (host as Host).epoch > HOSTS.length),
-  formatHost(state) {
-    const { held, epoch, offeredAt } = state as Host;
-    if (held) return [{ field: 'held', text: `holds the lock in epoch ${epoch}` }];
-    const epochText = epoch === 0 ? 'remembers no epoch' : `had the lock in epoch ${epoch}`;
-    const offer = { field: 'offeredAt', text: `offers epoch ${epoch + 1}` };
-    return [{ field: 'epoch', text: epochText }, ...(offeredAt === undefined ? [] : [offer])];
-  },
-  formatAction(action, { dst }) {
-    return {
-      grant: `grant the lock to ${dst}`,
-      offer: 'offer it again',
-      accept: 'accept it',
-      answer: 'confirm it again',
-    }[action];
-  },
   sources: [
     sourceText('refinement/lock/invariants.ts', invariantsSource),
     sourceText('protocol/lock/host.ts', hostSource),

@@ -3,8 +3,9 @@
  *
  * Used by the documentation pages. Must be bundled with the plugin in `../browserShims.ts`.
  */
-import type { SteppedSystem } from './steppedSystem.ts';
-import { StepView } from './view.ts';
+
+import { StepView } from '../../../page/browser/view.ts';
+import type { SteppedSystem } from '../../../page/stepper/steppedSystem.ts';
 
 const SYSTEMS: Readonly<Record<'lock' | 'paxos', () => Promise<SteppedSystem>>> = {
   lock: async () => (await import('./lock.ts')).lock,

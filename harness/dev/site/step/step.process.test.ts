@@ -143,6 +143,8 @@ test('a double click is one step, the steps outlast the page, and the end of the
   expect(await packets.count()).toBe(sent - 1);
   const suggested = page.locator('.suggested');
   while ((await suggested.count()) > 0) await suggested.dispatchEvent('click');
-  expect(await page.getByRole('status').first().textContent()).toContain('no rule was violated');
+  expect(await page.getByRole('status').first().textContent()).toContain(
+    'no safety rule was violated',
+  );
   expect(errors).toEqual([]);
 });

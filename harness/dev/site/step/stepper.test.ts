@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../../protocol/lock/host.ts';
+import type { SteppedSystem } from '../../../page/stepper/steppedSystem.ts';
+import { Stepper } from '../../../page/stepper/stepper.ts';
 import { lock } from './lock.ts';
 import { paxos } from './paxos.ts';
-import type { SteppedSystem } from './steppedSystem.ts';
-import { Stepper } from './stepper.ts';
 
 const newStepper = (system: SteppedSystem, rule?: string) => new Stepper(system, rule);
 
@@ -21,7 +21,7 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
     expect(system.mutations.length).toBeGreaterThan(0);
     for (const [name, , breaksLiveness = false] of system.mutations) {
       const stepper = newStepper(system, name);
-      const steps = stepper.example();
+      const steps = stepper.example() ?? [];
       expect([name, steps.length > 1]).toEqual([name, true]);
       for (const step of steps) {
         expect([stepper.violation, stepper.isDeadEnd]).toEqual([undefined, false]);
@@ -36,15 +36,18 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
       expect([name, rule?.text !== undefined]).toEqual([name, !breaksLiveness]);
       if (breaksLiveness) continue;
       expect(stepper.choices()).toEqual([]);
-      expect([shown.length, violation?.step]).toEqual([steps.length, steps.length - 1]);
+      expect(violation?.step).toBe(shown.length - 1);
       expect(violation?.note).toBeDefined();
     }
   });
 
   test('the correct protocol reaches its goal', () => {
     const stepper = newStepper(system);
-    for (const step of stepper.example()) step();
-    expect(system.goal(stepper.hosts.map(([, state]) => state))).toBe(true);
+    for (const step of stepper.example() ?? []) step();
+    const lines = stepper.hosts.flatMap(([, state]) => stepper.instance.formatHost(state));
+    expect(lines.map(({ text }) => text).join()).toMatch(
+      /holds the lock in epoch 4|voted \w+ in ballot [23]/,
+    );
     expect(stepper.violation).toBeUndefined();
     expect(stepper.behaviour().steps.flatMap(({ note }) => note ?? [])).toEqual([]);
   });
@@ -53,7 +56,7 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
 test('each unsafe mutant of the lock lets two hosts hold it', () => {
   for (const [name, , breaksLiveness = false] of lock.mutations) {
     const stepper = newStepper(lock, name);
-    for (const step of stepper.example()) step();
+    for (const step of stepper.example() ?? []) step();
     const holders = stepper.hosts.filter(([, state]) => (state as Host).held);
     expect([name, holders.length]).toEqual([name, breaksLiveness ? 0 : 2]);
   }

@@ -52,7 +52,7 @@ export function showBehaviour(container: HTMLElement, behaviour: PageBehaviour):
   });
   let width = app.clientWidth;
   new ResizeObserver(() => {
-    if (app.clientWidth === width) return;
+    if (!app.isConnected || app.clientWidth === width) return;
     width = app.clientWidth;
     view.layOut();
   }).observe(app);

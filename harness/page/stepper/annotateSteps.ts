@@ -1,19 +1,19 @@
 /** # Annotations for steps that ignore a message or break the protocol */
-import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import { equal } from '../../../../spec/framework/equal.ts';
-import type { Source } from '../../../campaign/counterexamples/sourceLocation.ts';
-import { type TakenStep, takenStepAt } from '../../../record/explainStep.ts';
-import { isStepOf } from '../../../record/plantedMistake.ts';
-import type { BehaviourRecord } from '../../../record/record.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import { equal } from '../../../spec/framework/equal.ts';
+import type { Source } from '../../campaign/counterexamples/sourceLocation.ts';
+import { type TakenStep, takenStepAt } from '../../record/explainStep.ts';
+import { isStepOf } from '../../record/plantedMistake.ts';
+import type { BehaviourRecord } from '../../record/record.ts';
 import type {
   PageBehaviour,
   PageStep,
   SourceNote,
   SourceNotes,
-} from '../../../reports/report/pageData.ts';
-import { noteAt } from '../../../reports/report/sourceNotes.ts';
-import type { AnyProtocol } from '../../../simulator/mutation/protocolChanges.ts';
-import type { SteppedSystem } from './steppedSystem.ts';
+} from '../../reports/report/pageData.ts';
+import { noteAt } from '../../reports/report/sourceNotes.ts';
+import type { AnyProtocol } from '../../simulator/mutation/protocolChanges.ts';
+import type { SteppedInstance } from './steppedSystem.ts';
 
 const IGNORED_PREFIX = 'ignores ';
 
@@ -35,7 +35,8 @@ export function annotateSteps(
   page: PageBehaviour,
   record: BehaviourRecord,
   correctProtocol: AnyProtocol,
-  { sources, formatHost }: Pick<SteppedSystem, 'sources' | 'formatHost'>,
+  sources: readonly Source[],
+  { formatHost }: SteppedInstance,
 ): PageBehaviour {
   const actions: Record<string, SourceNotes['actions'][string]> = {
     ...page.notes.actions,
@@ -51,7 +52,8 @@ export function annotateSteps(
     actions[action] = actions[taken.action] ?? [];
     const fieldsRead = new Set(step.dependsOn?.map(({ field }) => field));
     const reasons = formatHost(taken.before).filter(({ field }) => fieldsRead.has(field));
-    const note = `it ${reasons.map(({ text }) => text).join(' and ')}`;
+    const texts = reasons.map(({ text, value }) => (value ? `has ${text} = ${value}` : text));
+    const note = `it ${texts.join(' and ')}`;
     return { ...step, action, ...(reasons.length > 0 && { note }) };
   });
   return { ...page, mistake: undefined, steps, notes: { ...page.notes, actions } };
@@ -59,6 +61,6 @@ export function annotateSteps(
 
 /** Finds the code that defines what survives a restart: a protocol's `restart` or a description's `durable` list. */
 function restartNotes(source: Source): readonly SourceNote[] {
-  const line = source.lines.findIndex((text) => /^export const restart\b|^ {2}durable:/.test(text));
+  const line = source.lines.findIndex((text) => /^export const restart\b|^\s+durable:/.test(text));
   return line < 0 ? [] : [noteAt({ source, line })];
 }

@@ -4,18 +4,20 @@
  * The top shows the possible next steps: each host's enabled actions, and the packets in flight. Below is the behaviour
  * so far, drawn as in a report.
  */
-import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
-import type { Packet } from '../../../../spec/framework/environment.ts';
-import { clausesOf } from '../../../campaign/counterexamples/sourceLocation.ts';
-import { element } from '../../../reports/report/browser/dom.ts';
-import { summariseStep, titleOf } from '../../../reports/report/browser/stepText.ts';
-import pageStyle from '../../../reports/report/browser/style/page.css?raw';
-import { showBehaviour } from '../../../reports/report/browser/view.ts';
-import type { PageBehaviour } from '../../../reports/report/pageData.ts';
-import { isMarkedIgnored } from './annotateSteps.ts';
+import { showCount } from '../../../impl/support/counts.ts';
+import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import { clausesOf } from '../../campaign/counterexamples/sourceLocation.ts';
+import { displayNames } from '../../record/displayNames.ts';
+import { element } from '../../reports/report/browser/dom.ts';
+import { summariseStep, titleOf } from '../../reports/report/browser/stepText.ts';
+import pageStyle from '../../reports/report/browser/style/page.css?raw';
+import { showBehaviour } from '../../reports/report/browser/view.ts';
+import type { PageBehaviour } from '../../reports/report/pageData.ts';
+import { isMarkedIgnored } from '../stepper/annotateSteps.ts';
+import { NO_MUTATION, type SteppedSystem } from '../stepper/steppedSystem.ts';
+import { type Choice, MAX_SEARCHED_STATES, Stepper } from '../stepper/stepper.ts';
 import stepStyle from './step.css?raw';
-import { NO_MUTATION, type SteppedSystem } from './steppedSystem.ts';
-import { type Choice, Stepper } from './stepper.ts';
 
 /** The delay between the steps of a demonstration. */
 const DEMO_INTERVAL_MS = 1_200;
@@ -23,14 +25,22 @@ const DEMO_INTERVAL_MS = 1_200;
 /** Without a mistake that breaks liveness, the steps end only because the example is bounded. */
 const ENDS = {
   stopped: 'No host can make progress.',
-  finished: 'This small example has no further steps, and no rule was violated.',
+  finished: 'This small example has no further steps, and no safety rule was violated.',
 };
+
+/** A system may have too many initial states for a list. */
+const MAX_LISTED_INITIALS = 100;
 
 type Step = () => void;
 
 export class StepView {
   readonly #system: SteppedSystem;
   readonly #rules: HTMLSelectElement;
+  readonly #settings: ReadonlyMap<string, HTMLSelectElement>;
+  readonly #initials: HTMLSelectElement = element('select', {
+    change: () => this.#perform(() => this.#stepper.reset(Number(this.#initials.value))),
+  });
+  readonly #initialsLabel = element('label', {}, 'Initial state: ', this.#initials);
   readonly #demoButton = element('button', { type: 'button', click: () => this.#toggleDemo() });
   readonly #undo = button('Undo', 'undo', () => this.#perform(() => this.#stepper.undo()));
   readonly #restart = button('Start again', 'again', () =>
@@ -41,7 +51,7 @@ export class StepView {
     role: 'group',
     'aria-label': 'What happens next',
   });
-  readonly #specification = element('span');
+  readonly #specification = element('p', { class: 'specification' });
   readonly #status = element('p', { role: 'status' });
   readonly #diagram = element('div', { class: 'diagram' });
   #stepper: Stepper;
@@ -66,6 +76,12 @@ export class StepView {
         ),
       ),
     );
+    this.#settings = new Map(
+      Object.entries(system.settings ?? {}).map(([name, values]) => {
+        const options = values.map((value) => element('option', { value }, value));
+        return [name, element('select', { change: () => this.#changeRules() }, ...options)];
+      }),
+    );
     this.#stepper = this.#newStepper();
     // A step replaces the buttons, so the second click of a double click would hit another one.
     this.#nextSteps.addEventListener(
@@ -83,7 +99,11 @@ export class StepView {
       element(
         'div',
         { class: 'bar' },
-        element('label', {}, 'Rules: ', this.#rules),
+        this.#system.mutations.length > 0 && element('label', {}, 'Rules: ', this.#rules),
+        ...Array.from(this.#settings, ([name, select]) =>
+          element('label', { class: 'setting' }, `${name}: `, select),
+        ),
+        this.#initialsLabel,
         this.#demoButton,
       ),
       element(
@@ -94,20 +114,15 @@ export class StepView {
       ),
       this.#status,
       this.#nextSteps,
-      element(
-        'p',
-        { class: 'specification' },
-        element('span', { class: 'quiet' }, 'Specification: '),
-        this.#system.specificationLabel,
-        this.#specification,
-      ),
+      this.#specification,
       this.#diagram,
     );
     this.#draw();
   }
 
   #newStepper(): Stepper {
-    return new Stepper(this.#system, this.#rules.value);
+    const settings = Array.from(this.#settings, ([name, { value }]) => [name, value]);
+    return new Stepper(this.#system, this.#rules.value, Object.fromEntries(settings));
   }
 
   #changeRules(): void {
@@ -120,8 +135,10 @@ export class StepView {
   #perform(step: Step): void {
     this.#stopDemo();
     const { activeElement: focused } = this.#status.getRootNode() as ShadowRoot;
-    step();
-    this.#draw();
+    this.#reportingErrors(() => {
+      step();
+      this.#draw();
+    });
     const hasEnded = this.#status.className !== '';
     const scrollTarget = hasEnded ? this.#status : this.#newlyEnabled?.closest('li, section');
     scrollTarget?.scrollIntoView({ block: 'nearest' });
@@ -134,6 +151,30 @@ export class StepView {
     next.focus({ preventScroll: true });
   }
 
+  /** A description may throw, or have too many choices. */
+  #reportingErrors(work: Step): void {
+    try {
+      work();
+    } catch (error) {
+      this.#stopDemo();
+      this.#status.className = 'refused';
+      this.#status.textContent = String(error);
+    }
+  }
+
+  #drawInitials(): void {
+    const { instance, initialIndex } = this.#stepper;
+    const { initialNames = [] } = instance;
+    this.#initialsLabel.hidden = initialNames.length < 2;
+    this.#initials.replaceChildren(
+      ...initialNames.flatMap((name, value) =>
+        value < MAX_LISTED_INITIALS || value === initialIndex
+          ? element('option', { value, selected: value === initialIndex }, name)
+          : [],
+      ),
+    );
+  }
+
   #draw(): void {
     const { violation, canUndo, specification, isDeadEnd } = this.#stepper;
     const isCorrect = this.#rules.value === NO_MUTATION;
@@ -143,10 +184,15 @@ export class StepView {
         : isCorrect
           ? 'Show me how it works'
           : 'Show me what goes wrong';
+    this.#demoButton.hidden = isCorrect && this.#stepper.instance.isGoal === undefined;
+    this.#drawInitials();
     this.#undo.disabled = !canUndo;
     this.#restart.disabled = !canUndo;
     const [valid, violating] = specification;
+    this.#specification.hidden = valid === '' && violating === undefined;
     this.#specification.replaceChildren(
+      element('span', { class: 'quiet' }, 'Specification: '),
+      this.#system.specificationLabel,
       element('strong', {}, valid),
       ...(violating === undefined
         ? []
@@ -172,10 +218,11 @@ export class StepView {
     const { fault } = this.#stepper;
     if (fault !== undefined) {
       const { packet, fate } = fault;
-      return `${this.#stepper.describe(packet)} from ${packet.src} to ${packet.dst} is ${fate}.`;
+      return `${this.#stepper.describe(packet)} from ${this.#nameOf(packet.src)} to ${this.#nameOf(packet.dst)} is ${fate}.`;
     }
     const last = behaviour.steps.at(-1);
-    if (last === undefined) return `Start with “${this.#suggested?.textContent}”.`;
+    if (last === undefined)
+      return this.#suggested ? `Start with “${this.#suggested.textContent}”.` : '';
     const title = titleOf(behaviour, behaviour.steps.length - 1).replace('step', 'Step');
     const details = isMarkedIgnored(last) && last.note ? last.note : summariseStep(behaviour, last);
     return `${title}${details === '' ? '' : `: ${details}`}.`;
@@ -190,15 +237,26 @@ export class StepView {
   }
 
   #drawNext(): void {
-    const { hosts, violation, canUndo } = this.#stepper;
+    const { hosts, instance, violation, canUndo } = this.#stepper;
     const previousKeys = new Set(canUndo ? this.#buttons().map(keyOf) : []);
     const choices = this.#stepper.choices();
+    const clients = (instance.clients ?? []).map((name) =>
+      this.#drawParticipant(name, name, this.#drawReplies(name), choices),
+    );
     this.#nextSteps.replaceChildren(
       element(
         'div',
         { class: 'hosts' },
-        ...hosts.map(([name, state]) => this.#drawHost(name, state, choices)),
+        ...hosts.map(([name, state], index) =>
+          this.#drawParticipant(
+            `host ${this.#nameOf(name)}`,
+            name,
+            this.#drawState(state, index),
+            choices,
+          ),
+        ),
       ),
+      element('div', { class: 'hosts' }, ...clients.filter(({ children }) => children.length > 1)),
       ...(violation === undefined ? [this.#drawPackets(choices)] : []),
     );
     const stepButtons = this.#buttons().filter((each) => !each.matches('.fault'));
@@ -207,33 +265,77 @@ export class StepView {
     this.#suggested?.classList.add('suggested');
   }
 
-  #drawHost(name: string, state: unknown, choices: readonly Choice[]): HTMLElement {
+  /** Marks the fields that the last event changed, and shows their previous values. */
+  #drawState(state: unknown, host: number): readonly HTMLElement[] {
+    const { instance, previousStates } = this.#stepper;
+    const before = instance.formatHost(previousStates[host]);
+    return instance.formatHost(state).map(({ text, value }) => {
+      const old = before.find((line) => line.text === text);
+      const isChanged = old === undefined || old.value !== value;
+      return element(
+        'p',
+        { class: `${value === undefined ? 'sentence' : 'field'}${isChanged ? ' changed' : ''}` },
+        text,
+        value !== undefined && element('code', {}, value),
+        isChanged && old?.value !== undefined && element('del', {}, element('code', {}, old.value)),
+      );
+    });
+  }
+
+  /** A reply takes effect when it is sent, so the reader does not deliver it. */
+  #drawReplies(client: string): readonly HTMLElement[] {
+    return [...this.#stepper.inFlight.keys()]
+      .filter(({ dst }) => dst === client)
+      .map((packet) =>
+        element(
+          'p',
+          { class: 'field' },
+          `from ${this.#nameOf(packet.src)}`,
+          element('code', {}, this.#stepper.describe(packet)),
+        ),
+      );
+  }
+
+  #drawParticipant(
+    title: string,
+    name: string,
+    lines: readonly HTMLElement[],
+    choices: readonly Choice[],
+  ): HTMLElement {
     const spontaneous = choices.filter(({ who, packet }) => who === name && packet === undefined);
     const describedBy = `host-${name}`;
     return element(
       'section',
       {},
-      element('h3', { id: describedBy }, `host ${name}`),
-      ...this.#system.formatHost(state).map(({ text }) => element('p', {}, text)),
+      element('h3', { id: describedBy }, title),
+      ...lines,
       ...spontaneous.map((choice) => {
-        const { action, sends } = choice;
-        const [sent] = sends;
-        const text = (sent && this.#system.formatAction(action, sent)) ?? action;
+        const { action } = choice;
         const onClick = (): void => this.#perform(() => this.#stepper.take(choice));
         return action === RESTART
           ? button('crash and restart', action, onClick, { describedBy, isFault: true })
-          : button(text, action, onClick, { describedBy });
+          : button(this.#labelOf(choice), action, onClick, { describedBy });
       }),
     );
   }
 
+  /** The name that the diagram shows. */
+  #nameOf(participant: string): string {
+    return displayNames(this.#stepper.hosts.map(([name]) => name))(participant);
+  }
+
+  #labelOf(choice: Choice): string {
+    return this.#stepper.instance.formatAction(choice) ?? choice.action;
+  }
+
   #drawPackets(choices: readonly Choice[]): HTMLElement {
-    const { inFlight } = this.#stepper;
-    if (inFlight.size === 0) return element('p', { class: 'quiet' }, 'No packets are in flight.');
+    const hosts = new Set(this.#stepper.hosts.map(([name]) => name));
+    const inFlight = [...this.#stepper.inFlight].filter(([{ dst }]) => hosts.has(dst));
+    if (inFlight.length === 0) return element('p', { class: 'quiet' }, 'No packets are in flight.');
     return element(
       'ul',
       { 'aria-label': 'Packets in flight' },
-      ...Array.from(inFlight, ([packet, count]) => {
+      ...inFlight.map(([packet, count]) => {
         const deliveries = choices.filter((choice) => choice.packet === packet);
         return this.#drawPacket(packet, count, deliveries);
       }),
@@ -241,7 +343,8 @@ export class StepView {
   }
 
   #drawPacket(packet: Packet<unknown>, count: number, deliveries: readonly Choice[]): HTMLElement {
-    const { src, dst } = packet;
+    const src = this.#nameOf(packet.src);
+    const dst = this.#nameOf(packet.dst);
     const text = this.#stepper.describe(packet);
     const describedBy = `${text}-${src}-${dst}`.replace(/\s/g, '-');
     const fault = { describedBy, isFault: true };
@@ -256,20 +359,20 @@ export class StepView {
         count > 1 && ` ×${count}`,
       ),
       ...deliveries.map((choice) => {
-        const [sent] = choice.sends;
-        const actionText =
-          (sent && this.#system.formatAction(choice.action, sent)) ?? choice.action;
-        const suffix = deliveries.length > 1 ? `, to ${actionText}` : '';
+        const suffix = deliveries.length > 1 ? `, to ${this.#labelOf(choice)}` : '';
         const take = (): void => this.#perform(() => this.#stepper.take(choice));
         return button(`deliver to ${dst}${suffix}`, `deliver${suffix}`, take, { describedBy });
       }),
-      button(
-        'duplicate',
-        'copy',
-        () => this.#perform(() => this.#stepper.duplicate(packet)),
-        fault,
-      ),
-      button('lose', 'lose', () => this.#perform(() => this.#stepper.lose(packet)), fault),
+      deliveries.length === 0 && element('em', { class: 'quiet' }, 'must wait'),
+      this.#stepper.mayDuplicate(packet)
+        && button(
+          'duplicate',
+          'copy',
+          () => this.#perform(() => this.#stepper.duplicate(packet)),
+          fault,
+        ),
+      this.#stepper.mayLose(packet)
+        && button('lose', 'lose', () => this.#perform(() => this.#stepper.lose(packet)), fault),
     );
   }
 
@@ -282,11 +385,19 @@ export class StepView {
     this.#status.textContent = 'Searching all behaviours for the shortest …';
     const find = (): void => {
       const steps = this.#stepper.example();
-      this.#stepper.reset();
-      this.#play(steps);
+      if (steps === undefined) this.#reportNoExample();
+      else this.#play(steps);
     };
     // Let the browser paint the message before the search blocks it.
-    this.#timer = setTimeout(find, 50);
+    this.#timer = setTimeout(() => this.#reportingErrors(find), 50);
+  }
+
+  #reportNoExample(): void {
+    this.#stopDemo();
+    this.#status.className = 'stopped';
+    this.#status.textContent =
+      `This search found nothing to show. It visits at most ${showCount(MAX_SEARCHED_STATES)} states, and does not `
+      + 'check liveness. Take the steps yourself, or search deeper with ironfleet campaign.';
   }
 
   #play([step, ...others]: readonly Step[]): void {
