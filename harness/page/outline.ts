@@ -31,6 +31,7 @@ export class Outline {
   readonly header: readonly Token[];
   /** All statements but imports. */
   readonly statements: readonly Item[];
+  readonly imports: readonly Item[];
   readonly #comments: readonly Token[];
 
   constructor(text: string) {
@@ -45,6 +46,7 @@ export class Outline {
     const header = first?.comments ?? [];
     const isAttached = !/\n\s*\n/.test(text.slice(header.at(-1)?.end, first?.start));
     this.header = first && !isImport(first) && isAttached ? [] : header;
+    this.imports = all.filter(isImport);
     this.statements = all
       .filter((item) => !isImport(item))
       .map((item) => (item.comments === this.header ? { ...item, comments: [] } : item));
@@ -197,11 +199,12 @@ export function withoutImplementation(text: string, keepsExports: boolean): stri
     .flatMap(({ tokens }) => tokens)
     .filter((token) => !partTokens.includes(token));
   const needed = reachable(definitions, roots);
-  return [...parts, ...[...used].filter((statement) => !needed.has(statement))].reduce(
-    (rest, { comments, start, end }) => {
-      const from = comments[0]?.start ?? start;
-      return rest.slice(0, from) + rest.slice(from, end).replace(/./g, ' ') + rest.slice(end);
-    },
-    text,
-  );
+  return blanked(text, [...parts, ...[...used].filter((statement) => !needed.has(statement))]);
 }
+
+/** Replaces items and their comments with spaces. */
+export const blanked = (text: string, items: readonly Item[]): string =>
+  items.reduce((rest, { comments, start, end }) => {
+    const from = comments[0]?.start ?? start;
+    return rest.slice(0, from) + rest.slice(from, end).replace(/./g, ' ') + rest.slice(end);
+  }, text);

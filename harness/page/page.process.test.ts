@@ -15,7 +15,7 @@ const QUOTED = JSON.stringify(MARKUP);
 
 const MODEL = `/** ${MARKUP} */
 import { defineSystem } from 'ironfleet/harness';
-import { TEXT } from '../text.ts';
+import { TEXT } from ${JSON.stringify(join(folder, 'text.ts'))};
 
 export default defineSystem({
   name: TEXT,

@@ -5,7 +5,7 @@ import type { AnyDescription } from '../models/description.ts';
 import { html, type Markup, verbatim } from '../reports/report/markup.ts';
 import { contentSecurityPolicy, embedJson, ROOT } from '../reports/report/page.ts';
 import type { Bundle } from './bundle.ts';
-import { type Item, Outline } from './outline.ts';
+import { blanked, type Item, Outline } from './outline.ts';
 import { inline, proseOf } from './prose.ts';
 import { type Entry, type Section, sectionsOf } from './sections.ts';
 import { sourceText } from './stepper/steppedSystem.ts';
@@ -42,7 +42,10 @@ export function renderPage({ name, about }: AnyDescription, { script, modules }:
   const parts = chapters.map((chapter, index) => writer.chapter(chapter, index === 0));
   const [first] = chapters;
   const style = STYLES.map((file) => readFileSync(join(ROOT, 'harness', file), 'utf8')).join('\n');
-  const sources = modules.map(({ path, text }) => sourceText(path, text, false));
+  // Steps quote these. An import may have an absolute path.
+  const sources = chapters.map(({ path, outline: { text, imports } }) =>
+    sourceText(path, blanked(text, imports), false),
+  );
   return html`<!doctype html>
 <html lang="en">
 <head>

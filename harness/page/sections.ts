@@ -1,7 +1,7 @@
 /** # A module's parts and definitions, in reading order */
 import type { Item, Outline } from './outline.ts';
 
-/** A piece of code under its comments. */
+/** Code, with its comments above it. */
 export interface Entry {
   readonly item: Item;
   /** The part that it is a member of, such as `on`. */
