@@ -17,7 +17,7 @@ export const GENERATOR = html`<meta name="generator" content="ironfleet page">`;
 const STYLES = ['reports/report/browser/style/page.css', 'page/browser/document.css'];
 
 /** The words that the tokeniser takes for names. */
-const CONTEXTUAL_KEYWORD = /^(?:as|async|await|interface|let|of|readonly|satisfies|undefined)$/;
+const CONTEXTUAL_KEYWORD = /^(?:as|async|await|interface|let|readonly|satisfies|undefined)$/;
 
 interface Chapter {
   readonly path: string;

@@ -10,7 +10,7 @@ import type { Packet } from '../../../spec/framework/environment.ts';
 import { clausesOf } from '../../campaign/counterexamples/sourceLocation.ts';
 import { displayNames } from '../../record/displayNames.ts';
 import { element } from '../../reports/report/browser/dom.ts';
-import { summariseStep, titleOf } from '../../reports/report/browser/stepText.ts';
+import { nameOf, summariseStep, titleOf } from '../../reports/report/browser/stepText.ts';
 import pageStyle from '../../reports/report/browser/style/page.css?raw';
 import { showBehaviour } from '../../reports/report/browser/view.ts';
 import type { PageBehaviour } from '../../reports/report/pageData.ts';
@@ -223,6 +223,8 @@ export class StepView {
     const last = behaviour.steps.at(-1);
     if (last === undefined)
       return this.#suggested ? `Start with “${this.#suggested.textContent}”.` : '';
+    if (last.action === undefined)
+      return `${nameOf(behaviour, last.participant)} ${summariseStep(behaviour, last)}.`;
     const title = titleOf(behaviour, behaviour.steps.length - 1).replace('step', 'Step');
     const details = isMarkedIgnored(last) && last.note ? last.note : summariseStep(behaviour, last);
     return `${title}${details === '' ? '' : `: ${details}`}.`;

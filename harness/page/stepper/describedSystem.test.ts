@@ -2,7 +2,11 @@ import { expect, test } from 'vitest';
 import chain from '../../examples/chain.ts';
 import lease from '../../examples/lease.ts';
 import raft from '../../examples/raft.ts';
+import { DescribedModel } from '../../explorer/described/describedModel.ts';
+import { explore } from '../../explorer/engine/breadthFirst.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
+import { DescribedProtocol } from '../../models/describedProtocol.ts';
+import { validateDescription } from '../../models/validateDescription.ts';
 import { describedSystem } from './describedSystem.ts';
 import { Stepper } from './stepper.ts';
 
@@ -36,6 +40,16 @@ const sequence = (network: 'in order' | 'reliable') =>
     on: { item: ({ message, state, update }) => update({ got: state.got * 10 + message.n }) },
     invariants: { 'no item is skipped': ({ hosts }) => hosts[1].state.got !== 2 },
   });
+
+test.each([raft, lease, chain])("the stepper of $name reaches the explorer's states", (system) => {
+  const { model } = stepperOf(system).instance;
+  const description = validateDescription(system.description);
+  const { hosts } = model.hosts.protocol;
+  const small = new DescribedProtocol(description, hosts, { wrong: 'none' }).smallSystem();
+  const explored = new DescribedModel(small.refinement, { ...small, keepsOrder: true });
+  const count = (each) => explore(each, { maxDepth: 4 }).distinctStates;
+  expect(count({ ...model, isSame: () => true })).toBe(count(explored));
+});
 
 test('an ordered network delivers only the oldest packet, may lose it, and never duplicates', () => {
   const stepper = stepperOf(sequence('in order'));
