@@ -51,24 +51,27 @@ export function* searchLargeNumbers(
     return unlessStopped(() => runTestCase(service, testCase, request, undefined, false));
   };
   const finished = new Set<string>();
+  /** A behaviour may end by chance. If it has passed a limit, the next continues from there. */
+  function* runLeaps(counter: Counter, isCalm: boolean, isCopied: boolean) {
+    const name = counterName(counter.field);
+    for (let leaps: Counter | undefined = counter; leaps && !finished.has(name); ) {
+      const result = run({ isCalm, leaps, ...(isCopied && { isCopied }) });
+      if (result === undefined) return;
+      yield result;
+      [leaps] = result.outcome.counters ?? [];
+      if (result.failed || (leaps?.reached ?? 0) > MAX_LIMIT) finished.add(name);
+    }
+  }
   for (const isCalm of [true, false]) {
     const long = run({ isCalm, maxSteps: isCalm ? CALM_STEPS : FAULTY_STEPS });
     if (long === undefined) return;
     yield long;
-    const counters = random.shuffled(
-      long.outcome.counters?.filter((each) => each.isSentToHosts) ?? [],
-    );
-    for (const counter of counters.slice(0, MAX_COUNTERS)) {
-      const name = counterName(counter.field);
-      // A behaviour may end by chance. If it has passed a limit, the next continues from there.
-      for (let leaps: Counter | undefined = counter; leaps && !finished.has(name); ) {
-        const result = run({ isCalm, leaps });
-        if (result === undefined) return;
-        yield result;
-        [leaps] = result.outcome.counters ?? [];
-        if (result.failed || (leaps?.reached ?? 0) > MAX_LIMIT) finished.add(name);
-      }
-    }
+    const counters = random
+      .shuffled(long.outcome.counters?.filter((each) => each.isSentToHosts) ?? [])
+      .slice(0, MAX_COUNTERS);
+    for (const counter of counters) yield* runLeaps(counter, isCalm, false);
+    // Without faults, a counter that other hosts only copy grows steadily.
+    if (isCalm) for (const counter of counters) yield* runLeaps(counter, isCalm, true);
   }
 }
 

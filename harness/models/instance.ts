@@ -49,6 +49,7 @@ import type {
 } from '../simulator/service.ts';
 import type { Level } from '../simulator/simulatedLevel.ts';
 import { outsideCalls } from '../simulator/supervision/outsideCalls.ts';
+import { UnencodableError } from '../simulator/unencodableError.ts';
 import {
   DEFAULT_DRIFT,
   DescribedProtocol,
@@ -61,7 +62,7 @@ import { forgedMessage } from './forgedMessage.ts';
 import { hostComparison, UsedMessages } from './hostComparison.ts';
 import { hasLiveness, progressOf } from './progress.ts';
 import { RetryingClient } from './retryingClient.ts';
-import { UnencodableError, wireFormatOf } from './wireFormat.ts';
+import { wireFormatOf } from './wireFormat.ts';
 
 /** Generous, because reports show only the part of a long view that changes. */
 const MAX_VIEW_LENGTH = 10_000;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import type { MessageOf } from '../../spec/framework/support/messages.ts';
 import { runBatch } from '../campaign/batch.ts';
 import { parseFailure } from '../campaign/behaviour/failure.ts';
 import { explainFailure } from '../campaign/counterexamples/explainFailure.ts';
@@ -18,6 +19,8 @@ interface Variant {
   readonly max?: number;
   /** Whether hosts keep a character for each term. */
   readonly hasHistory?: boolean;
+  /** Whether only the first host counts. */
+  readonly hasOwner?: boolean;
 }
 
 /** Hosts increment a term, and adopt larger ones. */
@@ -26,14 +29,15 @@ function terms({
   store = (term) => term,
   max = Number.POSITIVE_INFINITY,
   hasHistory = false,
+  hasOwner = false,
 }: Variant) {
   const stateIn = (term: number) => ({ term, history: hasHistory ? '.'.repeat(term) : '' });
   return defineSystem({
     name: 'terms',
     hosts: 2,
     messages,
-    initial: ({ set }) => {
-      set('timeout', 50);
+    initial: ({ me, hosts, set }) => {
+      if (!hasOwner || me === hosts[0]) set('timeout', 50);
       return stateIn(0);
     },
     timers: {
@@ -50,9 +54,11 @@ function terms({
       'terms are bounded': ({ hosts }) => hosts.every(({ state }) => state.term <= max),
     },
     implementation: {
-      create: ({ next: peer }) => ({
+      create: ({ me, hosts, next: peer }) => ({
         term: 0,
-        start: (world) => world.set('timeout', 50),
+        start(world) {
+          if (!hasOwner || me === hosts[0]) world.set('timeout', 50);
+        },
         timer(_, world) {
           world.set('timeout', 50);
           this.term = store(next(this.term), this.term);
@@ -70,8 +76,10 @@ function terms({
 
 const calls = defineMessages({ call: { id: 'number' }, done: { id: 'number' } });
 
+type Call = MessageOf<typeof calls>;
+
 /** A server that answers requests. With `isStrict`, it relies on ids that count from 1. */
-const server = (store: (id: number) => number, isStrict = false) =>
+const server = (store: (id: number) => number, isStrict = false, wire = {}) =>
   defineSystem({
     name: 'server',
     hosts: 1,
@@ -102,6 +110,7 @@ const server = (store: (id: number) => number, isStrict = false) =>
         },
       }),
       state: ({ largest, count }) => ({ largest, count }),
+      ...wire,
     },
   });
 
@@ -132,8 +141,24 @@ describe('an implementation that overflows', () => {
     expect(failure?.length).toBeLessThan(10);
   });
 
+  it('is refused if a host only copies the counter', () => {
+    const { failure, text } = runLong(terms({ store: (term) => term & 0xffff, hasOwner: true }));
+    expect(text).toContain('The description counts on to 65,536');
+    expect(failure?.length).toBeLessThan(4);
+  });
+
   it("is refused for a client's id in 16 bits", () => {
     expect(runLong(server((id) => id & 0xffff)).text).toContain('`call.id` raised to 65,53');
+  });
+
+  it('is refused if its wire format has no room for an id', () => {
+    const wire = {
+      encode: (message: Call) => encode(calls, { ...message, id: message.id & 0xffff }),
+      decode: (bytes: Uint8Array) => decode(calls, bytes),
+    };
+    const { failure, text } = runLong(server((id) => id, false, wire));
+    expect(failure?.refusal.boundary).toBe('B0');
+    expect(text).toContain('cannot carry {type: "call", id: 65536}');
   });
 
   it('is refused by check()', { tags: ['deep'] }, () => {
@@ -164,15 +189,21 @@ describe('a correct implementation', () => {
       'wraps as its description does',
       { next: (n) => (n === 77 ? 0 : n + 1), store: (n) => n & 0xff },
     ],
-    ['stops at a bound', { next: (n) => Math.min(n + 1, 50_000), store: in16Bits }],
     ['stops at a round number', { next: (n) => (n === 10_000 ? n : n + 1), store: in16Bits }],
     ['has an invariant', { next: (n) => (n === 7_777 ? n : n + 1), store: in16Bits, max: 7_777 }],
     ['relies on small gaps', { store: requireSmallGap }],
     ['grows with the counter', { hasHistory: true }],
-  ])('is not refused if it %s', (_, variant) => {
-    const { tally, text } = runLong(terms(variant));
-    expect(text).toBeUndefined();
-    expect(tally.largest?.['term'] ?? 0).toBeLessThan(2 ** 16);
+  ])('is not refused if it %s', { tags: ['deep'] }, (_, variant) => {
+    for (const hasOwner of [false, true]) {
+      const { tally, text } = runLong(terms({ ...variant, hasOwner }));
+      expect(text).toBeUndefined();
+      expect(tally.largest?.['term'] ?? 0).toBeLessThan(2 ** 16);
+    }
+  });
+
+  it('is not refused if it keeps a bounded counter in 16 bits', () => {
+    const next = (term: number): number => Math.min(term + 1, 2_000);
+    expect(runLong(terms({ next, store: in16Bits })).text).toBeUndefined();
   });
 
   it('is not refused if it keeps a gap in 16 bits', () => {

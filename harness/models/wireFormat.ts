@@ -6,7 +6,6 @@
  * a message of the table, and B1 compares that message with the description's.
  */
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
-import { UsageError } from '../../impl/support/usageError.ts';
 import { formatThrown } from '../../protocol/framework/described/handlerRunner.ts';
 import type { HostRefinement } from '../../refinement/framework/hostStep.ts';
 import { INVALID, messageReader } from '../../refinement/framework/messageReader.ts';
@@ -15,6 +14,7 @@ import { equal } from '../../spec/framework/equal.ts';
 import { messageCheck } from '../../spec/framework/support/messageCheck.ts';
 import type { AnyMessage, Messages } from '../../spec/framework/support/messages.ts';
 import { normalForm } from '../../spec/framework/support/normalForm.ts';
+import { UnencodableError } from '../simulator/unencodableError.ts';
 import type { AnyDescription } from './description.ts';
 
 export interface WireFormat {
@@ -28,12 +28,6 @@ export interface WireFormat {
     HostRefinement<unknown, unknown, AnyMessage>,
     'read' | 'readAsImpl' | 'invalid' | 'whyInvalid'
   >;
-}
-
-/** A user's wire format cannot carry a message. */
-export class UnencodableError extends UsageError {
-  /** What `encode` has returned, if anything. */
-  bytes: Uint8Array = new Uint8Array(0);
 }
 
 type Implementation = NonNullable<AnyDescription['implementation']>;

@@ -17,6 +17,7 @@ import type { ReceivedPacket } from '../../impl/framework/io.ts';
 import { UnreadableError } from '../../impl/framework/json.ts';
 import { FrameReader } from '../../impl/network/wire/frame.ts';
 import type { ObservedIo, ObservedStep } from '../../refinement/framework/hostStep.ts';
+import { invariantCheck } from '../../refinement/framework/invariantCheck.ts';
 import { Monitor, type MonitorStats } from '../../refinement/framework/monitor.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { type Boundary, HostViolation } from '../../refinement/framework/violation.ts';
@@ -295,6 +296,12 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     this.#io.finishWriting(this.seen.steps);
     this.#recorder?.check();
     if (this.#recorder) this.waived.takeFrom(this.#recorder.waived);
+  }
+
+  override invariantsHoldAfter(change: <Data>(data: Data) => Data): boolean {
+    const { states, ghost } = this.monitor;
+    const check = invariantCheck(this.#service.refinement.systemInvariants);
+    return check(change({ states, ghost })) === undefined;
   }
 
   override sometimes(): Readonly<Record<string, boolean>> {

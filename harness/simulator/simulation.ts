@@ -22,6 +22,7 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import type { SimulatedClient } from './clients/client.ts';
 import { Adversary } from './faults/adversary.ts';
 import { Clocks, TURN_MS } from './faults/clocks.ts';
+import { CopiedLeapPhase } from './faults/copiedLeaps.ts';
 import { type Counter, type CountingPhase, LongPhase } from './faults/counters.ts';
 import { emptyFaultCounts, type FaultCounts, NO_FAULTS } from './faults/faults.ts';
 import type { InFlightPackets } from './faults/inFlight.ts';
@@ -176,8 +177,10 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     for (const host of this.#world.names.keys()) this.#wake(host, this.#now);
     for (const client of this.#clients.keys()) this.#wakeClient(client);
     this.#queue.put(TURN_MS, { type: 'turn' });
-    this.#runCountingPhase();
-    if (this.#plan.counting && 'leaps' in this.#plan.counting && !this.counters?.length) return;
+    if (!this.#runCountingPhase()) {
+      this.#world.checkAll();
+      return;
+    }
     const startedAt = this.#now;
     let events = 0;
     const fitsBudgetOf = (stepCount: number): boolean =>
@@ -209,13 +212,11 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     if (this.#hasUndecidedQuietPhase) this.livenessResult = 'undecided';
   }
 
-  #runCountingPhase(): void {
+  /** Returns false if the behaviour ends with it, because the system has not counted on from a leap. */
+  #runCountingPhase(): boolean {
     const { counting } = this.#plan;
-    if (counting === undefined) return;
-    const phase: CountingPhase<Payload, P> =
-      'leaps' in counting
-        ? new LeapPhase(this.#world, this.#clients, counting.leaps)
-        : new LongPhase(this.#world, counting.maxSteps);
+    if (counting === undefined) return true;
+    const phase = this.#phaseOf(counting);
     this.#counting = phase;
     this.#isCalm = counting.isCalm;
     try {
@@ -230,6 +231,13 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     this.#counting = undefined;
     this.#isCalm = false;
     this.#steps = 0;
+    return 'maxSteps' in counting || (!counting.isCopied && phase.counters.length > 0);
+  }
+
+  #phaseOf(counting: NonNullable<Plan['counting']>): CountingPhase<Payload, P> {
+    if ('maxSteps' in counting) return new LongPhase(this.#world, counting.maxSteps);
+    if (counting.isCopied) return new CopiedLeapPhase(this.#world, counting.leaps);
+    return new LeapPhase(this.#world, this.#clients, counting.leaps);
   }
 
   #runQuietPhase(): void {
@@ -474,6 +482,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   #step(host: number, packet: P | undefined): void {
     const clock = this.#clocks.read(host, this.#now);
     const random = this.#healed ? undefined : this.#random;
+    this.#counting?.beforeStep?.(host, packet);
     let sent: readonly P[] | undefined;
     do {
       sent = this.#world.step(host, packet, clock, random);

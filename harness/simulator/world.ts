@@ -235,6 +235,11 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
     this.monitor.checkAll();
   }
 
+  /** Returns true if the system's invariants would hold after this change to all states. */
+  invariantsHoldAfter(_change: <Data>(data: Data) => Data): boolean {
+    return false;
+  }
+
   /** Returns true if a client may send this now. Shrinking may have removed messages that it depends on. */
   maySend(src: EndPoint, payload: Payload): boolean {
     const msg = this.messageOf(payload);

@@ -13,7 +13,7 @@ import { BehaviourRecorder } from '../../record/behaviourRecorder.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
-import { violationAfterLeaps } from '../../simulator/faults/leaps.ts';
+import { errorAsViolation, violationAfterLeaps } from '../../simulator/faults/leaps.ts';
 import type { HealPlan, Plan } from '../../simulator/faults/plan.ts';
 import type { StateCoverage } from '../../simulator/goals/stateCoverage.ts';
 import type { LivenessResult } from '../../simulator/liveness.ts';
@@ -119,7 +119,11 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
       this.#checkArbitraryStates(plan);
       hasStarted = true;
       if (start) simulation.continueFrom(start.clocks, replayStart(this.#world, start));
-      simulation.run();
+      try {
+        simulation.run();
+      } catch (error) {
+        throw plan.counting ? errorAsViolation(error, this.#world) : error;
+      }
     });
     const { faults, livenessResult, endedAfter, counters } = simulation;
     const end =

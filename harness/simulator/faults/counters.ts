@@ -66,6 +66,7 @@ export interface CountingPhase<Payload, P> {
   isDone(): boolean;
   /** Called for each packet before it is transmitted. Returns a further packet to deliver, if there is one. */
   observe(packet: P): P | undefined;
+  beforeStep?(host: number, packet: P | undefined): void;
   /** Called with a client's request before it is sent. Returns the leap that it makes, if any. */
   raiseIn?(request: Payload): Raise | undefined;
 }

@@ -8,8 +8,15 @@
  * only ends the behaviour, unless it is an overflow at a limit that the description itself has passed.
  */
 import { showCount } from '../../../impl/support/counts.ts';
-import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import {
+  type BoundaryViolation,
+  SystemViolation,
+  WireViolation,
+} from '../../../refinement/framework/violation.ts';
 import type { SimulatedClient } from '../clients/client.ts';
+import { isOfClass } from '../isOfClass.ts';
+import { UnencodableError } from '../unencodableError.ts';
 import type { SimWorld } from '../world.ts';
 import type { Raise, SimPacket } from '../worldEvent.ts';
 import { type Counter, type CountingPhase, counterName, mapNumbers, maximaOf } from './counters.ts';
@@ -24,8 +31,11 @@ const LIMITS = [
 
 export const MAX_LIMIT = Math.max(...LIMITS);
 
+export const limitsAbove = ({ reached }: Counter): readonly number[] =>
+  LIMITS.filter((limit) => limit > reached);
+
 /** A leap ends at least this far below its limit. */
-const MARGIN = 2;
+export const MARGIN = 2;
 /** At most this many packets are raised for one limit. A host may ignore them, or be down. */
 const MAX_COPIES = 20;
 /** The time to pass a limit, as a number of the counter's increments, and at least in steps. */
@@ -33,6 +43,9 @@ const TIMEOUT_INCREMENTS = 30;
 const MIN_TIMEOUT_STEPS = 200;
 /** States that grow by more items per step than this grow with the counter, and not with the behaviour. */
 const MAX_GROWTH_PER_STEP = 20;
+
+export const timeoutStepsOf = ({ stepsPerIncrement }: Counter): number =>
+  MIN_TIMEOUT_STEPS + TIMEOUT_INCREMENTS * stepsPerIncrement;
 
 /** The first phase of a behaviour with leaps. */
 export class LeapPhase<Payload, P extends SimPacket<Payload>> implements CountingPhase<Payload, P> {
@@ -60,8 +73,8 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
     this.#world = world;
     this.#clients = clients;
     this.#counter = counter;
-    this.#limits = LIMITS.filter((limit) => limit > counter.reached);
-    this.#timeoutSteps = MIN_TIMEOUT_STEPS + TIMEOUT_INCREMENTS * counter.stepsPerIncrement;
+    this.#limits = limitsAbove(counter);
+    this.#timeoutSteps = timeoutStepsOf(counter);
     this.maxSteps = this.#timeoutSteps * this.#limits.length;
   }
 
@@ -132,7 +145,7 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
 }
 
 /** The number of items, characters and bytes in a value. */
-function sizeOf(value: unknown): number {
+export function sizeOf(value: unknown): number {
   if (typeof value === 'string' || ArrayBuffer.isView(value)) return Object(value).length;
   if (typeof value !== 'object' || value === null) return 1;
   const items = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : Object.values(value);
@@ -142,17 +155,35 @@ function sizeOf(value: unknown): number {
 export const formatRaise = ({ field, to }: Raise): string =>
   `\`${field}\` raised to ${showCount(to)}`;
 
+const CARRIES_REQUESTS = 'the wire format carries every request id';
+
+/** Turns an error of the user's functions in a behaviour with large numbers into a violation, if it is due to them. */
+export function errorAsViolation(
+  error: unknown,
+  { raises, seen }: Pick<SimWorld<unknown>, 'raises' | 'seen'>,
+): unknown {
+  if (!isOfClass(error, UsageError)) return error;
+  const location = { host: 'a client', step: seen.steps, action: 'sends' };
+  const failed = error.message;
+  if (isOfClass(error, UnencodableError))
+    return new WireViolation(location, { failed: CARRIES_REQUESTS, because: [{ failed }] });
+  return raises.length > 0 ? new SystemViolation(location, { failed }) : error;
+}
+
 /** Returns a violation that has followed these leaps, with an explanation, if it counts. */
 export function violationAfterLeaps(
   violation: BoundaryViolation | undefined,
   raises: readonly Raise[],
 ): BoundaryViolation | undefined {
   if (violation === undefined || raises.length === 0) return violation;
+  if (violation.reason.failed === CARRIES_REQUESTS) return violation;
   if (!['B0', 'B1', 'B5'].includes(violation.boundary)) return undefined;
-  // A smaller number may be the distance that a leap has covered, which no real behaviour has.
-  const { to: min = 0 } = raises.find(({ limit }) => limit === raises.at(-1)?.limit) ?? {};
-  const raise = raises.findLast(({ limit }) => overflowsAt(limit, min, violation));
-  if (raise === undefined) return undefined;
+  const overflow = overflowIn(violation);
+  // Another number may be the distance that a leap has covered, which no real behaviour has.
+  const isCounter = ({ to }: Raise): boolean =>
+    overflow !== undefined && overflow.value >= to && overflow.value < to + MAX_COUNTED;
+  const raise = raises.findLast(({ limit }) => overflow?.limits.includes(limit));
+  if (raise === undefined || !raises.some(isCounter)) return undefined;
   return violation.withDetails([
     `    leap      ${formatRaise(raise)}, since it had kept growing in a long behaviour.`,
     `              The description counts on to ${showCount(raise.limit)}, where the implementation overflows.`,
@@ -160,28 +191,29 @@ export function violationAfterLeaps(
   ]);
 }
 
+/** No counter grows by this much after a leap. */
+const MAX_COUNTED = 10_000;
+
 /** What the methods of a Buffer throw for a number that does not fit. */
 const OUT_OF_RANGE = /"value" is out of range\. .*? and <= (\d+)\. Received ([\d_]+)/;
 
-/** True if the implementation has wrapped a number of at least `min` at this limit. */
-function overflowsAt(
-  limit: number,
-  min: number,
-  { clause, difference }: BoundaryViolation,
-): boolean {
+/** Returns the number that the implementation should have had, and the limits at which it may have wrapped. */
+function overflowIn({ clause, difference }: BoundaryViolation) {
   const [, max, received] = OUT_OF_RANGE.exec(clause) ?? [];
   if (received !== undefined)
-    return Number(max) + 1 === limit && Number(received.replaceAll('_', '')) >= min;
+    return { value: Number(received.replaceAll('_', '')), limits: [Number(max) + 1] };
   const { expected, actual } = difference ?? {};
-  if (!isInteger(expected) || !isInteger(actual) || expected < Math.max(limit - 1, min))
-    return false;
-  // A step that the description cannot explain may be compared with the state before it.
-  const value = BigInt(expected < limit ? limit : expected);
-  return WIDTHS.some(
-    (bits) =>
-      (limit === 2 ** bits && BigInt.asUintN(bits, value) === BigInt(actual))
-      || (limit === 2 ** (bits - 1) && BigInt.asIntN(bits, value) === BigInt(actual)),
-  );
+  if (!isInteger(expected) || !isInteger(actual)) return undefined;
+  const wrapsAt = (limit: number, wrap: (value: bigint) => bigint): readonly number[] => {
+    // A step that the description cannot explain may be compared with the state before it.
+    const value = Number(expected) === limit - 1 ? limit : expected;
+    return value >= limit && wrap(BigInt(value)) === BigInt(actual) ? [limit] : [];
+  };
+  const limits = WIDTHS.flatMap((bits) => [
+    ...wrapsAt(2 ** bits, (value) => BigInt.asUintN(bits, value)),
+    ...wrapsAt(2 ** (bits - 1), (value) => BigInt.asIntN(bits, value)),
+  ]);
+  return { value: Number(expected), limits };
 }
 
 const isInteger = (value: unknown): value is number | bigint =>

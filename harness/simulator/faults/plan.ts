@@ -23,11 +23,14 @@ export const plan = z.strictObject({
   /** If set, the network heals early after this many consecutive steps without useful work. */
   maxIdleSteps: z.int().min(1).optional(),
   faults: faultPlan,
-  /** A phase before those steps, in which counters grow by themselves or by `leaps`. If `isCalm`, it has no faults. */
+  /**
+   * A phase before those steps, in which counters grow by themselves or by `leaps`. If `isCalm`, it has no faults.
+   * See `copiedLeaps.ts` for `isCopied`.
+   */
   counting: z
     .union([
       z.strictObject({ isCalm: z.boolean(), maxSteps: z.int().min(0).max(100_000_000) }),
-      z.strictObject({ isCalm: z.boolean(), leaps: counter }),
+      z.strictObject({ isCalm: z.boolean(), leaps: counter, isCopied: z.boolean().optional() }),
     ])
     .optional(),
 });
