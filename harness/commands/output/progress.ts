@@ -4,7 +4,8 @@
  * Shows a bar on a terminal, and otherwise a plain line every few seconds. Writes to standard error, so that results
  * can be piped.
  */
-import { SingleBar } from 'cli-progress';
+import { createRequire } from 'node:module';
+import type * as CliProgress from 'cli-progress';
 import { WARM_UP_SECONDS } from '../../campaign/speed.ts';
 import { recordProgress } from '../thread.ts';
 
@@ -84,6 +85,8 @@ function remainingTime(total: number) {
 }
 
 function barOutput(label: string, total: number): Output {
+  // The package has twenty modules, and most runs show no bar.
+  const { SingleBar }: typeof CliProgress = createRequire(import.meta.url)('cli-progress');
   const bar = new SingleBar({
     format: `${label} {bar} {state}{note}`,
     stream: process.stderr,
