@@ -82,13 +82,13 @@ export class Model {
         this.#with(a, this.evaluate(value)).holds(b),
       );
     }
-    if (unknown?.search) return this.#search(unknown.search);
+    if (unknown?.search) return this.search(unknown.search);
     const values = args.map((arg) => this.evaluate(arg));
     const value = unknown ? this.#interpret(unknown, values, this) : withArgs(term, values);
     return typeof value === sort ? (value as Constant) : DEFAULTS[sort];
   }
 
-  #search({ variable, from, to, step, stops }: Search): number {
+  search({ variable, from, to, step, stops }: Search): number {
     let index = this.evaluate(from) as number;
     const end = this.evaluate(to) as number;
     while (index * step < end * step && !this.#with(variable, index).holds(stops)) index += step;

@@ -514,6 +514,20 @@ const DATA = {
         msg.type === 'parts' && (msg.n === 0 || ((msg.n ?? 0) > 0 && !msg.list?.some(bug))),
     },
   })),
+  'a search in a loop over an unbounded array': pair(PACKET, 'announce', (bug) => ({
+    actions: {
+      append({ state: { n, list }, update }) {
+        if (list.length < 3 || n >= FAR) update({ list: [...list, n] });
+      },
+      announce({ state: { list }, me, send }) {
+        for (const [end, n] of list.entries()) {
+          const lower = list.slice(0, end).findLast((each) => each < n || bug(n));
+          if (lower !== undefined) send(me, { type: 'value', n: n - lower });
+        }
+      },
+    },
+    packetInvariants: { [PACKET]: ({ msg: { n = 0 } }) => n > 0 },
+  })),
   // Each step stores a value that no random behaviour shows, and enables the next: `high`, `undefined`, then -1.
   'types that widen in several rounds': pair(SAFE, 'advance', (bug) => ({
     actions: {
