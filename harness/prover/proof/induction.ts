@@ -80,6 +80,8 @@ const ROUNDS = [
   { attempts: 2, sizes: [1, 2] },
   { attempts: Number.POSITIVE_INFINITY, sizes: [3, 6] },
 ];
+/** Inferred types are often too narrow, and a second attempt to prove them can take long to fail. */
+const TYPE_ROUNDS = [{ attempts: ONE_ATTEMPT, sizes: [1, 2] }, ...ROUNDS];
 
 const solverLimit = (message: string, hint: string): Undecided => ({
   verdict: 'undecided',
@@ -105,7 +107,7 @@ async function decide(
   const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
   if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
     return undefined;
-  for (const { attempts, sizes } of ROUNDS) {
+  for (const { attempts, sizes } of goal.name === WELL_TYPED ? TYPE_ROUNDS : ROUNDS) {
     if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, attempts))
       return undefined;
     const candidate = await search(sizes);

@@ -161,8 +161,16 @@ class Ranges {
   ]);
   readonly #raises = new Map<string, number>();
   readonly #firstFactor: number;
+  /** The attempts at each query. With fewer, factors may become larger than necessary. */
+  readonly #attempts: number;
 
-  constructor(obligations: readonly Obligation[], queries: Queries, firstFactor: number) {
+  constructor(
+    obligations: readonly Obligation[],
+    queries: Queries,
+    firstFactor: number,
+    attempts = 3,
+  ) {
+    this.#attempts = attempts;
     this.#obligations = obligations;
     this.#queries = queries;
     this.#firstFactor = firstFactor;
@@ -189,7 +197,8 @@ class Ranges {
     const ranges = and(le(SMALL, this.#scale), known, boundedInputs(obligation, this.#holdsBefore));
     for (const facts of [ranges, and(ranges, obligation.facts)]) {
       const label = `${obligation.label}: ranges of numbers`;
-      if (await this.#queries.refutes(label, facts, negationOf(facts, goals), 3)) return true;
+      if (await this.#queries.refutes(label, facts, negationOf(facts, goals), this.#attempts))
+        return true;
     }
     return false;
   }
@@ -281,6 +290,12 @@ export async function proveRanges(
 ): Promise<number | Undecided> {
   const [maxBits] = COUNTER_BITS;
   if (hasOnlyCounters(obligations)) return maxBits;
+  if (obligations.some(({ transition }) => transition?.isExternal)) {
+    // Usually all numbers are counters, except for those of clients, which are only stored and compared.
+    const coarse = new Ranges(obligations, queries, 1, 1);
+    await coarse.makeInductive();
+    if (!(await coarse.findOverflow(maxBits))) return maxBits;
+  }
   const uniform = new Ranges(obligations, queries, 1);
   if ((await uniform.areInductive()) && !(await uniform.findOverflow(maxBits))) return maxBits;
   const ranges = new Ranges(obligations, queries, 0);
