@@ -5,6 +5,7 @@
  * because the verdict depends on that.
  */
 
+import type { CampaignOptions } from '../campaign/generation/settings.ts';
 import {
   type ExplorationRequest,
   type ExplorationResult,
@@ -13,7 +14,7 @@ import {
 } from '../campaign/phases/exploration.ts';
 import type { AnyCampaignService } from '../campaign/services.ts';
 import { NonTerminationError, withHeartbeat } from '../simulator/supervision/stepTimeout.ts';
-import type { ExploreOptions } from './engine/breadthFirst.ts';
+import { type ExploreOptions, explore } from './engine/breadthFirst.ts';
 import type { SystemExploration } from './exploration.ts';
 import { DEFAULT_MAX_STATES, firstStates } from './firstStates.ts';
 
@@ -22,6 +23,9 @@ const STATES_PER_SECOND_OF_CAMPAIGN = 2_000;
 
 /** If a deep search follows, the exploration stops at this many states when most of them are still unexpanded. */
 const STATES_BEFORE_DEEP_SEARCH = 10_000;
+
+/** Enough to show whether the explorer can represent a description's states. */
+const TRIAL_STATES = 1_000;
 
 /** `maxSeconds` is the time limit of the whole campaign, which also lowers the limit of states. */
 export function exploreForCampaign(
@@ -43,7 +47,25 @@ export function exploreForCampaign(
       allInstances,
     });
   } catch (error) {
-    return { explored: [], error: String(Object(error).message ?? error).split('\n')[0] ?? '' };
+    const [message = ''] = String(Object(error).message ?? error).split('\n');
+    const canSearchDeep = searchesDeep === true && canSample(exploration, options, limits);
+    return { explored: [], error: message, ...(canSearchDeep && { canSearchDeep }) };
+  }
+}
+
+/** Tries the deep search's model, which allows more sizes and more choices of faults than the explorer's. */
+function canSample(
+  exploration: SystemExploration,
+  { hosts, settings }: CampaignOptions,
+  limits: Omit<ExploreOptions, 'maxStates'>,
+): boolean {
+  try {
+    const fixed = { ...settings, ...(hosts !== undefined && { hosts }) };
+    const [instance] = exploration.instances(fixed, { isSampled: true });
+    if (instance) explore(instance.model(), { ...limits, maxStates: TRIAL_STATES });
+    return instance !== undefined;
+  } catch {
+    return false;
   }
 }
 

@@ -32,8 +32,8 @@ export interface SystemExploration {
   fixed?(settings: CampaignSettings): CampaignSettings;
   /**
    * The instances to explore. Throws a UsageError if there are none with these settings. `isSampled` is for a search
-   * that only samples behaviours: a description's model then keeps as close to the simulator as it can, and leaves the
-   * checks of purity and of order to the other searches.
+   * that only samples behaviours: a description's model then keeps as close to the simulator as it can, may have
+   * any size, and leaves the checks of purity and of order to the other searches.
    */
   instances(
     settings: CampaignSettings,

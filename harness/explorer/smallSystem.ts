@@ -79,7 +79,7 @@ export const explorationOf = <State, Message, Ghost, Spec, Extra>(
     Math.max(0, countCombinations(unfixedSettings(description, fixed)) - MAX_INSTANCES),
   instances(options, { isSampled = false } = {}) {
     const { hosts = description.hosts[0], ...fixed } = description.fixed?.(options) ?? options;
-    if (typeof hosts !== 'number' || !description.hosts.includes(hosts)) {
+    if (typeof hosts !== 'number' || !(isSampled || description.hosts.includes(hosts))) {
       throw new UsageError(`${description.name} has ${description.hosts.join(' or ')} hosts`);
     }
     const names = (description.namesOf ?? namesOf)(hosts);

@@ -225,16 +225,17 @@ function smallSystemOf(
   options: CampaignSettings,
   isSampled: boolean,
 ) {
-  const [restricted, others] = restrictedByFaults(system, options);
+  const [restricted, others, withoutFaults] = restrictedByFaults(system, options, isSampled);
   const { settings = {} } = scenarios.hasOption
     ? withoutSetting({ settings: others }, 'from')
     : { settings: others };
   const leadIn = scenarios.leadIn(hosts.length, options);
-  const small = new SystemInstance(restricted, hosts, resolveSettings(system, settings), {
+  const instance = new SystemInstance(restricted, hosts, resolveSettings(system, settings), {
     ...(!isSampled && { purity: new PurityCheck(system.name, 'explorer') }),
     initial: leadIn?.initial,
     progress: leadIn?.clients,
-  }).smallSystem(isSampled);
+  });
+  const small = { ...instance.smallSystem(isSampled), withoutFaults };
   if (leadIn === undefined || small.named === undefined) return small;
   return {
     ...small,

@@ -108,24 +108,30 @@ function requireBoolean(result: unknown): boolean {
   throw new HandlerError(`it ${describeNonBoolean(result)}`);
 }
 
-/** The faults that the explorer's hosts and network always have. */
-const INHERENT_FAULTS = ['loss', 'duplication', 'delay', 'pause'];
+/** The faults that the explorer's hosts and network always have. The deep search can leave out those of packets. */
+const PACKET_FAULTS = ['loss', 'duplication'];
+const TIMING_FAULTS = ['delay', 'pause'];
 
 /**
- * Applies a campaign's `--faults` to the description that it explores. Also returns the other settings. Throws a
- * UsageError if the explorer cannot leave out the omitted faults.
+ * Applies a campaign's `--faults` to the description that it explores. Also returns the other settings, and the
+ * omitted faults that the model must leave out. Throws a UsageError if it cannot.
  */
 export function restrictedByFaults(
   system: AnyDescription,
   settings: CampaignSettings,
-): readonly [AnyDescription, CampaignSettings] {
-  if ('faults' in settingValuesOf(system)) return [system, settings];
+  isSampled: boolean,
+): readonly [AnyDescription, CampaignSettings, omitted: readonly string[]] {
+  if ('faults' in settingValuesOf(system)) return [system, settings, []];
   const { faults: _, ...others } = settings;
   const kinds = chosenFaults({ settings });
-  if (kinds === undefined) return [system, others];
-  const inherent = [...INHERENT_FAULTS, ...(system.clocks ? ['drift'] : [])];
+  if (kinds === undefined) return [system, others, []];
+  const inherent = [...PACKET_FAULTS, ...TIMING_FAULTS, ...(system.clocks ? ['drift'] : [])];
   const omitted = inherent.filter((kind) => !kinds.includes(kind));
-  if (omitted.length > 0)
+  if (omitted.some((kind) => !isSampled || !PACKET_FAULTS.includes(kind)))
     throw new UsageError(`--faults omits ${omitted.join(', ')}, which the explorer always has`);
-  return [kinds.includes('crash') ? system : { ...system, faults: { restarts: 0 } }, others];
+  return [
+    kinds.includes('crash') ? system : { ...system, faults: { restarts: 0 } },
+    others,
+    omitted,
+  ];
 }

@@ -95,11 +95,12 @@ function* exploreAndRun(
   const explorationGap = gapOf(exploration, service.explorerChecks?.(request.options) ?? []);
   if (error !== undefined && explorationGap === undefined)
     runner.note(`The shortest behaviours were not explored first: ${error}`);
+  const isModelUnusable = error === undefined ? abortedBy === 'hang' : !exploration.canSearchDeep;
   const remaining = {
     ...request,
     ...(exploredViolation && !keepGoing && brief),
     // The deep search uses the explorer's model, too.
-    ...((error !== undefined || abortedBy === 'hang') && { searchesDeep: false }),
+    ...(isModelUnusable && { searchesDeep: false }),
     known: failure ? [...known, violationKey(failure.refusal)] : known,
     seconds: limit && limit - Math.min(elapsed, EXPLORE_TIME_SHARE * limit),
   };

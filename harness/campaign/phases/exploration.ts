@@ -18,6 +18,8 @@ export interface ExplorationResult {
   readonly impurity?: string;
   /** Why the explorer cannot run the system, such as a function in a state. Random behaviours may still run. */
   readonly error?: string;
+  /** True if that error does not apply to the deep search. */
+  readonly canSearchDeep?: boolean;
   /** Why the search ended before its limit of states, unless by a violation or a signal. */
   readonly abortedBy?: 'hang' | 'time';
 }

@@ -9,7 +9,7 @@ function parsePort(text: string): number {
 }
 
 export function register(program: Command): void {
-  withStrictOption(program.command('replay'))
+  const command = withStrictOption(program.command('replay'))
     .description('replay a counterexample, step by step')
     .argument('<file>', 'a failure file that a campaign wrote, a .scenario, or an ITF trace')
     .option('--system <module>', 'the module of the system, if it has moved')
@@ -28,6 +28,7 @@ export function register(program: Command): void {
       'after',
       `
 The file records the system, the level, and everything else that a replay needs.
+A scenario also takes its description's settings, such as --wrong.
 
 Export formats, to draw or analyse a behaviour with other tools:
   --export why.mmd       a Mermaid sequence diagram, for Markdown
@@ -47,10 +48,19 @@ the behaviour diverges from the trace or scenario, or for NOT GREEN: the failure
 cannot be repeated, or a variable of the hosts was not compared; and 2 for wrong
 usage.`,
     )
-    .action(async (file: string, options: ReplayOptions) => {
+    .action(async (_: string, options: ReplayOptions, { args }: Command) => {
       process.exitCode = await inThread(async () => {
         const { replayCommand } = await import('./replayCommand.ts');
-        return replayCommand(file, options);
+        return replayCommand(args, options);
       });
     });
+  // The flags of a scenario's settings are known only once its description is loaded.
+  program.hook('preSubcommand', async ({ args }, subcommand) => {
+    if (subcommand !== command) return;
+    const { isScenarioFile } = await import('../../reports/export/exportFile.ts');
+    const inputs = args.filter(
+      (arg, index) => args[index - 1] !== '--export' && !arg.startsWith('-'),
+    );
+    if (inputs.some(isScenarioFile)) command.allowUnknownOption().allowExcessArguments();
+  });
 }

@@ -50,11 +50,16 @@ export interface ReplayOptions extends ScenarioOptions {
   readonly inspectPort?: number;
 }
 
-export async function replayCommand(path: string, options: ReplayOptions): Promise<number> {
+/** `args` has the file, and for a scenario also the flags of its description's settings. */
+export async function replayCommand(
+  args: readonly string[],
+  options: ReplayOptions,
+): Promise<number> {
+  const path = args.find(isScenarioFile) ?? args[0] ?? '';
   prepareViews(options);
   if (!isScenarioFile(path)) return replayFile(path, options);
   validateInspectOptions(path, undefined, options);
-  return replayScenario(path, options);
+  return replayScenario(path, args.toSpliced(args.indexOf(path), 1), options);
 }
 
 async function replayFile(path: string, options: ReplayOptions): Promise<number> {

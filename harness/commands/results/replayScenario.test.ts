@@ -25,11 +25,29 @@ test.each([
 test.each([
   ['a pass', [], 'names no system'],
   ['a pass', ['--system', 'lock'], 'lock has no scenarios'],
+  ['a pass', ['--system', RING, '--wrong', 'x'], "unknown option '--wrong'"],
   ['a pas', ['--system', RING], 'there is no action "pas"'],
 ])('%j with %j is wrong usage', async (text, options, message) => {
   const { code, stderr } = await replay(text, ...options);
   expect(stderr).toContain(message);
   expect(code).toBe(2);
+});
+
+test("a flag overrides the scenario's setting", async () => {
+  const path = join(folder, 'diskless.scenario');
+  const scenario = readFileSync(join(ROOT, 'harness/examples/diskless.scenario'), 'utf8');
+  writeFileSync(path, `settings: recovery careful\n${scenario}expect b(status recovering)`);
+  const system = join(ROOT, 'dist/harness/examples/diskless.js');
+  const { code, stdout } = await ironfleet(
+    'replay',
+    '--recovery',
+    'careless',
+    path,
+    '--system',
+    system,
+  );
+  expect(stdout).toContain('b(boot 3, status "ready", value 0)');
+  expect(code).toBe(1);
 });
 
 test("the explorer's counterexample becomes a scenario that fails", async () => {

@@ -1,9 +1,13 @@
 /** # `ironfleet replay` of a scenario */
 import { dirname, resolve } from 'node:path';
+import { Command } from 'commander';
 import { UsageError } from '../../../impl/support/usageError.ts';
+import type { CampaignSettings, SettingDefinitions } from '../../campaign/generation/settings.ts';
 import { readScenario } from '../../models/scenarios/scenarios.ts';
+import { campaignAt } from '../../models/system.ts';
 import { loadSystem } from '../../registry/load.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
+import { optionsFor } from '../check/systemCommand.ts';
 import { printReport } from '../output/printReport.ts';
 import { saveScenario, withoutScenarioExport } from '../output/saveScenario.ts';
 import { writeResults } from '../output/writeResults.ts';
@@ -17,8 +21,12 @@ export interface ScenarioOptions {
   readonly json?: boolean;
 }
 
-/** Returns the exit code. */
-export async function replayScenario(path: string, options: ScenarioOptions): Promise<number> {
+/** `flags` override the scenario's settings. Returns the exit code. */
+export async function replayScenario(
+  path: string,
+  flags: readonly string[],
+  options: ScenarioOptions,
+): Promise<number> {
   const { system: named } = readScenario(path);
   const module = options.system ?? (named && resolve(dirname(path), named));
   if (!module)
@@ -30,6 +38,7 @@ export async function replayScenario(path: string, options: ScenarioOptions): Pr
     throw new UsageError(`${system.name} has no scenarios; only systems from \`defineSystem\` do`);
   const { outcome, problem, config, text } = system.scenarios.replay(path, {
     level: options.level,
+    settings: parseSettings(campaignAt(system).settings, flags),
   });
   const { record, violation, schedule } = outcome;
   const { boundary, clause } = violation ?? {};
@@ -42,4 +51,14 @@ export async function replayScenario(path: string, options: ScenarioOptions): Pr
     writeViews({ ...record, config }, withoutScenarioExport(options));
     saveScenario(options.export, system, module, () => ({ config, level: record.level, schedule }));
   });
+}
+
+function parseSettings(definitions: SettingDefinitions, args: readonly string[]): CampaignSettings {
+  const parser = new Command().helpOption(false).configureOutput({
+    outputError(text) {
+      throw new UsageError(text.replace('error: ', '').trim());
+    },
+  });
+  for (const option of optionsFor(definitions)) parser.addOption(option);
+  return parser.parse(args, { from: 'user' }).opts();
 }

@@ -14,6 +14,7 @@ import lease from '../../examples/lease.ts';
 import mutex from '../../examples/mutex.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
 import { campaignAt, type System } from '../../models/system.ts';
+import { exploreInThisThread } from '../campaignExploration.ts';
 
 const folder = testFolder();
 
@@ -70,6 +71,34 @@ test.each([
     (holds) => replayedClause(counting(network, holds)) !== undefined,
   );
   expect(found).toEqual(expected);
+});
+
+test.each([
+  ['lossy', 'duplication', hasNoDuplicate, true],
+  ['lossy', 'loss', hasNoDuplicate, false],
+  ['lossy', 'none', isSorted, true],
+  ['in order', 'loss', hasNoGap, true],
+  ['in order', 'duplication', hasNoGap, false],
+] as const)('the network %j obeys --faults %s', (network, kind, holds, isFound) => {
+  const settings = { faults: `delay,pause,${kind}` };
+  expect(replayedClause(counting(network, holds), { settings }) !== undefined).toBe(isFound);
+});
+
+test('a campaign searches where only the first exploration cannot run', async () => {
+  const system = counting('lossy', () => true);
+  const exploration = await system.exploration();
+  const searches = [
+    { hosts: 4 },
+    { settings: { faults: 'delay,pause' } },
+    { settings: { faults: 'loss' } },
+  ].map((options) => {
+    const request = { options, searchesDeep: true };
+    const { error, canSearchDeep } = exploreInThisThread(exploration, campaignAt(system), request);
+    expect(error).toBeDefined();
+    return canSearchDeep === true;
+  });
+  expect(searches).toEqual([true, true, false]);
+  expect(replayedClause(counting('lossy', isSorted), { hosts: 4 })).toBe('holds');
 });
 
 test('searches rotate through the sizes, unless an option fixes one', () => {
@@ -199,6 +228,25 @@ test('an error in a deep state is NOT GREEN', () => {
   expect(Object.keys(search(failing).tally.gaps)).toEqual([
     expect.stringMatching(/^the deep search failed .*mayCrash/),
   ]);
+});
+
+test('a handler that hangs in a deep state is NOT GREEN', () => {
+  const hanging = defineSystem({
+    name: 'hanging',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ count: 0 }),
+    actions: {
+      add({ state: { count }, update }) {
+        while (count === 5);
+        update({ count: count + 1 });
+      },
+    },
+    invariants: { 'it counts': ({ hosts }) => hosts[0].state.count >= 0 },
+  });
+  const request = { index: 0, seed: 1, options: {}, randomSteps: 0, stepTimeoutMs: 50 };
+  const { gaps = {} } = campaignAt(hanging).searchDeep?.(request).tally ?? {};
+  expect(Object.keys(gaps)).toEqual([expect.stringMatching(/^the deep search hung/)]);
 });
 
 test("an implementation's corpus replays the failures of its description", () => {

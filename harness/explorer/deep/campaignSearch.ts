@@ -87,7 +87,11 @@ class CampaignSearch {
       finished =
         stepTimeoutMs === undefined
           ? this.#search(signal)
-          : withHeartbeat(HANG_TIMEOUT_MS, (heartbeat) => this.#search(heartbeat), signal);
+          : withHeartbeat(
+              Math.min(HANG_TIMEOUT_MS, 2 * stepTimeoutMs),
+              (heartbeat) => this.#search(heartbeat),
+              signal,
+            );
     } catch (error) {
       const [message] = String(Object(error).message ?? error).split('\n');
       const isHung = error instanceof NonTerminationError;
@@ -173,7 +177,7 @@ class CampaignSearch {
     const { signal, stepTimeoutMs } = this.#request;
     for (const { config, path } of pathsOf(finished)) {
       if (implementation === undefined || signal?.aborted) break;
-      const driver = implementationDriver(path, finished.simulated.encode);
+      const driver = implementationDriver(path, finished.simulated.encode, finished.model);
       const outcome = implementation
         .behaviours(config)
         .drive?.(driver, { schedule: true, stepTimeoutMs });

@@ -44,6 +44,9 @@ const MAX_DEPTH = 300;
 const MOVE_COST = 1;
 const PACKET_CHECK_COST = 0.2;
 
+/** A step compares all pairs of hosts, so with more hosts than this it costs more. */
+const USUAL_HOSTS = 7;
+
 /** The probability of a new start from an initial state, if there are several. */
 const STARTS_AFRESH = 0.05;
 
@@ -96,7 +99,8 @@ export class DeepSearch {
 
   get work(): number {
     const { createdMoves, packetChecks } = this.#model;
-    return this.steps + MOVE_COST * createdMoves + PACKET_CHECK_COST * packetChecks;
+    const stepCost = Math.max(1, this.#episodes.position.state.hosts.length / USUAL_HOSTS) ** 2;
+    return stepCost * this.steps + MOVE_COST * createdMoves + PACKET_CHECK_COST * packetChecks;
   }
 
   get situations(): number {

@@ -214,6 +214,7 @@ export class Episodes {
     for (let attempt = 0; attempt < LATE_PACKET_ATTEMPTS; attempt++) {
       const packet = this.#pickLatePacket();
       if (packet === undefined) return undefined;
+      if (this.#isForbiddenDuplicate(packet)) continue;
       const moves = this.#model.movesTowards(state, packet);
       if (!moves.some(({ before, after }) => before !== after || !packet.stays)) continue;
       this.#deliver(packet);
@@ -236,9 +237,14 @@ export class Episodes {
     return random.pick(all);
   }
 
+  #isForbiddenDuplicate(packet: InternedPacket): boolean {
+    if (this.#model.mayDuplicate || !packet.stays) return false;
+    return !this.position.delayed.some((each) => each.packet === packet);
+  }
+
   /** In an ordered channel, the earlier packets arrive first, or are lost. */
   #deliver(packet: InternedPacket): void {
-    while (this.violation === undefined) {
+    while (this.violation === undefined && !this.#isForbiddenDuplicate(packet)) {
       const moves = this.#model.movesTowards(this.position.state, packet);
       if (moves.length === 0) return;
       const move = this.#random.pick(moves);

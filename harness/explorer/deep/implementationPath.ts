@@ -12,17 +12,19 @@ import { equal } from '../../../spec/framework/equal.ts';
 import type { Driver } from '../../campaign/behaviour/behaviourRun.ts';
 import type { SimWorld } from '../../simulator/world.ts';
 import type { SimPacket } from '../../simulator/worldEvent.ts';
+import type { DescribedModel } from '../described/describedModel.ts';
 import type { PathStep } from '../simulatedPath.ts';
 
 /** Other timers may be due before the wanted one. */
 const MAX_WAKE_UPS = 4;
 
 type Encode = (message: unknown) => Uint8Array;
+type Network = Pick<DescribedModel, 'mayDuplicate' | 'maySkipPackets'>;
 
 export const implementationDriver =
-  (path: readonly PathStep[], encode: Encode): Driver =>
+  (path: readonly PathStep[], encode: Encode, network: Network): Driver =>
   (world) => {
-    const follower = new ImplementationFollower(world, encode);
+    const follower = new ImplementationFollower(world, encode, network);
     for (const step of path) follower.take(step);
     world.checkAll();
   };
@@ -30,12 +32,14 @@ export const implementationDriver =
 class ImplementationFollower<Payload, P extends SimPacket<Payload>> {
   readonly #world: SimWorld<Payload, P>;
   readonly #encode: Encode;
+  readonly #network: Network;
   readonly #sent: P[] = [];
   readonly #clocks: number[];
 
-  constructor(world: SimWorld<Payload, P>, encode: Encode) {
+  constructor(world: SimWorld<Payload, P>, encode: Encode, network: Network) {
     this.#world = world;
     this.#encode = encode;
+    this.#network = network;
     this.#clocks = world.names.map(() => 0);
   }
 
@@ -71,11 +75,15 @@ class ImplementationFollower<Payload, P extends SimPacket<Payload>> {
     const onLink = this.#sent.filter(
       (sent) => sent.src === src && sent.dst === dst && inFlight?.mayArrive(sent) !== false,
     );
+    const { mayDuplicate, maySkipPackets } = this.#network;
+    if (!maySkipPackets && onLink[0] && inFlight?.covers(onLink[0])) onLink.length = 1;
     const messageOf = (sent: P) => Object(world.messageOf(sent.msg));
     const packet =
       onLink.find((sent) => equal(messageOf(sent), msg))
       ?? onLink.findLast((sent) => messageOf(sent).type === Object(msg).type);
-    if (packet !== undefined) this.#step(host, packet);
+    if (packet === undefined) return;
+    if (!mayDuplicate) this.#sent.splice(this.#sent.indexOf(packet), 1);
+    this.#step(host, packet);
   }
 
   /** If the model has time, the path decides what the clocks read. */

@@ -62,6 +62,8 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
   ) => Behaviour<DescribedState, DescribedMove>;
   /** True for the deep search, which takes one move at a time instead of visiting all successors. */
   readonly isSampled: boolean;
+  /** The kinds of `--faults` that the deep search must leave out: `loss`, `duplication` or both. */
+  readonly withoutFaults?: readonly string[];
   /** The actions without a timer or a delay. */
   readonly eagerActions: readonly string[];
   /** Whether hosts collect messages for `quorum`. */
@@ -356,6 +358,16 @@ export class DescribedModel
     return this.actions.filter((action) => !receives.includes(action));
   }
 
+  get mayDuplicate(): boolean {
+    return !this.#options.withoutFaults?.includes('duplication');
+  }
+
+  /** False if an ordered channel must not lose packets. Elsewhere a packet that has not arrived is only delayed. */
+  get maySkipPackets(): boolean {
+    const { channels, withoutFaults } = this.#options;
+    return !channels?.isInOrder || !(channels.isReliable || withoutFaults?.includes('loss'));
+  }
+
   get eagerActions(): readonly string[] {
     return this.#options.eagerActions;
   }
@@ -393,9 +405,8 @@ export class DescribedModel
     const head = all.find(({ channel }) => channel === packet.channel);
     if (head === undefined || !all.includes(packet)) return [];
     const moves = this.#moves.movesOnPacket(host, head);
-    return head === packet || this.#options.channels?.isReliable
-      ? moves
-      : [...moves, this.#lossOf(head)];
+    const mayLose = this.maySkipPackets && !this.#options.channels?.isReliable;
+    return head !== packet && mayLose ? [...moves, this.#lossOf(head)] : moves;
   }
 
   /** True if the packet would change the state of its host, were it delivered now. */

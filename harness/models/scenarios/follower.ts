@@ -92,7 +92,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   }
 
   get packets(): readonly Packet<unknown>[] {
-    return this.#sent.map((packet) => this.#decode(packet));
+    return this.#sent.map((packet) => decodePacket(this.#world, packet));
   }
 
   wait(ms: number): void {
@@ -107,13 +107,12 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
 
   /** Throws a BlockedError unless exactly one possible step matches. */
   take(pattern: StepPattern): void {
-    const host = this.#world.names.indexOf(pattern.who);
-    if (pattern.clock !== undefined && host >= 0) this.setClock(host, pattern.clock);
+    const found = this.#matching(pattern);
     if (pattern.verb === 'takes' && pattern.name === IDLE && !this.#actionNamed(IDLE)) {
+      const host = this.#world.names.indexOf(pattern.who);
       if (this.#world.level === 'impl') this.#wakeFor(host, IDLE, true);
       return;
     }
-    const found = this.matching(pattern);
     if (found.length > 1) throw blocked('This step is ambiguous. It matches:', found);
     if (found[0] === undefined) throw this.#impossible(pattern);
     found[0].take(pattern);
@@ -122,8 +121,10 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
       throw blocked('The implementation chooses otherwise:', [{ ...found[0], chose }]);
   }
 
-  /** The possible steps that match. New packets and requests take precedence over repeated ones. */
-  matching(pattern: StepPattern): readonly PossibleStep[] {
+  /** Sets the pattern's clock reading, and returns the steps that match. New packets and requests take precedence. */
+  #matching(pattern: StepPattern): readonly PossibleStep[] {
+    const host = this.#world.names.indexOf(pattern.who);
+    if (pattern.clock !== undefined && host >= 0) this.setClock(host, pattern.clock);
     const size = (step: ScenarioStep) => Object.keys(step.fields).length + step.chose.length;
     for (const steps of this.#stepsOf(pattern.who, pattern)) {
       const all = steps.filter((step) => matches(step, pattern));
@@ -212,7 +213,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
     const { names, protocol, inFlight } = this.#world;
     if (inFlight?.mayArrive(simPacket) === false) return [];
     const host = names.indexOf(simPacket.dst);
-    const packet = this.#decode(simPacket);
+    const packet = decodePacket(this.#world, simPacket);
     const moves = protocol.actions
       .filter(({ takes }) => takes === 'packet')
       .flatMap((action) => this.#movesOf(host, action, packet));
@@ -327,9 +328,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   /** Leaves the host's clock as it was, also if the pattern names a reading. */
   isPossible(pattern: StepPattern): boolean {
     const offsets = [...this.#offsets];
-    const host = this.#world.names.indexOf(pattern.who);
-    if (pattern.clock !== undefined && host >= 0) this.setClock(host, pattern.clock);
-    const found = this.matching(pattern);
+    const found = this.#matching(pattern);
     this.#offsets.splice(0, offsets.length, ...offsets);
     return found.length > 0;
   }
@@ -341,11 +340,12 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #actionNamed(handler: string): boolean {
     return this.#world.protocol.actions.some(({ name }) => handlerOfAction(name) === handler);
   }
-
-  #decode({ src, dst, msg }: P): Packet<unknown> {
-    return { src, dst, msg: this.#world.messageOf(msg) };
-  }
 }
+
+export const decodePacket = (
+  world: { messageOf(payload: never): unknown },
+  { src, dst, msg }: Packet<unknown>,
+): Packet<unknown> => ({ src, dst, msg: world.messageOf(msg as never) });
 
 /** Keeps the first of the steps that read the same. */
 function distinct<Step extends ScenarioStep>(steps: readonly Step[]): readonly Step[] {

@@ -29,14 +29,7 @@ import type { ClientsProgress } from '../retryingClient.ts';
 import { hostNames } from '../roles.ts';
 import { holds, requireAll, requireKnownNames } from './conditions.ts';
 import { BlockedError, ScenarioFollower } from './follower.ts';
-import {
-  type Command,
-  type Condition,
-  hostStep,
-  patternOf,
-  type Scenario,
-  type ScenarioLine,
-} from './syntax.ts';
+import { type Command, type Condition, hostStep, patternOf, type Scenario } from './syntax.ts';
 
 export interface ScenarioConfig {
   readonly hosts: number;
@@ -59,19 +52,21 @@ const MAX_WAYPOINT_STATES = 500_000;
 /** Marks a state that meets the waypoint. It is posed as a violated invariant, so that the explorer stops there. */
 const REACHED = { failed: 'the waypoint is not reached' };
 
+export const instanceOf = (
+  system: AnyDescription,
+  { hosts, settings, initial = {} }: ScenarioConfig,
+  progress?: ClientsProgress,
+): SystemInstance =>
+  new SystemInstance(system, hostNames(system, hosts), settings, { initial, progress });
+
 /** Throws a UsageError if the scenario has an unknown name. */
 export function runScenario(
   system: AnyDescription,
   { lines }: Pick<Scenario, 'lines'>,
-  { hosts, settings, initial }: ScenarioConfig,
+  config: ScenarioConfig,
   level: Level,
 ): ScenarioRun {
-  const instanceAfter = (progress?: ClientsProgress): SystemInstance =>
-    new SystemInstance(system, hostNames(system, hosts), settings, {
-      initial: initial ?? {},
-      progress,
-    });
-  const instance = instanceAfter();
+  const instance = instanceOf(system, config);
   let location = 'The initial state:';
   let problem: string | undefined;
   let end = (): Omit<ScenarioRun, 'outcome' | 'problem'> => ({
@@ -82,12 +77,12 @@ export function runScenario(
   });
   const driver: Driver = (world) => {
     const follower = new ScenarioFollower(world, system, instance.clients);
-    const interpreter = new Interpreter(world, follower, system, instanceAfter);
+    const interpreter = new Interpreter(world, follower, system, config);
     end = () => {
       const { taken, clocks, clients } = follower;
       return { taken, clocks, clients, time: world.time };
     };
-    const forEachLine = (run: (command: ScenarioLine['command']) => void): void => {
+    const forEachLine = (run: (command: Command) => void): void => {
       for (const line of lines) {
         location = line.location;
         run(line.command);
@@ -114,18 +109,18 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
   readonly #world: SimWorld<Payload, P>;
   readonly #follower: ScenarioFollower<Payload, P>;
   readonly #system: AnyDescription;
-  readonly #instanceAfter: (progress: ClientsProgress) => SystemInstance;
+  readonly #config: ScenarioConfig;
 
   constructor(
     world: SimWorld<Payload, P>,
     follower: ScenarioFollower<Payload, P>,
     system: AnyDescription,
-    instanceAfter: (progress: ClientsProgress) => SystemInstance,
+    config: ScenarioConfig,
   ) {
     this.#world = world;
     this.#follower = follower;
     this.#system = system;
-    this.#instanceAfter = instanceAfter;
+    this.#config = config;
   }
 
   run(command: Command): void {
@@ -167,7 +162,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
       throw new UsageError(
         '`heal` checks `eventually` and `clients`, and the description has neither',
       );
-    const lastClient = this.#instanceAfter({}).clients.at(-1) ?? '';
+    const lastClient = instanceOf(this.#system, this.#config, {}).clients.at(-1) ?? '';
     if (lastClient in this.#follower.clients)
       throw new UsageError(
         `\`heal\` needs ${lastClient} as a new client, so use the others before it`,
@@ -181,7 +176,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
   /** Takes a shortest path to a state in which the conditions hold, or to a violation if that is nearer. */
   #reach(conditions: readonly Condition[]): void {
     const follower = this.#follower;
-    const small = this.#instanceAfter(follower.clients).smallSystem();
+    const small = instanceOf(this.#system, this.#config, follower.clients).smallSystem();
     const { constraint: _, ...options } = small;
     const model = new DescribedModel(small.refinement, {
       ...options,

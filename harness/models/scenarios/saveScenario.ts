@@ -2,18 +2,23 @@
 
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
-import { show } from '../../../spec/framework/difference.ts';
-import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Driver } from '../../campaign/behaviour/behaviourRun.ts';
 import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import { replaySchedule, type Schedule } from '../../campaign/behaviour/schedule.ts';
 import type { HealPlan } from '../../simulator/faults/plan.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
 import type { AnyDescription } from '../description.ts';
-import { SystemInstance } from '../instance.ts';
-import { hostNames } from '../roles.ts';
-import { runScenario, type ScenarioConfig } from './runScenario.ts';
-import { formatFields, formatName, formatStep, hostStep, parseScenario } from './syntax.ts';
+import { decodePacket } from './follower.ts';
+import { instanceOf, runScenario, type ScenarioConfig } from './runScenario.ts';
+import {
+  formatFields,
+  formatName,
+  formatStep,
+  hostStep,
+  packetStep,
+  parseScenario,
+  showAll,
+} from './syntax.ts';
 
 /** The behaviour that is saved. `module` is the description's path, relative to the scenario. */
 export interface SavedBehaviour {
@@ -50,8 +55,7 @@ export function scenarioText(system: AnyDescription, saved: SavedBehaviour): str
 function headerOf(system: AnyDescription, { config, level, module }: SavedBehaviour): string[] {
   const { hosts, settings, initial = {} } = config as ScenarioConfig;
   const choices = Object.entries(initial).map(
-    ([host, values]) =>
-      `${formatName(host)}(${values.map((each) => show(each, Number.POSITIVE_INFINITY)).join(', ')})`,
+    ([host, values]) => `${formatName(host)}(${values.map(showAll).join(', ')})`,
   );
   return Object.entries({
     system: module.includes('#') ? JSON.stringify(module) : module,
@@ -67,8 +71,7 @@ function stepsOf(
   { config, level, schedule }: SavedBehaviour,
   hasClocks: boolean,
 ): { readonly steps: readonly string[]; readonly violation: BehaviourOutcome['violation'] } {
-  const { hosts, settings, initial = {} } = config as ScenarioConfig;
-  const instance = new SystemInstance(system, hostNames(system, hosts), settings, { initial });
+  const instance = instanceOf(system, config as ScenarioConfig);
   const steps: string[] = [];
   let time = 0;
   const waitUntil = (later: number): void => {
@@ -76,11 +79,6 @@ function stepsOf(
     time = Math.max(time, later);
   };
   const driver: Driver = (world) => {
-    const decode = ({ src, dst, msg }: Packet<unknown>) => ({
-      src,
-      dst,
-      msg: world.messageOf(msg as never),
-    });
     let clock: number | undefined;
     world.listener = {
       event(event) {
@@ -90,10 +88,7 @@ function stepsOf(
           throw new UsageError(
             'a scenario cannot have the messages of strangers, so keep the failure file',
           );
-        const sends = [decode(event.packet)];
-        steps.push(
-          formatStep(hostStep({ who: '', host: -1, action: '', packet: undefined, sends })),
-        );
+        steps.push(formatStep(packetStep('sends', decodePacket(world, event.packet))));
       },
       told({ host, action, packet, step: { chose = [] } }) {
         if (action === IDLE && !hasClocks) return;
@@ -103,7 +98,7 @@ function stepsOf(
           who,
           host,
           action,
-          packet: packet && decode(packet),
+          packet: packet && decodePacket(world, packet),
           sends: [],
           chose,
         });

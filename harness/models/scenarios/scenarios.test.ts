@@ -65,6 +65,53 @@ describe('a scenario as a test', () => {
     expect(() => early.replay(lines('impossible a finish at 50'))).toThrow('is possible here');
   });
 
+  test('rejects a setting that the description does not have', () => {
+    const settings = { recover: 'careless' };
+    expect(() => diskless.replay(STALE_REPLY, { settings })).toThrow('no setting "recover"');
+  });
+
+  test('reads a nested record with or without colons', () => {
+    const nested = defineSystem({
+      name: 'nested',
+      hosts: 1,
+      messages: {},
+      initial: () => ({ vote: { term: 1, key: 'a:b' } }),
+      actions: { vote: ({ update }) => update({ vote: { term: 2, key: 'a:b' } }) },
+      invariants: { 'there is one host': ({ hosts }) => hosts.length === 1 },
+    });
+    for (const vote of ['{term: 1, key: "a:b"}', '{term:1,key:"a:b"}', '{term 1, key "a:b"}'])
+      nested.replay(lines(`expect a(vote ${vote})`));
+    expect(() => nested.replay(lines('expect a(vote {term 1, key "a b"})'))).toThrow('not hold');
+  });
+
+  test('fails if the linearizability check stays undecided', () => {
+    const reply = { type: 'added' } as const;
+    const appending = defineSystem({
+      name: 'appending',
+      hosts: 1,
+      messages: { add: { value: 'number' }, added: {} },
+      initial: () => ({}),
+      on: { add: ({ from, send }) => send(from, reply) },
+      clients: {
+        count: 7,
+        sends: ['add'],
+        request: ({ choose }) => ({ type: 'add', value: choose([1, 2, 3, 4, 5, 6, 7]) }),
+        answers: ({ type }) => type === 'added',
+        machine: {
+          initial: [] as number[],
+          handle: (values, { value }) => ({ state: [...values, value], reply }),
+        },
+      },
+    });
+    const concurrent = (length: number) =>
+      lines(
+        ...Array.from({ length }, (_, i) => `client${i + 1} sends add(value ${i + 1})`),
+        'a receives add from client1',
+      );
+    appending.replay(concurrent(3));
+    expect(() => appending.replay(concurrent(7))).toThrow('check stayed undecided');
+  });
+
   test('is read as editors save it', () => {
     const text = '\uFEFF# é\r\n\r\nhosts: 2  # two\r\n\tA start # first\r\nexpect A(boot 1)';
     for (const encoding of ['utf8', 'utf16le'] as const) {

@@ -26,6 +26,7 @@ import { formatFailureModel } from '../failureModel.ts';
 import { InitialStates } from '../initialStates.ts';
 import { configurationOf, fixedHostCount, hostNames, sizesOf } from '../roles.ts';
 import { MAX_HOSTS } from '../validateDescription.ts';
+import { requireKnown } from './conditions.ts';
 import { runScenario, type ScenarioConfig, type ScenarioRun } from './runScenario.ts';
 import { type SavedBehaviour, scenarioText } from './saveScenario.ts';
 import { parseScenario, type Scenario, textOf } from './syntax.ts';
@@ -77,8 +78,10 @@ export class Scenarios {
     options: CampaignOptions & { readonly level?: Level | undefined },
   ): ScenarioResult {
     const scenario = readScenario(source);
-    const config = this.#configOf(scenario, options);
     const { implementation, name } = this.#system;
+    for (const setting of Object.keys(options.settings ?? {}))
+      requireKnown('setting', setting, Object.keys(settingValuesOf(this.#system)));
+    const config = this.#configOf(scenario, options);
     const level = options.level ?? scenario.level ?? (implementation ? 'impl' : 'protocol');
     if (level !== 'protocol' && !(level === 'impl' && implementation))
       throw new UsageError(`${name} cannot be run at the level "${level}"`);

@@ -67,7 +67,7 @@ export interface Scenario extends Readonly<ScenarioHeader> {
 
 type Tokens = readonly string[];
 
-const TOKEN = /"(?:[^"\\]|\\.)*"|#.*|[^\s"#,()[\]{}⟨⟩]+|\S/g;
+const TOKEN = /"(?:[^"\\]|\\.)*"|#.*|[^\s"#,:()[\]{}⟨⟩]+|[^\s:]/g;
 const KEYWORDS =
   /^(?:impossible|expect|reach|deliver|wait|heal|not|restarts|receives|sends|sent|choosing|at|[A-Z])$/;
 
@@ -82,9 +82,9 @@ const hostName = (token: string): string =>
 
 const join = (tokens: Tokens): string => tokens.map(unquote).join(' ');
 
-const showAll = (value: unknown): string => show(value, Number.POSITIVE_INFINITY);
+export const showAll = (value: unknown): string => show(value, Number.POSITIVE_INFINITY);
 
-/** The form in which values are compared. It ignores spaces and quotation marks. */
+/** The form in which values are compared. It ignores spaces, colons and quotation marks. */
 export const textOf = (value: unknown): string => join(tokenize(showAll(value)));
 
 /** Throws a UsageError that names the line. */
