@@ -134,8 +134,8 @@ export default ${system};`,
     ['field', /^REFUSED: server1 exited unexpectedly.*the host has a different `given`/s],
     ['count', /^REFUSED: check-history failed/],
     ['durable', /^REFUSED: check-history failed/],
-  ])('refuses a host that forgets: %s', async (slip, verdict) => {
-    const { code, stdout } = await crash(slip, `tickets('${slip}')`);
+  ])('refuses a host that forgets: %s', async (mistake, verdict) => {
+    const { code, stdout } = await crash(mistake, `tickets('${mistake}')`);
     expect([code, stdout]).toEqual([1, expect.stringMatching(verdict)]);
   });
 });

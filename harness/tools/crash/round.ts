@@ -118,7 +118,7 @@ export class CrashRound {
       this.#service.crashRules ?? {};
     const names = restartableServers(this.#service, this.#folder).map(({ name }) => name);
     const candidates = this.#servers.filter(({ name }) => names.includes(name));
-    // The conditions read the hosts' states, which are unknown here. Most ask that the others have recovered.
+    // The conditions read the hosts' states, which are unknown here. Typical ones require that the others have recovered.
     const isCautious = conditions.length > 0;
     let restartsLeft = maxRestarts;
     for (let cycle = 0; cycle < cycles && restartsLeft > 0; cycle++) {

@@ -261,7 +261,7 @@ const CANNOT_REPLACE =
   + 'administrator; services of earlier releases have none, so start from scratch with --fresh';
 
 const FIXED_HOSTS =
-  'the hosts of a described system are fixed, so no new server can take the place of one whose disk is lost';
+  'the hosts of a described system are fixed, so no new server can replace one whose disk is lost';
 
 const cannotRestartRole = (server: string): string =>
   `${server} has run before, and its role has no \`durable\`, so no check covers its restart; `

@@ -13,16 +13,16 @@ const messages = defineMessages({
   ticket: { id: 'number', number: 'number' },
 });
 
-/** What a restart loses by mistake: the field in `create`, a copy of its length, or the field on both levels. */
-type Slip = 'field' | 'count' | 'durable';
+/** What a restart loses: the field in `create`, a copy of its length, or the field on both levels. */
+type Mistake = 'field' | 'count' | 'durable';
 
 class TicketHost implements RunningHost {
   readonly given: string[];
   #count: number;
 
-  constructor(given: readonly string[], slip: Slip | undefined) {
-    this.given = slip === 'field' ? [] : [...given];
-    this.#count = slip === 'count' ? 0 : this.given.length;
+  constructor(given: readonly string[], mistake: Mistake | undefined) {
+    this.given = mistake === 'field' ? [] : [...given];
+    this.#count = mistake === 'count' ? 0 : this.given.length;
   }
 
   receive(from: string, bytes: Uint8Array, world: World): void {
@@ -38,13 +38,13 @@ class TicketHost implements RunningHost {
   }
 }
 
-export const tickets = (slip?: Slip) =>
+export const tickets = (mistake?: Mistake) =>
   defineSystem({
     name: 'tickets',
     hosts: 1,
     messages,
     initial: () => ({ given: [] as readonly string[] }),
-    durable: slip === 'durable' ? [] : ['given'],
+    durable: mistake === 'durable' ? [] : ['given'],
     on: {
       take({ state, message: { id }, from, send, update }) {
         const key = `${from}/${id}`;
@@ -66,7 +66,7 @@ export const tickets = (slip?: Slip) =>
       },
     },
     implementation: {
-      create: (_, recovered) => new TicketHost(recovered?.given ?? [], slip),
+      create: (_, recovered) => new TicketHost(recovered?.given ?? [], mistake),
       state: ({ given }) => ({ given }),
     },
   });
