@@ -77,10 +77,9 @@ async function translateAlone(file: string): Promise<string | undefined> {
       write: false,
       metafile: true,
       logLevel: 'silent',
-      // These options are the same as tsx's.
+      // These options are tsx's. Its `keepNames` would cost a handler a slow call for each function that it defines.
       format: 'esm',
       target: `node${process.versions.node}`,
-      keepNames: true,
       minifyWhitespace: true,
       sourcemap: 'inline',
       sourcesContent: false,
