@@ -1,8 +1,9 @@
 /**
  * # Comparing a benchmark with another commit
  *
- * Today's benchmarks are copied into a build of that commit. So both sides have the same method, and the benchmark may
- * be newer than the commit, provided that the commit has the modules that it imports.
+ * A benchmark that alternates with the baseline uses only its command line and client library, so any built checkout
+ * serves. Any other benchmark is copied into a build of the commit. Both sides then have the same method, and the
+ * benchmark may be newer than the commit, provided that the commit has the modules that it imports.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, symlinkSync } from 'node:fs';
@@ -29,11 +30,19 @@ function buildCommit(commit: string, folder: string): void {
   execFileSync('npm', ['run', 'build'], { cwd: folder });
 }
 
-/** Returns a temporary folder of benchmarks that measure the baseline. */
+/** Returns the root folder of the baseline's build. */
 export function prepareBaseline(cloneOrCommit: string): string {
+  if (existsSync(join(cloneOrCommit, 'dist'))) return resolve(cloneOrCommit);
   const folder = newFolder();
-  if (existsSync(join(cloneOrCommit, 'dist'))) copyClone(cloneOrCommit, folder);
-  else buildCommit(cloneOrCommit, folder);
+  buildCommit(cloneOrCommit, folder);
+  return folder;
+}
+
+/** Returns a temporary folder of today's benchmarks that measure the baseline, unless it has other folders. */
+export function copyBenchmarksTo(baselineRoot: string): string | undefined {
+  if (!existsSync(join(baselineRoot, BENCH_FOLDER))) return undefined;
+  const folder = newFolder();
+  copyClone(baselineRoot, folder);
   cpSync(join(ROOT, BENCH_FOLDER), join(folder, BENCH_FOLDER), { recursive: true });
   return join(folder, BENCH_FOLDER);
 }

@@ -16,6 +16,8 @@ export interface Table {
   readonly caption: string;
   readonly columns: readonly string[];
   readonly rows: readonly Row[];
+  /** If true, it is only printed, and not saved for the page. */
+  readonly isOffPage?: boolean;
   /** Why some figures are missing or invalid. */
   readonly failures?: readonly string[];
 }
@@ -70,8 +72,8 @@ export interface BenchOptions extends Effort {
   readonly numbers: readonly number[];
   /** Whether a benchmark that measures its peer separately may omit it. */
   readonly skipsPeer: boolean;
-  /** The benchmarks' folder in the build of `--baseline`. */
-  readonly baselineFolder?: string | undefined;
+  /** The root folder of the build of `--baseline`. */
+  readonly baselineRoot?: string | undefined;
 }
 
 /** A row whose first ratio, which compares the store with etcd, is in the summary of the page. */
@@ -88,6 +90,8 @@ export interface Benchmark {
   readonly name: string;
   /** The names of its optional arguments, such as `KEYS,RUNS`. */
   readonly parameters?: string;
+  /** Whether its arguments after the first may be 0. */
+  readonly takesZero?: boolean;
   /** What it measures, in a few words. */
   readonly title: string;
   /** Paragraphs of markdown, which the renderer wraps. They contain no measured figure. */

@@ -3,6 +3,7 @@
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { BURST } from './burst.ts';
 import { CAMPAIGNS } from './campaigns.ts';
+import { COMMANDS } from './commands.ts';
 import { COMPARED_STATE } from './comparedState.ts';
 import { DEAD_CONNECTION } from './deadConnection.ts';
 import { DEEP_BUGS } from './deepBugs.ts';
@@ -75,7 +76,7 @@ export const RESULT_PAGE: Page = {
     },
     {
       heading: 'Checks',
-      benchmarks: [CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, HISTORIES, TRACES],
+      benchmarks: [COMMANDS, CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, HISTORIES, TRACES],
     },
   ],
 };

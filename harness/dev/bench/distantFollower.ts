@@ -70,6 +70,7 @@ async function compareUnder(megabytes: number, runs: number, quick: boolean): Pr
 export const DISTANT_FOLLOWER: Benchmark = {
   name: 'distance',
   parameters: 'RUNS,MB/S,…',
+  takesZero: true,
   title: 'A snapshot over distance',
   method: `
     A stopped follower misses ${(VALUES * VALUE_BYTES) / 1e6} MB, and starts again. Proxies give all links a round trip of

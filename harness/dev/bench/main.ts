@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { exitCodeOf } from '../../../impl/server/stopSignals.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { ROOT } from '../testing/pages.ts';
-import { compareOutcome, prepareBaseline } from './baseline.ts';
+import { compareOutcome, copyBenchmarksTo, prepareBaseline } from './baseline.ts';
 import { type Benchmark, type BenchRun, FULL, type Outcome, QUICK } from './benchmark.ts';
 import { BENCHMARKS, ON_PAGE, RESULT_PAGE } from './catalogue.ts';
 import { measureIsolated } from './isolated.ts';
@@ -25,6 +25,10 @@ const listOf = (benchmarks: readonly Benchmark[]): string =>
     )
     .join('\n');
 
+const ALTERNATING = BENCHMARKS.filter((each) => each.alternatesWithBaseline)
+  .map(({ name }) => name)
+  .join(', ');
+
 const HELP = `Usage: npm run bench -- [OPTIONS] [NAME[=NUMBER,…] …]
 
 Without a name, measures the benchmarks of the page, and writes ${RESULT_PAGE.file}. With names, only prints the results. Use an idle Linux machine.
@@ -36,7 +40,8 @@ The exit code is 1 if a benchmark could not be measured. Servers run on the same
   --render  only write the page, from the saved figures
   --alone   measure the deployed services without their peers
 
-  --baseline COMMIT|FOLDER  also measure a commit or a built clone, and print the ratios
+  --baseline COMMIT|FOLDER  also measure a commit or a built clone, and print the ratios;
+                            any release serves for ${ALTERNATING}
 
 On the page:
 ${listOf(ON_PAGE)}
@@ -57,7 +62,8 @@ function parseSelection(text: string): readonly [Benchmark, readonly number[]] {
   const benchmark = BENCHMARKS.find((each) => each.name === name);
   if (benchmark === undefined) throw new UsageError(`there is no benchmark "${name}"`);
   const numbers = list?.split(',').map(Number) ?? [];
-  if (!numbers.every((each) => each > 0))
+  const mayBeZero = (index: number) => index > 0 && benchmark.takesZero;
+  if (!numbers.every((each, index) => each > 0 || (each === 0 && mayBeZero(index))))
     throw new UsageError(`${text}: expected positive numbers`);
   return [benchmark, numbers];
 }
@@ -84,7 +90,7 @@ interface BenchRequest {
   readonly saves: boolean;
   readonly alone: boolean;
   readonly baseline: string | undefined;
-  readonly baselineFolder: string | undefined;
+  readonly baselineRoot: string | undefined;
   readonly missing: readonly Peer[];
 }
 
@@ -94,7 +100,7 @@ const requiredPeers = ({ peers = [], canRunAlone }: Benchmark, alone: boolean): 
 /** Adds each result to `run` or `comparisons` at once, so that an interrupted command can print it. */
 async function measureAll(
   pending: readonly Benchmark[],
-  { named, saves, alone, baseline, baselineFolder, missing }: BenchRequest,
+  { named, saves, alone, baseline, baselineRoot, missing }: BenchRequest,
   run: BenchRun,
   comparisons: BenchRun['outcomes'],
 ): Promise<void> {
@@ -110,7 +116,7 @@ async function measureAll(
       ...(run.quick ? QUICK : FULL),
       numbers: named.get(benchmark) ?? [],
       skipsPeer: alone,
-      ...(alternates && { baselineFolder }),
+      ...(alternates && { baselineRoot }),
     };
     const timeoutMs = named.size > 0 ? undefined : timeoutMinutes * 60_000;
     const outcome =
@@ -124,14 +130,13 @@ async function measureAll(
       saveResult(resultOf(benchmark, outcome.tables, run));
       writePage();
     }
-    if (baselineFolder === undefined || alternates) continue;
+    if (baselineRoot === undefined || alternates) continue;
     log(`measuring ${name} on ${baseline} …`);
-    const other = await measureIsolated(
-      benchmark,
-      { ...options, skipsPeer: true },
-      timeoutMs,
-      baselineFolder,
-    );
+    const folder = copyBenchmarksTo(baselineRoot);
+    const other =
+      folder === undefined
+        ? { failure: `${baseline} has other folders, so it serves only for ${ALTERNATING}` }
+        : await measureIsolated(benchmark, { ...options, skipsPeer: true }, timeoutMs, folder);
     comparisons[name] = compareOutcome(outcome.tables, other);
   }
 }
@@ -156,7 +161,7 @@ async function main(): Promise<number> {
   }
   process.once('exit', () => deleteFoldersOf(process.pid));
   if (baseline !== undefined) log(`preparing ${baseline} …`);
-  const baselineFolder = baseline === undefined ? undefined : prepareBaseline(baseline);
+  const baselineRoot = baseline === undefined ? undefined : prepareBaseline(baseline);
   const comparisons: BenchRun['outcomes'] = {};
   const numbers = Object.fromEntries([...named].map(([{ name }, list]) => [name, list]));
   const { versions, missing } = await findPeers(
@@ -185,7 +190,7 @@ async function main(): Promise<number> {
       process.stdout.write(report(), () => process.exit(exitCodeOf(signal)));
     });
   }
-  const request = { named, saves, alone, baseline, baselineFolder, missing };
+  const request = { named, saves, alone, baseline, baselineRoot, missing };
   await measureAll(selected, request, run, comparisons);
   process.stdout.write(report());
   const failed = selected

@@ -33,7 +33,7 @@ export const resultOf = (
   date: run.date,
   machine: run.machine,
   versions: versionsOf([benchmark], run),
-  tables: tables.map(withoutBaseline),
+  tables: tables.filter(({ isOffPage }) => !isOffPage).map(withoutBaseline),
 });
 
 export const readResults = (): readonly Result[] =>

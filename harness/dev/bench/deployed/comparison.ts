@@ -1,10 +1,9 @@
 /** # Deployed systems that are measured in alternating runs, with a column each */
-import { join } from 'node:path';
 import { BASELINE, type BenchOptions, type Row, ratio, type Table } from '../benchmark.ts';
 import type { Stats } from '../stats.ts';
 import { Cluster, type DataSet } from './cluster.ts';
 import type { Deployment, StoreDeployment } from './deployment.ts';
-import * as ownServers from './ownServers.ts';
+import { deployHashTable, deployStore } from './ownServers.ts';
 import { deployEtcd, deployRedis } from './peerServers.ts';
 
 export interface System<Kind extends Deployment = Deployment> {
@@ -20,26 +19,20 @@ export const COMPARED = { alternatesWithBaseline: true, canRunAlone: true, timeo
 /** Returns our system, then the others that the options select. */
 async function select<Kind extends Deployment>(
   name: string,
-  deploy: (servers: typeof ownServers) => Promise<Kind>,
+  deploy: (settings?: { readonly root: string }) => Promise<Kind>,
   peer: System<Kind>,
-  { skipsPeer, baselineFolder }: BenchOptions,
+  { skipsPeer, baselineRoot }: BenchOptions,
 ): Promise<readonly System<Kind>[]> {
-  const systems = [{ name, deploy: () => deploy(ownServers) }, ...(skipsPeer ? [] : [peer])];
-  if (baselineFolder === undefined) return systems;
-  const baseline: typeof ownServers = await import(join(baselineFolder, 'deployed/ownServers.js'));
-  return [...systems, { name: BASELINE, deploy: () => deploy(baseline) }];
+  const systems = [{ name, deploy }, ...(skipsPeer ? [] : [peer])];
+  if (baselineRoot === undefined) return systems;
+  return [...systems, { name: BASELINE, deploy: () => deploy({ root: baselineRoot }) }];
 }
 
 export const stores = (options: BenchOptions): Promise<readonly System<StoreDeployment>[]> =>
-  select('store', (own) => own.deployStore(), { name: 'etcd', deploy: deployEtcd }, options);
+  select<StoreDeployment>('store', deployStore, { name: 'etcd', deploy: deployEtcd }, options);
 
 export const hashTables = (options: BenchOptions): Promise<readonly System[]> =>
-  select(
-    'hash table',
-    (own) => own.deployHashTable(),
-    { name: 'Redis', deploy: deployRedis },
-    options,
-  );
+  select('hash table', deployHashTable, { name: 'Redis', deploy: deployRedis }, options);
 
 /** Running clusters, one for each system, with ours first. Its methods take and return lists in that order. */
 export class Comparison<Kind extends Deployment = Deployment> {

@@ -2,7 +2,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 
 export const TIMEOUT_MS = 180_000;
 const POLL_MS = 25;
@@ -18,7 +17,7 @@ export interface Client {
 
 /** How another process reaches a system. */
 export type Target =
-  | { readonly type: 'service'; readonly serviceFile: string }
+  | { readonly type: 'service'; readonly serviceFile: string; readonly root: string }
   | {
       readonly type: 'etcd';
       readonly certificate: Certificate;
@@ -44,15 +43,10 @@ export interface Deployment {
 
 /** A deployment that also has clients in other processes. */
 export interface StoreDeployment extends Deployment {
-  /** The module that runs such clients, from the same build as the servers. */
-  readonly clientProgram: string;
   target(): Promise<Target>;
   /** Returns the command line that prints a key's value. */
   getCommand(key: number): readonly string[];
 }
-
-/** See `newClients.ts`. */
-export const CLIENT_PROGRAM = fileURLToPath(new URL('./newClientsProcess.js', import.meta.url));
 
 const GOLDEN_RATIO_32 = 0x9e37_79b1;
 

@@ -27,7 +27,9 @@ export async function prepareClients(
   arrival: Arrival,
 ): Promise<() => Promise<number>> {
   const settings: NewClientsSettings = { target: await deployment.target(), count, arrival };
-  const child = fork(deployment.clientProgram, [JSON.stringify(settings)]);
+  const child = fork(new URL('./newClientsProcess.js', import.meta.url), [
+    JSON.stringify(settings),
+  ]);
   const exited = once(child, 'exit').then(([code]) => {
     throw new Error(`the new clients exited with ${code}`);
   });

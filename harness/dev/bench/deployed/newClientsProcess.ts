@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Credentials } from '../../../../impl/identity/certificate.ts';
+import { importFrom } from '../checkout.ts';
 import { keyName, TIMEOUT_MS } from './deployment.ts';
 import { type NewClientsSettings, REQUESTED_KEY } from './newClients.ts';
 
@@ -15,17 +16,21 @@ async function prepareVisits({ target, count }: NewClientsSettings): Promise<rea
     const connect = () => connectToAllMembers(tlsOptionsOf(certificate), leaderPort, followerPorts);
     return Array.from({ length: count }, () => async () => (await connect()).get(REQUESTED_KEY));
   }
-  const { StoreClient } = await import('../../../../impl/client.ts');
+  const { root, serviceFile } = target;
+  const { StoreClient } = await importFrom<typeof import('../../../../impl/client.ts')>(
+    root,
+    'impl/client',
+  );
   const visitAs =
     (identity?: Credentials): Visit =>
     async () => {
       const options = { identity, timeout: TIMEOUT_MS, connectTimeout: TIMEOUT_MS };
-      return (await StoreClient.connect(target.serviceFile, options)).get(keyName(REQUESTED_KEY));
+      return (await StoreClient.connect(serviceFile, options)).get(keyName(REQUESTED_KEY));
     };
   if (count === 1) return [visitAs()];
   const { IdentityGenerator } = await import('../../../load/identityGenerator.ts');
   const { readServiceIdentity } = await import('../../../../impl/identity/identity.ts');
-  const generator = new IdentityGenerator(readServiceIdentity(target.serviceFile));
+  const generator = new IdentityGenerator(readServiceIdentity(serviceFile));
   const identities = await Promise.all(Array.from({ length: count }, () => generator.next()));
   return identities.map(visitAs);
 }

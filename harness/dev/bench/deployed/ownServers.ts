@@ -1,12 +1,11 @@
 /** # The store and the hash table, deployed as the manual describes */
+import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { ShtClient, StoreClient } from '../../../../impl/client.ts';
-import { createCerts } from '../../../../impl/identity/createCerts.ts';
-import { UsageError } from '../../../../impl/support/usageError.ts';
-import { CLI, freePorts, ServerProcess } from '../../testing/serverProcess.ts';
+import { ROOT } from '../../testing/pages.ts';
+import { freePorts, ServerProcess } from '../../testing/serverProcess.ts';
+import { cliOf, importFrom } from '../checkout.ts';
 import { newFolder } from '../machine.ts';
 import {
-  CLIENT_PROGRAM,
   type Deployment,
   keyName,
   type StoreDeployment,
@@ -22,24 +21,27 @@ const HASH_TABLE = { type: 'IronSHT', command: 'sht-server', count: 1 };
 
 interface Settings {
   readonly keys?: 'ed25519' | 'rsa';
+  /** The built checkout whose servers and clients run. Defaults to this one. */
+  readonly root?: string;
+  /** The folder in which the servers record traces. */
+  readonly traces?: string;
 }
 
 /** A baseline that rejects `keys=` gets its default keys. */
-async function createKeys(args: readonly string[], keys: string): Promise<void> {
-  const context = { now: new Date(), print() {} };
-  try {
-    await createCerts([...args, `keys=${keys}`], context);
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    console.log(`${CLI} rejects keys=${keys}, and gets its default keys`);
-    await createCerts(args, context);
-  }
+function createKeys(cli: string, args: readonly string[], keys: string): void {
+  const create = (...more: readonly string[]) =>
+    spawnSync(process.execPath, [cli, 'create-certs', ...args, ...more], { encoding: 'utf8' });
+  if (create(`keys=${keys}`).status === 0) return;
+  console.log(`${cli} rejects keys=${keys}, and gets its default keys`);
+  const { status, stderr } = create();
+  if (status !== 0) throw new Error(stderr);
 }
 
 async function deployService(
   { type, command, count }: typeof STORE,
-  { keys = 'ed25519' }: Settings,
+  { keys = 'ed25519', root = ROOT, traces }: Settings,
 ) {
+  const cli = cliOf(root);
   const directory = newFolder();
   const ports = await freePorts(count);
   const addresses = ports.flatMap((port, index) => [
@@ -47,7 +49,7 @@ async function deployService(
     `port${index + 1}=${port}`,
   ]);
   const service = [`name=${NAME}`, `type=${type}`, 'admins=1', `outputdir=${directory}`];
-  await createKeys([...service, ...addresses], keys);
+  createKeys(cli, [...service, ...addresses], keys);
   const fileOf = (name: string): string => join(directory, `${NAME}.${type}.${name}.txt`);
   const serviceFile = fileOf('service');
   const folders = ports.map((_, index) => join(directory, `data${index + 1}`));
@@ -59,46 +61,55 @@ async function deployService(
   };
   return {
     serviceFile,
+    root,
+    library: await importFrom<typeof import('../../../../impl/client.ts')>(root, 'impl/client'),
     folders,
     start() {
       servers = folders.map((folder, index) => {
         const files = [serviceFile, fileOf(`server${index + 1}.private`)];
-        return new ServerProcess([CLI, command, ...files, `data=${folder}`]);
+        const trace = traces === undefined ? [] : [`trace=${join(traces, `${index + 1}.trace`)}`];
+        return new ServerProcess([cli, command, ...files, `data=${folder}`, ...trace]);
       });
       return servers.map(({ pid }) => pid);
     },
     kill: () => Promise.all(servers.map((server) => server.stop('SIGKILL'))),
+    stop: () => Promise.all(servers.map((server) => server.stop())),
     /** Connecting earlier would add the client's back-off to a restart. */
     untilReady: () => waitFor('the servers to start', isMajorityReady),
   };
 }
 
-export async function deployStore(settings: Settings = {}): Promise<StoreDeployment> {
-  const { serviceFile, untilReady, ...servers } = await deployService(STORE, settings);
+export async function deployStore(settings: Settings = {}) {
+  const { serviceFile, root, library, untilReady, ...servers } = await deployService(
+    STORE,
+    settings,
+  );
   return {
     ...servers,
     async connect() {
       await untilReady();
-      const store = await StoreClient.connect(serviceFile, CLIENT_OPTIONS);
+      const store = await library.StoreClient.connect(serviceFile, CLIENT_OPTIONS);
       return {
         get: (key) => store.get(keyName(key)),
         set: (key, value) => store.set(keyName(key), value),
         close: () => store.close(),
       };
     },
-    clientProgram: CLIENT_PROGRAM,
-    target: async () => ({ type: 'service', serviceFile }),
-    getCommand: (key) => [process.execPath, CLI, 'kv', 'get', serviceFile, keyName(key)],
-  };
+    target: async () => ({ type: 'service', serviceFile, root }),
+    getCommand: (key) => [process.execPath, cliOf(root), 'kv', 'get', serviceFile, keyName(key)],
+  } satisfies StoreDeployment;
 }
 
-export async function deployHashTable(): Promise<Deployment> {
-  const { serviceFile, untilReady, ...servers } = await deployService(HASH_TABLE, {});
+export async function deployHashTable(settings: Settings = {}): Promise<Deployment> {
+  const { serviceFile, library, untilReady, ...servers } = await deployService(
+    HASH_TABLE,
+    settings,
+  );
   return {
     ...servers,
     async connect() {
       await untilReady();
-      const table = await ShtClient.connect(serviceFile, CLIENT_OPTIONS);
+      const table = await library.ShtClient.connect(serviceFile, CLIENT_OPTIONS);
       return {
         get: (key) => table.get(scramble(key)),
         set: (key, value) => table.set(scramble(key), value),

@@ -12,7 +12,6 @@ import { newFolder } from '../machine.ts';
 import { redisArguments } from '../redis.ts';
 import {
   type Certificate,
-  CLIENT_PROGRAM,
   type Client,
   type Deployment,
   keyName,
@@ -130,7 +129,6 @@ export async function deployEtcd(): Promise<StoreDeployment> {
     ...peerProcesses(members.map(({ start }) => start)),
     folders: members.map(({ data }) => data),
     connect: async () => etcdClient(dialEtcd({ ...tls, port: await findLeader() })),
-    clientProgram: CLIENT_PROGRAM,
     async target() {
       const leaderPort = await findLeader();
       const followerPorts = ports.filter((port) => port !== leaderPort);
