@@ -23,11 +23,11 @@ const FINAL_STEPS = 300;
 
 /** The faultiest of this many test cases is used. */
 const CANDIDATES = 30;
-/** At most this many counters of a long behaviour are raised. */
-const MAX_COUNTERS = 16;
+/** The fastest counters of a long behaviour are raised first. No further one is, after this many steps. */
+const MAX_LEAP_STEPS = 10_000;
 
 /** They accompany the first deep search of a campaign, and then one in this many. */
-const PERIOD = 5;
+const PERIOD = 10;
 
 /** Runs the behaviours that are due before the deep search of this number. The caller may stop after a failure. */
 export function* searchLargeNumbers(
@@ -51,13 +51,16 @@ export function* searchLargeNumbers(
     return unlessStopped(() => runTestCase(service, testCase, request, undefined, false));
   };
   const finished = new Set<string>();
+  let leapSteps = 0;
   /** A behaviour may end by chance. If it has passed a limit, the next continues from there. */
   function* runLeaps(counter: Counter, isCalm: boolean, isCopied: boolean) {
+    if (leapSteps >= MAX_LEAP_STEPS) return;
     const name = counterName(counter.field);
     for (let leaps: Counter | undefined = counter; leaps && !finished.has(name); ) {
       const result = run({ isCalm, leaps, ...(isCopied && { isCopied }) });
       if (result === undefined) return;
       yield result;
+      leapSteps += result.outcome.seen.steps;
       [leaps] = result.outcome.counters ?? [];
       if (result.failed || (leaps?.reached ?? 0) > MAX_LIMIT) finished.add(name);
     }
@@ -66,9 +69,10 @@ export function* searchLargeNumbers(
     const long = run({ isCalm, maxSteps: isCalm ? CALM_STEPS : FAULTY_STEPS });
     if (long === undefined) return;
     yield long;
-    const counters = random
-      .shuffled(long.outcome.counters?.filter((each) => each.isSentToHosts) ?? [])
-      .slice(0, MAX_COUNTERS);
+    const counters = (long.outcome.counters ?? [])
+      .filter((each) => each.isSentToHosts)
+      .sort((a, b) => a.stepsPerIncrement - b.stepsPerIncrement);
+    leapSteps = 0;
     for (const counter of counters) yield* runLeaps(counter, isCalm, false);
     // Without faults, a counter that other hosts only copy grows steadily.
     if (isCalm) for (const counter of counters) yield* runLeaps(counter, isCalm, true);

@@ -72,10 +72,13 @@ export interface CountingPhase<Payload, P> {
 }
 
 /** A counter has reached this many new maxima, with a small average increment. */
-const MIN_INCREMENTS = 32;
+const MIN_INCREMENTS = 20;
 const MAX_AVERAGE_INCREMENT = 16;
 /** A counter has reached its latest maximum after this share of the steps. */
 const STILL_GROWING_SHARE = 0.8;
+
+/** A field with this many new maxima may yet turn out to be a slow counter. */
+const CANDIDATE_INCREMENTS = 4;
 
 /** A little more than a byte holds. */
 const TARGET = 270;
@@ -107,12 +110,16 @@ export class LongPhase<Payload, P extends Packet<Payload>> implements CountingPh
   }
 
   get counters(): readonly Counter[] {
+    return this.#growing(MIN_INCREMENTS, STILL_GROWING_SHARE);
+  }
+
+  #growing(minIncrements: number, share: number): readonly Counter[] {
     return [...this.#fields]
       .filter(
         ([, { reached, increments, latestStep }]) =>
-          increments >= MIN_INCREMENTS
+          increments >= minIncrements
           && reached <= increments * MAX_AVERAGE_INCREMENT
-          && latestStep >= this.#steps * STILL_GROWING_SHARE,
+          && latestStep >= this.#steps * share,
       )
       .map(([field, { reached, increments, isSentToHosts }]) => ({
         field,
@@ -124,7 +131,7 @@ export class LongPhase<Payload, P extends Packet<Payload>> implements CountingPh
 
   isDone(): boolean {
     if (this.#steps < this.maxSteps * MIN_STEPS_SHARE) return false;
-    return this.counters.every(({ reached }) => reached >= TARGET);
+    return this.#growing(CANDIDATE_INCREMENTS, 1 / 2).every(({ reached }) => reached >= TARGET);
   }
 
   observe({ dst, msg }: P): undefined {
