@@ -45,7 +45,7 @@ const MOVE_COST = 1;
 const PACKET_CHECK_COST = 0.2;
 
 /** A step compares all pairs of hosts, so with more hosts than this it costs more. */
-const USUAL_HOSTS = 7;
+const FEW_HOSTS = 7;
 
 /** The probability of a new start from an initial state, if there are several. */
 const STARTS_AFRESH = 0.05;
@@ -99,7 +99,7 @@ export class DeepSearch {
 
   get work(): number {
     const { createdMoves, packetChecks } = this.#model;
-    const stepCost = Math.max(1, this.#episodes.position.state.hosts.length / USUAL_HOSTS) ** 2;
+    const stepCost = Math.max(1, this.#episodes.position.state.hosts.length / FEW_HOSTS) ** 2;
     return stepCost * this.steps + MOVE_COST * createdMoves + PACKET_CHECK_COST * packetChecks;
   }
 
