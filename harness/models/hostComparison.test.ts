@@ -210,7 +210,74 @@ describe('a host may do what its network may do', () => {
   });
 });
 
+describe('a packet that changes no state on arrival', () => {
+  test('may be dropped with `clocks`, although it would restart a timer', () => {
+    const item = ({ message: { n }, from, set, send }) => {
+      set('tick', 150);
+      send(from, { type: 'ack', n });
+    };
+    const parts = { clocks: { drift: 0.01 }, on: { item }, eventually: undefined };
+    const restarting = (replies) =>
+      class extends Host {
+        item(from, n, world) {
+          const isHandled = ++this.count % 2 === 0;
+          if (isHandled) world.set('tick', 150);
+          if (isHandled || replies) this.send(world, from, { type: 'ack', n });
+        }
+      };
+    expect(run(restarting(false), parts).violation).toBeUndefined();
+    expect(run(restarting(true), parts).violation?.clause).toMatch(/the timer has run/);
+  });
+
+  test.each(['lossy', 'in order'])('may be handled in a later state: %s', (network) => {
+    const item = (turn) => {
+      if (turn.state.next % 2 === 0) model.on.item(turn);
+    };
+    class Picky extends Batches {
+      batch() {
+        return super.batch().filter(() => this.next % 2 === 0);
+      }
+    }
+    expect(run(Picky, { network, on: { item }, eventually: undefined }).violation).toBeUndefined();
+  });
+
+  test('must not overtake a deferred one on an ordered channel', () => {
+    const parts = {
+      network: 'in order',
+      eventually: undefined,
+      on: {
+        item({ state: { seen }, message: { n }, from, send, update }) {
+          if (n % 2 === 1) update({ seen: [...seen, from + n] });
+          else send(from, { type: 'ack', n: seen.filter((each) => each[0] === from).length });
+        },
+      },
+    };
+    const reading = (isStale) =>
+      class extends Batches {
+        timer(name, world) {
+          if (name === 'tick') return super.timer(name, world);
+          world.set('flush', 400);
+          const before = [...this.seen];
+          for (const [from, n] of this.batch()) {
+            const own = (isStale ? before : this.seen).filter((each) => each[0] === from);
+            if (n % 2 === 1) this.seen.push(from + n);
+            else this.send(world, from, { type: 'ack', n: own.length });
+          }
+        }
+      };
+    expect(run(reading(false), parts).violation).toBeUndefined();
+    expect(run(reading(true), parts).violation?.boundary).toBe('B1');
+  });
+});
+
 describe('a violation is reported for', () => {
+  test('a host that is always busy', () => {
+    class Spins extends Host {
+      act = () => 'work';
+    }
+    expect(run(Spins).violation?.clause).toContain('always has something to do');
+  });
+
   test.each([Host, DelaysAcks, Batches])('a packet that the model never sent: %o', (Class) => {
     class Invents extends Class {
       send(world, to, { type, n }) {
@@ -264,7 +331,7 @@ describe('a violation is reported for', () => {
   test('an omission that only ghost state shows', () => {
     const parts = {
       ghost: { initial: () => 0, sent: (count, { msg }) => count + Number(msg.type === 'ack') },
-      eventually: { 'more is acknowledged': (now, then) => now.ghost > then.ghost },
+      eventually: { 'something is acknowledged': ({ ghost }) => ghost > 0 },
     };
     class Silent extends Host {
       send(world, to, message) {
@@ -374,6 +441,16 @@ describe('an own wire format', () => {
     expect(run(Text, { implementation: json }).violation.message).toMatch(
       /^B0.*`decode` returns `item` whose `n` is "1" and not a number/s,
     );
+  });
+
+  test('must not look like a frame of the transport', () => {
+    class Greets extends Json {
+      send(world, to) {
+        world.send(to, Buffer.from('Greetings'));
+      }
+    }
+    const implementation = { ...json, decode: () => ({ type: 'ack', n: 1 }) };
+    expect(run(Greets, { implementation }).violation.message).toContain('begins with "Greeting"');
   });
 
   test.each([

@@ -9,6 +9,7 @@ import {
   formatThrown,
   type HandlerHostState,
 } from '../../protocol/framework/described/handlerRunner.ts';
+import { entryOf } from '../../protocol/framework/described/names.ts';
 import { distance } from '../../refinement/framework/distance.ts';
 import type { GuaranteesOf } from '../../refinement/framework/heldPackets.ts';
 import type { HostRefinement } from '../../refinement/framework/hostStep.ts';
@@ -55,6 +56,14 @@ export function hostComparison<Impl>(
       guaranteesOf: guaranteesIn(description, configuration),
       hasEffect: (before, after) =>
         before.state !== after.state || before.collected !== after.collected,
+      undoTimers(state, before, after) {
+        const timers = Object.keys({ ...state.timers, ...before.timers }).flatMap((name) => {
+          const isInForce = entryOf(state.timers, name) === entryOf(after.timers, name);
+          const timer = entryOf(isInForce ? before.timers : state.timers, name);
+          return timer ? [[name, timer] as const] : [];
+        });
+        return { ...state, timers: Object.fromEntries(timers) };
+      },
       distanceTo(impl, before) {
         const target = attempt(() => toModel(observe(impl)?.state, before));
         return ({ state }) => attempt(() => distance(state, target)) ?? Number.POSITIVE_INFINITY;

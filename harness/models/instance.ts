@@ -20,6 +20,7 @@ import {
 } from '../../protocol/framework/described/handlers.ts';
 import { actionOfHandler, entryOf } from '../../protocol/framework/described/names.ts';
 import { isUndecided, isWaiting } from '../../refinement/framework/clientCalls.ts';
+import { ghostAfter } from '../../refinement/framework/historyVariable.ts';
 import {
   type AnySnapshot,
   snapshotOf,
@@ -325,13 +326,13 @@ export class SystemInstance extends DescribedProtocol {
     );
   }
 
-  #snapshot(states: readonly HandlerHostState[], time = 0, ghost?: ViewGhost): AnySnapshot {
+  #snapshot(states: readonly HandlerHostState[], time = 0, history?: unknown): AnySnapshot {
     const hosts = states.map(({ me, state }) => ({ name: me, state }));
-    return snapshotOf(this.configuration, hosts, time, ghost?.snapshot.ghost);
+    return snapshotOf(this.configuration, hosts, time, history);
   }
 
   #createWatcher(first: ViewGhost): GoalWatcher<HandlerHostState, AnyMessage, ViewGhost> {
-    const { sometimes = {}, eventually, spec } = this.description;
+    const { sometimes = {}, eventually, spec, implementation, ghost } = this.description;
     const goals = new GoalTracker<[snapshot: AnySnapshot]>(sometimes);
     const premises = eventually && new PremiseTracker<AnySnapshot>(eventually);
     let latest = first.snapshot;
@@ -341,10 +342,19 @@ export class SystemInstance extends DescribedProtocol {
     goals.evaluate(latest);
     premises?.evaluate(latest);
     const used = new UsedMessages();
-    const checksOmissions = this.description.implementation && !hasLiveness(this.description);
+    const checksOmissions = implementation && !hasLiveness(this.description);
+    // A send that a host has omitted must not count as progress.
+    const variable = implementation && eventually && ghost?.sent && ghost;
+    let history = first.snapshot.ghost;
     return {
+      ...(variable && { history: () => history }),
       step: (step, { snapshot, view, calls }) => {
         if (checksOmissions) used.step(step);
+        if (variable) {
+          const { me: name, state: after } = step.step.state;
+          const change = { name, before: step.before.state, after };
+          history = ghostAfter(variable, history, change, step.step.sends, this.configuration);
+        }
         wasUndecided ||= isUndecided(calls);
         if (snapshot === latest) return;
         goals.evaluate(snapshot);
@@ -367,13 +377,14 @@ export class SystemInstance extends DescribedProtocol {
   #livenessCheck(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown>['expect'] {
     if (!hasLiveness(this.description)) return undefined;
     // `states` belongs to the monitor, which keeps it up to date.
-    return (states, clock, monitor) =>
+    return (states, clock, monitor, watcher) =>
       progressOf(
         this.description,
-        this.configuration,
+        this.configuration.hosts,
         this.clients.at(-1),
         states,
-        () => this.#snapshot(states, clock.time, monitor?.ghost),
+        () =>
+          this.#snapshot(states, clock.time, watcher?.history?.() ?? monitor?.ghost.snapshot.ghost),
         this.progress,
         (host) => monitor?.heldBy?.(host),
       );

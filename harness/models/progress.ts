@@ -8,7 +8,6 @@ import { plural } from '../../impl/support/counts.ts';
 import { describe } from '../../protocol/framework/described/handlerProtocol.ts';
 import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
 import type { HeldPackets } from '../../refinement/framework/heldPackets.ts';
-import { type AnyHistoryVariable, ghostAfter } from '../../refinement/framework/historyVariable.ts';
 import type { AnySnapshot } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -18,7 +17,6 @@ import type { BoundedLiveness } from '../simulator/liveness.ts';
 import { Random } from '../simulator/random.ts';
 import type { AnyDescription } from './description.ts';
 import { type ClientsProgress, RetryingClient } from './retryingClient.ts';
-import type { AnyConfiguration } from './roles.ts';
 
 const DEFAULT_DEADLINE_MS = 10_000;
 
@@ -35,15 +33,14 @@ type Held = Pick<HeldPackets<AnyMessage>, 'unsent' | 'ignored'> | undefined;
  * that a host of the implementation has delayed or dropped.
  */
 export function progressOf(
-  { clients, eventually, ghost, within = DEFAULT_DEADLINE_MS }: AnyDescription,
-  configuration: AnyConfiguration,
+  { clients, eventually, within = DEFAULT_DEADLINE_MS }: AnyDescription,
+  hosts: readonly string[],
   client: string | undefined,
   states: readonly HandlerHostState[],
   takeSnapshot: () => AnySnapshot,
   progress: ClientsProgress,
   heldBy: (host: number) => Held,
 ): BoundedLiveness<AnyMessage> {
-  const { hosts } = configuration;
   return {
     silent: 0,
     begin: ({ latency }) => {
@@ -56,8 +53,6 @@ export function progressOf(
           : undefined;
       const actionCounts = hosts.map(() => new Map<string, number>());
       const heldAtHealing = new Set(hosts.flatMap((_, host) => packetsIn(heldBy(host))));
-      const actual =
-        eventually && ghost?.sent && heldBy(0) && new ActualGhost(ghost, configuration, atHealing);
       const missing = (): readonly string[] => [
         ...goals.unmet,
         ...(newClient?.replyCount === 0 ? [`${newClient.name} gets an answer`] : []),
@@ -70,9 +65,8 @@ export function progressOf(
         observe(host, action) {
           const counts = actionCounts[host];
           counts?.set(action, (counts.get(action) ?? 0) + 1);
-          goals.evaluate(actual ? actual.after(takeSnapshot()) : takeSnapshot(), atHealing);
+          goals.evaluate(takeSnapshot(), atHealing);
         },
-        ...(actual && { observePacket: (packet) => actual.sent.push(packet) }),
         // Only the first is the violated clause. The message lists the others separately.
         waitsFor: () => missing().slice(0, 1),
         details: () => [
@@ -89,34 +83,6 @@ export function progressOf(
       };
     },
   };
-}
-
-/** The history variable since the network healed, with only those packets that the implementation has really sent. */
-class ActualGhost {
-  /** The packets since the last call of `after`. */
-  readonly sent: Packet<AnyMessage>[] = [];
-  readonly #variable: AnyHistoryVariable;
-  readonly #configuration: AnyConfiguration;
-  #latest: AnySnapshot;
-
-  constructor(variable: AnyHistoryVariable, configuration: AnyConfiguration, start: AnySnapshot) {
-    this.#variable = variable;
-    this.#configuration = configuration;
-    this.#latest = start;
-  }
-
-  /** Returns the snapshot after a step, with this ghost state in place of the model's. */
-  after(snapshot: AnySnapshot): AnySnapshot {
-    const packets = this.sent.splice(0);
-    let { ghost } = this.#latest;
-    for (const [host, { name, state }] of snapshot.hosts.entries()) {
-      const change = { name, before: this.#latest.hosts[host]?.state, after: state };
-      const sends = packets.filter(({ src }) => src === name);
-      ghost = ghostAfter(this.#variable, ghost, change, sends, this.#configuration);
-    }
-    this.#latest = { ...snapshot, ghost };
-    return this.#latest;
-  }
 }
 
 const packetsIn = (held: Held): readonly Packet<AnyMessage>[] =>

@@ -6,6 +6,7 @@
  * a message of the table, and B1 compares that message with the description's.
  */
 import { decode, encode } from '../../impl/framework/messageBytes.ts';
+import { MAGIC_TEXTS } from '../../impl/network/wire/magic.ts';
 import { formatThrown } from '../../protocol/framework/described/handlerRunner.ts';
 import type { HostRefinement } from '../../refinement/framework/hostStep.ts';
 import { INVALID, messageReader } from '../../refinement/framework/messageReader.ts';
@@ -49,6 +50,10 @@ export function wireFormatOf({ messages, implementation }: AnyDescription): Wire
   };
 }
 
+const beginsWith = (bytes: Uint8Array, text: string): boolean =>
+  bytes[0] === text.charCodeAt(0)
+  && String.fromCharCode(...bytes.subarray(0, text.length)) === text;
+
 function ownFormat(
   messages: Messages,
   implementation: Implementation,
@@ -57,6 +62,8 @@ function ownFormat(
   const problemOf = messageCheck(messages);
   /** Returns the message, or else why there is none. */
   const parse = (bytes: Uint8Array): AnyMessage | string => {
+    const reserved = Object.values(MAGIC_TEXTS).find((text) => beginsWith(bytes, text));
+    if (reserved) return `it begins with "${reserved}", like the servers' own frames`;
     try {
       const message = implementation.decode?.(bytes) as AnyMessage | undefined;
       if (message === undefined) return '`decode` returns undefined';

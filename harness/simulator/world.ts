@@ -341,7 +341,7 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
 
   /** Returns the liveness property to check after healing, if any. */
   expect(): BoundedLiveness<Payload> | undefined {
-    return this.#system.expect?.(this.monitor.states, this, this.monitor);
+    return this.#system.expect?.(this.monitor.states, this, this.monitor, this.#watcher);
   }
 
   get followUpRate(): number {

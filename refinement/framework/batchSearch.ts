@@ -52,9 +52,9 @@ export interface Batch<State, Message> extends Pick<HeldPackets<Message>, 'defer
   successors?: Iterator<ProtocolStep<State, Message>>;
 }
 
-/** The search tries this many steps, and some more for each deferred packet. */
+/** The search gives up after this many tries without getting closer, and some more for each deferred packet. */
 const MAX_TRIES = 1_000;
-const TRIES_PER_PACKET = 100;
+const TRIES_PER_PACKET = 10;
 
 const rankOf = ({ cost, detours }: Batch<unknown, unknown>): number => cost + detours;
 
@@ -107,15 +107,21 @@ export class BatchSearch<State, Message> {
   run(): Batch<State, Message> | undefined {
     /** By falling rank. Among equal ranks, the newest comes last and is extended first. */
     const open = [this.#root];
+    const maxTries = MAX_TRIES + TRIES_PER_PACKET * this.#root.deferred.length;
+    let tries = 0;
     const add = (batch: Batch<State, Message>): void => {
-      if (batch.cost < this.#closest.cost) this.#closest = batch;
+      if (batch.cost < this.#closest.cost) {
+        // Spontaneous steps do not count, because they can go on for ever.
+        if (batch.steps.at(-1)?.packet) tries = 0;
+        this.#closest = batch;
+      }
       open.splice(open.findLastIndex((each) => rankOf(each) >= rankOf(batch)) + 1, 0, batch);
     };
     for (const batch of this.#inOrderOfArrival()) {
       if (this.#explains(batch)) return batch;
       add(batch);
     }
-    for (let left = MAX_TRIES + TRIES_PER_PACKET * this.#root.deferred.length; left > 0; left--) {
+    while (tries++ < maxTries) {
       const batch = open.at(-1);
       if (batch === undefined) return undefined;
       batch.successors ??= this.#successorsOf(batch);
@@ -124,10 +130,10 @@ export class BatchSearch<State, Message> {
         open.pop();
         continue;
       }
-      const next = this.#extend(batch, step);
+      const next = this.#extendIfUseful(batch, step);
+      if (next === undefined) continue;
       if (this.#explains(next)) return next;
-      const isUseful = next.cost < batch.cost || next.detours > batch.detours;
-      if (isUseful || (step.packet && step.packet === this.#observed.packet)) add(next);
+      add(next);
     }
     return undefined;
   }
@@ -142,7 +148,8 @@ export class BatchSearch<State, Message> {
 
   /** True if it handles a packet that the host has deferred. */
   isBatch({ steps }: Batch<State, Message>): boolean {
-    return steps.some(({ packet }) => packet && this.#held.deferred.includes(packet));
+    const { ignored } = this.#held;
+    return steps.some(({ packet }) => packet && ignored.includes(packet));
   }
 
   #explains({ account, deferred, state, cost }: Batch<State, Message>): boolean {
@@ -157,11 +164,13 @@ export class BatchSearch<State, Message> {
     let batch = this.#root;
     const cheapestWith = (packet: Packet<Message> | undefined) =>
       this.#stepsWith(batch.state, packet)
-        .map((step) => this.#extend(batch, step))
+        .flatMap((step) => this.#extendIfUseful(batch, step) ?? [])
         .sort(byCost)[0];
     const { deferred, waiting } = batch;
     for (const packet of deferred.slice(Math.max(0, deferred.length - waiting))) {
-      batch = cheapestWith(packet) ?? batch;
+      const next = cheapestWith(packet);
+      if (next === undefined) continue;
+      batch = next;
       yield batch;
     }
     for (let count = 0; count < MAX_TRIES; count++) {
@@ -181,13 +190,24 @@ export class BatchSearch<State, Message> {
   }
 
   *#successorsOf(batch: Batch<State, Message>): Generator<ProtocolStep<State, Message>> {
-    const { deferred, waiting, state, steps } = batch;
+    const { deferred, waiting, state } = batch;
     const first = Math.max(0, deferred.length - waiting);
-    const again = this.#held.withoutEffect.filter((each) =>
-      steps.every(({ packet }) => packet !== each),
-    );
-    const inputs = [...deferred.slice(first), undefined, ...deferred.slice(0, first), ...again];
+    const passed = deferred.slice(0, first).reverse();
+    const inputs = [...deferred.slice(first), undefined, ...passed];
     for (const packet of inputs) yield* this.#stepsWith(state, packet);
+  }
+
+  /** Skips a deferred packet that explains nothing. It may restart a timer, though the host has not handled it now. */
+  #extendIfUseful(
+    batch: Batch<State, Message>,
+    next: ProtocolStep<State, Message>,
+  ): Batch<State, Message> | undefined {
+    const { packet, step } = next;
+    if (packet && packet === this.#observed.packet) return this.#extend(batch, next);
+    const isEmpty = step.sends.length === 0 && !this.#tolerance.hasEffect(batch.state, step.state);
+    if (packet && isEmpty) return undefined;
+    const extended = this.#extend(batch, next);
+    return extended.cost < batch.cost || extended.detours > batch.detours ? extended : undefined;
   }
 
   #extend(batch: Batch<State, Message>, next: ProtocolStep<State, Message>): Batch<State, Message> {
@@ -201,13 +221,13 @@ export class BatchSearch<State, Message> {
       ? this.#tolerance.hasEffect(batch.state, step.state)
         || !equal(account.extra, batch.account.extra)
       : batch.state !== step.state;
-    const position = packet ? batch.deferred.indexOf(packet) : -1;
+    const later = batch.deferred.length - (packet ? batch.deferred.indexOf(packet) + 1 : 0);
     return {
       steps: [...batch.steps, next],
       state: step.state,
       sends,
       deferred: packet ? this.#held.after(batch.deferred, packet) : batch.deferred,
-      waiting: position < 0 ? batch.waiting : batch.deferred.length - position - 1,
+      waiting: Math.min(batch.waiting, later),
       account,
       cost,
       detours: batch.detours + Number(hasEffect && !(cost < batch.cost)),

@@ -20,8 +20,6 @@ export type GuaranteesOf<Message> = (packet: Packet<Message>) => ChannelGuarante
 
 /** Older packets count as lost. A server receives up to 512 packets between two of its spontaneous steps. */
 const MAX_HELD = 2_048;
-/** Most packets that have no effect at first are stale, and never will have one. */
-const MAX_WITHOUT_EFFECT = 64;
 
 /** How the sends of a host's step compare with those of the protocol. */
 export interface SendAccount<Message> {
@@ -41,14 +39,12 @@ export const isBalanced = ({ extra, missing }: SendAccount<unknown>): boolean =>
 export class HeldPackets<Message> {
   /** Oldest first. */
   unsent: readonly Packet<Message>[] = [];
-  /** Those that would have had an effect when they arrived, and all that have arrived behind them. Oldest first. */
+  /** The packets that the protocol can still receive, oldest first. They include those of `keep`. */
   deferred: Packet<Message>[] = [];
-  /** How many of the last deferred packets came after every handled one. The host has probably dropped the others. */
+  /** How many of the last deferred packets the host has probably queued. It has passed over the others. */
   waiting = 0;
-  /** Received packets that had no effect, but might have one in a later state. Oldest first. */
-  readonly withoutEffect: Packet<Message>[] = [];
   readonly #kept = new WeakSet<Packet<Message>>();
-  /** For each unsent reply to a kept packet of an ordered channel, that packet. */
+  /** For each unsent reply to a kept packet, that packet. */
   readonly #causes = new WeakMap<Packet<Message>, Packet<Message>>();
   readonly #guaranteesOf: GuaranteesOf<Message>;
   /** True if the protocol has sent a packet in an earlier step. */
@@ -109,9 +105,9 @@ export class HeldPackets<Message> {
     return added;
   }
 
-  defer(packet: Packet<Message>): void {
+  defer(packet: Packet<Message>, isWaiting = true): void {
     if (this.deferred.push(packet) > MAX_HELD) this.deferred.shift();
-    this.waiting++;
+    if (isWaiting) this.waiting++;
   }
 
   /**
@@ -119,13 +115,15 @@ export class HeldPackets<Message> {
    * either that happens or the host sends the step's `replies`.
    */
   keep(packet: Packet<Message>, replies: readonly Packet<Message>[]): void {
-    const isLossy = this.#guaranteesOf(packet) === undefined;
-    if (!isLossy) for (const reply of replies) this.#causes.set(reply, packet);
-    if (this.waiting > 0 || (!isLossy && replies.length > 0)) {
-      this.#kept.add(packet);
-      this.defer(packet);
-    } else if (isLossy && this.withoutEffect.push(packet) > MAX_WITHOUT_EFFECT)
-      this.withoutEffect.shift();
+    for (const reply of replies) this.#causes.set(reply, packet);
+    this.#kept.add(packet);
+    this.defer(packet, this.waiting > 0 || this.#guaranteesOf(packet) !== undefined);
+  }
+
+  /** True if the protocol cannot receive a packet without losing an earlier one, which the host may yet handle. */
+  isBehind(packet: Packet<Message>): boolean {
+    if (!this.#guaranteesOf(packet)?.isInOrder) return false;
+    return this.deferred.some((each) => each.src === packet.src && !this.#kept.has(each));
   }
 
   /** Called when the protocol has received a packet for good. */

@@ -35,11 +35,15 @@ export interface Explanation<State, Message> {
   readonly handled?: readonly Packet<Message>[];
 }
 
+const MAX_TIMER_CHANGES = 256;
+
 export class StepMatcher<Impl, State, Message> {
   readonly held: HeldPackets<Message>;
   readonly #refinement: HostRefinement<Impl, State, Message>;
   readonly #tolerance: Tolerance<Impl, State, Message>;
   readonly #actions: ReadonlyMap<string, Action<State, Message>>;
+  /** The latest steps for kept packets that changed timers. */
+  readonly #timerChanges: ProtocolStep<State, Message>[] = [];
 
   constructor(
     refinement: HostRefinement<Impl, State, Message>,
@@ -59,12 +63,16 @@ export class StepMatcher<Impl, State, Message> {
     observed: DecodedIo<Message>,
     impl: Impl,
   ): Explanation<State, Message> {
-    const { packet, now = 0, sends } = observed;
+    const { packet, sends } = observed;
     const { held } = this;
     const compare = (state: State) => this.#refinement.compare(impl, state, undefined, before);
     const mayDefer = !(packet && this.#tolerance.guaranteesOf(packet)?.isReliable);
+    if (packet && mayDefer && sends.length === 0 && held.isBehind(packet) && !compare(before)) {
+      held.defer(packet);
+      return STUTTER;
+    }
     const action = this.#actions.get(location.action);
-    const named = action ? protocolSteps(action, before, packet, now) : [];
+    const named = action ? this.#stepsOf(action, before, observed) : [];
     const isEqual = ({ step }: ProtocolStep<State, Message>) => sameSends(step.sends, sends);
     if (named.length > 1) named.sort((a, b) => Number(isEqual(b)) - Number(isEqual(a)));
     for (const candidate of named) {
@@ -109,6 +117,23 @@ export class StepMatcher<Impl, State, Message> {
     return this.#accept(search.run() ?? search.closestTo([])).steps;
   }
 
+  /** If a timer is not due, the host may have dropped the packets that restarted it, provided that it never replied. */
+  #stepsOf(
+    action: Action<State, Message>,
+    before: State,
+    { packet, now = 0 }: DecodedIo<Message>,
+  ): ProtocolStep<State, Message>[] {
+    const steps = protocolSteps(action, before, packet, now);
+    if (packet || steps.length > 0) return steps;
+    let state = before;
+    for (const kept of this.#timerChanges.toReversed()) {
+      if (kept.step.sends.every((reply) => this.held.unsent.includes(reply)))
+        state = this.#tolerance.undoTimers(state, kept.before, kept.step.state);
+    }
+    if (state === before) return steps;
+    return protocolSteps(action, state, packet, now).map((step) => ({ ...step, before }));
+  }
+
   /** `observable` maps a state of the protocol to the one that is compared with the host. */
   #search(
     before: State,
@@ -132,15 +157,18 @@ export class StepMatcher<Impl, State, Message> {
   /** If a step has no effect, the host may also have deferred its packet. So that is kept, if the network allows. */
   #noteReceived(
     packet: Packet<Message>,
-    { before, step }: ProtocolStep<State, Message>,
+    taken: ProtocolStep<State, Message>,
     unsent: readonly Packet<Message>[] = [],
   ): void {
+    const { before, step } = taken;
     const guarantees = this.#tolerance.guaranteesOf(packet);
     const isConsumed =
       this.#tolerance.hasEffect(before, step.state)
       || (guarantees !== undefined && (guarantees.isReliable || unsent.length < step.sends.length));
     if (isConsumed) this.held.consume(packet);
     else this.held.keep(packet, unsent);
+    if (isConsumed || step.state === before) return;
+    if (this.#timerChanges.push(taken) > MAX_TIMER_CHANGES) this.#timerChanges.shift();
   }
 
   #accept(batch: Batch<State, Message>): Explanation<State, Message> {

@@ -17,6 +17,7 @@ import { oneLine } from '../../support/rateLimitedLog.ts';
 import { RELEASE } from '../../support/version.ts';
 import { z } from '../../zod.ts';
 import type { TableLayout } from './messageLayout.ts';
+import { MAGIC_TEXTS } from './magic.ts';
 
 /** The value of an option. */
 export type ParameterValue = string | number | boolean;
@@ -125,7 +126,7 @@ export const knownVersion = (hello: Hello | undefined): number =>
   hello?.knowsRequests ?? requiredVersion(hello);
 
 /** The first eight bytes of each hello frame. */
-const MAGIC = new TextEncoder().encode('Greeting');
+const MAGIC = new TextEncoder().encode(MAGIC_TEXTS.hello);
 
 const FORMAT = 1;
 

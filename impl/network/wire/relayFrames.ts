@@ -8,6 +8,7 @@
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import { endPoint } from '../../framework/endPoints.ts';
 import { byteArray, u64 } from '../../framework/marshal.ts';
+import { MAGIC_TEXTS } from './magic.ts';
 
 /** A message of a client, or a reply to it. */
 export interface RelayedMessage {
@@ -16,7 +17,7 @@ export interface RelayedMessage {
   readonly isReply: boolean;
 }
 
-const MAGIC = new TextEncoder().encode('Relayed:');
+const MAGIC = new TextEncoder().encode(MAGIC_TEXTS.relay);
 const BYTES = byteArray(Number.POSITIVE_INFINITY);
 
 /** True if a frame carries relayed messages. */

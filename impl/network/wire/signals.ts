@@ -20,6 +20,7 @@
  * A signal of an unknown kind is ignored.
  */
 import { allocatePadded } from '../../framework/allocate.ts';
+import { MAGIC_TEXTS } from './magic.ts';
 
 const KINDS = [
   'ping',
@@ -39,7 +40,7 @@ export interface Signal {
   readonly payload: Uint8Array;
 }
 
-const MAGIC = new TextEncoder().encode('Signal:');
+const MAGIC = new TextEncoder().encode(MAGIC_TEXTS.signal);
 export const SIGNAL_HEADER_BYTES = MAGIC.length + 9;
 
 export function isSignal(frame: Uint8Array): boolean {
