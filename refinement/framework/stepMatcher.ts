@@ -57,7 +57,7 @@ export class StepMatcher<Impl, State, Message> {
   }
 
   /** Explains a step that ends in the current state of `impl`. Throws a HostViolation if it cannot. */
-  match(
+  explain(
     location: StepLocation,
     before: State,
     observed: DecodedIo<Message>,

@@ -7,8 +7,8 @@ export interface BenchClient {
   watch(prefix: string, onChange: () => void, signal: AbortSignal): Promise<unknown>;
 }
 
-/** The URL of etcd's leader, or a store's service file. */
+/** The URL of etcd's leader, or the service file of a store or of the example `viewstampedHost.ts`. */
 export type ClientTarget = { readonly pids: readonly number[] } & (
   | { readonly leader: string }
-  | { readonly serviceFile: string }
+  | { readonly serviceFile: string; readonly isDescribed?: boolean }
 );

@@ -29,6 +29,7 @@ import { WRITES_IN_MEMORY } from './rsl.ts';
 import { HASH_TABLE } from './sht.ts';
 import { TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
+import { VIEWSTAMPED } from './viewstamped.ts';
 import { WARM_UP_METHOD } from './warmUp.ts';
 import { WATCHES } from './watching.ts';
 
@@ -68,7 +69,7 @@ export const RESULT_PAGE: Page = {
     { heading: 'Watches', benchmarks: [WATCHES] },
     { heading: 'Redis port', benchmarks: [REDIS_PORT] },
     { heading: 'Export and import', benchmarks: [TRANSFER] },
-    { heading: 'Your own service', benchmarks: [OVERLOAD, COMPARED_STATE, FAILED_CALLS] },
+    { heading: 'Your own service', benchmarks: [OVERLOAD, COMPARED_STATE, FAILED_CALLS, VIEWSTAMPED] },
     { heading: 'The hash table as deployed', benchmarks: [DEPLOYED_HASH_TABLE] },
     {
       heading: "The original's services, in memory",

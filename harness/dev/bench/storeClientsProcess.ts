@@ -7,6 +7,8 @@ import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/store/client/storeWatch.ts';
+import viewstamped from '../../examples/viewstamped.ts';
+import { SystemClient } from '../../models/systemClient.ts';
 import type { BenchClient, ClientTarget } from './benchClient.ts';
 import { connectToEtcd } from './etcdClient.ts';
 import { summarise } from './stats.ts';
@@ -19,6 +21,7 @@ const KEYS = 1000;
 /** `servers` has either the URL of etcd's leader or the store's service file. */
 async function connect(servers: ClientTarget): Promise<BenchClient> {
   if ('leader' in servers) return connectToEtcd(servers.leader);
+  if (servers.isDescribed) return connectToViewstamped(servers.serviceFile);
   const store = await StoreClient.connect(servers.serviceFile);
   /** A watcher that falls behind the retained changes starts again at the current revision. */
   const follow = async (options: WatchOptions, onChange: () => void): Promise<void> => {
@@ -35,6 +38,16 @@ async function connect(servers: ClientTarget): Promise<BenchClient> {
     async watch(prefix, onChange, signal) {
       void follow({ prefix, signal, since: await store.revision() }, onChange);
     },
+  };
+}
+
+async function connectToViewstamped(serviceFile: string): Promise<BenchClient> {
+  const client = await SystemClient.connect(viewstamped, serviceFile);
+  let id = 0;
+  return {
+    get: (key) => client.submit({ type: 'request', id: ++id, key }),
+    set: (key, value) => client.submit({ type: 'request', id: ++id, key, value: `${value}` }),
+    watch: () => Promise.reject(new Error('the example has no watches')),
   };
 }
 

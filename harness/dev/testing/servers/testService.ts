@@ -14,13 +14,14 @@ import type { KeyKind } from '../../../../impl/identity/keyKinds.ts';
 import { CLI, freePorts, ServerProcess } from '../serverProcess.ts';
 import { testCredentials } from './testKeys.ts';
 
-/** The server command of each built-in service. */
+/** The server command of each type of service. */
 const COMMANDS = {
   IronLock: 'lock-server',
   IronRSLCounter: 'rsl-counter-server',
   IronRSLKV: 'rsl-kv-server',
   IronRSLStore: 'rsl-kv-server',
   IronSHT: 'sht-server',
+  Viewstamped: 'serve',
 } as const;
 export type ServiceType = keyof typeof COMMANDS;
 
