@@ -7,7 +7,7 @@ export interface BenchClient {
   watch(prefix: string, onChange: () => void, signal: AbortSignal): Promise<unknown>;
 }
 
-/** The URL of etcd's leader, or the service file of a store or of the example `viewstampedHost.ts`. */
+/** The URL of etcd's leader, or the service file of a store or of Viewstamped Replication. */
 export type ClientTarget = { readonly pids: readonly number[] } & (
   | { readonly leader: string }
   | { readonly serviceFile: string; readonly isDescribed?: boolean }

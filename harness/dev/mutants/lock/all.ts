@@ -74,9 +74,10 @@ export const mutants: SystemMutants['mutants'] = [
         ),
       ],
       B5: [
+        patch(MONITOR, '    this.#restarts++;\n', ''),
         patch(
           MONITOR,
-          '    this.#restarts++;\n    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep.step.state);\n',
+          '    this.#checkRecovered(this.#location(host, RESTART), impl, systemStep);\n',
           '',
         ),
       ],
