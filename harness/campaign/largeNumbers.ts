@@ -3,7 +3,7 @@
  *
  * A few batches end with two long behaviours: one that starts without faults, in which logs grow, and one with many
  * faults, in which terms grow. Each counter that they show then gets a short behaviour with leaps. See
- * `simulator/faults/counters.ts` and `leaps.ts`.
+ * `harness/simulator/faults/counters.ts` and `harness/simulator/faults/leaps.ts`.
  */
 import fc from 'fast-check';
 import { showCount } from '../../impl/support/counts.ts';

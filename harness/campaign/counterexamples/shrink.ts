@@ -104,7 +104,6 @@ export function shrinkAll(
   const shrinker = new Shrinker(service.behaviours(config), schedule, signal, onProgress);
   const { violation } = shrinker.best.outcome;
   if (violation === undefined) return { ...shrinker.best, config };
-  if (plan?.counting) shrinker.cheapEvents = CHEAP_EVENTS;
   const wanted = violation.clause === target.clause ? target : violation;
   const isLiveness = wanted.boundary === 'liveness';
   let simple = config;
@@ -112,6 +111,7 @@ export function shrinkAll(
   for (const matches of isLiveness ? [hasSameInvariant] : [hasSameClause, hasSameInvariant]) {
     shrinker.accepts = (found) => matches(found, wanted);
     shrinker.cutBeforeLeap();
+    if (plan?.counting) shrinker.cheapEvents = CHEAP_EVENTS;
     // Round 0 may simplify the configuration only coarsely, so a second round always follows.
     for (let before = Number.POSITIVE_INFINITY; shrinker.size < before || round < 2; round++) {
       before = shrinker.size;
@@ -261,8 +261,12 @@ class Shrinker {
     );
     for (const limit of new Set(limits.toReversed())) {
       const first = limits.indexOf(limit);
-      if (limit !== undefined && this.#try(this.#events.filter((_, index) => index >= first)))
-        return;
+      if (limit === undefined || !this.#try(this.#events.filter((_, index) => index >= first)))
+        continue;
+      this.#cutUnrelated();
+      // Hosts that only wait for their timers are often not needed.
+      for (const kind of KINDS) this.#cutKinds(kind);
+      return;
     }
   }
 
