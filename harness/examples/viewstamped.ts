@@ -80,10 +80,12 @@ function prepare({ view, log, commit, stable }: State, start: number, end: numbe
   return { type: 'prepare', view, start, entries: log.slice(start, end), commit, stable };
 }
 
+export const valueAfter = (log: readonly Entry[], key: string) =>
+  log.findLast((entry) => entry.key === key && entry.value !== undefined)?.value;
+
 /** The reply to an entry has the value that the entries before it have last written to its key. */
 function replyTo({ id, key }: Entry, before: readonly Entry[]): Message {
-  const write = before.findLast((entry) => entry.key === key && entry.value !== undefined);
-  return { type: 'reply', id, value: write?.value };
+  return { type: 'reply', id, value: valueAfter(before, key) };
 }
 
 const isSame = (a: Entry | undefined, b: Entry | undefined) =>
@@ -272,7 +274,7 @@ export default defineSystem({
       type: 'request',
       id,
       key: choose(['a', 'b']),
-      value: choose([undefined, `${id % 10}`]),
+      value: choose([undefined, '', `${id % 10}`]),
     }),
     answers: (message, request) => message.type === 'reply' && message.id === request.id,
     machine: {

@@ -12,6 +12,7 @@
  *     npx ironfleet local harness/examples/viewstampedHost.ts
  *     npx ironfleet crash harness/examples/viewstampedHost.ts
  */
+import { deepStrictEqual } from 'node:assert';
 import type { Place, RunningHost, World } from 'ironfleet/harness';
 import { decode, defineSystem, encode } from 'ironfleet/harness';
 import viewstamped, {
@@ -20,6 +21,7 @@ import viewstamped, {
   messages,
   type State,
   type Vote,
+  valueAfter,
 } from './viewstamped.ts';
 
 type Of<Type> = Extract<Message, { type: Type }>;
@@ -317,9 +319,26 @@ export class Replica implements RunningHost, HostState {
   }
 }
 
-/** The description remembers the entries that the host has discarded. */
-function toModel({ snapshot: _, tail, ...shared }: HostState, before: State): State {
-  return { ...shared, log: [...before.log.slice(0, shared.stable), ...tail] };
+/** The snapshot that stands for these entries, according to the description. */
+function snapshotOf(log: readonly Entry[]): Snapshot {
+  const writes = log.flatMap(({ key, value }) => (value === undefined ? [] : [[key, value]]));
+  const latest = new Map(log.map((entry, index) => [entry.client, { entry, index }]));
+  const sessions = [...latest].map(([client, { entry, index }]) => [
+    client,
+    { id: entry.id, value: valueAfter(log.slice(0, index), entry.key) },
+  ]);
+  return { values: Object.fromEntries(writes), sessions: Object.fromEntries(sessions) };
+}
+
+/** The snapshots that have been checked, with their positions. */
+const checked = new WeakMap<Snapshot, number>();
+
+/** The description remembers the entries that the host has discarded. They must match its snapshot. */
+function toModel({ snapshot, tail, ...shared }: HostState, before: State): State {
+  const discarded = before.log.slice(0, shared.stable);
+  if (checked.get(snapshot) !== shared.stable) deepStrictEqual(snapshot, snapshotOf(discarded));
+  checked.set(snapshot, shared.stable);
+  return { ...shared, log: [...discarded, ...tail] };
 }
 
 export default defineSystem({
