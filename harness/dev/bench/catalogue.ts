@@ -69,7 +69,10 @@ export const RESULT_PAGE: Page = {
     { heading: 'Watches', benchmarks: [WATCHES] },
     { heading: 'Redis port', benchmarks: [REDIS_PORT] },
     { heading: 'Export and import', benchmarks: [TRANSFER] },
-    { heading: 'Your own service', benchmarks: [OVERLOAD, COMPARED_STATE, FAILED_CALLS, VIEWSTAMPED] },
+    {
+      heading: 'Your own service',
+      benchmarks: [OVERLOAD, COMPARED_STATE, FAILED_CALLS, VIEWSTAMPED],
+    },
     { heading: 'The hash table as deployed', benchmarks: [DEPLOYED_HASH_TABLE] },
     {
       heading: "The original's services, in memory",

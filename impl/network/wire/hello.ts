@@ -16,8 +16,8 @@
 import { oneLine } from '../../support/rateLimitedLog.ts';
 import { RELEASE } from '../../support/version.ts';
 import { z } from '../../zod.ts';
-import type { TableLayout } from './messageLayout.ts';
 import { MAGIC_TEXTS } from './magic.ts';
+import type { TableLayout } from './messageLayout.ts';
 
 /** The value of an option. */
 export type ParameterValue = string | number | boolean;
