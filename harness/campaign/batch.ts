@@ -15,7 +15,12 @@ import {
 } from '../simulator/supervision/stepTimeout.ts';
 import { formatWaiver } from '../simulator/waivers.ts';
 import { determinismViolation, findNondeterminism } from './behaviour/determinism.ts';
-import { type CampaignFailure, serialiseViolation, violationKey } from './behaviour/failure.ts';
+import {
+  type CampaignFailure,
+  FAILURE_VERSION,
+  serialiseViolation,
+  violationKey,
+} from './behaviour/failure.ts';
 import type { BehaviourOutcome } from './behaviour/outcome.ts';
 import type { NewCoverage } from './corpusGuide.ts';
 import { behavioursIfValid, shrinkAll, simplify, timeLimit } from './counterexamples/shrink.ts';
@@ -166,7 +171,7 @@ const unshrunkFailure = (
   { violation, seen }: BehaviourOutcome,
   endedEarly: boolean,
 ): CampaignFailure => ({
-  version: 1,
+  version: FAILURE_VERSION,
   service: name,
   level,
   config,
@@ -196,7 +201,7 @@ function shrinkFailure(
   const wasEndless = isTerminationClause(violation?.clause);
   const heartbeat = heartbeatOf(signal);
   const { name, level, programs } = service;
-  const common = { version: 1, service: name, level, config, plan } as const;
+  const common = { version: FAILURE_VERSION, service: name, level, config, plan } as const;
   if (programs !== undefined) {
     const limit = timeLimit(MAX_SHRINK_SECONDS, signal);
     const shrunk = programs.shrink(testCase, { signal: limit, lasting: heartbeat, onShrink });

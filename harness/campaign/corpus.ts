@@ -34,11 +34,12 @@ import type { CampaignOptions } from './generation/settings.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
 
 const FORMAT = 'ironfleet-behaviour';
-const VERSION = 1;
+const VERSION = 2;
+const READABLE_VERSIONS = [1, VERSION];
 
 export const behaviourFile = z.strictObject({
   format: z.literal(FORMAT),
-  version: z.literal(VERSION),
+  version: z.literal(READABLE_VERSIONS),
   /** The version of ironfleet that found it. */
   release: z.string(),
   service: z.string(),
@@ -234,7 +235,7 @@ export class Corpus {
       return [];
     }
     const { format, version } = Object(content);
-    if (format === FORMAT && typeof version === 'number' && version !== VERSION) {
+    if (format === FORMAT && typeof version === 'number' && !READABLE_VERSIONS.includes(version)) {
       log.addForeign(`another version of the format (${version}, not ${VERSION})`);
       return [];
     }

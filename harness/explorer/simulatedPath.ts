@@ -16,6 +16,7 @@ import type { Behaviours } from '../campaign/behaviour/behaviour.ts';
 import type { Driver } from '../campaign/behaviour/behaviourRun.ts';
 import {
   type CampaignFailure,
+  FAILURE_VERSION,
   NO_PLAN,
   serialiseViolation,
 } from '../campaign/behaviour/failure.ts';
@@ -79,7 +80,7 @@ export function failureOf(
     ? { config, schedule, outcome, endedEarly: true }
     : shrinkAll(limited, { config }, schedule, violation, limits.signal, onShrink);
   return {
-    version: 1,
+    version: FAILURE_VERSION,
     service: service.name,
     level: service.level,
     config: shrunk.config,

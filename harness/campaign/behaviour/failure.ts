@@ -18,11 +18,12 @@ import { type Plan, plan } from '../../simulator/faults/plan.ts';
 import { LEVELS } from '../../simulator/simulatedLevel.ts';
 import { schedule } from './schedule.ts';
 
-const VERSION = 1;
+export const FAILURE_VERSION = 2;
+const READABLE_VERSIONS = [1, 2];
 
 export const failureSchema = z.strictObject({
   /** The version of the format. */
-  version: z.literal(VERSION),
+  version: z.literal(READABLE_VERSIONS),
   /** The system's name. */
   service: z.string(),
   /**
@@ -144,9 +145,9 @@ function describeMismatch(content: unknown): string | undefined {
   const kind = describeFileKind(content);
   if (kind !== undefined && kind !== FAILURE_FILE) return `is not a failure file: it is ${kind}`;
   const { version } = Object(content) as { readonly version?: unknown };
-  if (typeof version !== 'number' || version === VERSION) return undefined;
+  if (typeof version !== 'number' || READABLE_VERSIONS.includes(version)) return undefined;
   return (
-    `is a failure file of another version (${version}, not ${VERSION}); replay it with the version `
+    `is a failure file of another version (${version}, not ${FAILURE_VERSION}); replay it with the version `
     + 'of ironfleet that wrote it'
   );
 }

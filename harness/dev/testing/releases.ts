@@ -46,7 +46,7 @@ export const FORMATS: Readonly<Record<string, Format>> = {
     isExtensible: true,
   },
   traces: { title: 'traces', source: 'impl/trace/traceFormat.ts' },
-  histories: { title: 'histories', source: 'harness/histories/writer.ts' },
+  histories: { title: 'histories', source: 'harness/histories/format.ts' },
   failures: { title: 'failure files', source: 'harness/campaign/behaviour/failure.ts' },
   classFailures: {
     title: 'failure files of service classes',
