@@ -266,6 +266,12 @@ const TOO_MANY_SETTINGS = {
 
 async function inductionOf(system: AnyDescription) {
   const { anyInduction } = await import('../induction/model.ts');
+  const { hasSecondParameter } = await import('./secondParameter.ts');
+  if (system.spec && hasSecondParameter(system.spec.view)) {
+    throw new UsageError(
+      `\`spec.view\` of ${system.name} takes the previous view, which random states lack; use \`ironfleet prove\``,
+    );
+  }
   const varied = Object.entries(variedSettings(system));
   const settings = combinations(varied, INDUCTION_SETTINGS);
   const untried = countCombinations(varied) > settings.length ? [TOO_MANY_SETTINGS] : [];

@@ -102,7 +102,7 @@ export interface Implementation<
    * deeply frozen (`Object.freeze`).
    */
   state(host: NoInfer<Running>): OwnState<NoInfer<Own>, State>;
-  /** The fields of `state` that a host stores. Default: the description's `durable`. */
+  /** The fields of `state` that a host stores. Default, without `toModel`: the description's `durable`. */
   readonly durable?: readonly NoInfer<keyof OwnState<Own, State> & string>[];
   /**
    * Message types that a host must send and handle exactly when the description does, and timers that it must not fire

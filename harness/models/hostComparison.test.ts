@@ -183,6 +183,18 @@ describe('a host may do what its network may do', () => {
     expect(boundaries).toEqual(passes.map((isPassed) => (isPassed ? undefined : 'B1')));
   });
 
+  test('and its own timer counts as the action that it stands for', () => {
+    class Renames extends Host {
+      start(world) {
+        world.set('beat', 150);
+      }
+      timer(name, world) {
+        super.timer(name, { ...world, set: () => world.set('beat', 150) });
+      }
+    }
+    expect(run(Renames).seen.actions.tick).toBe(run(Host).seen.actions.tick);
+  });
+
   test('and the differences are counted', () => {
     expect(run(Reversed).seen.differences).toBeUndefined();
     expect(Object.keys(run(OmitsAcks).seen.differences)).toEqual(['sends delayed or omitted']);
@@ -309,8 +321,37 @@ describe('a violation is reported for', () => {
       }
     }
     const { message } = run(Forgets).violation;
-    expect(message).toContain('the protocol has no `flush`');
-    expect(message).toMatch(/closest +the protocol takes item, item/);
+    expect(message).toMatch(/reaches the state.*closest +the protocol takes item, item/s);
+  });
+
+  test('a request that is answered only with the help of another', () => {
+    // The first host appends a request, and answers it once a copy is acknowledged. It never retransmits.
+    const system = defineSystem({
+      name: 'stuck',
+      hosts: 2,
+      messages: { add: { id: 'number' }, done: { id: 'number' }, copy: { n: 'number' } },
+      initial: () => ({ log: [], commit: 0 }),
+      on: {
+        add({ state: { log, commit }, message: { id }, from, me, hosts, next, send, update }) {
+          const index = log.indexOf(from + id);
+          if (me !== hosts[0] || index >= commit) return;
+          if (index >= 0) return send(from, { type: 'done', id });
+          update({ log: [...log, from + id] });
+          send(next, { type: 'copy', n: log.length + 1 });
+        },
+        copy({ state, message, from, me, hosts, send, update }) {
+          if (me === hosts[0]) update({ commit: Math.max(state.commit, message.n) });
+          else send(from, message);
+        },
+      },
+      clients: {
+        sends: ['add'],
+        request: ({ id }) => ({ type: 'add', id }),
+        answers: (message, { id }) => message.type === 'done' && message.id === id,
+        machine: { initial: 0, handle: (n, { id }) => ({ state: n, reply: { type: 'done', id } }) },
+      },
+    });
+    expect(() => system.check({ seed: 1, runs: 30 })).toThrow(/client[12] gets an answer/);
   });
 
   test('an omission that matters, which the report names', () => {

@@ -61,7 +61,7 @@ import type { AnyDescription } from './description.ts';
 import { formatFailureModel } from './failureModel.ts';
 import { forgedMessage } from './forgedMessage.ts';
 import { hostComparison, UsedMessages } from './hostComparison.ts';
-import { hasLiveness, progressOf } from './progress.ts';
+import { hasLiveness, type ObservedBehaviour, progressOf } from './progress.ts';
 import { RetryingClient } from './retryingClient.ts';
 import { wireFormatOf } from './wireFormat.ts';
 
@@ -376,17 +376,19 @@ export class SystemInstance extends DescribedProtocol {
   /** After the network heals, `eventually` must become true and a new client must be answered. */
   #livenessCheck(): SimulatedProtocol<HandlerHostState, AnyMessage, ViewGhost, unknown>['expect'] {
     if (!hasLiveness(this.description)) return undefined;
-    // `states` belongs to the monitor, which keeps it up to date.
-    return (states, clock, monitor, watcher) =>
-      progressOf(
-        this.description,
-        this.configuration.hosts,
-        this.clients.at(-1),
+    return (states, clock, monitor, watcher) => {
+      const history = () => watcher?.history?.() ?? monitor?.ghost.snapshot.ghost;
+      const behaviour: ObservedBehaviour = {
+        hosts: this.configuration.hosts,
         states,
-        () =>
-          this.#snapshot(states, clock.time, watcher?.history?.() ?? monitor?.ghost.snapshot.ghost),
-        this.progress,
-        (host) => monitor?.heldBy?.(host),
-      );
+        takeSnapshot: () => this.#snapshot(states, clock.time, history()),
+        openRequests: () =>
+          Object.entries(monitor?.ghost.calls?.open ?? {}).filter(([client]) =>
+            this.firstClients.includes(client),
+          ),
+        heldBy: (host) => monitor?.heldBy?.(host),
+      };
+      return progressOf(this.description, behaviour, this.clients.at(-1), this.progress);
+    };
   }
 }

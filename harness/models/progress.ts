@@ -1,9 +1,11 @@
 /**
  * # Progress of a described system
  *
- * Once the network has healed, `eventually` must become true before the deadline, and a new client must be answered. A
+ * Once the network has healed, `eventually` must become true before the deadline, and a new client must be answered. Its
+ * request may be what unblocks an earlier one, so half of the behaviours first retry an unanswered request alone. A
  * violation reports what each host did in that time, and what it is waiting for.
  */
+import { toJson } from '../../impl/framework/json.ts';
 import { plural } from '../../impl/support/counts.ts';
 import { describe } from '../../protocol/framework/described/handlerProtocol.ts';
 import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
@@ -13,7 +15,8 @@ import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import { GoalTracker } from '../simulator/goals/goalTracker.ts';
-import type { BoundedLiveness } from '../simulator/liveness.ts';
+import type { BoundedLiveness, HealedConditions, LivenessCheck } from '../simulator/liveness.ts';
+import type { Stage } from '../simulator/livenessChain.ts';
 import { Random } from '../simulator/random.ts';
 import type { AnyDescription } from './description.ts';
 import { type ClientsProgress, RetryingClient } from './retryingClient.ts';
@@ -28,60 +31,83 @@ export const hasLiveness = ({ clients, eventually }: AnyDescription): boolean =>
 
 type Held = Pick<HeldPackets<AnyMessage>, 'unsent' | 'ignored'> | undefined;
 
-/**
- * Returns the liveness check. `client` names the client that joins when the network heals. `heldBy` has the packets
- * that a host of the implementation has delayed or dropped.
- */
+/** What the liveness check observes of a running behaviour. */
+export interface ObservedBehaviour {
+  readonly hosts: readonly string[];
+  /** Kept up to date by the monitor. */
+  readonly states: readonly HandlerHostState[];
+  takeSnapshot(): AnySnapshot;
+  /** The clients' requests that no host has answered. */
+  openRequests(): readonly (readonly [client: string, request: AnyMessage])[];
+  /** The packets that a host of the implementation has delayed or dropped. */
+  heldBy(host: number): Held;
+}
+
+/** Returns the liveness check. `newcomer` names the client that joins when the network heals. */
 export function progressOf(
-  { clients, eventually, within = DEFAULT_DEADLINE_MS }: AnyDescription,
-  hosts: readonly string[],
-  client: string | undefined,
-  states: readonly HandlerHostState[],
-  takeSnapshot: () => AnySnapshot,
+  description: AnyDescription,
+  behaviour: ObservedBehaviour,
+  newcomer: string | undefined,
   progress: ClientsProgress,
-  heldBy: (host: number) => Held,
 ): BoundedLiveness<AnyMessage> {
+  const { clients, eventually = {}, within = DEFAULT_DEADLINE_MS } = description;
+  const clientOf = (name: string | undefined, state?: ClientsProgress[string]) =>
+    clients && name !== undefined
+      ? new RetryingClient(name, clients, behaviour.hosts, new Random(0), state ?? progress[name])
+      : undefined;
+  const main: Stage<AnyMessage> = (healed) =>
+    checkOf(behaviour, eventually, clientOf(newcomer), within, healed);
   return {
     silent: 0,
-    begin: ({ latency }) => {
-      const atHealing = takeSnapshot();
-      const goals = new GoalTracker<[now: AnySnapshot, atHealing: AnySnapshot]>(eventually ?? {});
-      goals.evaluate(atHealing, atHealing);
-      const newClient =
-        clients && client !== undefined
-          ? new RetryingClient(client, clients, hosts, new Random(0), progress[client])
-          : undefined;
-      const actionCounts = hosts.map(() => new Map<string, number>());
-      const heldAtHealing = new Set(hosts.flatMap((_, host) => packetsIn(heldBy(host))));
-      const missing = (): readonly string[] => [
-        ...goals.unmet,
-        ...(newClient?.replyCount === 0 ? [`${newClient.name} gets an answer`] : []),
-      ];
-      return {
-        property: ANSWERED,
-        propertyFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
-        bound: within,
-        ...(newClient && { client: newClient }),
-        observe(host, action) {
-          const counts = actionCounts[host];
-          counts?.set(action, (counts.get(action) ?? 0) + 1);
-          goals.evaluate(takeSnapshot(), atHealing);
-        },
-        // Only the first is the violated clause. The message lists the others separately.
-        waitsFor: () => missing().slice(0, 1),
-        details: () => [
-          ...missing()
-            .slice(1)
-            .map((name) => `    also ✗    ${name}`),
-          `    network   messages took up to ${latency} ms`,
-          ...states.flatMap((state, host) => [
-            `    ${state.me.padEnd(9)} ${formatActivity(state, actionCounts[host])}`,
-            `              ${show(state.state, MAX_STATE_LENGTH)}`,
-            ...formatHeld(heldBy(host), heldAtHealing),
-          ]),
-        ],
-      };
+    begin(healed) {
+      const open = behaviour.openRequests();
+      const [name, request] = open[Math.abs(healed.seed ?? 0) % (2 * open.length)] ?? [];
+      if (request === undefined) return main(healed);
+      const client = clientOf(name, { id: 0, request: toJson(request), isOpen: true });
+      return { ...checkOf(behaviour, {}, client, within, healed), after: main };
     },
+  };
+}
+
+function checkOf(
+  { hosts, states, takeSnapshot, heldBy }: ObservedBehaviour,
+  eventually: NonNullable<AnyDescription['eventually']>,
+  client: RetryingClient | undefined,
+  within: number,
+  { latency }: HealedConditions,
+): LivenessCheck<AnyMessage> {
+  const atHealing = takeSnapshot();
+  const goals = new GoalTracker<[now: AnySnapshot, atHealing: AnySnapshot]>(eventually);
+  goals.evaluate(atHealing, atHealing);
+  const actionCounts = hosts.map(() => new Map<string, number>());
+  const heldAtHealing = new Set(hosts.flatMap((_, host) => packetsIn(heldBy(host))));
+  const missing = (): readonly string[] => [
+    ...goals.unmet,
+    ...(client?.replyCount === 0 ? [`${client.name} gets an answer`] : []),
+  ];
+  return {
+    property: ANSWERED,
+    propertyFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
+    bound: within,
+    ...(client && { client }),
+    observe(host, action) {
+      const counts = actionCounts[host];
+      counts?.set(action, (counts.get(action) ?? 0) + 1);
+      goals.evaluate(takeSnapshot(), atHealing);
+    },
+    // Only the first is the violated clause. The message lists the others separately.
+    waitsFor: () => missing().slice(0, 1),
+    details: () => [
+      ...missing()
+        .slice(1)
+        .map((name) => `    also ✗    ${name}`),
+      `    network   messages took up to ${latency} ms`,
+      ...states.flatMap((state, host) => [
+        `    ${state.me.padEnd(9)} ${formatActivity(state, actionCounts[host])}`,
+        `              ${show(state.state, MAX_STATE_LENGTH)}`,
+        ...formatHeld(heldBy(host), heldAtHealing),
+      ]),
+    ],
   };
 }
 
@@ -106,7 +132,7 @@ function formatHeld(held: Held, earlier: ReadonlySet<Packet<AnyMessage>>): reado
   ];
 }
 
-/** The clause that is violated if the new client receives no reply. */
+/** The clause that is violated if a client receives no reply. */
 export const ANSWERED = 'clients get answers once the network works';
 
 /** Such as `took election 12 times, vote 5 times; waits for a message or its timer election`. */

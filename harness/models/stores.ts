@@ -39,6 +39,8 @@ export const storesOf = (system: AnyDescription): StoredService => ({
       onUnchecked?.('`toModel` needs the earlier states of a host, which are not stored');
       return [];
     }
+    for (const sentence of Object.keys(system.spec?.invariants ?? {}))
+      onUnchecked?.(`this reads the view, which is not stored: ${sentence}`);
     const states = new Map(
       stores.map((store) => [store.endPoint, recoverHost(system, store).state]),
     );

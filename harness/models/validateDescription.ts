@@ -298,6 +298,8 @@ function checkImplementation(system: AnyDescription): Problem {
   if (problem !== undefined) return problem;
   if (durable.length > 0 && system.durable === undefined)
     return '`implementation.durable` needs `durable` in the description, which says what survives a crash';
+  if (implementation.toModel && system.durable && !implementation.durable)
+    return 'with `toModel`, `implementation.durable` must list the fields of `state` that a host stores';
   const names = Object.keys({ ...messages, ...timers });
   const unknown = exact.find((name) => !names.includes(name));
   if (unknown !== undefined)

@@ -2,7 +2,7 @@ import { fc, test } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
 import { equal } from '../../spec/framework/equal.ts';
 import { applyDelta, chunkedDeltas, compare, type Delta } from './delta.ts';
-import { UnreadableError } from './json.ts';
+import { toJson, UnreadableError } from './json.ts';
 import { shadowOf } from './shadow.ts';
 
 const computeDelta = (before: unknown, after: unknown) => compare(shadowOf(before), after).delta;
@@ -100,4 +100,22 @@ test.each([
   let rebuilt: unknown;
   for (const chunk of chunks) rebuilt = applyDelta(rebuilt, chunk);
   expect(rebuilt).toEqual(value);
+});
+
+test('with `keepsOrder`, a delta restores the order of keys, and is short if one moves to the end', () => {
+  const keys = fc.shuffledSubarray([...'abcdefghijklmn']);
+  const kinds = [
+    (each) => new Set(each),
+    (each) => new Map(each.map((key) => [key, 1])),
+    (each) => Object.fromEntries(each.map((key) => [key, 1])),
+    (each) => new Set(each.map((key) => [key])),
+  ];
+  const property = fc.property(keys, keys, fc.constantFrom(...kinds), (before, after, make) => {
+    const { delta } = compare(shadowOf([make(before)]), [make(after)], true);
+    const applied = delta ? applyDelta([make(before)], delta) : [make(before)];
+    expect(JSON.stringify(toJson(applied))).toBe(JSON.stringify(toJson([make(after)])));
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+  const moved = compare(shadowOf(new Set('abcdefghijkl')), new Set('abdefghijklc'), true);
+  expect(moved.delta).toEqual({ without: ['c'], add: ['c'] });
 });

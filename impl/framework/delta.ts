@@ -52,19 +52,24 @@ export interface Comparison {
   readonly shadow: Shadow;
 }
 
-/** Compares a value with the shadow of an earlier one. Throws a TypeError if it is not plain data. */
-export function compare(shadow: Shadow, value: unknown): Comparison {
+/**
+ * Compares a value with the shadow of an earlier one. With `keepsOrder`, a key that has moved is removed and added
+ * again. Throws a TypeError if the value is not plain data.
+ */
+export function compare(shadow: Shadow, value: unknown, keepsOrder = false): Comparison {
   if (Object.is(shadow, value)) return { delta: undefined, shadow };
   const before = shadow instanceof Copy ? shadow : shallowCopy(shadow);
   const after = shallowCopy(value);
   if (after !== undefined && before?.kind === after.kind) {
     // Both functions replace the parts of `after` with their shadows.
     const delta =
-      after.kind === 'array' ? diffLists(before.items, after.items) : diffEntries(before, after);
+      after.kind === 'array'
+        ? diffLists(before.items, after.items, keepsOrder)
+        : diffEntries(before, after, keepsOrder);
     if (delta !== 'replace') return { delta, shadow: valueOrCopy(value as object, after) };
   }
   if (isUnchanged(shadow, value)) return { delta: undefined, shadow };
-  return equal(recordedValue(shadow), value)
+  return !(keepsOrder && after) && equal(recordedValue(shadow), value)
     ? { delta: undefined, shadow: shadowOf(value) }
     : replacement(value);
 }
@@ -78,7 +83,7 @@ export const replacement = (value: unknown): Comparison => ({
  * Each round skips the unchanged items, compares the changed ones in pairs, and turns the surplus on either side into
  * an edit. `from` indexes the shadows in `before`, and `to` the items of `after`, which are replaced by their shadows.
  */
-function diffLists(before: List, after: unknown[]): Delta | undefined {
+function diffLists(before: List, after: unknown[], keepsOrder: boolean): Delta | undefined {
   const nested: [number, Delta][] = [];
   const edits: Edit[] = [];
   let from = 0;
@@ -91,7 +96,7 @@ function diffLists(before: List, after: unknown[]): Delta | undefined {
     const [removed, added] = changedLengths(before, from, after, to);
     const paired = Math.min(removed, added);
     for (let offset = 0; offset < paired; offset++) {
-      const { delta, shadow } = compare(before[from + offset], after[to + offset]);
+      const { delta, shadow } = compare(before[from + offset], after[to + offset], keepsOrder);
       if (delta !== undefined) nested.push([from + offset, delta]);
       after[to + offset] = shadow;
     }
@@ -161,23 +166,32 @@ function changedLengths(
 const FEW_ENTRIES = 8;
 
 /** Compares records, maps or sets. Returns `'replace'` if the delta would have to name an existing key that is an object. */
-function diffEntries(before: Copy, after: Copy): Delta | 'replace' | undefined {
+function diffEntries(
+  before: Copy,
+  after: Copy,
+  keepsOrder: boolean,
+): Delta | 'replace' | undefined {
   const { kind, keys, items } = after;
   const oldKeys = new KeyMatcher(before.keys);
   const nested: [unknown, Delta][] = [];
   const add: unknown[] = [];
+  // A delta adds keys only at the end. So after a new or moved key, all others count as new.
+  let isAppending = false;
   for (let to = 0; to < keys.length; to++) {
-    if (keys.length > FEW_ENTRIES) to += takeUnchanged(before, oldKeys, after, to);
+    if (keys.length > FEW_ENTRIES && !isAppending) to += takeUnchanged(before, oldKeys, after, to);
     if (to === keys.length) break;
     const key = keys[to];
-    const from = oldKeys.take(key);
+    const from: number | undefined = isAppending ? undefined : oldKeys.take(key, keepsOrder);
+    isAppending = keepsOrder && from === undefined;
     keys[to] = from === undefined ? shadowOf(key) : before.keys[from];
     if (kind === 'set') {
       if (from === undefined) add.push(toJson(key));
       continue;
     }
     const { delta, shadow } =
-      from === undefined ? replacement(items[to]) : compare(before.items[from], items[to]);
+      from === undefined
+        ? replacement(items[to])
+        : compare(before.items[from], items[to], keepsOrder);
     items[to] = shadow;
     if (delta === undefined) continue;
     if (from !== undefined && isObject(key)) return 'replace';

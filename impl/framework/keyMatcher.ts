@@ -32,11 +32,14 @@ export class KeyMatcher {
     return this.next++;
   }
 
-  /** Returns the old index of a key, or `undefined` if the key is new, or is a mutable object that has moved. */
-  take(key: unknown): number | undefined {
+  /**
+   * Returns the old index of a key, or `undefined` if the key is new, or is a mutable object that has moved. With
+   * `onlyForward`, a key before the last match counts as new.
+   */
+  take(key: unknown, onlyForward = false): number | undefined {
     if (this.isNext(key)) return this.takeNext();
     const index = this.#search(key);
-    if (index < 0) return undefined;
+    if (index < (onlyForward ? this.next : 0)) return undefined;
     this.next = index;
     return this.takeNext();
   }

@@ -58,6 +58,9 @@ const TRIES_PER_PACKET = 10;
 
 const rankOf = ({ cost, detours }: Batch<unknown, unknown>): number => cost + detours;
 
+const isCloser = (a: Batch<unknown, unknown>, b: Batch<unknown, unknown>): boolean =>
+  (a.account.extra.length - b.account.extra.length || a.cost - b.cost) < 0;
+
 const byCost = (a: { cost: number }, b: { cost: number }): number => a.cost - b.cost;
 
 /** The state that the host has reached. */
@@ -73,6 +76,7 @@ export class BatchSearch<State, Message> {
   readonly #observed: DecodedIo<Message>;
   readonly #target: Target<State>;
   readonly #root: Batch<State, Message>;
+  /** The batch that explains the most sends, and of those the cheapest. */
   #closest: Batch<State, Message>;
 
   constructor(
@@ -109,11 +113,13 @@ export class BatchSearch<State, Message> {
     const open = [this.#root];
     const maxTries = MAX_TRIES + TRIES_PER_PACKET * this.#root.deferred.length;
     let tries = 0;
+    let lowest = this.#root.cost;
     const add = (batch: Batch<State, Message>): void => {
-      if (batch.cost < this.#closest.cost) {
+      if (isCloser(batch, this.#closest)) this.#closest = batch;
+      if (batch.cost < lowest) {
         // Spontaneous steps do not count, because they can go on for ever.
         if (batch.steps.at(-1)?.packet) tries = 0;
-        this.#closest = batch;
+        lowest = batch.cost;
       }
       open.splice(open.findLastIndex((each) => rankOf(each) >= rankOf(batch)) + 1, 0, batch);
     };
@@ -143,7 +149,7 @@ export class BatchSearch<State, Message> {
     const closest = this.#closest;
     const batches = named.map((step) => this.#extend(this.#root, step));
     const [single] = batches.sort(byCost);
-    return single && !(this.isBatch(closest) && closest.cost < single.cost) ? single : closest;
+    return single && !(this.isBatch(closest) && isCloser(closest, single)) ? single : closest;
   }
 
   /** True if it handles a packet that the host has deferred. */

@@ -7,7 +7,7 @@
  * Nearly always the explanation is the action of the same name, or else a stutter. For a host that takes several steps
  * at once, `batchSearch.ts` finds them. If it gives up, the step is a violation.
  */
-import { type Action, IDLE } from '../../protocol/framework/action.ts';
+import type { Action } from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf } from '../../protocol/framework/steps.ts';
 import { type Difference, difference } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -63,7 +63,7 @@ export class StepMatcher<Impl, State, Message> {
     observed: DecodedIo<Message>,
     impl: Impl,
   ): Explanation<State, Message> {
-    const { packet, sends } = observed;
+    const { packet, now = 0, sends } = observed;
     const { held } = this;
     const compare = (state: State) => this.#refinement.compare(impl, state, undefined, before);
     const mayDefer = !(packet && this.#tolerance.guaranteesOf(packet)?.isReliable);
@@ -75,7 +75,11 @@ export class StepMatcher<Impl, State, Message> {
     const named = action ? this.#stepsOf(action, before, observed) : [];
     const isEqual = ({ step }: ProtocolStep<State, Message>) => sameSends(step.sends, sends);
     if (named.length > 1) named.sort((a, b) => Number(isEqual(b)) - Number(isEqual(a)));
-    for (const candidate of named) {
+    // A timer of the host's own may stand for an action of the protocol, whose coverage then counts.
+    const isOwn = action === undefined && packet === undefined && sends.length > 0;
+    const actions = isOwn ? [...this.#actions.values()] : [];
+    const alike = actions.flatMap((each) => protocolSteps(each, before, undefined, now));
+    for (const candidate of isOwn ? alike.filter(isEqual) : named) {
       const { state, sends: expected } = candidate.step;
       const isPlain = isEqual(candidate) && (sends.length === 0 || held.unsent.length === 0);
       const account = isPlain ? undefined : held.account(expected, sends);
@@ -208,12 +212,10 @@ export class StepMatcher<Impl, State, Message> {
       ? new HostViolation(location, STATE_MISMATCH, compare(state), state)
       : new HostViolation(location, SENDS_MISMATCH, this.#wrongSend(closest, sends), state);
     const names = steps.map(({ action }) => action);
-    const isOwn = location.action !== IDLE && !this.#actions.has(location.action);
     const [extra] = account.extra;
     const isBound = extra ? this.held.wasSent(extra) : account.missing.length > 0;
     return violation.withDetails([
       ...(isBound ? [GUARANTEED] : []),
-      ...(isOwn ? [`    action    the protocol has no \`${location.action}\``] : []),
       ...(names.join() === location.action || names.length === 0
         ? []
         : [`    closest   the protocol takes ${names.join(', ')}`]),

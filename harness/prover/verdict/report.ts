@@ -25,7 +25,10 @@ function assumptionsOf({ claim, solver, results }: ClaimResult): readonly string
       ? ['strangers never send -0']
       : []),
     ...(clients && !strangers
-      ? ['the numbers that clients send are safe integers, and not -0']
+      ? [
+          'the numbers that clients send are safe integers, and not -0',
+          'a destination that is no host is a client',
+        ]
       : []),
     trustInProver(solver),
   ];
