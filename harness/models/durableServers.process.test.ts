@@ -76,3 +76,43 @@ setTimeout(() => {
     expect.stringMatching(/has not returned for 10 s, at .*loop.mjs:5:\d+\n$/),
   ]);
 });
+
+test('a batching, compacting host with its own wire format survives `crash`', async () => {
+  const urlOf = (path: string) => pathToFileURL(join(dirname(CLI), path));
+  const module = join(directory, 'json.mjs');
+  writeFileSync(
+    module,
+    `import { decode, defineSystem, encode } from '${urlOf('index.js')}';
+import original from '${urlOf('examples/viewstampedHost.js')}';
+const { messages, implementation } = original.description;
+const json = {
+  encode: (message) => Buffer.from(JSON.stringify(message)),
+  decode: (bytes) => JSON.parse(Buffer.from(bytes).toString()),
+};
+const inJson = (world) => ({
+  ...world,
+  send: (to, bytes) => world.send(to, json.encode(decode(messages, bytes))),
+});
+const wrap = (host) => ({
+  host,
+  start: (world) => host.start(world),
+  receive: (from, bytes) => host.receive(from, encode(messages, json.decode(bytes))),
+  act: (world) => host.act(inJson(world)),
+  timer: (name, world) => host.timer(name, inJson(world)),
+});
+export default defineSystem({
+  ...original.description,
+  implementation: {
+    ...implementation,
+    ...json,
+    create: (...args) => wrap(implementation.create(...args)),
+    state: ({ host }) => implementation.state(host),
+  },
+});
+`,
+  );
+  const options = ['--cycles', '3', '--seed', '1', '--data', join(directory, 'crash'), '--json'];
+  const { code, stdout } = await ironfleet('crash', module, ...options);
+  expect({ code, stdout }).toMatchObject({ code: 0 });
+  expect(JSON.parse(stdout).restarts).toBeGreaterThan(0);
+});
