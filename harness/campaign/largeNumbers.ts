@@ -5,11 +5,13 @@
  * faults, in which terms grow. Each counter that they show then gets a short behaviour with leaps. See
  * `harness/simulator/faults/counters.ts` and `harness/simulator/faults/leaps.ts`.
  */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { showCount } from '../../impl/support/counts.ts';
 import { type Counter, counterName } from '../simulator/faults/counters.ts';
 import { RATES } from '../simulator/faults/faults.ts';
-import { MAX_LIMIT } from '../simulator/faults/leaps.ts';
+import { limitsAbove, MAX_ID_LIMIT, MAX_LIMIT, MEMORY_LIMIT } from '../simulator/faults/leaps.ts';
 import type { Plan } from '../simulator/faults/plan.ts';
 import { Random } from '../simulator/random.ts';
 import type { CampaignTally } from './coverage/coverage.ts';
@@ -25,6 +27,10 @@ const FINAL_STEPS = 300;
 const CANDIDATES = 30;
 /** The fastest counters of a long behaviour are raised first. No further one is, after this many steps. */
 const MAX_LEAP_STEPS = 10_000;
+
+const BYTE = 2 ** 8;
+/** Half of an array's slot. Hosts that keep more for each value of a counter would run out of memory. */
+const MAX_BYTES_PER_VALUE = 4;
 
 /** They accompany the first deep search of a campaign, and then one in this many. */
 const PERIOD = 10;
@@ -45,24 +51,47 @@ export function* searchLargeNumbers(
   // Forged numbers would hide the counters.
   const faults = { ...faultiest.plan.faults, stranger: 0 };
   const random = new Random(seed);
-  const run = (counting: NonNullable<Plan['counting']>) => {
-    const plan = { seed: random.below(2 ** 31), steps: FINAL_STEPS, faults, counting };
+  const run = (counting: NonNullable<Plan['counting']>, steps = FINAL_STEPS) => {
+    const plan = { seed: random.below(2 ** 31), steps, faults, counting };
     const testCase = { config: faultiest.config, plan };
     return unlessStopped(() => runTestCase(service, testCase, request, undefined, false));
   };
   const finished = new Set<string>();
+  /** The names under which hosts pass request ids on. Only the clients raise those. */
+  const ids = new Set<string>();
+  /** The symptoms that have followed a leap without any overflow. */
+  const dismissed = new Set<string>();
   let leapSteps = 0;
   /** A behaviour may end by chance. If it has passed a limit, the next continues from there. */
   function* runLeaps(counter: Counter, isCalm: boolean, isCopied: boolean) {
-    if (leapSteps >= MAX_LEAP_STEPS) return;
     const name = counterName(counter.field);
-    for (let leaps: Counter | undefined = counter; leaps && !finished.has(name); ) {
-      const result = run({ isCalm, leaps, ...(isCopied && { isCopied }) });
+    if (counter.isRequestId) ids.add(name);
+    if (leapSteps >= MAX_LEAP_STEPS || (ids.has(name) && !counter.isRequestId)) return;
+    const runFrom = (reached: number, steps?: number) =>
+      run({ isCalm, leaps: { ...counter, reached }, ...(isCopied && { isCopied }) }, steps);
+    const failsAt = (limit: number) => [1, 2].some(() => runFrom(limit - 1)?.failed);
+    let reached = counter.reached < BYTE ? 0 : counter.reached;
+    while (!finished.has(name)) {
+      const isMeasured = limitsAbove({ ...counter, reached })[0] === MEMORY_LIMIT;
+      const heapBefore = isMeasured ? liveHeapBytes() : 0;
+      const result = runFrom(reached, isMeasured ? 0 : FINAL_STEPS);
       if (result === undefined) return;
+      const isDense =
+        isMeasured && liveHeapBytes() - heapBefore > MAX_BYTES_PER_VALUE * MEMORY_LIMIT;
+      const { counters = [], leaps, seen } = result.outcome;
+      leapSteps += seen.steps;
+      if (result.failed && isSpurious(result, dismissed, failsAt)) {
+        finished.add(name);
+        return;
+      }
+      if (!result.failed && leaps?.symptom !== undefined) dismissed.add(leaps.symptom);
       yield result;
-      leapSteps += result.outcome.seen.steps;
-      [leaps] = result.outcome.counters ?? [];
-      if (result.failed || (leaps?.reached ?? 0) > MAX_LIMIT) finished.add(name);
+      const [passed, ...followers] = counters;
+      for (const { field } of followers) ids.add(counterName(field));
+      const max = counter.isRequestId ? MAX_ID_LIMIT : MAX_LIMIT;
+      if (result.failed || isDense || (passed?.reached ?? 0) > max) finished.add(name);
+      if (passed === undefined) return;
+      reached = passed.reached;
     }
   }
   for (const isCalm of [true, false]) {
@@ -71,12 +100,37 @@ export function* searchLargeNumbers(
     yield long;
     const counters = (long.outcome.counters ?? [])
       .filter((each) => each.isSentToHosts)
-      .sort((a, b) => a.stepsPerIncrement - b.stepsPerIncrement);
+      .sort((a, b) => rankOf(a) - rankOf(b));
     leapSteps = 0;
     for (const counter of counters) yield* runLeaps(counter, isCalm, false);
     // Without faults, a counter that other hosts only copy grows steadily.
-    if (isCalm) for (const counter of counters) yield* runLeaps(counter, isCalm, true);
+    const copied = counters.filter((each) => isCalm && !each.isRequestId);
+    for (const counter of copied) yield* runLeaps(counter, isCalm, true);
   }
+}
+
+/** Returns true if only the leaps have caused this failure. `failsAt` begins another behaviour at a limit. */
+function isSpurious(
+  { outcome }: TestCaseResult,
+  dismissed: ReadonlySet<string>,
+  failsAt: (limit: number) => boolean,
+): boolean {
+  const { symptom, limit, hasSkippedBound } = outcome.leaps ?? {};
+  if (symptom !== undefined && limit !== undefined) {
+    // Small limits follow each other closely, so the effect of an earlier leap may coincide with one.
+    if (dismissed.has(symptom) || (limit <= BYTE && !failsAt(limit))) return true;
+  }
+  return hasSkippedBound?.() ?? false;
+}
+
+/** Request ids come first, because their leaps show which other fields carry them. */
+const rankOf = (counter: Counter): number => (counter.isRequestId ? 0 : counter.stepsPerIncrement);
+
+/** The bytes in use after a full garbage collection. Private fields and closures can be measured in no other way. */
+function liveHeapBytes(): number {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  return getHeapStatistics().used_heap_size;
 }
 
 /** The sum of the rates that make leaders change, each as a share of its maximum. */

@@ -137,13 +137,26 @@ describe('an implementation that overflows', () => {
   ])('is refused at %s, in a few events', (limit, store) => {
     const { failure, text } = runLong(terms({ store }));
     expect(text).toContain('`term.term` raised to');
-    expect(text).toContain(`The description counts on to ${limit}`);
+    expect(text).toContain(`The description allows ${limit}`);
     expect(failure?.length).toBeLessThan(10);
+  });
+
+  const guard = (term: number): number => {
+    if (term > 0xffff) throw new RangeError('term too large');
+    return term;
+  };
+
+  it.each<[string, Variant]>([
+    ['throws its own error', { store: guard }],
+    ['throws for a counter that it copies', { store: guard, hasOwner: true }],
+    ['saturates', { store: (term) => Math.min(term, 0xffff) }],
+  ])('is refused if it %s', (_, variant) => {
+    expect(runLong(terms(variant)).text).toContain('The description allows 65,536');
   });
 
   it('is refused if a host only copies the counter', () => {
     const { failure, text } = runLong(terms({ store: (term) => term & 0xffff, hasOwner: true }));
-    expect(text).toContain('The description counts on to 65,536');
+    expect(text).toContain('The description allows 65,536');
     expect(failure?.length).toBeLessThan(4);
   });
 
@@ -176,8 +189,8 @@ describe('a correct implementation', () => {
     ]);
   });
 
-  const requireSmallGap = (term: number, before: number): number => {
-    if (term > before + 5_000) throw new RangeError(`${term} is out of range`);
+  const requireGap = (max: number) => (term: number, before: number) => {
+    if (term > before + max) throw new RangeError(`${term} is out of range`);
     return term;
   };
   const requireGapIn16Bits = (term: number, before: number): number =>
@@ -191,7 +204,8 @@ describe('a correct implementation', () => {
     ],
     ['stops at a round number', { next: (n) => (n === 10_000 ? n : n + 1), store: in16Bits }],
     ['has an invariant', { next: (n) => (n === 7_777 ? n : n + 1), store: in16Bits, max: 7_777 }],
-    ['relies on small gaps', { store: requireSmallGap }],
+    ['relies on small gaps', { store: requireGap(5_000) }],
+    ['relies on gaps that only the leap to 2^15 exceeds', { store: requireGap(20_000) }],
     ['grows with the counter', { hasHistory: true }],
   ])('is not refused if it %s', { tags: ['deep'] }, (_, variant) => {
     for (const hasOwner of [false, true]) {
@@ -204,6 +218,29 @@ describe('a correct implementation', () => {
   it('is not refused if it keeps a bounded counter in 16 bits', () => {
     const next = (term: number): number => Math.min(term + 1, 2_000);
     expect(runLong(terms({ next, store: in16Bits })).text).toBeUndefined();
+  });
+
+  it('is not refused if a leap skips its bound', () => {
+    const next = (term: number): number => (term === 54_321 ? 0 : term + 1);
+    for (const hasOwner of [false, true])
+      expect(runLong(terms({ next, store: in16Bits, hasOwner })).text).toBeUndefined();
+  });
+
+  it('is raised no further if its hidden memory grows with the counter', () => {
+    const slots: number[] = [];
+    const store = (term: number): number => {
+      while (slots.length <= Math.min(term, 2e6)) slots.push(0);
+      return term;
+    };
+    const { tally, text } = runLong(terms({ store }));
+    expect(text).toBeUndefined();
+    expect(tally.largest).toEqual({ term: 1_000_001 });
+  });
+
+  it('receives request ids only up to a little above 2^16', () => {
+    const { tally, text } = runLong(server((id) => id >>> 0));
+    expect(text).toBeUndefined();
+    expect(tally.largest).toEqual({ id: 2 ** 16 + 1 });
   });
 
   it('is not refused if it keeps a gap in 16 bits', () => {

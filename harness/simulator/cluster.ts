@@ -158,6 +158,7 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     if (packet !== undefined && this.#pendingSnapshots.size > 0)
       this.#pendingSnapshots.delete(packet);
     this.listener?.event({ type: 'step', host, packet, clock, move: undefined });
+    if (this.raises.length > 0) this.latestInput = { host, packet, clock };
     if (packet !== undefined) this.inFlight?.arrived(packet);
     const arrived = packet && { src: packet.src, bytes: this.#unframe(host, packet) };
     // A real host preprocesses a long message between steps. Here that runs to its end at once.

@@ -82,8 +82,10 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   livenessResult: LivenessResult | undefined;
   /** The step count at which the run was cut short, if it was. A plan with that many steps reproduces it. */
   endedAfter: number | undefined;
-  /** What the counting phase has shown, if there was one. */
-  counters: readonly Counter[] | undefined;
+  /** The counting phase, if there was one, and what it has shown. */
+  counted:
+    | { readonly phase: CountingPhase<Payload, P>; readonly counters: readonly Counter[] }
+    | undefined;
   readonly #world: SimWorld<Payload, P>;
   readonly #plan: Plan;
   readonly #signal: Pick<AbortSignal, 'aborted'> | undefined;
@@ -226,7 +228,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
         if (this.#steps > steps && phase.isDone()) break;
       }
     } finally {
-      this.counters = phase.counters;
+      this.counted = { phase, counters: phase.counters };
     }
     this.#counting = undefined;
     this.#isCalm = false;
@@ -482,7 +484,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
   #step(host: number, packet: P | undefined): void {
     const clock = this.#clocks.read(host, this.#now);
     const random = this.#healed ? undefined : this.#random;
-    this.#counting?.beforeStep?.(host, packet);
+    this.#counting?.beforeStep?.(host, packet, clock);
     let sent: readonly P[] | undefined;
     do {
       sent = this.#world.step(host, packet, clock, random);

@@ -157,6 +157,10 @@ export abstract class SimWorld<Payload, P extends SimPacket<Payload> = SimPacket
   readonly waived = new WaiverLog();
   /** The leaps so far. */
   readonly raises: Raise[] = [];
+  /** The input of the latest step, once there has been a leap. */
+  latestInput:
+    | { readonly host: number; readonly packet: P | undefined; readonly clock: number }
+    | undefined;
   /** The number of packets sent, by destination and source. */
   readonly #sent = new Map<EndPoint, Map<EndPoint, number>>();
   readonly #system: AnySimulated<Payload>;

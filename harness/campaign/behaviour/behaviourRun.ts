@@ -13,7 +13,11 @@ import { BehaviourRecorder } from '../../record/behaviourRecorder.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
-import { errorAsViolation, violationAfterLeaps } from '../../simulator/faults/leaps.ts';
+import {
+  errorAsViolation,
+  judgeAfterLeaps,
+  type LeapVerdict,
+} from '../../simulator/faults/overflows.ts';
 import type { HealPlan, Plan } from '../../simulator/faults/plan.ts';
 import type { StateCoverage } from '../../simulator/goals/stateCoverage.ts';
 import type { LivenessResult } from '../../simulator/liveness.ts';
@@ -92,6 +96,7 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
   #scheduleAtHeal: Schedule | undefined;
   /** The latest event and its wall-clock time. */
   #latestEvent: WorldEvent<P> | undefined;
+  #verdict: LeapVerdict = {};
   #latestEventAt = 0;
   #eventCount = 0;
   readonly #attempts: TimedAttempts | undefined;
@@ -125,13 +130,20 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
         throw plan.counting ? errorAsViolation(error, this.#world) : error;
       }
     });
-    const { faults, livenessResult, endedAfter, counters } = simulation;
+    const { faults, livenessResult, endedAfter, counted } = simulation;
     const end =
       violation && !hasStarted
         ? violatedFromArbitraryState(violation)
         : endOf(violation, livenessResult, endedAfter);
     const ruledOut = simulation.traffic.ruledOut().filter((fault) => faults[fault] === 0);
-    return { ...this.#outcome(end, faults), ruledOut, ...(counters && { counters }) };
+    const { limit } = this.#verdict;
+    const hasSkippedBound = () => Boolean(limit && counted?.phase.hasSkippedBound?.(limit));
+    return {
+      ...this.#outcome(end, faults),
+      ruledOut,
+      ...(counted && { counters: counted.counters }),
+      ...(this.#world.raises.length > 0 && { leaps: { ...this.#verdict, hasSkippedBound } }),
+    };
   }
 
   replay(schedule: Schedule): BehaviourOutcome {
@@ -160,7 +172,9 @@ export class BehaviourRun<Payload, P extends SimPacket<Payload>> {
 
   /** Returns the violation that `run` throws, if it counts. Throws `AttemptTimeoutError` if the run needs more time. */
   #catchViolation(run: () => void): BoundaryViolation | undefined {
-    return violationAfterLeaps(this.#runWithTimeout(run), this.#world.raises);
+    const violation = this.#runWithTimeout(run);
+    this.#verdict = judgeAfterLeaps(violation, this.#world);
+    return this.#verdict.violation;
   }
 
   #runWithTimeout(run: () => void): BoundaryViolation | undefined {

@@ -11,6 +11,7 @@ import type { TranscriptStep } from '../../record/transcript.ts';
 import type { HistoryCheckStats } from '../../simulator/clients/historyRecorder.ts';
 import type { Counter } from '../../simulator/faults/counters.ts';
 import { emptyFaultCounts, type FaultCounts } from '../../simulator/faults/faults.ts';
+import type { LeapVerdict } from '../../simulator/faults/overflows.ts';
 import type { LivenessResult } from '../../simulator/liveness.ts';
 import type { Occasions, Waiver } from '../../simulator/waivers.ts';
 import type { AimCounts } from '../coverage/coverage.ts';
@@ -68,6 +69,8 @@ export interface BehaviourCounts {
   readonly ruledOut?: readonly string[];
   /** The counters of the counting phase, if there was one. */
   readonly counters?: readonly Counter[];
+  /** Set if a counter was raised. It keeps the hosts alive, so that their memory can be measured. */
+  readonly leaps?: LeapVerdict & { hasSkippedBound(): boolean };
   /** Whether each coverage goal was met. */
   readonly sometimes: Readonly<Record<string, boolean>>;
   /** The checks that were skipped. */

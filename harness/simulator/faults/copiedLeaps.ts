@@ -5,23 +5,17 @@
  * alone then shows that it would: when all values of the counter are shifted across the next limit, its handlers treat
  * a few real increments alike, and its invariants hold. One host then receives a number just past that limit.
  */
-import { stepsOf } from '../../../protocol/framework/steps.ts';
-import type { Packet } from '../../../spec/framework/environment.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import type { SimWorld } from '../world.ts';
 import type { SimPacket } from '../worldEvent.ts';
 import { type Counter, type CountingPhase, mapNumbers, maximaOf } from './counters.ts';
 import { limitsAbove, MARGIN, sizeOf, timeoutStepsOf } from './leaps.ts';
+import { hasSkippedBound, inputOf, type ModelInput, resultsOf } from './modelSteps.ts';
 
 /** Steps are recorded from this value on. Other numbers in a state are mostly smaller or much larger. */
 const FIRST_VALUE = 13;
 /** A state that grows by more items in one leap grows with the counter. */
 const MAX_GROWTH = 200;
-
-interface StepInput {
-  readonly state: unknown;
-  readonly packet: Packet<unknown> | undefined;
-}
 
 export class CopiedLeapPhase<Payload, P extends SimPacket<Payload>>
   implements CountingPhase<Payload, P>
@@ -30,7 +24,7 @@ export class CopiedLeapPhase<Payload, P extends SimPacket<Payload>>
   readonly #world: SimWorld<Payload, P>;
   readonly #counter: Counter;
   /** The inputs of the steps in which the counter has grown from `#first` to `#last`. */
-  readonly #inputs: StepInput[] = [];
+  readonly #inputs: ModelInput[] = [];
   #first = 0;
   #last = 0;
   #hasTried = false;
@@ -58,15 +52,13 @@ export class CopiedLeapPhase<Payload, P extends SimPacket<Payload>>
     return this.#hasTried && (this.#leap === undefined || this.counters.length > 0);
   }
 
-  beforeStep(host: number, received: P | undefined): void {
+  beforeStep(host: number, packet: P | undefined, clock: number): void {
     if (this.#first === 0 || this.#hasTried) return;
-    const world = this.#world;
-    const packet = received && {
-      src: received.src,
-      dst: received.dst,
-      msg: world.messageOf(received.msg),
-    };
-    this.#inputs.push({ state: world.stateOf(host), packet });
+    this.#inputs.push(inputOf(this.#world, host, packet, clock));
+  }
+
+  hasSkippedBound(limit: number): boolean {
+    return hasSkippedBound(this.#world, this.#inputs, (value) => this.#isCounter(value), limit);
   }
 
   observe({ src, dst, msg }: P): P | undefined {
@@ -96,18 +88,16 @@ export class CopiedLeapPhase<Payload, P extends SimPacket<Payload>>
     return world.send(src, dst, payload, raise);
   }
 
+  #isCounter(value: number): boolean {
+    return value >= this.#first - MARGIN && value <= this.#last + this.#world.names.length + MARGIN;
+  }
+
   #allowsShift(shift: number): boolean {
-    const { names, protocol } = this.#world;
-    const isCounter = (value: number): boolean =>
-      value >= this.#first - MARGIN && value <= this.#last + names.length + MARGIN;
     const shifted = <Data>(data: Data): Data =>
-      mapNumbers(data, (value) => (isCounter(value) ? value + shift : value)) as Data;
-    const resultsOf = ({ state, packet }: StepInput) =>
-      protocol.actions.map((action) =>
-        [...stepsOf(action, state, { packet, now: 0 })].map((step) => [step.state, step.sends]),
-      );
+      mapNumbers(data, (value) => (this.#isCounter(value) ? value + shift : value)) as Data;
+    const results = (input: ModelInput) => resultsOf(this.#world.protocol, { ...input, now: 0 });
     return (
-      this.#inputs.every((input) => equal(shifted(resultsOf(input)), resultsOf(shifted(input))))
+      this.#inputs.every((input) => equal(shifted(results(input)), results(shifted(input))))
       && this.#world.invariantsHoldAfter(shifted)
     );
   }

@@ -56,6 +56,8 @@ export interface Counter {
   /** The average number of steps between two new maxima. */
   readonly stepsPerIncrement: number;
   readonly isSentToHosts: boolean;
+  /** True if it grows in the requests of clients. */
+  readonly isRequestId?: boolean | undefined;
 }
 
 /** Decides how long the first phase of a behaviour lasts, and observes its packets. */
@@ -66,7 +68,9 @@ export interface CountingPhase<Payload, P> {
   isDone(): boolean;
   /** Called for each packet before it is transmitted. Returns a further packet to deliver, if there is one. */
   observe(packet: P): P | undefined;
-  beforeStep?(host: number, packet: P | undefined): void;
+  beforeStep?(host: number, packet: P | undefined, clock: number): void;
+  /** Returns true if the description stops or wraps at a value that the leaps to this limit have skipped. */
+  hasSkippedBound?(limit: number): boolean;
   /** Called with a client's request before it is sent. Returns the leap that it makes, if any. */
   raiseIn?(request: Payload): Raise | undefined;
 }
@@ -85,7 +89,7 @@ const TARGET = 270;
 /** Slow counters, and those that no message carries, get at least this share of the steps. */
 const MIN_STEPS_SHARE = 0.3;
 
-interface Growth extends Pick<Counter, 'reached' | 'isSentToHosts'> {
+interface Growth extends Pick<Counter, 'reached' | 'isSentToHosts' | 'isRequestId'> {
   readonly increments: number;
   readonly latestStep: number;
 }
@@ -121,10 +125,11 @@ export class LongPhase<Payload, P extends Packet<Payload>> implements CountingPh
           && reached <= increments * MAX_AVERAGE_INCREMENT
           && latestStep >= this.#steps * share,
       )
-      .map(([field, { reached, increments, isSentToHosts }]) => ({
+      .map(([field, { reached, increments, isSentToHosts, isRequestId }]) => ({
         field,
         reached,
         isSentToHosts,
+        ...(isRequestId && { isRequestId }),
         stepsPerIncrement: Math.ceil(this.#steps / increments),
       }));
   }
@@ -134,7 +139,7 @@ export class LongPhase<Payload, P extends Packet<Payload>> implements CountingPh
     return this.#growing(CANDIDATE_INCREMENTS, 1 / 2).every(({ reached }) => reached >= TARGET);
   }
 
-  observe({ dst, msg }: P): undefined {
+  observe({ src, dst, msg }: P): undefined {
     this.#steps = this.#world.seen.steps;
     for (const [field, value] of maximaOf(this.#world.messageOf(msg))) {
       const { reached = 0, increments = 0 } = this.#fields.get(field) ?? {};
@@ -142,6 +147,7 @@ export class LongPhase<Payload, P extends Packet<Payload>> implements CountingPh
       this.#fields.set(field, {
         reached: value,
         isSentToHosts: this.#world.names.includes(dst),
+        isRequestId: !this.#world.names.includes(src),
         increments: increments + 1,
         latestStep: this.#steps,
       });

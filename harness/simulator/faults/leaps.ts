@@ -3,36 +3,44 @@
  *
  * No behaviour is long enough to count to 2^32. So a *leap* raises a counter to just below a *limit*, in a copy of a real
  * packet or in the clients' request ids. The next leap follows only when the description has counted past that limit.
- *
- * A raised packet may break the protocol's invariants, on which an implementation may rely. So a violation after a leap
- * only ends the behaviour, unless it is an overflow at a limit that the description itself has passed.
+ * `overflows.ts` decides which violations count after a leap.
  */
 import { showCount } from '../../../impl/support/counts.ts';
-import { UsageError } from '../../../impl/support/usageError.ts';
-import {
-  type BoundaryViolation,
-  SystemViolation,
-  WireViolation,
-} from '../../../refinement/framework/violation.ts';
 import type { SimulatedClient } from '../clients/client.ts';
-import { isOfClass } from '../isOfClass.ts';
-import { UnencodableError } from '../unencodableError.ts';
 import type { SimWorld } from '../world.ts';
 import type { Raise, SimPacket } from '../worldEvent.ts';
 import { type Counter, type CountingPhase, counterName, mapNumbers, maximaOf } from './counters.ts';
+import { hasSkippedBound, inputOf, type ModelInput } from './modelSteps.ts';
 
-const WIDTHS = [8, 16, 24, 32];
+export const WIDTHS = [8, 16, 24, 32];
+
+export const OVERFLOW_LIMITS = WIDTHS.flatMap((bits) => [2 ** (bits - 1), 2 ** bits]);
+
+/** Limits just below the large powers of two. A host that cannot take such a long leap fails there first. */
+const CONTROL_LIMITS = OVERFLOW_LIMITS.filter((limit) => limit > 2 ** 8).map(
+  (limit) => limit - 100,
+);
+
+/** Request ids stop here. The checker chooses them, so no description specifies how many bits they need. */
+export const MAX_ID_LIMIT = 2 ** 16;
+/** The leap to this limit has a behaviour of its own, which shows whether memory grows with the counter. */
+export const MEMORY_LIMIT = 1e6;
 
 /** Where integers overflow, and round numbers at which a description may stop counting. */
 const LIMITS = [
-  ...WIDTHS.flatMap((bits) => [2 ** (bits - 1), 2 ** bits]),
-  ...[50, 64, 100, 150, 200, 250, 500, 512, 1_000, 1_024, 4_096, 10_000, 1e6, 1e9],
+  ...OVERFLOW_LIMITS,
+  ...CONTROL_LIMITS,
+  ...[50, 64, 100, 150, 200, 250, 500, 512, 1_000, 1_024, 4_096, 10_000, MEMORY_LIMIT, 1e9],
 ].sort((a, b) => a - b);
 
 export const MAX_LIMIT = Math.max(...LIMITS);
 
 export const limitsAbove = ({ reached }: Counter): readonly number[] =>
   LIMITS.filter((limit) => limit > reached);
+
+/** Returns true if a counter with this value is about to pass the limit, or has just passed it. */
+export const isNear = (value: number, limit: number): boolean =>
+  value >= limit - 16 && value < limit + 32;
 
 /** A leap ends at least this far below its limit. */
 export const MARGIN = 2;
@@ -43,6 +51,8 @@ const TIMEOUT_INCREMENTS = 30;
 const MIN_TIMEOUT_STEPS = 200;
 /** States that grow by more items per step than this grow with the counter, and not with the behaviour. */
 const MAX_GROWTH_PER_STEP = 20;
+/** Other numbers are rarely near an id of this size. */
+const MIN_DISTINCT_ID = 4_096;
 
 export const timeoutStepsOf = ({ stepsPerIncrement }: Counter): number =>
   MIN_TIMEOUT_STEPS + TIMEOUT_INCREMENTS * stepsPerIncrement;
@@ -58,6 +68,9 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
   /** The limits that the description has yet to pass. */
   #limits: readonly number[];
   #copies = 0;
+  readonly #inputs: ModelInput[] = [];
+  /** The fields of hosts' messages that have followed a leap of the clients' ids. */
+  readonly #idFields = new Set<string>();
   /** The latest leap of the clients' ids. */
   #requestLeap: Raise | undefined;
   /** The largest value of the counter that a host has sent. */
@@ -73,7 +86,8 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
     this.#world = world;
     this.#clients = clients;
     this.#counter = counter;
-    this.#limits = limitsAbove(counter);
+    const last = [MAX_ID_LIMIT, MEMORY_LIMIT].find((limit) => limit > counter.reached) ?? MAX_LIMIT;
+    this.#limits = limitsAbove(counter).filter((limit) => limit <= last);
     this.#timeoutSteps = timeoutStepsOf(counter);
     this.maxSteps = this.#timeoutSteps * this.#limits.length;
   }
@@ -84,6 +98,14 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
 
   get #stepsSinceLimit(): number {
     return this.#world.seen.steps - this.#latest.step;
+  }
+
+  beforeStep(host: number, packet: P | undefined, clock: number): void {
+    this.#inputs.push(inputOf(this.#world, host, packet, clock));
+  }
+
+  hasSkippedBound(limit: number): boolean {
+    return hasSkippedBound(this.#world, this.#inputs, (value) => isNear(value, limit), limit);
   }
 
   observe(packet: P): P | undefined {
@@ -97,8 +119,12 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
       if (maxima.has(field)) this.#observeRequest(maxima.get(field) ?? 0, limit);
       return undefined;
     }
-    for (const [other, value] of maxima)
+    const idLimit = this.#requestLeap?.limit ?? 0;
+    for (const [other, value] of maxima) {
       if (counterName(other) === counterName(field)) this.#largest = Math.max(this.#largest, value);
+      if (idLimit >= MIN_DISTINCT_ID && isNear(value, idLimit)) this.#idFields.add(other);
+    }
+    if (this.#counter.isRequestId) return undefined;
     if (this.#copies > 0 && this.#largest > limit) {
       this.#pass(limit);
       return undefined;
@@ -140,7 +166,9 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
     if (hasGrown) return;
     this.#latest = { step: this.#world.seen.steps, size };
     this.#copies = 0;
-    this.counters = [{ ...this.#counter, reached: limit + 1 }];
+    if (CONTROL_LIMITS.includes(limit)) return;
+    const fields = new Set([this.#counter.field, ...this.#idFields]);
+    this.counters = [...fields].map((field) => ({ ...this.#counter, field, reached: limit + 1 }));
   }
 }
 
@@ -154,67 +182,3 @@ export function sizeOf(value: unknown): number {
 
 export const formatRaise = ({ field, to }: Raise): string =>
   `\`${field}\` raised to ${showCount(to)}`;
-
-const CARRIES_REQUESTS = 'the wire format carries every request id';
-
-/** Turns an error of the user's functions in a behaviour with large numbers into a violation, if it is due to them. */
-export function errorAsViolation(
-  error: unknown,
-  { raises, seen }: Pick<SimWorld<unknown>, 'raises' | 'seen'>,
-): unknown {
-  if (!isOfClass(error, UsageError)) return error;
-  const location = { host: 'a client', step: seen.steps, action: 'sends' };
-  const failed = error.message;
-  if (isOfClass(error, UnencodableError))
-    return new WireViolation(location, { failed: CARRIES_REQUESTS, because: [{ failed }] });
-  return raises.length > 0 ? new SystemViolation(location, { failed }) : error;
-}
-
-/** Returns a violation that has followed these leaps, with an explanation, if it counts. */
-export function violationAfterLeaps(
-  violation: BoundaryViolation | undefined,
-  raises: readonly Raise[],
-): BoundaryViolation | undefined {
-  if (violation === undefined || raises.length === 0) return violation;
-  if (violation.reason.failed === CARRIES_REQUESTS) return violation;
-  if (!['B0', 'B1', 'B5'].includes(violation.boundary)) return undefined;
-  const overflow = overflowIn(violation);
-  // Another number may be the distance that a leap has covered, which no real behaviour has.
-  const isCounter = ({ to }: Raise): boolean =>
-    overflow !== undefined && overflow.value >= to && overflow.value < to + MAX_COUNTED;
-  const raise = raises.findLast(({ limit }) => overflow?.limits.includes(limit));
-  if (raise === undefined || !raises.some(isCounter)) return undefined;
-  return violation.withDetails([
-    `    leap      ${formatRaise(raise)}, since it had kept growing in a long behaviour.`,
-    `              The description counts on to ${showCount(raise.limit)}, where the implementation overflows.`,
-    '              If the number cannot grow so large, state its bound in `invariants`.',
-  ]);
-}
-
-/** No counter grows by this much after a leap. */
-const MAX_COUNTED = 10_000;
-
-/** What the methods of a Buffer throw for a number that does not fit. */
-const OUT_OF_RANGE = /"value" is out of range\. .*? and <= (\d+)\. Received ([\d_]+)/;
-
-/** Returns the number that the implementation should have had, and the limits at which it may have wrapped. */
-function overflowIn({ clause, difference }: BoundaryViolation) {
-  const [, max, received] = OUT_OF_RANGE.exec(clause) ?? [];
-  if (received !== undefined)
-    return { value: Number(received.replaceAll('_', '')), limits: [Number(max) + 1] };
-  const { expected, actual } = difference ?? {};
-  if (!isInteger(expected) || !isInteger(actual)) return undefined;
-  const wrapsAt = (limit: number, wrap: (value: bigint) => bigint): readonly number[] => {
-    // A step that the description cannot explain may be compared with the state before it.
-    const value = Number(expected) === limit - 1 ? limit : expected;
-    return value >= limit && wrap(BigInt(value)) === BigInt(actual) ? [limit] : [];
-  };
-  const limits = WIDTHS.flatMap((bits) => [
-    ...wrapsAt(2 ** bits, (value) => BigInt.asUintN(bits, value)),
-    ...wrapsAt(2 ** (bits - 1), (value) => BigInt.asIntN(bits, value)),
-  ]);
-  return { value: Number(expected), limits };
-}
-
-const isInteger = (value: unknown): value is number | bigint =>
-  Number.isInteger(value) || typeof value === 'bigint';

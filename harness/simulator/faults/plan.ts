@@ -13,6 +13,7 @@ const counter = z.strictObject({
   reached: z.int(),
   stepsPerIncrement: z.int().min(0),
   isSentToHosts: z.boolean(),
+  isRequestId: z.boolean().optional(),
 });
 
 /** The seed, length and fault rates of the fault phase. */
