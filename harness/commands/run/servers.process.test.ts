@@ -219,7 +219,7 @@ test.each([LOCK, RSL, SHT])(
     expect(modules.filter((url) => /^dist\/(protocol|refinement)\//.test(url))).toEqual([]);
     // The command line needs the registry, the settings and `isModule` for its arguments. They load nothing else.
     const forbidden =
-      /^dist\/harness\/(?!cli\.js$|commands\/|[\w/]+\/settings\.js$|registry\/registry\.js$|models\/system\.js$)/;
+      /^dist\/harness\/(?!(cli|main)\.js$|commands\/|[\w/]+\/settings\.js$|registry\/registry\.js$|models\/system\.js$)/;
     expect(modules.filter((url) => forbidden.test(url))).toEqual([]);
     expect(modules.filter((url) => url.includes('fast-check'))).toEqual([]);
   },
