@@ -312,6 +312,17 @@ describe('a violation is reported for', () => {
     expect(run(Hasty).violation).toMatchObject({ boundary: 'B1', place: { action: 'item' } });
   });
 
+  test('an earlier reply to a packet that the host has not handled', () => {
+    class Stale extends Host {
+      item(from, n, world) {
+        if (n === 2 && this.seen.includes(`${from}1`))
+          this.send(world, from, { type: 'ack', n: 1 });
+        else super.item(from, n, world);
+      }
+    }
+    expect(run(Stale).violation?.boundary).toBe('B1');
+  });
+
   test('a wrong step in a batch', () => {
     class Forgets extends Batches {
       timer(name, world) {

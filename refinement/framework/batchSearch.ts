@@ -160,8 +160,9 @@ export class BatchSearch<State, Message> {
 
   #explains({ account, deferred, state, cost }: Batch<State, Message>): boolean {
     const { packet } = this.#observed;
-    if (packet && this.#tolerance.guaranteesOf(packet)?.isReliable && deferred.includes(packet))
-      return false;
+    const mustHandle =
+      packet && (account.hasRepeats || this.#tolerance.guaranteesOf(packet)?.isReliable);
+    if (mustHandle && deferred.includes(packet)) return false;
     return isBalanced(account) && !(cost > 0) && this.#target.isReached(state);
   }
 

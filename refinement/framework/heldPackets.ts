@@ -10,6 +10,9 @@
  * | lossy | in any order, later, again, or never | likewise |
  * | in order | later or never, in the order of its channel | likewise |
  * | reliable | in the same step, once | in the step that receives it |
+ *
+ * One safe difference is a violation: to answer a packet with a repeat, without handling it. That is nearly always a
+ * wrong reply that happens to equal an earlier one.
  */
 import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
@@ -25,6 +28,8 @@ const MAX_HELD = 2_048;
 export interface SendAccount<Message> {
   /** What the host has sent, and the network could not have delivered. */
   readonly extra: readonly Packet<Message>[];
+  /** True if the host has repeated a packet of an earlier step. */
+  readonly hasRepeats: boolean;
   /** What the host has not sent, and the network could not have lost. */
   readonly missing: readonly Packet<Message>[];
   /** The protocol's packets, of this step or an earlier one, that the host has now sent or can no longer send. */
@@ -68,11 +73,13 @@ export class HeldPackets<Message> {
     const queue = expected.length === 0 ? this.unsent : [...this.unsent, ...expected];
     const settled = new Set<number>();
     const overtaken = new Set<number>();
+    let hasRepeats = false;
     const extra = actual.filter((packet) => {
       const guarantees = this.#guaranteesOf(packet);
       const isSame = ({ dst, msg }: Packet<Message>, index: number): boolean =>
         dst === packet.dst && !(guarantees && settled.has(index)) && equal(msg, packet.msg);
       const index = guarantees?.isInOrder ? queue.findIndex(isSame) : queue.findLastIndex(isSame);
+      hasRepeats ||= index < 0;
       if (index < 0) return guarantees !== undefined || !this.wasSent(packet);
       settled.add(index);
       for (let earlier = guarantees?.isInOrder ? index - 1 : -1; earlier >= 0; earlier--) {
@@ -87,7 +94,7 @@ export class HeldPackets<Message> {
       const isSent = settled.has(index) && !overtaken.has(index);
       return !isSent && this.#guaranteesOf(packet)?.isReliable;
     });
-    return { extra, missing, settled, overtaken };
+    return { extra, hasRepeats, missing, settled, overtaken };
   }
 
   /** Applies an account. Returns those of `expected` that remain unsent. */

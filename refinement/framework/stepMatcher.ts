@@ -89,7 +89,7 @@ export class StepMatcher<Impl, State, Message> {
       return { steps: [candidate], unsent };
     }
     const account = held.account([], sends);
-    if (mayDefer && isBalanced(account) && !compare(before)) {
+    if (mayDefer && isBalanced(account) && !(packet && account.hasRepeats) && !compare(before)) {
       if (sends.length > 0) held.settle([], account);
       if (packet) held.defer(packet);
       return STUTTER;
