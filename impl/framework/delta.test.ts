@@ -102,7 +102,7 @@ test.each([
   expect(rebuilt).toEqual(value);
 });
 
-test('with `keepsOrder`, a delta restores the order of keys, and is short if one moves to the end', () => {
+test('with `keepsOrder`, a delta restores the order of keys, and is short if one moves to the end', async () => {
   const keys = fc.shuffledSubarray([...'abcdefghijklmn']);
   const kinds = [
     (each) => new Set(each),
@@ -115,7 +115,7 @@ test('with `keepsOrder`, a delta restores the order of keys, and is short if one
     const applied = delta ? applyDelta([make(before)], delta) : [make(before)];
     expect(JSON.stringify(toJson(applied))).toBe(JSON.stringify(toJson([make(after)])));
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
   const moved = compare(shadowOf(new Set('abcdefghijkl')), new Set('abdefghijklc'), true);
   expect(moved.delta).toEqual({ without: ['c'], add: ['c'] });
 });
