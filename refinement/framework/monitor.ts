@@ -146,6 +146,7 @@ export class Monitor<Impl, State, Message, Ghost, Spec> {
     const before = this.states[host] as State;
     const decoded = this.#checker.checkIo(location, location.host, io);
     const { packet, now, sends } = decoded;
+    this.#checker.checked.B1++;
     const { steps, unsent, handled } = matcher.explain(location, before, decoded, impl);
     if (steps.length === 0) {
       const step = unchanged(before);
