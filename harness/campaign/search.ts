@@ -70,6 +70,8 @@ const REPEAT_EVERY = 16;
 /** In a guided search, one behaviour in this many on average runs to completion regardless of coverage. */
 const FULL_RUN_EVERY = 8;
 
+const MAX_REUSED_CONFIGS = 32;
+
 export function* search(
   service: AnyCampaignService,
   request: SearchRequest,
@@ -90,6 +92,7 @@ export function* search(
     : service.programs?.systematicSearch(seed, options);
   // Lone hosts have their own random numbers, so they do not affect the other behaviours.
   const loneRandom = new Random(seed);
+  const reusing = service.programs ? service : reusingConfigs(service);
   for (const [index, generated] of sample.entries()) {
     if (request.signal?.aborted || systematic?.isFutile) return;
     const saved = index % 2 === 1 ? corpus?.[(index - 1) / 2] : undefined;
@@ -106,7 +109,7 @@ export function* search(
     // Planned test cases share one seed, so the generated one decides whether they are repeated.
     const repeatSeed = (planned ? generated : testCase).plan.seed >>> 0;
     const twice = repeatSeed % REPEAT_EVERY === 0 || (index === 0 && request.repeatsFirst === true);
-    const result = unlessStopped(() => runTestCase(service, testCase, request, coverage, twice));
+    const result = unlessStopped(() => runTestCase(reusing, testCase, request, coverage, twice));
     if (result === undefined) return;
     if (planned) systematic?.record(result.failed ? undefined : result.outcome.feedback);
     addAimCounts(aimed, result.outcome.aimed ?? {});
@@ -115,6 +118,20 @@ export function* search(
     const lone = result.failed ? undefined : runLoneHost(service, request, loneRandom);
     yield { ...result, reached: coverage?.newCells, lone };
   }
+}
+
+/** Sets up each configuration once. A model has few, and that costs as much as a dozen steps. */
+function reusingConfigs(service: AnyCampaignService): AnyCampaignService {
+  const byConfig = new Map<string, Behaviours>();
+  return {
+    ...service,
+    behaviours(config) {
+      const key = JSON.stringify(config);
+      const behaviours = byConfig.get(key) ?? service.behaviours(config);
+      if (byConfig.size < MAX_REUSED_CONFIGS) byConfig.set(key, behaviours);
+      return behaviours;
+    },
+  };
 }
 
 /** Runs a lone host if one is due. Returns `undefined` otherwise, or if the run was aborted. */

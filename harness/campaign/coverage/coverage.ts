@@ -118,9 +118,11 @@ export function addCounts(
  */
 export function addCoverage(into: Coverage, from: Coverage, never: readonly string[] = []): void {
   const add = (table: keyof Coverage, nameOf: (name: string) => string): void => {
+    const counts = into[table];
     for (const [name, count] of Object.entries(from[table])) {
       const isMet = table === 'sometimes' && count > 0;
-      if (isMet || !never.includes(nameOf(name))) addCounts(into[table], { [name]: count });
+      if (isMet || !never.includes(nameOf(name)))
+        counts[name] = (entryOf(counts, name) ?? 0) + count;
     }
   };
   const identity = (name: string): string => name;

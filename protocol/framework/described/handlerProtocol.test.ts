@@ -61,3 +61,18 @@ test('a timer fires once', () => {
   const fired = alarm.step(started, due).state;
   expect([fired.state.fired, alarm.guard(fired, due)]).toEqual([1, { failed: 'the timer is set' }]);
 });
+
+test('a restart loses what is not durable, and repeats the choices of its own start', () => {
+  const hosts = {
+    messages: {},
+    initial: ({ choose }) => ({ kept: 0, lost: choose([1, 2]) }),
+    durable: ['kept'],
+  };
+  const configuration = { hosts: ['a'], settings: {} };
+  const { start, restart } = handlerProtocol('x', hosts, configuration, { timed: false });
+  const starts = [start('a', [0]), start('a', [1])];
+  const crashed = starts.map((host) => ({ ...host, state: { kept: 7, lost: 7 } }));
+  const recovered = [...crashed, ...crashed].map((host) => restart(host).state);
+  expect(recovered).toEqual([1, 2, 1, 2].map((lost) => ({ kept: 7, lost })));
+  expect(restart(starts[0]).state).toBe(starts[0].state);
+});
