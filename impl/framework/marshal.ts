@@ -19,6 +19,7 @@
  * unless its codec is {@link u64Exact}.
  */
 import { copyInto } from './allocate.ts';
+import { highHalf, joinHalves, lowHalf } from './halves.ts';
 
 /** Reads and writes values of one type. `undefined` signals a failed read. */
 export interface Codec<T> {
@@ -85,17 +86,13 @@ export const u64Exact: Codec<bigint> = {
     if (value === BigInt.asUintN(64, value)) return 8;
     throw new RangeError(`${value} is not a whole number from 0 to 2^64 - 1`);
   },
-  write(value, bytes, offset) {
-    scratch.setBigUint64(0, value);
-    return writeU32(scratch.getUint32(4), bytes, writeU32(scratch.getUint32(0), bytes, offset));
-  },
+  write: (value, bytes, offset) =>
+    writeU32(lowHalf(value), bytes, writeU32(highHalf(value), bytes, offset)),
   read(input) {
     const { bytes, at: offset } = input;
     if (bytes.length - offset < 8) return undefined;
     input.at = offset + 8;
-    scratch.setUint32(0, readU32(bytes, offset));
-    scratch.setUint32(4, readU32(bytes, offset + 4));
-    return scratch.getBigUint64(0);
+    return joinHalves(readU32(bytes, offset), readU32(bytes, offset + 4));
   },
 };
 
@@ -255,9 +252,6 @@ class FieldsCodec {
     return value;
   }
 }
-
-/** Splits and joins `bigint`s without the allocations that `bigint` arithmetic would cause. */
-const scratch = new DataView(new ArrayBuffer(8));
 
 const MAX_SAFE_HIGH = Math.floor(Number.MAX_SAFE_INTEGER / 2 ** 32);
 

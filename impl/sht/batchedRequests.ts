@@ -80,6 +80,7 @@ function serve(
   requests: readonly Request[],
   reportsMissing: boolean,
 ): void {
+  if (requests.length > 1) h.table.prefetch(requests);
   const { maxSeqno } = h.constants.parameters;
   const bytesBefore = peer.unackedBytes;
   let contents: Content[] = [];

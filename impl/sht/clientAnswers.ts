@@ -33,9 +33,12 @@ export class ClientAnswers {
     return placeholder;
   }
 
-  remove({ seqno, content }: SingleMessage): void {
-    this.bytes -= CLIENT_COST.answer + valueBytes(content);
-    if (seqno === PLACEHOLDER_SEQNO) this.placeholders--;
+  /** Removes the first `count` of `answers`, whose values have `bytes` in total. */
+  remove(answers: readonly SingleMessage[], count: number, bytes: number): void {
+    this.bytes -= count * CLIENT_COST.answer + bytes;
+    for (let index = 0; this.placeholders > 0 && index < count; index++) {
+      if (answers[index]?.seqno === PLACEHOLDER_SEQNO) this.placeholders--;
+    }
   }
 
   clear(): void {

@@ -227,18 +227,25 @@ export const CONTENT = taggedUnion({
 export type Content = CodecValue<typeof CONTENT>;
 export type Status = Extract<Content, { readonly type: 'status' }>;
 
-/** Like {@link CONTENT}, with a fast path for replies, which are the bulk of a host's output. */
+/** Like {@link CONTENT}, with fast paths for `reply` and `done`, which are the bulk of a host's output. */
 const ANSWER: Codec<Content> = {
   ...CONTENT,
-  size: (content) =>
-    content.type === 'reply' ? 16 + MAYBE_VALUE.size(content.value) : CONTENT.size(content),
+  size(content) {
+    if (content.type === 'reply') return 16 + MAYBE_VALUE.size(content.value);
+    return content.type === 'done' ? 8 : CONTENT.size(content);
+  },
   write(content, bytes, offset) {
+    if (content.type === 'done') return u64.write(DONE_TAG, bytes, offset);
     if (content.type !== 'reply') return CONTENT.write(content, bytes, offset);
     const start = u64Exact.write(content.key, bytes, u64.write(REPLY_TAG, bytes, offset));
     return MAYBE_VALUE.write(content.value, bytes, start);
   },
 };
 const REPLY_TAG = 2;
+const DONE_TAG = 9;
+
+const REQUEST_BATCH = array(REQUEST, MAX_BATCH_REQUESTS);
+const ANSWER_BATCH = array(ANSWER, MAX_BATCH_REQUESTS);
 
 export const MESSAGE = taggedUnion({
   /** `dst` is the destination that its sender claims; ignored. */
@@ -252,13 +259,41 @@ export const MESSAGE = taggedUnion({
    */
   beginAfter: { seqno: u64, last: u64 },
   /** A batch of requests, numbered from `seqno`. Also acknowledges all answers up to `arrived`. */
-  ask: { seqno: u64, arrived: u64, requests: array(REQUEST, MAX_BATCH_REQUESTS) },
+  ask: { seqno: u64, arrived: u64, requests: REQUEST_BATCH },
   /** A batch of answers, numbered from `seqno`. */
-  answer: { seqno: u64, contents: array(ANSWER, MAX_BATCH_REQUESTS) },
+  answer: { seqno: u64, contents: ANSWER_BATCH },
 });
 export type Message = CodecValue<typeof MESSAGE>;
 export type SingleMessage = Extract<Message, { readonly type: 'single' }>;
 export type BatchMessage = Extract<Message, { readonly type: 'ask' }>;
+
+/** Like {@link MESSAGE}, with fast paths for reading request batches and writing answer batches. */
+const PACKET: Codec<Message> = {
+  ...MESSAGE,
+  size: (msg) =>
+    msg.type === 'answer'
+      ? 8 + u64.size(msg.seqno) + ANSWER_BATCH.size(msg.contents)
+      : MESSAGE.size(msg),
+  write(msg, bytes, offset) {
+    if (msg.type !== 'answer') return MESSAGE.write(msg, bytes, offset);
+    const start = u64.write(msg.seqno, bytes, u64.write(ANSWER_BATCH_TAG, bytes, offset));
+    return ANSWER_BATCH.write(msg.contents, bytes, start);
+  },
+  read(input) {
+    const { at: offset } = input;
+    if (u64.read(input) !== REQUEST_BATCH_TAG) {
+      input.at = offset;
+      return MESSAGE.read(input);
+    }
+    const seqno = u64.read(input);
+    const arrived = u64.read(input);
+    if (seqno === undefined || arrived === undefined) return undefined;
+    const requests = REQUEST_BATCH.read(input);
+    return requests && { type: 'ask', seqno, arrived, requests };
+  },
+};
+const REQUEST_BATCH_TAG = 5;
+const ANSWER_BATCH_TAG = 6;
 
 /** The message types that the original IronFleet does not have. */
 const EXTENSION_TYPES: ReadonlySet<string> = new Set<(Content | Message)['type']>([
@@ -279,7 +314,7 @@ const write = <T>(codec: Codec<T>, value: T): Uint8Array => {
   return bytes;
 };
 
-export const marshal = (msg: Message): Uint8Array => write(MESSAGE, msg);
+export const marshal = (msg: Message): Uint8Array => write(PACKET, msg);
 
 /** Marshals only the payload of a single message, which is the original's inner message. */
 export const marshalContent = (content: Content): Uint8Array => write(CONTENT, content);
@@ -295,7 +330,7 @@ function read<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
  * types.
  */
 export function parse(bytes: Uint8Array, compatible: boolean): Message | undefined {
-  const msg = read(MESSAGE, bytes);
+  const msg = read(PACKET, bytes);
   if (!compatible || msg === undefined) return msg;
   return EXTENSION_TYPES.has(msg.type === 'single' ? msg.content.type : msg.type) ? undefined : msg;
 }
@@ -326,7 +361,7 @@ export function peekSeqnos(bytes: Uint8Array): PacketSeqnos | undefined {
       return { isOrder: u64.read(input) === 4, last: seqno, arrived: 0 };
     case 1:
       return { isOrder: false, last: 0, arrived: seqno };
-    case 5: {
+    case REQUEST_BATCH_TAG: {
       // A batch registers its sender as a peer, even if it has no request with a positive sequence number.
       const last = Math.max(1, seqno + (u64.read(input) || 1) - 1);
       return { isOrder: false, last, arrived: thirdWord };

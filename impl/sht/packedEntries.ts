@@ -8,11 +8,16 @@
 
 import type { Bytes } from '../../spec/framework/bytes.ts';
 import { readBytes } from '../framework/byteStrings.ts';
+import { joinHalves } from '../framework/halves.ts';
 import type { ReadCursor } from '../framework/marshal.ts';
 
 export interface TableEntries extends Iterable<readonly [key: bigint, value: Bytes]> {
   readonly length: number;
 }
+
+/** Returns the key at `index` of interleaved high and low halves. */
+export const keyOf = (halves: Uint32Array, index: number): bigint =>
+  joinHalves(halves[2 * index] as number, halves[2 * index + 1] as number);
 
 /** Each value is preceded by its key and its length. */
 const HEADER_BYTES = 16;
@@ -69,8 +74,7 @@ export class PackedEntries implements TableEntries {
 
   *[Symbol.iterator](): Generator<readonly [key: bigint, value: Bytes]> {
     for (let index = 0; index < this.length; index++) {
-      const high = BigInt(this.halves[2 * index] as number);
-      yield [(high << 32n) | BigInt(this.halves[2 * index + 1] as number), this.valueAt(index)];
+      yield [keyOf(this.halves, index), this.valueAt(index)];
     }
   }
 }

@@ -66,12 +66,15 @@ export class Peer {
   acknowledge(seqno: number): void {
     const count = Math.min(seqno - this.acked, this.unacked.length);
     this.acked = seqno;
-    for (let index = 0; index < count; index++) {
-      const msg = this.unacked[index] as SingleMessage;
-      this.unackedBytes -= valueBytes(msg.content);
-      this.#answers?.remove(msg);
+    // Reading an old message is a cache miss, and a client mostly acknowledges all of them.
+    const isAll = count === this.unacked.length;
+    let bytes = isAll ? this.unackedBytes : 0;
+    for (let index = 0; !isAll && index < count; index++) {
+      bytes += valueBytes((this.unacked[index] as SingleMessage).content);
     }
-    if (count === this.unacked.length) this.unacked.length = 0;
+    this.unackedBytes -= bytes;
+    this.#answers?.remove(this.unacked, count, bytes);
+    if (isAll) this.unacked = [];
     else if (count === 1) this.unacked.shift();
     else this.unacked.splice(0, count);
   }

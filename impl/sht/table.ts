@@ -2,16 +2,17 @@
  * # The table
  *
  * An ordered map from keys to values. Entries are stored in sorted blocks, with an index of the blocks' lower bounds,
- * so a lookup is two binary searches. An insertion or deletion shifts entries within one block, and moving a range
+ * so a lookup is two searches. An insertion or deletion shifts entries within one block, and moving a range
  * removes entire blocks. No operation scans all keys, and the table never stalls to grow, as a large `Map` does
  * whenever it doubles.
  *
  * A key is stored and compared as two 32-bit halves, because a `bigint` would be a heap object. An entry therefore
  * takes about twenty bytes besides its value.
  */
+import { highHalf, lowHalf } from '../framework/halves.ts';
 import { Limit, Probe } from '../framework/probes.ts';
-import { type Bound, KEY_INF, type Key, type Value } from './messages.ts';
-import { PackedEntries, type TableEntries } from './packedEntries.ts';
+import { type Bound, KEY_INF, type Key, type Request, type Value } from './messages.ts';
+import { keyOf, PackedEntries, type TableEntries } from './packedEntries.ts';
 
 // A block holds consecutive entries in key order. Values delegated by another host stay packed in the bytes of their
 // message until much of the block has changed.
@@ -93,15 +94,7 @@ export function* entriesOf(blocks: readonly Block[]): Generator<readonly [Key, V
   }
 }
 
-const scratch = new DataView(new ArrayBuffer(8));
-
 export const keyAt = ({ halves }: Block, index: number): Key => keyOf(halves, index);
-
-export function keyOf(halves: Uint32Array, index: number): Key {
-  scratch.setUint32(0, halves[2 * index] as number);
-  scratch.setUint32(4, halves[2 * index + 1] as number);
-  return scratch.getBigUint64(0);
-}
 
 /** The overhead per entry that counts against the store's budget. */
 export const ENTRY_BYTES = 64;
@@ -134,6 +127,8 @@ export class Table implements Iterable<readonly [Key, Value]> {
   /** The position found by the last search. */
   #blockIndex = 0;
   #entryIndex = 0;
+  /** Keeps the compiler from removing the reads of `prefetch`. */
+  #prefetchedBits = 0;
 
   get size(): number {
     return this.#size;
@@ -148,6 +143,25 @@ export class Table implements Iterable<readonly [Key, Value]> {
     return this.#find(key) ? valueAt(this.#blockAt(this.#blockIndex), this.#entryIndex) : undefined;
   }
 
+  /**
+   * Loads the values of the gets into the processor's cache. The cache misses of a short loop overlap, whereas each
+   * request would wait for its own.
+   */
+  prefetch(requests: readonly Request[]): void {
+    const values: Value[] = [];
+    for (const { type, key } of requests) {
+      if (type !== 'get' || !this.#find(key)) continue;
+      const value = this.#blockAt(this.#blockIndex).values[this.#entryIndex];
+      if (value !== undefined) values.push(value);
+    }
+    let bits = this.#prefetchedBits;
+    for (const value of values) {
+      if (value.length === 0) continue;
+      bits ^= value.charCodeAt(value.length >> 1) ^ value.charCodeAt(value.length - 1);
+    }
+    this.#prefetchedBits = bits;
+  }
+
   set(key: Key, value: Value): void {
     const found = this.#find(key);
     this.#valueBytes += value.length;
@@ -158,18 +172,18 @@ export class Table implements Iterable<readonly [Key, Value]> {
     const block = this.#writableBlockAt(this.#blockIndex);
     this.#size++;
     if (!BLOCK_CAPACITY.isReachedBy(block.values.length)) {
-      insert(block, this.#entryIndex, value);
+      insert(block, this.#entryIndex, key, value);
       return;
     }
-    const right = this.#split(this.#blockIndex, this.#entryIndex);
+    const right = this.#split(this.#blockIndex, this.#entryIndex, key);
     const leftCount = block.values.length;
     if (
       this.#entryIndex < leftCount
       || (this.#entryIndex === leftCount && leftCount < BLOCK_CAPACITY.value)
     ) {
-      insert(block, this.#entryIndex, value);
+      insert(block, this.#entryIndex, key, value);
     } else {
-      insert(right, this.#entryIndex - leftCount, value);
+      insert(right, this.#entryIndex - leftCount, key, value);
     }
   }
 
@@ -374,40 +388,50 @@ export class Table implements Iterable<readonly [Key, Value]> {
 
   /** Moves the search position to `key`, or to where it would be inserted. Returns true if the key exists. */
   #find(key: Key): boolean {
-    setSearchKey(key);
+    const high = highHalf(key);
+    const low = lowHalf(key);
+    const bounds = this.#lowerBounds;
+    const last = this.#blocks.length - 1;
     let from = 0;
-    let to = this.#blocks.length - 1;
-    const lowerBounds = this.#lowerBounds;
+    let to = last;
     while (from < to) {
       const middle = (from + to + 1) >>> 1;
-      const half = lowerBounds[2 * middle] as number;
-      if (
-        half < searchHigh
-        || (half === searchHigh && (lowerBounds[2 * middle + 1] as number) <= searchLow)
-      )
-        from = middle;
-      else to = middle - 1;
+      if (isAbove(bounds, middle, high, low)) to = middle - 1;
+      else from = middle;
     }
     this.#blockIndex = from;
-    const { halves, values } = this.#blockAt(from);
-    from = 0;
-    to = values.length;
-    while (from < to) {
-      const middle = (from + to) >>> 1;
-      const half = halves[2 * middle] as number;
-      if (
-        half < searchHigh
-        || (half === searchHigh && (halves[2 * middle + 1] as number) < searchLow)
-      ) {
-        from = middle + 1;
+    const offset = distance(bounds, from, high, low);
+    const share = from < last ? offset / (offset - distance(bounds, from + 1, high, low)) : 1;
+    return this.#findInBlock(this.#blockAt(from), high, low, share);
+  }
+
+  /**
+   * Cache misses dominate a search. So it begins where the key would be if the block's keys were evenly spread: after
+   * `share` of them. It gallops from there until it has passed the key, and then bisects.
+   */
+  #findInBlock({ halves, values }: Block, high: number, low: number, share: number): boolean {
+    let from = 0;
+    let to = values.length;
+    let index = ((to - 1) * share + 0.5) | 0;
+    for (let stride = 1; from < to; stride *= 4) {
+      if (index < from || index >= to) {
+        index = (from + to) >>> 1;
+        stride = 0;
+      }
+      if (halves[2 * index] === high && halves[2 * index + 1] === low) {
+        this.#entryIndex = index;
+        return true;
+      }
+      if (isAbove(halves, index, high, low)) {
+        to = index;
+        index -= stride;
       } else {
-        to = middle;
+        from = index + 1;
+        index += stride;
       }
     }
     this.#entryIndex = from;
-    return (
-      from < values.length && halves[2 * from] === searchHigh && halves[2 * from + 1] === searchLow
-    );
+    return false;
   }
 
   /** Moves the search position to the first key at or above `bound`, or to the end. */
@@ -424,7 +448,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
    * Moves the upper half of a block into a new block, and returns that. When appending to the table the new block
    * starts empty, so that ascending inserts fill their blocks.
    */
-  #split(blockIndex: number, index: number): Block {
+  #split(blockIndex: number, index: number, key: Key): Block {
     const left = this.#writableBlockAt(blockIndex);
     const right = newBlock(BLOCK_CAPACITY.value, this.#snapshots);
     const leftCount =
@@ -441,10 +465,7 @@ export class Table implements Iterable<readonly [Key, Value]> {
     }
     this.#lowerBounds.copyWithin(2 * blockIndex + 4, 2 * blockIndex + 2, 2 * count);
     // The new block's lower bound is its first key, or the key about to be inserted if it is empty.
-    this.#lowerBounds[2 * blockIndex + 2] =
-      leftCount < BLOCK_CAPACITY.value ? (right.halves[0] as number) : searchHigh;
-    this.#lowerBounds[2 * blockIndex + 3] =
-      leftCount < BLOCK_CAPACITY.value ? (right.halves[1] as number) : searchLow;
+    setKey(this.#lowerBounds, blockIndex + 1, right.values.length > 0 ? keyAt(right, 0) : key);
     this.#blocks.splice(blockIndex + 1, 0, right);
     return right;
   }
@@ -492,21 +513,24 @@ export class Table implements Iterable<readonly [Key, Value]> {
   }
 }
 
-/** The halves of the current search key. */
-let searchHigh = 0;
-let searchLow = 0;
-
-function setSearchKey(key: Key): void {
-  scratch.setBigUint64(0, key);
-  searchHigh = scratch.getUint32(0);
-  searchLow = scratch.getUint32(4);
+/** True if the key at `index` is above the key with these halves. */
+function isAbove(halves: Uint32Array, index: number, high: number, low: number): boolean {
+  const half = halves[2 * index] as number;
+  return half > high || (half === high && (halves[2 * index + 1] as number) > low);
 }
 
-/** Inserts an entry for the current search key. */
-function insert({ halves, values }: Block, index: number, value: Value): void {
+/** Returns roughly the key with these halves, minus the key at `index`. */
+const distance = (halves: Uint32Array, index: number, high: number, low: number): number =>
+  (high - (halves[2 * index] as number)) * 2 ** 32 + (low - (halves[2 * index + 1] as number));
+
+function setKey(halves: Uint32Array, index: number, key: Key): void {
+  halves[2 * index] = highHalf(key);
+  halves[2 * index + 1] = lowHalf(key);
+}
+
+function insert({ halves, values }: Block, index: number, key: Key, value: Value): void {
   halves.copyWithin(2 * index + 2, 2 * index, 2 * values.length);
-  halves[2 * index] = searchHigh;
-  halves[2 * index + 1] = searchLow;
+  setKey(halves, index, key);
   if (index === values.length) values.push(value);
   else values.splice(index, 0, value);
 }

@@ -16,8 +16,7 @@ const HARMLESS = {
     impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE
     spec/framework/kind.ts:otherKinds harness/servers/cluster/scripts/cachedContexts.ts:contexts`,
   'is written before each use': `
-    impl/framework/marshal.ts:scratch impl/framework/messageBytes.ts:scratch impl/sht/table.ts:scratch
-    impl/sht/table.ts:searchHigh impl/sht/table.ts:searchLow
+    impl/framework/halves.ts:whole impl/framework/halves.ts:halves impl/framework/messageBytes.ts:scratch
     impl/resp/requestReader.ts:WHITESPACE impl/resp/requestReader.ts:WORD`,
   'is never modified': `
     impl/rsl/client/counterClient.ts:INCREMENT impl/store/gate.ts:REQUIRED_ROLES
