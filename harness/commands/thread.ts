@@ -22,6 +22,9 @@ const REPORT_TIMEOUT_MS = 10_000;
 /** The interval between checks for a hung command. */
 const HANG_CHECK_MS = 250;
 
+/** If this module is part of a bundle, the executable chooses the same bundle for the worker. */
+const WORKER_ENTRY = import.meta.url.endsWith('Bundle.js') ? '../cli.js' : '../main.js';
+
 const STREAMS = ['stdout', 'stderr'] as const;
 type StreamName = (typeof STREAMS)[number];
 
@@ -125,7 +128,7 @@ async function supervise({
   };
   const counts = new LiveCounts();
   const data: ThreadData = { stop: stop.shared, live: counts.shared, columns };
-  const thread = new Worker(new URL('../main.js', import.meta.url), {
+  const thread = new Worker(new URL(WORKER_ENTRY, import.meta.url), {
     argv: process.argv.slice(2),
     workerData: data,
   });

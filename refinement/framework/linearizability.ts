@@ -170,6 +170,10 @@ export class ImpossibleReply extends Error {
   }
 }
 
+/** Compares names, because the model may have imported another copy of this module. */
+const isImpossibleReply = (error: unknown): error is ImpossibleReply =>
+  error instanceof Error && error.name === 'ImpossibleReply';
+
 /** B7: the history is not linearizable. */
 export class HistoryViolation extends BoundaryViolation {
   readonly boundary = 'B7';
@@ -336,7 +340,7 @@ export class CallHistory<Request = Bytes> {
       if (read !== undefined)
         this.#partition(read.partition).add(client, invoked, completed, read.op);
     } catch (error) {
-      if (!(error instanceof ImpossibleReply)) throw error;
+      if (!isImpossibleReply(error)) throw error;
       this.#impossible ??= this.#impossibleCall(call, error);
     }
   }

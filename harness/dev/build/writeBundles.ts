@@ -4,9 +4,10 @@
  * The packages are re-exported by modules of `impl/`, whose compiled files this replaces by bundles.
  */
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { withSlashes } from '../../../impl/support/slashes.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
 
@@ -42,16 +43,20 @@ const asn1Only: Plugin = {
     })),
 };
 
-/** Omits the modules that only other commands than `kv`, `sht` and `counter` load. */
-const storeCommandsOnly: Plugin = {
-  name: 'store commands only',
+/** Its depth matters: `impl/support/version.ts` reads a file by a relative path. */
+const BUNDLE_FOLDER = 'dist/harness/commands';
+
+/** Leaves out the modules that `importers` import on demand, except those that are `needed`. */
+const omitImports = (importers: RegExp, needed: RegExp): Plugin => ({
+  name: 'omit imports',
   setup: ({ onResolve }) =>
-    onResolve({ filter: /^\./ }, ({ kind, importer, path }) => {
-      const isOptional =
-        kind === 'dynamic-import' && /(?:main|runCommand|thread)\.js$/.test(importer);
-      return isOptional && path !== './operate/store.js' ? { external: true } : undefined;
+    onResolve({ filter: /^\./ }, ({ kind, importer, path, resolveDir }) => {
+      if (kind !== 'dynamic-import' || !importers.test(importer) || needed.test(path))
+        return undefined;
+      const fromBundle = relative(join(root, BUNDLE_FOLDER), join(resolveDir, path));
+      return { external: true, path: `./${withSlashes(fromBundle)}` };
     }),
-};
+});
 
 /**
  * Leaves packages outside the bundle, except commander. They are required when they are needed: an `import` would be
@@ -73,8 +78,7 @@ const requirePackages: Plugin = {
   },
 };
 
-const DEFINE_REQUIRE = `import { createRequire } from 'node:module';
-const require = createRequire(import.meta.url);`;
+const DEFINE_REQUIRE = `const require = process.getBuiltinModule('module').createRequire(import.meta.url);`;
 
 const OPTIONS: BuildOptions = {
   absWorkingDir: root,
@@ -102,11 +106,33 @@ await bundle('zod', 'impl/zod', englishOnly);
 await bundle('node-forge', 'impl/identity/forge', importCrypto);
 await bundle('node-forge', 'impl/identity/forgeAsn1', asn1Only);
 
-// See `harness/cli.ts`. The depth of the folder matters: `impl/support/version.ts` reads a file by a relative path.
+/** Writes a function expression for `harness/commands/runBundle.ts`. A script has neither `import` nor `import.meta`. */
+async function bundleCommands(name: string, plugins: readonly Plugin[]): Promise<void> {
+  await build({
+    ...OPTIONS,
+    entryPoints: ['./dist/harness/main.js'],
+    outfile: `${BUNDLE_FOLDER}/${name}.js`,
+    banner: { js: `${licenceOf('commander')}\n(async (require, bundleUrl) => { 'use strict';` },
+    footer: { js: '})' },
+    define: { 'import.meta.url': 'bundleUrl' },
+    supported: { 'dynamic-import': false },
+    plugins: [...plugins, requirePackages],
+  });
+}
+
+await bundleCommands('clientBundle', [
+  omitImports(/(?:main|runCommand|thread)\.js$/, /operate\/store\.js$/),
+]);
+await bundleCommands('historyBundle', [
+  omitImports(/(?:runCommand|trial)\.js$/, /(?:checkHistory|compileCache|staleBuild)\.js$/),
+  omitImports(/registry\.js$/, /\/histories\//),
+  omitImports(/checkHistory\.js$/, /(?<!writeReport|load)\.js$/),
+]);
+
 await build({
   ...OPTIONS,
-  entryPoints: ['./dist/harness/main.js'],
-  outfile: 'dist/harness/commands/bundle.js',
-  banner: { js: `${licenceOf('commander')}\n${DEFINE_REQUIRE}` },
-  plugins: [storeCommandsOnly, requirePackages],
+  entryPoints: ['harness/commands/runBundle.ts'],
+  outfile: `${BUNDLE_FOLDER}/runBundle.js`,
+  banner: { js: DEFINE_REQUIRE },
+  plugins: [requirePackages],
 });
