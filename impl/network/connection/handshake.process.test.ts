@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { KIND_PAIRS } from '../../../harness/dev/testing/servers/testKeys.ts';
@@ -17,6 +18,7 @@ import { DEFAULT_LIMITS } from '../transportLimits.ts';
 import { encodeFrame } from '../wire/frame.ts';
 import { createHandshake } from './handshake.ts';
 import { HandshakeQueue } from './handshakeQueue.ts';
+import { PendingConnection } from './pendingConnection.ts';
 
 let identities: PrivateIdentity[];
 let impostor: PrivateIdentity;
@@ -131,6 +133,21 @@ test('a crowd takes turns, agrees on a fast key exchange, and is served in full'
   expect(queued).toHaveBeenCalledTimes(30);
   for (const name of keyExchanges) expect(name).toMatch(/^X25519/);
   queued.mockRestore();
+});
+
+test('clients that left before they were accepted cost no handshake', async () => {
+  identities = await makeIdentities(1, 'ed25519');
+  bench = new TransportFixture(identities, true);
+  const server = await bench.start(0);
+  const started = vi.spyOn(PendingConnection.prototype, 'upgrade');
+  onTestFinished(() => started.mockRestore());
+  const leave = `for (let count = 0; count < 5; count++) {
+    const socket = net.connect(${server.port}, '127.0.0.1', () => socket.end('hello', () => socket.destroy()));
+  }`;
+  // The server's loop is blocked meanwhile.
+  execFileSync(process.execPath, ['--eval', leave]);
+  await until(() => server.counters.refused.brokenHandshake === 5);
+  expect(started).not.toHaveBeenCalled();
 });
 
 describe('without TLS', () => {

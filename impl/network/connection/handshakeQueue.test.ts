@@ -1,20 +1,84 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { HandshakeQueue, queueHandshake } from './handshakeQueue.ts';
 
+afterEach(() => void vi.useRealTimers());
+
 test('one handshake starts in each turn of the loop, and a removed one takes no turn', async () => {
+  vi.useFakeTimers({ toFake: ['performance'] });
   const queue = new HandshakeQueue();
   const started = [];
   const starts = Array.from({ length: 100 }, (_, index) => () => started.push(index));
   for (const start of starts) queue.add(start);
   queue.remove(starts[1]);
-  for (let turns = 1; turns < 100; turns++) {
+  for (let turns = 0; turns < 99; turns++) {
     expect(started).toHaveLength(turns);
     await nextTurn();
   }
   expect(started).toEqual([...starts.keys()].toSpliced(1, 1));
+});
+
+describe('the interval between handshakes', () => {
+  /** A loop on which the turn of a handshake takes `turnMs` of its index, and other turns take no time. */
+  function fixture(turnMs: (index: number) => number) {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    const queue = new HandshakeQueue();
+    const times: number[] = [];
+    let added = 0;
+    const start = () => vi.advanceTimersByTime(turnMs(times.push(performance.now()) - 1));
+    return {
+      add(count: number) {
+        for (let index = 0; index < count; index++, added++) queue.add(() => start());
+      },
+      async runUntil(count = added) {
+        while (times.length < count) {
+          const before = times.length;
+          await nextTurn();
+          await nextTurn();
+          if (times.length === before) vi.advanceTimersToNextTimer();
+        }
+        await nextTurn();
+        return times.slice(1).map((time, index) => time - times[index]);
+      },
+    };
+  }
+
+  test.each([
+    { turnMs: 3, intervalMs: 3 },
+    { turnMs: 8, intervalMs: 12 },
+    { turnMs: 20, intervalMs: 25 },
+    { turnMs: 40, intervalMs: 40 },
+  ])('is $intervalMs ms if a turn takes $turnMs ms', async ({ turnMs, intervalMs }) => {
+    const { add, runUntil } = fixture(() => turnMs);
+    add(10);
+    expect(await runUntil()).toEqual(Array(9).fill(intervalMs));
+  });
+
+  test('shrinks again after a stall', async () => {
+    const { add, runUntil } = fixture((index) => (index === 0 ? 5_000 : 1));
+    add(30);
+    const intervals = await runUntil();
+    expect([intervals[1], intervals.at(-1)]).toEqual([25, 1]);
+  });
+
+  test('does not delay a connection that arrives alone', async () => {
+    const { add, runUntil } = fixture(() => 14);
+    add(1);
+    await runUntil();
+    vi.advanceTimersByTime(6);
+    add(1);
+    expect(await runUntil()).toEqual([20]);
+  });
+
+  test('has no pause in a very large burst, but has one again in the next', async () => {
+    const { add, runUntil } = fixture(() => 8);
+    add(200);
+    expect(await runUntil()).toEqual(Array(199).fill(8));
+    add(3);
+    expect((await runUntil()).slice(-2)).toEqual([12, 12]);
+  });
 });
 
 describe('a socket', () => {
@@ -53,5 +117,16 @@ describe('a socket', () => {
     await once(last.socket, 'started');
     expect(leaving.startTls).not.toHaveBeenCalled();
     expect(leaving.socket.destroyed).toBe(true);
+  });
+
+  test('costs no handshake if the next poll shows that its peer has left', async () => {
+    const { socket, startTls } = accept();
+    await nextTurn();
+    socket.write('a');
+    await nextTurn();
+    socket.end();
+    await once(socket, 'close');
+    await nextTurn();
+    expect(startTls).not.toHaveBeenCalled();
   });
 });
