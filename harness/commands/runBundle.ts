@@ -4,7 +4,7 @@
  * Parsing and compiling would be a third of a short command. Node's own cache is missing in version 20, and lacks the
  * functions that V8 compiles when they are first called. So the code is saved when a command has succeeded.
  *
- * A bundle is a function expression; see `dev/build/writeBundles.ts`, which bundles this module too.
+ * A bundle is a function expression; see `harness/dev/build/writeBundles.ts`, which bundles this module too.
  */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
