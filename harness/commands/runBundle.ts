@@ -28,8 +28,8 @@ export function runBundle(bundle: URL): Promise<void> {
   const usesCache = process.env['NODE_DISABLE_COMPILE_CACHE'] === undefined;
   const cachedData = usesCache ? readCode(name) : undefined;
   const script = new Script(source.toString(), { filename: bundle.href, cachedData });
-  const asksForHelp = args.some((arg) => ['--help', '-h', 'help'].includes(arg));
-  if (usesCache && script.cachedDataRejected !== false && !asksForHelp)
+  const printsHelp = args.some((arg) => ['--help', '-h', 'help'].includes(arg));
+  if (usesCache && script.cachedDataRejected !== false && !printsHelp)
     process.once('exit', (code) => code === 0 && storeCode(name, script));
   return script.runInThisContext()(createRequire(bundle), bundle.href);
 }
