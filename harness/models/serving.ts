@@ -18,6 +18,7 @@ import { show } from '../../spec/framework/difference.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Messages } from '../../spec/framework/support/messages.ts';
 import { plainValueOf } from '../traces/deltaDecoder.ts';
+import { SharedLists } from '../traces/sharedLists.ts';
 import { type TracedService, tracedService } from '../traces/tracedService.ts';
 import { isAnswer } from './checkedFunctions.ts';
 import type { ClientWorkload } from './clientsProgram.ts';
@@ -134,10 +135,15 @@ export const traceOf = (system: AnyDescription): TracedService =>
     (hosts, settings) => {
       const refinement = serverInstance(system, hosts, settings).hostRefinement();
       const configuration = configurationOf(system, hosts, settings);
-      return {
-        ...refinement,
-        ...hostComparison(system, configuration, (state: unknown) => ({ state })),
-      };
+      const { compare, tolerance } = hostComparison(system, configuration, (state: unknown) => ({
+        state,
+      }));
+      // `toModel` could mutate a recorded state.
+      if (system.implementation?.toModel) return { ...refinement, compare, tolerance };
+      const lists = new SharedLists();
+      const compareShared: typeof compare = (recorded, expected, known, before) =>
+        compare(lists.share(expected.me, expected.state, recorded), expected, known, before);
+      return { ...refinement, compare: compareShared, tolerance };
     },
     'endPoint',
     (view) => system.spec?.show?.(view) ?? (typeof view === 'string' ? view : show(view)),
