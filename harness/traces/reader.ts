@@ -9,6 +9,7 @@
  * end marker. A step's operations are `R` (receive), `T` (nothing to receive), `C` (read the clock) and `S` (send).
  */
 
+import { statSync } from 'node:fs';
 import { firstIssue } from '../../impl/support/firstIssue.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
 import { storedActionNames } from '../../impl/trace/storedActionNames.ts';
@@ -418,6 +419,18 @@ export class TraceReader extends FileReader<LineReader> {
 
   #violation(problem: string): TraceViolation {
     return new TraceViolation(this.path, this.line, problem);
+  }
+}
+
+/** Returns the service type in the header of a trace, or `undefined` for any other file and for a pipe. */
+export function peekServiceType(path: string): string | undefined {
+  try {
+    if (!statSync(path).isFile()) return undefined;
+    const reader = TraceReader.open(path);
+    reader.close();
+    return reader.header.serviceType;
+  } catch {
+    return undefined; // The check reports what is wrong with the file.
   }
 }
 

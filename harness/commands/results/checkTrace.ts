@@ -52,16 +52,13 @@ export function register(program: Command): void {
 
 async function run(args: readonly string[], options: Options): Promise<number> {
   const { allowTorn, json, strict, report: folder } = options;
-  const { systemsOf } = await import('../../registry/load.ts');
   const { checkTracesOf } = await import('../../traces/checkTraces.ts');
   const { briefReport, describeReport, gapsOf, reportJson } = await import(
     '../../traces/report.ts'
   );
   const { writeResults } = await import('../output/writeResults.ts');
   const { prepareViews, writeViews } = await import('../output/writeViews.ts');
-  const { expandFolders } = await import('../../traces/folders.ts');
-  const { systems, files: paths } = await systemsOf(args);
-  const files = expandFolders(paths, '.trace');
+  const { systems, files } = await tracedSystemsOf(args);
   prepareViews(options);
   const isRecorded = folder !== undefined || options.export !== undefined;
   const services = Object.assign({}, ...systems.map(({ traces }) => traces));
@@ -82,6 +79,17 @@ async function run(args: readonly string[], options: Options): Promise<number> {
     const { name } = systems.find(({ traces = {} }) => serviceType in traces) ?? {};
     writeViews({ ...record, system: name ?? record.system }, options);
   });
+}
+
+/** Loads all built-in systems only if the first trace does not show which one is needed. That takes longer than a short check. */
+async function tracedSystemsOf(args: readonly string[]) {
+  const { loadTraces, systemsOf } = await import('../../registry/load.ts');
+  const { expandFolders } = await import('../../traces/folders.ts');
+  const { peekServiceType } = await import('../../traces/reader.ts');
+  const serviceType = peekServiceType(expandFolders(args.slice(0, 1), '.trace')[0] ?? '');
+  const system = serviceType === undefined ? undefined : await loadTraces(serviceType);
+  const { systems, files } = system ? { systems: [system], files: args } : await systemsOf(args);
+  return { systems, files: expandFolders(files, '.trace') };
 }
 
 /** Creates a progress bar that appears with the first update. Only long traces produce updates. */

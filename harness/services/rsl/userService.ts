@@ -6,7 +6,7 @@
  * on its serialised state. The replicas must then still behave like a single machine.
  */
 import type { ServiceClass } from '../../../impl/apps/service.ts';
-import { serviceTypeOf } from '../../../impl/main/rsl/server.ts';
+import { serviceTypeOf } from '../../../impl/main/rsl/ownService.ts';
 import { RslClient } from '../../../impl/rsl/client/client.ts';
 import { decoded } from '../../../refinement/apps/decoded.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';

@@ -12,7 +12,8 @@ import { serveInProcess } from '../../server/serverProcess.ts';
 import { environmentMessage } from '../../support/environmentError.ts';
 import { forThisShell } from '../../support/shellQuote.ts';
 import { UsageError } from '../../support/usageError.ts';
-import { runRslServer, serviceTypeOf } from './server.ts';
+import { serviceTypeOf } from './ownService.ts';
+import { runRslServer } from './server.ts';
 import { serverHelp } from './serverHelp.ts';
 import { SERVER_KEYS } from './serverOptions.ts';
 

@@ -15,6 +15,12 @@ import { StoreService } from '../../store/machine/store.ts';
 import { RateLimitedLog } from '../../support/rateLimitedLog.ts';
 import { UsageError } from '../../support/usageError.ts';
 
+/**
+ * The service type that the service file must declare for this class.
+ * @example console.log(serviceTypeOf(CounterService)); // IronRSLCounter
+ */
+export const serviceTypeOf = ({ serviceName }: ServiceClass): string => `IronRSL${serviceName}`;
+
 /** A user's service may have the name of a built-in one. */
 export const isOwnService = ({ initialize }: ServiceClass): boolean =>
   [CounterService, KeyValueService, StoreService].every((each) => each.initialize !== initialize);

@@ -48,19 +48,19 @@ import { UsageError } from '../../support/usageError.ts';
 import { codeIdOf } from './codeId.ts';
 import { ReplicaComparison } from './comparison.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
-import { dataFormatOf, exceptionLogger, isOwnService, replayOptions } from './ownService.ts';
+import {
+  dataFormatOf,
+  exceptionLogger,
+  isOwnService,
+  replayOptions,
+  serviceTypeOf,
+} from './ownService.ts';
 import { withSeqnoTracking } from './seqnoTracking.ts';
 import { parametersOf, parseServerOptions } from './serverOptions.ts';
 import { requireUsersKept, storeExtension } from './storeExtension.ts';
 import { limitWorkload } from './workload.ts';
 
 export type { ServerArguments as RslServerArguments } from '../../server/serverArguments.ts';
-
-/**
- * The service type that the service file must declare for this class.
- * @example console.log(serviceTypeOf(CounterService)); // IronRSLCounter
- */
-export const serviceTypeOf = ({ serviceName }: ServiceClass): string => `IronRSL${serviceName}`;
 
 /** A request of 128 MiB, plus its header. */
 const MAX_CLIENT_MESSAGE_BYTES = MAX_REQUEST_BYTES + 24;

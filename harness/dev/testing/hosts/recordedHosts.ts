@@ -9,7 +9,7 @@ import type { ServiceClass } from '../../../../impl/apps/service.ts';
 import type { Host } from '../../../../impl/framework/host.ts';
 import { NO_FLOW_CONTROL } from '../../../../impl/framework/io.ts';
 import { LockHost } from '../../../../impl/lock/host.ts';
-import { serviceTypeOf } from '../../../../impl/main/rsl/server.ts';
+import { serviceTypeOf } from '../../../../impl/main/rsl/ownService.ts';
 import type { MembershipOptions } from '../../../../impl/rsl/membership.ts';
 import { marshal } from '../../../../impl/rsl/messages.ts';
 import type { Parameters } from '../../../../impl/rsl/parameters.ts';
