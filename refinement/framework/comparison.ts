@@ -111,6 +111,8 @@ export function compareSequences<Actual, Expected>(
   compare: Comparison<Actual, Expected>,
   known?: Sequence<Expected>,
 ): Difference | undefined {
+  if (Array.isArray(actual) && Array.isArray(expected))
+    return compareArrays<Actual, Expected>(actual, expected, compare, known);
   const length = lengthOf(expected);
   const lengths = same(lengthOf(actual), length);
   if (lengths !== undefined) return prefixPath('.length', lengths);
@@ -123,6 +125,23 @@ export function compareSequences<Actual, Expected>(
     index++;
   }
   return same(index, length);
+}
+
+/** Arrays are the common case, and indexing is much faster than an iterator. */
+function compareArrays<Actual, Expected>(
+  actual: readonly Actual[],
+  expected: readonly Expected[],
+  compare: Comparison<Actual, Expected>,
+  known: unknown,
+): Difference | undefined {
+  const { length } = expected;
+  if (actual.length !== length) return { path: '.length', expected: length, actual: actual.length };
+  if (expected === known) return undefined;
+  for (let index = 0; index < length; index++) {
+    const diff = compare(actual[index] as Actual, expected[index] as Expected);
+    if (diff !== undefined) return prefixPath(`[${index}]`, diff);
+  }
+  return undefined;
 }
 
 /** Lifts a comparison of items to a comparison of lists. */
@@ -148,7 +167,7 @@ export function compareMaps<Key, Actual, Expected>(
   compare: Comparison<Actual, Expected>,
   known?: ReadonlyMap<Key, Expected>,
 ): Difference | undefined {
-  if (expected === known) return sameSize(actual, expected);
+  if (expected === known || expected.size === 0) return sameSize(actual, expected);
   for (const [key, value] of expected) {
     const other = actual.get(key);
     if (other === undefined)
@@ -191,17 +210,21 @@ export function compareSets<T>(
   return sameSize(actual, expected);
 }
 
-/** Creates a separate comparison for each running host, so that each can keep its own cache. */
-export function perHostComparison<Actual extends object, Expected>(
-  create: () => Comparison<Actual, Expected>,
+/**
+ * Gives each running host a cache of its own. `build` is called only once, because each trial recovery compares a new
+ * host. Its argument returns the cache of the host that is being compared.
+ */
+export function perHostComparison<Actual extends object, Expected, Cache>(
+  createCache: () => Cache,
+  build: (cache: () => Cache) => Comparison<Actual, Expected>,
 ): Comparison<Actual, Expected> {
-  const comparisons = new WeakMap<Actual, Comparison<Actual, Expected>>();
+  const caches = new WeakMap<Actual, Cache>();
+  let current = createCache();
+  const compare = build(() => current);
   return (actual, expected, known) => {
-    let compare = comparisons.get(actual);
-    if (compare === undefined) {
-      compare = create();
-      comparisons.set(actual, compare);
-    }
+    const cache = caches.get(actual);
+    current = cache ?? createCache();
+    if (cache === undefined) caches.set(actual, current);
     return compare(actual, expected, known);
   };
 }

@@ -13,7 +13,7 @@
 
 import { formatChanges } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
-import { forAll, type Verdict, type Violation, withDetails } from '../../spec/framework/verdict.ts';
+import { forAll, type Violation, withDetails } from '../../spec/framework/verdict.ts';
 import { type InvariantCheck, type NamedInvariants, withCheck } from './invariantCheck.ts';
 import { type Invariants, type QuantifiedStatement, SENT } from './quantifiers.ts';
 import type { SystemRefinement, SystemStep } from './systemRefinement.ts';
@@ -32,8 +32,8 @@ interface TableEntry<Predicate, DependsOn = Bits> {
   readonly holds: Predicate;
 }
 
-/** Passed instead of the last step if the predicate's arguments are the states before and after it. */
-const STEP = 'step';
+/** Returns the statements that depend on these changes. */
+type Selector<Predicate> = (changes: Bits) => readonly TableEntry<Predicate>[];
 
 const MAX_SHOWN_CHANGES = 4;
 
@@ -73,46 +73,49 @@ export function invariantTables<
       ? EVERYTHING
       : changed(last.before, last.step.state) | (last.step.sends.length > 0 ? 1 : 0);
   const tables = {
-    packetInvariants: buildTable(packetEntries, types, (entries) => (packet, { ghost }) => {
+    packetInvariants: buildTable(packetEntries, types, (affected) => (packet, { ghost }) => {
       const sender = senderOf(packet, ghost);
-      return sender === undefined
-        ? undefined
-        : firstViolation(
-            entries,
-            types.get(packet.msg.type) ?? 0,
-            undefined,
-            packet,
-            ghost,
-            sender,
-          );
+      if (sender === undefined) return undefined;
+      for (const entry of affected(types.get(packet.msg.type) ?? 0)) {
+        const violation = entry.holds(packet, ghost, sender);
+        if (violation !== undefined) return violationOf(entry, violation);
+      }
+      return undefined;
     }),
-    hostInvariants: buildTable(hostEntries, parts, (entries) => (host, { ghost }, index) => {
+    hostInvariants: buildTable(hostEntries, parts, (affected) => (host, { ghost }, index) => {
       const { last } = ghost;
-      return last !== undefined && last.host !== index
-        ? undefined
-        : firstViolation(entries, changedBy(ghost), last, host, ghost, index, last?.before);
+      if (last !== undefined && last.host !== index) return undefined;
+      for (const entry of affected(changedBy(ghost))) {
+        const violation = entry.holds(host, ghost, index, last?.before);
+        if (violation !== undefined) return violationOf(entry, violation, statesOf(last));
+      }
+      return undefined;
     }),
-    stepInvariants: buildTable(
-      stepEntries,
-      parts,
-      (entries) => (before, after) =>
-        firstViolation(entries, changed(before, after), STEP, before, after),
-    ),
-    systemInvariants: buildTable(
-      systemEntries,
-      parts,
-      (entries) =>
-        ({ states, ghost }) =>
-          firstViolation(entries, changedBy(ghost), ghost.last, states, ghost),
-    ),
+    stepInvariants: buildTable(stepEntries, parts, (affected) => (before, after) => {
+      for (const entry of affected(changed(before, after))) {
+        const violation = entry.holds(before, after);
+        if (violation !== undefined) return violationOf(entry, violation, [before, after]);
+      }
+      return undefined;
+    }),
+    systemInvariants: buildTable(systemEntries, parts, (affected) => ({ states, ghost }) => {
+      for (const entry of affected(changedBy(ghost))) {
+        const violation = entry.holds(states, ghost);
+        if (violation !== undefined) return violationOf(entry, violation, statesOf(ghost.last));
+      }
+      return undefined;
+    }),
     // The periodic full check: every host statement for every host, whatever the last step changed.
     sampledInvariants: buildTable(
       hostEntries,
       parts,
-      (entries) =>
+      (affected) =>
         ({ states, ghost }) =>
           forAll(states.entries(), ([index, host]) =>
-            firstViolation(entries, EVERYTHING, undefined, host, ghost, index, undefined),
+            forAll(affected(EVERYTHING), (entry) => {
+              const violation = entry.holds(host, ghost, index, undefined);
+              return violation && violationOf(entry, violation);
+            }),
           ),
     ),
   } satisfies Partial<SystemRefinement<State, Message, Ghost, unknown>>;
@@ -159,36 +162,46 @@ const entriesOf = <
 function buildTable<Predicate, Subject extends readonly unknown[]>(
   statements: readonly TableEntry<Predicate, readonly string[]>[],
   bits: ReadonlyMap<string, Bits>,
-  checkOf: (entries: readonly TableEntry<Predicate>[]) => InvariantCheck<Subject>,
+  checkOf: (affected: Selector<Predicate>) => InvariantCheck<Subject>,
 ): NamedInvariants<Subject> {
-  const entries = statements.map((statement) => ({
-    ...statement,
-    dependsOn: statement.dependsOn.reduce((all, name) => all | (bits.get(name) ?? 0), 0),
+  const entries = statements.map(({ number, names, holds }) => ({
+    number,
+    dependsOn: names.reduce((all, name) => all | (bits.get(name) ?? 0), 0),
+    names,
+    holds,
   }));
   const invariants = entries.map(({ number }) => {
-    const check = checkOf(entries.filter((entry) => entry.number === number));
+    const check = checkOf(selectorOf(entries.filter((entry) => entry.number === number)));
     return [number, (...subject: Subject) => check(...subject)?.because?.[0]] as const;
   });
-  return withCheck(Object.fromEntries(invariants), checkOf(entries));
+  return withCheck(Object.fromEntries(invariants), checkOf(selectorOf(entries)));
 }
 
-/** Evaluates the statements that depend on these changes, and returns the first violation. */
-function firstViolation<Subject extends readonly unknown[]>(
-  entries: readonly TableEntry<(...subject: Subject) => Verdict>[],
-  changes: Bits,
-  lastStep: SystemStep<object, unknown> | typeof STEP | undefined,
-  ...subject: Subject
-): Violation | undefined {
-  for (const { number, dependsOn, names, holds } of entries) {
-    const violation = (dependsOn & changes) === 0 ? undefined : holds(...subject);
-    if (violation === undefined) continue;
-    if (lastStep === undefined || violation.details)
-      return { failed: number, because: [violation] };
-    const states = lastStep === STEP ? subject : [lastStep.before, lastStep.step.state];
-    return { failed: number, because: [withChanges(violation, names, states)] };
-  }
-  return undefined;
+/** Caches its results, because the steps of a protocol make few different sets of changes. */
+function selectorOf<Predicate>(entries: readonly TableEntry<Predicate>[]): Selector<Predicate> {
+  const selections = new Map<Bits, readonly TableEntry<Predicate>[]>();
+  return (changes) => {
+    let selected = selections.get(changes);
+    if (selected === undefined) {
+      selected = entries.filter(({ dependsOn }) => (dependsOn & changes) !== 0);
+      selections.set(changes, selected);
+    }
+    return selected;
+  };
 }
+
+const statesOf = <State>(last: SystemStep<State, unknown> | undefined) =>
+  last && [last.before, last.step.state];
+
+/** The violation of a statement's invariant. `states` are those before and after the step, if there is one. */
+const violationOf = (
+  { number, names }: TableEntry<unknown>,
+  violation: Violation,
+  states?: readonly unknown[],
+): Violation => ({
+  failed: number,
+  because: [states && !violation.details ? withChanges(violation, names, states) : violation],
+});
 
 const withChanges = (violation: Violation, parts: readonly string[], states: readonly unknown[]) =>
   withDetails(violation, () => {

@@ -49,31 +49,40 @@ import {
 
 /** Compares replicas that run this application. */
 export const replicaComparison = (application: Application): Comparison<ReplicaState, Replica> =>
-  perHostComparison(() => new ReplicaComparer(application).compare);
+  perHostComparison(
+    (): ReplicaCache => ({ knownEqual: new Map(), app: undefined, comparisons: 0 }),
+    (cache) => new ReplicaComparer(application, cache).compare,
+  );
 
 /** A replica's cache is cleared after this many comparisons. */
 const CACHE_RESET_INTERVAL = 64;
 
-/** Compares one running replica after each of its steps. */
+interface ReplicaCache {
+  /** Maps objects of the protocol to the objects of the running replica that compared equal to them. */
+  readonly knownEqual: Map<object, object>;
+  /** The protocol's application state that last compared equal, if any. */
+  app: { readonly state: AppState } | undefined;
+  comparisons: number;
+}
+
+/** Compares running replicas after each of their steps. */
 class ReplicaComparer {
   readonly compare: Comparison<ReplicaState, Replica>;
   readonly #application: Application;
-  /** Maps objects of the protocol to the objects of the running replica that compared equal to them. */
-  readonly #knownEqual = new Map<object, object>();
-  /** The protocol's application state that last compared equal, if any. */
-  #app: { readonly state: AppState } | undefined;
+  readonly #cache: () => ReplicaCache;
 
-  constructor(application: Application) {
+  constructor(application: Application, currentCache: () => ReplicaCache) {
     this.#application = application;
+    this.#cache = currentCache;
     const compareAll = buildReplicaComparison(
       (compare) => this.#memoise(compare),
       (actual, expected) => this.#sameApp(actual, expected),
     );
-    let comparisons = 0;
     this.compare = (actual, expected, known) => {
-      if (comparisons++ % CACHE_RESET_INTERVAL === 0) {
-        this.#knownEqual.clear();
-        this.#app = undefined;
+      const cache = currentCache();
+      if (cache.comparisons++ % CACHE_RESET_INTERVAL === 0) {
+        cache.knownEqual.clear();
+        cache.app = undefined;
       }
       return compareAll(actual, expected, known);
     };
@@ -81,18 +90,20 @@ class ReplicaComparer {
 
   #memoise<A extends object, E extends object>(compare: Comparison<A, E>): Comparison<A, E> {
     return (actual, expected) => {
-      if (this.#knownEqual.get(expected) === actual) return undefined;
+      const { knownEqual } = this.#cache();
+      if (knownEqual.get(expected) === actual) return undefined;
       const diff = compare(actual, expected);
-      if (diff === undefined) this.#knownEqual.set(expected, actual);
+      if (diff === undefined) knownEqual.set(expected, actual);
       return diff;
     };
   }
 
   /** Compares serialized states: equal states have equal bytes. */
   #sameApp(app: ReplicaState['executor']['app'], state: AppState): Difference | undefined {
-    if (this.#app !== undefined && Object.is(this.#app.state, state)) return undefined;
+    const cache = this.#cache();
+    if (cache.app !== undefined && Object.is(cache.app.state, state)) return undefined;
     const diff = sameBytes(app.serialize(), this.#application.serialize(state));
-    if (diff === undefined) this.#app = { state };
+    if (diff === undefined) cache.app = { state };
     return diff;
   }
 }

@@ -39,22 +39,34 @@ import { abstractContent } from './messages.ts';
 
 /** Finds where the state of a running host differs from that of the protocol. */
 export const hostComparison = (): Comparison<ShtHostState, Host> =>
-  perHostComparison(() => {
-    const comparer = new HostComparer();
-    return (actual, expected, known) => comparer.compare(actual, expected, known);
-  });
+  perHostComparison(
+    (): HostCache => ({
+      equalMessages: new Map(),
+      table: undefined,
+      checkedPeerCount: -1,
+      comparisons: 0,
+    }),
+    (cache) => {
+      const comparer = new HostComparer(cache);
+      return (actual, expected, known) => comparer.compare(actual, expected, known);
+    },
+  );
 
 /** A host's caches are cleared after this many comparisons, or as many as its table has keys if that is more. */
 const CACHE_RESET_INTERVAL = 64;
 
-/** Compares one running host after each of its steps. */
-class HostComparer {
-  readonly #equalMessages = new Map<SingleMessage, impl.SingleMessage>();
+interface HostCache {
+  readonly equalMessages: Map<SingleMessage, impl.SingleMessage>;
   /** The protocol's table at the last successful comparison, if cached. */
-  #table: OrderedMap<Value> | undefined;
+  table: OrderedMap<Value> | undefined;
   /** How many peers there were when their order was last found to be equal. */
-  #checkedPeerCount = -1;
-  #comparisons = 0;
+  checkedPeerCount: number;
+  comparisons: number;
+}
+
+/** Compares running hosts after each of their steps. */
+class HostComparer {
+  readonly #cache: () => HostCache;
   readonly #comparePeer = peerComparison((actual, expected) =>
     this.#compareMessage(actual, expected),
   );
@@ -64,12 +76,17 @@ class HostComparer {
     (actual, expected, known) => this.#comparePeers(actual, expected, known),
   );
 
+  constructor(currentCache: () => HostCache) {
+    this.#cache = currentCache;
+  }
+
   compare(actual: ShtHostState, expected: Host, known?: Host): Difference | undefined {
-    if (this.#comparisons++ > Math.max(CACHE_RESET_INTERVAL, expected.table.size)) {
-      this.#comparisons = 0;
-      this.#equalMessages.clear();
-      this.#table = undefined;
-      this.#checkedPeerCount = -1;
+    const cache = this.#cache();
+    if (cache.comparisons++ > Math.max(CACHE_RESET_INTERVAL, expected.table.size)) {
+      cache.comparisons = 0;
+      cache.equalMessages.clear();
+      cache.table = undefined;
+      cache.checkedPeerCount = -1;
     }
     return this.#compareHost(actual, expected, known);
   }
@@ -80,10 +97,11 @@ class HostComparer {
     expected: PeerStates,
     known?: PeerStates,
   ): Difference | undefined {
-    if (actual.size !== this.#checkedPeerCount || actual.size !== expected.size) {
+    const cache = this.#cache();
+    if (actual.size !== cache.checkedPeerCount || actual.size !== expected.size) {
       const keys = { path: '.keys()', actual: [...actual.keys()], expected: [...expected.keys()] };
       if (compareSequences(keys.actual, keys.expected, same) !== undefined) return keys;
-      this.#checkedPeerCount = actual.size;
+      cache.checkedPeerCount = actual.size;
     }
     if (expected === known) return undefined;
     for (const [id, peer] of expected) {
@@ -96,9 +114,10 @@ class HostComparer {
   }
 
   #compareMessage(actual: impl.SingleMessage, expected: SingleMessage): Difference | undefined {
-    if (this.#equalMessages.get(expected) === actual) return undefined;
+    const cache = this.#cache();
+    if (cache.equalMessages.get(expected) === actual) return undefined;
     const mismatch = compareMessageFields(actual, expected);
-    if (mismatch === undefined) this.#equalMessages.set(expected, actual);
+    if (mismatch === undefined) cache.equalMessages.set(expected, actual);
     return mismatch;
   }
 
@@ -106,14 +125,15 @@ class HostComparer {
     actual: ShtHostState['table'],
     expected: OrderedMap<Value>,
   ): Difference | undefined {
-    const known = this.#table;
-    this.#table = undefined;
+    const cache = this.#cache();
+    const known = cache.table;
+    cache.table = undefined;
     const mismatch =
       known === undefined
         ? compareSequences(actual, expected, compareEntry)
         : (compareAtKeys(known.differences(expected), actual, expected)
           ?? sameSize(actual, expected));
-    if (mismatch === undefined) this.#table = expected;
+    if (mismatch === undefined) cache.table = expected;
     return mismatch;
   }
 }

@@ -183,8 +183,18 @@ export const everyProcessing = (holds: (processed: ProcessedMessage) => Verdict)
     return holds({ before, after, src, content: msg.content, reply });
   },
   ofHost: (_host, { last }, _index, before) =>
-    before === undefined || last === undefined ? undefined : forAll(processedInBatch(last), holds),
+    before === undefined || last?.packet?.msg.type !== 'ask'
+      ? undefined
+      : forAll(processedInLatestBatch(last), holds),
 });
+
+let latestBatch: { step: unknown; processed: readonly ProcessedMessage[] } | undefined;
+
+/** Caches its last result, because many invariants check the same step. */
+function processedInLatestBatch(step: SystemStep<Host, Message>): readonly ProcessedMessage[] {
+  if (latestBatch?.step !== step) latestBatch = { step, processed: [...processedInBatch(step)] };
+  return latestBatch.processed;
+}
 
 /** Yields the batched requests processed in a step. Each `before` includes the effects of the earlier sets. */
 function* processedInBatch(systemStep: SystemStep<Host, Message>): Generator<ProcessedMessage> {
