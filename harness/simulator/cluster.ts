@@ -199,9 +199,9 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
     const action = takeStep(impl, io, received, context);
     this.lastAction = action;
     this.listener?.told({
-      ...stepReportOf(this.names, host, action, io.operations),
       io: io.operations,
       recorded: this.#durable?.writesOf(host),
+      ...stepReportOf(this.names, host, action, io.operations),
     });
     checkSnapshotUnchanged?.({ host: context.host, step: steps, action });
     this.#checkFrames(host, io);

@@ -33,7 +33,7 @@ describe('sharing the lists of a recorded state', () => {
     expect(lists.share('a', expected, { log })).toEqual({ log });
   });
 
-  it('does not hide a change in place', () => {
+  it('does not hide a mutation', () => {
     const lists = new SharedLists();
     const bytes = Uint8Array.of(1);
     const expected = deepFreeze({ log: [{ bytes }] });

@@ -2,7 +2,7 @@
  * # Comparing long lists in recorded states
  *
  * Successive states in a trace share their unchanged items, and so do those of a description. So two items that were
- * equal after the previous step need no second comparison, if neither can change in place.
+ * equal after the previous step need no second comparison, if both are immutable.
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';

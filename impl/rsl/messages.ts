@@ -340,7 +340,7 @@ export function parse(
       if (compatible && msg.votes.length > MAX_COMPATIBLE_VOTES) return undefined;
       return { ...msg, votes: sortVotes(msg.votes) };
     case 'read':
-      return { ...msg, type: 'request', isRead: true };
+      return { type: 'request', seqno: msg.seqno, request: msg.request, isRead: true };
     case 'replyLength':
       return { ...msg, type: 'reply' };
     case 'proposal':

@@ -69,7 +69,7 @@ export class Reads {
   }
 
   start(round: Omit<Round, 'reads' | 'confirmedBy'>): void {
-    this.round = { ...round, reads: this.waiting, confirmedBy: new Set() };
+    this.round = { reads: this.waiting, confirmedBy: new Set(), ...round };
     this.waiting = NONE;
     this.#roundReplyBytes = this.#waitingReplyBytes;
     this.#waitingReplyBytes = 0;

@@ -6,6 +6,7 @@
  * follow.
  */
 
+import type { EndPoint } from '../../spec/framework/environment.ts';
 import type { Service, ServiceClass } from '../apps/service.ts';
 import { restoreFrom, snapshotOf } from '../apps/snapshots.ts';
 import { LONG_BYTES } from '../framework/allocate.ts';
@@ -28,7 +29,7 @@ import type { Acceptor } from './acceptor.ts';
 import { BATCH, EMPTY_BATCH } from './batch.ts';
 import { CONFIGURATIONS, type MemberConfiguration } from './configuration.ts';
 import type { Executor } from './executor.ts';
-import { BALLOT, type Ballot, parse as parseMessage } from './messages.ts';
+import { BALLOT, type Ballot, parse as parseMessage, type Vote } from './messages.ts';
 import { EncodedReply, ReplyCache } from './replyCache.ts';
 import type { RoleContext } from './roleContext.ts';
 
@@ -77,20 +78,30 @@ export const createSnapshot = (r: SnapshotContext): Iterator<SnapshotChunk> =>
 /** Captures the part of a snapshot that belongs to a checkpoint. */
 export function captureExecutor(executor: Executor): Iterator<SnapshotChunk> {
   const { operationsComplete, maxBallotReflected, forgotten, configurations } = executor;
+  const captured = { operationsComplete, maxBallotReflected, forgotten, configurations };
   const replies = [...executor.replyCache];
-  const generateChunks = function* (): Generator<Chunk> {
-    for (const group of inGroups(replies, CHUNK_BYTES.value, ([, { message }]) => message.length)) {
-      yield {
-        type: 'replies',
-        replies: group.map(([client, { message }]) => ({ client, message })),
-      };
-      CHUNK_BYTES.hitIf(group.length < replies.length);
-    }
-    if (forgotten !== 0) yield { type: 'forgotten', seqno: forgotten };
-    if (configurations !== undefined) yield { type: 'members', configurations };
-    yield { type: 'executed', operationsComplete, maxBallotReflected };
-  };
-  return prepend(generateChunks(), snapshotOf(executor.app));
+  return prepend(executorChunks(replies, captured), snapshotOf(executor.app));
+}
+
+function* executorChunks(
+  replies: readonly (readonly [EndPoint, EncodedReply])[],
+  {
+    operationsComplete,
+    maxBallotReflected,
+    forgotten,
+    configurations,
+  }: Pick<Executor, 'operationsComplete' | 'maxBallotReflected' | 'forgotten' | 'configurations'>,
+): Generator<Chunk> {
+  for (const group of inGroups(replies, CHUNK_BYTES.value, ([, { message }]) => message.length)) {
+    yield {
+      type: 'replies',
+      replies: group.map(([client, { message }]) => ({ client, message })),
+    };
+    CHUNK_BYTES.hitIf(group.length < replies.length);
+  }
+  if (forgotten !== 0) yield { type: 'forgotten', seqno: forgotten };
+  if (configurations !== undefined) yield { type: 'members', configurations };
+  yield { type: 'executed', operationsComplete, maxBallotReflected };
 }
 
 /** Completes a snapshot with the current ballots and votes. */
@@ -101,11 +112,18 @@ function withAcceptorState(
   const { maxBallot: promised, logTruncationPoint } = acceptor;
   const started = proposer.maxBallotSent1a;
   const votes = acceptor.votesFrom(logTruncationPoint);
-  const generateChunks = function* (): Generator<Chunk> {
-    yield { type: 'ballots', started, promised, logTruncationPoint };
-    for (const [operation, vote] of votes) yield { type: 'vote', operation, ...vote };
-  };
-  return prepend(generateChunks(), checkpoint);
+  return prepend(
+    acceptorChunks({ type: 'ballots', started, promised, logTruncationPoint }, votes),
+    checkpoint,
+  );
+}
+
+function* acceptorChunks(
+  ballots: Chunk,
+  votes: readonly (readonly [number, Vote])[],
+): Generator<Chunk> {
+  yield ballots;
+  for (const [operation, vote] of votes) yield { type: 'vote', operation, ...vote };
 }
 
 const prepend = (

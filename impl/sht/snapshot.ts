@@ -88,34 +88,39 @@ const ALL_KEYS = { low: 0n, high: KEY_INF };
 /**
  * Returns the chunks of a snapshot of the current state. No message may be pending, unless it can never be processed.
  */
-export function snapshotOf(h: DurableShtState): Iterator<Uint8Array> {
+export const snapshotOf = (h: DurableShtState): Iterator<Uint8Array> =>
+  marshalChunks(chunksOf(capture(h)));
+
+function capture(h: DurableShtState) {
   const { numDelegations, received, forgotten } = h;
   const waiting = received ? [received] : [];
   const owners = ownersOf(h).map(asShard);
   const orders = h.orders.map(asShard);
   const peers = h.peersNow();
   const table = h.table.snapshot();
-  const chunks = function* (): Generator<Chunk> {
-    yield { type: 'host', numDelegations, waiting };
-    for (const ranges of inGroups(owners, CHUNK_BYTES.value, () => ITEM_BYTES)) {
-      yield { type: 'owners', ranges };
-    }
-    yield { type: 'orders', orders };
-    if (forgotten > 0) yield { type: 'forgotten', last: forgotten };
-    for (const group of inGroups(peers, CHUNK_BYTES.value, peerSize)) {
-      yield { type: 'peers', peers: group.map(([id, peer]) => ({ id, ...stateOf(peer) })) };
-    }
-    let chunkCount = 0;
-    for (const entries of inGroups(
-      table,
-      CHUNK_BYTES.value,
-      ([, value]) => ITEM_BYTES + value.length,
-    )) {
-      yield { type: 'entries', delegation: { type: 'delegate', range: ALL_KEYS, entries } };
-      CHUNK_BYTES.hitIf(chunkCount++ > 0);
-    }
-  };
-  return marshalChunks(chunks());
+  return { numDelegations, waiting, owners, orders, forgotten, peers, table };
+}
+
+function* chunksOf(state: ReturnType<typeof capture>): Generator<Chunk> {
+  const { numDelegations, waiting, owners, orders, forgotten, peers, table } = state;
+  yield { type: 'host', numDelegations, waiting };
+  for (const ranges of inGroups(owners, CHUNK_BYTES.value, () => ITEM_BYTES)) {
+    yield { type: 'owners', ranges };
+  }
+  yield { type: 'orders', orders };
+  if (forgotten > 0) yield { type: 'forgotten', last: forgotten };
+  for (const group of inGroups(peers, CHUNK_BYTES.value, peerSize)) {
+    yield { type: 'peers', peers: group.map(([id, peer]) => ({ id, ...stateOf(peer) })) };
+  }
+  let chunkCount = 0;
+  for (const entries of inGroups(
+    table,
+    CHUNK_BYTES.value,
+    ([, value]) => ITEM_BYTES + value.length,
+  )) {
+    yield { type: 'entries', delegation: { type: 'delegate', range: ALL_KEYS, entries } };
+    CHUNK_BYTES.hitIf(chunkCount++ > 0);
+  }
 }
 
 function* marshalChunks(chunks: Iterable<Chunk>): Generator<Uint8Array> {

@@ -211,7 +211,7 @@ export function compareSets<T>(
 }
 
 /**
- * Gives each running host a cache of its own. `build` is called only once, because each trial recovery compares a new
+ * Keeps a separate cache for each running host. `build` is called only once, because each trial recovery compares a new
  * host. Its argument returns the cache of the host that is being compared.
  */
 export function perHostComparison<Actual extends object, Expected, Cache>(

@@ -483,7 +483,7 @@ export class CallHistory<Request = Bytes> {
     const timeline = new Timeline(table);
     const violationAt = (position: number, cause: Contradiction | undefined): HistoryViolation =>
       violationFor({ clause: LINEARIZABLE, row: timeline.rowOfReply(position), ...cause });
-    const search = { ...searchLimits(limits.search, share, timeline.calls), isOver };
+    const search = { isOver, ...searchLimits(limits.search, share, timeline.calls) };
     const searchResult = findOrder(timeline, model, search);
     if (searchResult.verdict === 'order') return 'linearizable';
     if (searchResult.verdict === 'unsure' && !isLast) return 'undecided';

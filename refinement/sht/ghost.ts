@@ -265,7 +265,7 @@ export function servedIn({ before, packet, step }: HostStep): readonly ServedReq
   return msg.requests
     .map((request, index) => ({ seqno: msg.seqno + index, request }))
     .filter(({ seqno }) => seqno > old.accepted && seqno <= peer.accepted)
-    .map((numbered, index) => ({ ...numbered, answer: answers[index] }));
+    .map(({ seqno, request }, index) => ({ seqno, request, answer: answers[index] }));
 }
 
 /** Returns the log rows of the requests that the host processed and replied to in a step. */
@@ -275,8 +275,8 @@ export function rowsOf(systemStep: HostStep): readonly ExecutedRequest[] {
   const server = before.constants.me;
   if (packet?.msg.type === 'ask') {
     const { src: client } = packet;
-    return servedIn(systemStep).flatMap(({ answer, ...numbered }) =>
-      rowOf({ client, server, ...numbered }, answer),
+    return servedIn(systemStep).flatMap(({ seqno, request, answer }) =>
+      rowOf({ client, server, seqno, request }, answer),
     );
   }
   if (waiting === undefined || step.state.received === waiting) return EMPTY;
@@ -289,13 +289,14 @@ export function rowsOf(systemStep: HostStep): readonly ExecutedRequest[] {
 
 /** Returns the log row of a request if `answer` is a reply. `done` stands for a reply with the value that was set. */
 function rowOf(
-  row: Omit<ExecutedRequest, 'reply' | 'replySeqno'>,
+  { client, server, seqno, request }: Omit<ExecutedRequest, 'reply' | 'replySeqno'>,
   answer: Message | undefined,
 ): readonly ExecutedRequest[] {
   if (answer === undefined || !isReply(answer)) return EMPTY;
   const { seqno: replySeqno, content } = answer;
-  const source = content.type === 'done' ? row.request : content;
-  return [{ ...row, reply: 'value' in source ? source.value : undefined, replySeqno }];
+  const source = content.type === 'done' ? request : content;
+  const reply = 'value' in source ? source.value : undefined;
+  return [{ client, server, seqno, request, reply, replySeqno }];
 }
 
 export interface SingleReply extends SingleMessage {

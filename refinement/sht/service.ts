@@ -53,7 +53,7 @@ function wasExecuted(
 ): Verdict {
   const { state } = ghost.history;
   const executed = onlyRow(state.executed, ghost.history.positionOf(src, dst, seqno));
-  const msg = { ...content, seqno };
+  const msg = { seqno, ...content };
   return service.replyWasExecuted({ src, dst, msg }, { ...state, executed });
 }
 

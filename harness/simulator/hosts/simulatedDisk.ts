@@ -25,6 +25,12 @@ export interface DiskHooks {
 /** The unit of torn writes: after a power cut, a sector is either written or not. */
 const SECTOR_BYTES = 512;
 
+/** A recovery lists the same files several times. */
+let latestListing: { readonly key: string; readonly names: readonly string[] } = {
+  key: '',
+  names: [],
+};
+
 export class SimulatedDisk implements Disk {
   readonly #hooks: DiskHooks;
   readonly #files = new Map<string, SimulatedFile>();
@@ -69,8 +75,14 @@ export class SimulatedDisk implements Disk {
   /** The order is neither that of the names nor that of creation, and changes with the set of files. */
   list(): readonly string[] {
     const names = [...this.#files.keys()];
-    const seed = crc32(names.join());
-    return names.sort((a, b) => crc32(a, seed) - crc32(b, seed));
+    const key = names.join();
+    if (key !== latestListing.key) {
+      const seed = crc32(key);
+      const ranked = names.map((name) => ({ name, rank: crc32(name, seed) }));
+      ranked.sort((a, b) => a.rank - b.rank);
+      latestListing = { key, names: ranked.map(({ name }) => name) };
+    }
+    return [...latestListing.names];
   }
 
   size(name: string): number {

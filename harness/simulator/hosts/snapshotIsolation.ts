@@ -13,8 +13,14 @@ export const ISOLATED = 'a step does not change a snapshot that began before it'
 /** After a check, the next `snapshot size / BYTES_PER_STEP` steps are not checked. That bounds the cost per step. */
 const BYTES_PER_STEP = 4_000;
 
-const bytesOf = (chunks: Iterator<SnapshotChunk>): Buffer =>
-  Buffer.concat([...{ [Symbol.iterator]: () => chunks }].flat());
+function bytesOf(chunks: Iterator<SnapshotChunk>): Buffer {
+  const parts: Uint8Array[] = [];
+  for (let chunk = chunks.next(); !chunk.done; chunk = chunks.next()) {
+    if (ArrayBuffer.isView(chunk.value)) parts.push(chunk.value);
+    else parts.push(...chunk.value);
+  }
+  return Buffer.concat(parts);
+}
 
 export class SnapshotIsolation<Impl> {
   readonly #snapshotOf: (host: Impl) => Iterator<SnapshotChunk>;

@@ -97,7 +97,7 @@ export class StoreStateMachine implements Service {
 
   constructor(limits: StoreLimits, chunkBytes: number) {
     const allLimits = { ...DEFAULT_LIMITS, ...limits };
-    const entries = new EntryMap({ ...limits, keysAs: 'latin1', chunkBytes });
+    const entries = new EntryMap({ keysAs: 'latin1', chunkBytes, ...limits });
     this.changes = new StoreChanges(allLimits, chunkBytes);
     this.#keyspace = new Keyspace(entries, allLimits, (key, value) => {
       if (this.version > 1) this.changes.note(key, value);

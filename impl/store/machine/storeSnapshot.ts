@@ -77,21 +77,22 @@ function recordChunks(
   timers: Iterable<StoreRecord>,
 ): Generator<Uint8Array> {
   const { version, bumpedFor } = store;
-  const users = store.users.list();
   const { enrolled } = store.users;
   const { now, timersSet } = keyspace.time;
   const { forgotten: revision } = store.changes;
-  const changes = store.changes.snapshot();
-  const waiters = keyspace.queues.snapshot();
-  function* records(): Generator<StoreRecord | Uint8Array> {
-    yield { type: 'head', version, now, timersSet, revision, enrolled };
-    yield* timers;
-    yield* changes;
-    for (const user of users) yield { type: 'user', user };
-    if (bumpedFor !== '') yield { type: 'bumped', backup: bumpedFor };
-    yield* waiters;
-  }
-  return toChunks(records(), keyspace.entries.chunkBytes);
+  const records = concatenate<StoreRecord | Uint8Array>([
+    [{ type: 'head', version, now, timersSet, revision, enrolled }],
+    timers,
+    store.changes.snapshot(),
+    store.users.list().map((user) => ({ type: 'user', user })),
+    bumpedFor === '' ? [] : [{ type: 'bumped', backup: bumpedFor }],
+    keyspace.queues.snapshot(),
+  ]);
+  return toChunks(records, keyspace.entries.chunkBytes);
+}
+
+function* concatenate<T>(parts: readonly Iterable<T>[]): Generator<T> {
+  for (const part of parts) yield* part;
 }
 
 /** Loads a snapshot into an empty store. */

@@ -135,7 +135,9 @@ const isSameProgress = (a: ExecutedState, b: ExecutedState): boolean =>
   && a.configurations === b.configurations;
 
 /** R24 for one decision. */
-function wasChosen({ operation, ...decided }: Decision, ghost: RslGhost): Verdict {
+function wasChosen(decision: Decision, ghost: RslGhost): Verdict {
+  const { operation } = decision;
+  const decided = { ballot: decision.ballot, batch: decision.batch };
   const { votes } = ghost.operation(operation);
   return clause(
     'a decided value was chosen in its ballot or a lower one',
@@ -281,7 +283,7 @@ export const executors: RslInvariants = {
     every(
       'executor',
       ({ decided, operationsComplete: operation }, ghost) =>
-        decided && wasChosen({ ...decided, operation }, ghost),
+        decided && wasChosen({ operation, ...decided }, ghost),
     ),
     everyValue('catchUp', ({ log }) => log, wereChosen),
     everyValue('catchUp', ({ fetched }) => fetched, wereChosen),

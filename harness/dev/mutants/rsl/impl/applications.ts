@@ -307,7 +307,7 @@ export const store: readonly ServiceMutant[] = [
     },
   ),
   ...bugsIn(STORE_SNAPSHOT, killedBy([REPLY, STATE, SNAPSHOT, RESTORED], {}, ALONE), {
-    'store queue: is missing from snapshots': ['yield* waiters;', ''],
+    'store queue: is missing from snapshots': ['keyspace.queues.snapshot(),', ''],
   }),
   ...bugsIn(
     'impl/store/machine/storeLocks.ts',
