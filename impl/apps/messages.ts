@@ -226,11 +226,12 @@ export class MessageReader {
   }
 
   get hasFailed(): boolean {
-    return this.#offset === FAILED;
+    return this.#offset > this.#bytes.length;
   }
 
   fail(): undefined {
-    this.#offset = FAILED;
+    // Not `Infinity`: V8 would store all offsets as doubles, and deoptimise the reads again and again.
+    this.#offset = this.#bytes.length + 1;
   }
 
   i32(): number {
@@ -271,12 +272,10 @@ export class MessageReader {
   #advance(length: number): number | undefined {
     const start = this.#offset;
     const isAvailable = length >= 0 && start + length <= this.#bytes.length;
-    this.#offset = isAvailable ? start + length : FAILED;
-    return isAvailable ? start : undefined;
+    if (!isAvailable) return this.fail();
+    this.#offset = start + length;
+    return start;
   }
 }
 
 const EMPTY = Buffer.alloc(0);
-
-/** An offset past the end of any input. */
-const FAILED = Number.POSITIVE_INFINITY;
