@@ -41,12 +41,12 @@ async function run(
   timeouts: typeof TIMEOUTS,
   system = module,
 ) {
-  const { BatchThreads } = (await import(
+  const { BatchThreads, SharedThreads } = (await import(
     new URL('campaign/threads/batchThreads.js', DIST).href
   )) as typeof import('./batchThreads.ts');
   const [search, shrinking] = [new StopFlag(), new StopFlag()];
   const threads = new BatchThreads(
-    new URL('registry/batchThread.js', DIST),
+    new SharedThreads(new URL('registry/batchThread.js', DIST)),
     1,
     { search, shrinking, interrupt },
     timeouts,

@@ -42,13 +42,51 @@ const INTERRUPT_MS = 500;
 
 type BatchThread = ThreadPool<BatchWorkerJob, BatchResult>;
 
+/**
+ * Threads that start when a batch needs them. Campaigns that take turns share them, so that each thread loads and
+ * optimises the code only once.
+ */
+export class SharedThreads {
+  readonly #filename: string;
+  readonly #started: BatchThread[] = [];
+  readonly #idle: BatchThread[] = [];
+  readonly #runners = new Set<BatchRunner>();
+
+  /** The default export of the module `entry` runs a {@link BatchWorkerJob}. */
+  constructor(entry: URL) {
+    this.#filename = entry.href;
+  }
+
+  join(runner: BatchRunner): void {
+    this.#runners.add(runner);
+  }
+
+  async run(job: BatchWorkerJob, options: Parameters<BatchThread['run']>[1]): Promise<BatchResult> {
+    const filename = this.#filename;
+    const idle = this.#idle.pop();
+    const thread: BatchThread = idle ?? takeThread(job.system, filename);
+    if (idle === undefined) this.#started.push(thread);
+    const shared = idle === undefined ? sharedData() : undefined;
+    try {
+      return await thread.run({ ...job, shared }, { ...options, filename });
+    } finally {
+      if (this.#started.includes(thread)) this.#idle.push(thread);
+    }
+  }
+
+  /** The threads end when their last runner leaves. */
+  async leave(runner: BatchRunner): Promise<void> {
+    this.#runners.delete(runner);
+    if (this.#runners.size > 0) return;
+    this.#idle.length = 0;
+    await Promise.all(this.#started.splice(0).map((thread) => thread.destroy()));
+  }
+}
+
 export class BatchThreads implements BatchRunner {
   readonly atOnce: number;
   readonly threads: number;
-  readonly #entry: URL;
-  /** Threads start when a batch needs them. */
-  readonly #started: BatchThread[] = [];
-  readonly #idle: BatchThread[] = [];
+  readonly #pool: SharedThreads;
   #isClosed = false;
   readonly #stop: BatchStopSignals;
   readonly #timeouts: typeof HANG_TIMEOUTS;
@@ -59,9 +97,14 @@ export class BatchThreads implements BatchRunner {
   readonly #running = new Set<LiveCounts>();
   readonly #unused: LiveCounts[];
 
-  /** The default export of the module `entry` runs a {@link BatchWorkerJob}. */
-  constructor(entry: URL, threads: number, stop: BatchStopSignals, timeouts = HANG_TIMEOUTS) {
-    this.#entry = entry;
+  constructor(
+    pool: SharedThreads,
+    threads: number,
+    stop: BatchStopSignals,
+    timeouts = HANG_TIMEOUTS,
+  ) {
+    this.#pool = pool;
+    pool.join(this);
     this.#timeouts = timeouts;
     this.atOnce = threads;
     this.threads = threads;
@@ -156,8 +199,9 @@ export class BatchThreads implements BatchRunner {
       }
     }, POLL_MS);
     try {
+      if (this.#isClosed) throw new Error('the threads are closed');
       const options = { signal: controller.signal, transferList: [interim] };
-      return await this.#runInThread({ ...job, interim }, options);
+      return await this.#pool.run({ ...job, interim }, options);
     } catch (error) {
       // Ctrl-C also reaches the compiler's process. The resulting error must not discard a failure already found.
       if (interrupt?.aborted) return latest;
@@ -166,23 +210,6 @@ export class BatchThreads implements BatchRunner {
     } finally {
       clearInterval(timer);
       results.close();
-    }
-  }
-
-  async #runInThread(
-    job: BatchWorkerJob,
-    options: Parameters<BatchThread['run']>[1],
-  ): Promise<BatchResult> {
-    if (this.#isClosed) throw new Error('the threads are closed');
-    const filename = this.#entry.href;
-    const idle = this.#idle.pop();
-    const thread: BatchThread = idle ?? takeThread(job.system, filename);
-    if (idle === undefined) this.#started.push(thread);
-    const shared = idle === undefined ? sharedData() : undefined;
-    try {
-      return await thread.run({ ...job, shared }, { ...options, filename });
-    } finally {
-      this.#idle.push(thread);
     }
   }
 
@@ -200,6 +227,6 @@ export class BatchThreads implements BatchRunner {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(this.#started.map((thread) => thread.destroy()));
+    await this.#pool.leave(this);
   }
 }

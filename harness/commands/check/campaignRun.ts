@@ -10,7 +10,7 @@ import { gapsIn, transcriptsIn } from '../../campaign/coverage/gaps.ts';
 import type { PhaseRunner } from '../../campaign/phases/conduct.ts';
 import { type Companion, runInTurns } from '../../campaign/phases/turns.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
-import { BatchThreads } from '../../campaign/threads/batchThreads.ts';
+import { BatchThreads, SharedThreads } from '../../campaign/threads/batchThreads.ts';
 import type { OpenQueue } from '../../queue/openQueue.ts';
 import { BATCH_THREAD } from '../../registry/load.ts';
 import { showProgress } from '../output/progress.ts';
@@ -47,6 +47,7 @@ export function threadedRunner(context: RunContext): PhaseRunner {
 
 async function runWithProgress(request: CampaignRequest, context: RunContext) {
   const progress = campaignProgress(request, context);
+  const pool = new SharedThreads(BATCH_THREAD);
   try {
     const hooks: CampaignHooks = {
       onProgress: progress.update,
@@ -58,7 +59,7 @@ async function runWithProgress(request: CampaignRequest, context: RunContext) {
       // The first signal stops the campaign, which still reports its results.
       signal: stopSignal(),
       runnerFor: (stop, threads) =>
-        context.queue?.runnerFor(stop) ?? new BatchThreads(BATCH_THREAD, threads, stop),
+        context.queue?.runnerFor(stop) ?? new BatchThreads(pool, threads, stop),
       corpus: context.corpus,
       systematicSearch: context.service.programs?.systematicSearch(request.seed, request.options),
     };
