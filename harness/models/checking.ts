@@ -25,7 +25,8 @@ import { FALLBACK_SEED, TestCampaign } from './testCampaign.ts';
  */
 export interface SystemCheckOptions extends Pick<CampaignOptions, 'hosts' | 'settings' | 'steps'> {
   /**
-   * The same seed produces the same behaviours on every machine. Default: different seeds for each check.
+   * The same seed produces the same behaviours on every machine; programs also need the same version of Node.
+   * Default: different seeds for each check.
    * @example seed: 1
    */
   readonly seed?: number;
