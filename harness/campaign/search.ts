@@ -196,7 +196,12 @@ export function runTestCase(
   if (outcome.violation !== undefined || !twice) {
     return { ...result, repeated: false, failed: outcome.violation !== undefined };
   }
-  const secondRun = behaviours.run(planned, { digest: true, signal, stepTimeoutMs });
+  const secondRun = behaviours.run(planned, {
+    digest: true,
+    isRepeat: true,
+    signal,
+    stepTimeoutMs,
+  });
   return { ...result, repeated: true, failed: outcome.digest !== secondRun.digest };
 }
 

@@ -54,6 +54,8 @@ export interface BehaviourRunOptions {
   /** Events that precede those of a plan. */
   readonly start?: BehaviourStart;
   readonly digest?: boolean;
+  /** The same run has passed before, and only its digest is needed. */
+  readonly isRepeat?: boolean;
   readonly schedule?: boolean;
   readonly record?: boolean;
   readonly transcript?: boolean;

@@ -28,6 +28,10 @@ export class Aims {
     this.#armed = new Map(faults.filter(isAimed).map((fault) => [fault, new Map()]));
   }
 
+  get isArmed(): boolean {
+    return this.#armed.size > 0;
+  }
+
   /**
    * Takes the `count`th hit of a probe. Returns a fault that is due immediately, if `mayInterrupt` allows one. A hit
    * triggers at most one fault.
@@ -48,6 +52,7 @@ export class Aims {
   afterStep({ program, sent, received }: ProgramStep): readonly Fault[] {
     if (this.#armed.size + this.#dueNow.length + this.#dueLater.length === 0) return [];
     for (const { to } of sent) this.#peers.set(program, to).set(to, program);
+    if (this.#dueNow.length + this.#dueLater.length === 0) return [];
     const isVisible = sent.length > 0 || received !== undefined;
     const hasWaited = (fault: Fault): boolean => isVisible && fault.program === program;
     const waits = ({ aim }: AimedFault): boolean => aim.timing === 'later';

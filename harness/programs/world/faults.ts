@@ -85,6 +85,7 @@ export class ScenarioFaults implements WorldFaults {
   }
 
   #armedOn({ config }: WorldMachine): readonly (readonly [Fault, number])[] {
+    if (this.#armed.size === 0) return [];
     return [...this.#armed].filter(([{ program }]) => program === config.name);
   }
 
@@ -99,6 +100,7 @@ export class ScenarioFaults implements WorldFaults {
     this.hits.set(probe, count);
     if (world.time > world.config.healsAt) return;
     if (this.#triggers.size > 0) this.#marks.push(machineEvent(machine.config.name, probe));
+    if (!this.#aims.isArmed) return;
     const hit = { probe, machine: machine.config.name, count, time: world.time };
     const fault = this.#aims.onHit(hit, program === machine.program);
     if (fault === undefined) return;

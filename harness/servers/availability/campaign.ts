@@ -29,6 +29,7 @@ import {
 } from '../cluster/machines.ts';
 import { withRandomKeys } from '../cluster/randomKeys.ts';
 import type { ProbeConfig } from '../cluster/scripts/probes.ts';
+import { commandOf } from '../cluster/scripts/script.ts';
 import { AvailabilityChecker } from './checker.ts';
 import { unreachableGoals } from './goals.ts';
 import {
@@ -41,7 +42,6 @@ import {
   scenario as schema,
 } from './scenario.ts';
 import { clientName } from './scripts/clients.ts';
-import { commandFor } from './scripts/command.ts';
 import type { OperatorConfig } from './scripts/operator.ts';
 import type { ClientConfig } from './scripts/workload.ts';
 
@@ -94,7 +94,7 @@ function* buildWorld(
   const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
     ...serverNames(servers + 1).map(serverMachine),
-    scriptedMachine(OPERATOR, commandFor(builtPath('availability/scripts/operator.js')), {
+    scriptedMachine(OPERATOR, commandOf(builtPath('availability/scripts/operator.js')), {
       scenario,
       cli,
       client,

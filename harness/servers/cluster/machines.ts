@@ -17,9 +17,10 @@ export const builtPath = (path: string): string =>
 
 export const CLI = builtPath('../main.js');
 export const PROBES = builtPath('cluster/scripts/probes.js');
+export const PLAIN_LISTENER = builtPath('cluster/scripts/listener.js');
 
 /** Packages that are slow to load and keep no state for this project's programs, so machines can share them. */
-export const STATELESS_PACKAGES = ['zod', 'node-forge'];
+export const STATELESS_PACKAGES = ['zod', 'node-forge', 'commander'];
 
 /** Programs share the modules in these folders. `harness/servers/cluster/stateless.test.ts` looks for state in them. */
 export const STATELESS_FOLDERS = [
@@ -71,5 +72,14 @@ export function prepareKeys(script: KeysScript, signal: CancelSignal) {
     commandOf(builtPath('cluster/scripts/keys.js'), []),
     script,
   );
-  return prepareFiles(cachedProjectOf([CLI]), machine, 'the script for keys', signal);
+  const world = {
+    ...cachedProjectOf([CLI]),
+    shared: STATELESS_PACKAGES,
+    instrumentation: {
+      module: PLAIN_LISTENER,
+      argument: undefined,
+      stateless: BUILT_STATELESS_FOLDERS,
+    },
+  };
+  return prepareFiles(world, machine, 'the script for keys', signal);
 }

@@ -14,7 +14,7 @@ const HARMLESS = {
   'caches a pure function': `
     impl/framework/endPoints.ts:encodeCache impl/framework/endPoints.ts:decodeCache
     impl/framework/messageBytes.ts:CODECS spec/apps/keyValue.ts:SIZE_CACHE
-    spec/framework/kind.ts:otherKinds harness/servers/cluster/scripts/cachedContexts.ts:contexts`,
+    spec/framework/kind.ts:otherKinds`,
   'is written before each use': `
     impl/framework/halves.ts:whole impl/framework/halves.ts:halves impl/framework/messageBytes.ts:scratch
     impl/resp/requestReader.ts:WHITESPACE impl/resp/requestReader.ts:WORD`,

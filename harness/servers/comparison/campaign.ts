@@ -16,19 +16,20 @@ import type { ProgramSystem, ProgramsRun, ScenarioShrinker } from '../../program
 import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
 import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
-import { commandFor } from '../availability/scripts/command.ts';
 import { findMainModule, missingRelease } from '../cluster/campaign.ts';
 import { DEPLOYMENTS, serverNames } from '../cluster/deployments.ts';
 import {
   builtPath,
   CLI,
   lacksAllow,
+  PLAIN_LISTENER,
   prepareKeys,
   STATELESS_PACKAGES,
   scriptedMachine,
   serverMachine,
   statelessFoldersOf,
 } from '../cluster/machines.ts';
+import { commandOf } from '../cluster/scripts/script.ts';
 import { ComparisonChecker, PROGRAM } from './checker.ts';
 import { formatSetup } from './format.ts';
 import { MIXED_GOALS } from './goals.ts';
@@ -83,7 +84,7 @@ function* buildWorld(
   const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
     ...serverNames(servers).map(serverMachine),
-    scriptedMachine(PROGRAM, commandFor(builtPath('comparison/scripts/program.js')), {
+    scriptedMachine(PROGRAM, commandOf(builtPath('comparison/scripts/program.js')), {
       scenario,
       cli,
       library,
@@ -104,7 +105,7 @@ function* buildWorld(
     machines: machines.map((machine) => ({ ...machine, saved })),
     shared: STATELESS_PACKAGES,
     instrumentation: {
-      module: builtPath('comparison/scripts/listener.js'),
+      module: PLAIN_LISTENER,
       argument: undefined,
       // Each release has tested that these have no state.
       stateless: statelessFoldersOf([CLI, cli, library]),

@@ -4,8 +4,11 @@ import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/dev/mutants/patchedBuild.js';
 import { STORE_BUGS } from '../../dev/testing/serverBugs.ts';
 import { behavioursOf, run } from '../../programs/behaviour.ts';
+import { stopWorld } from '../../programs/worldThread.ts';
 import { Random } from '../../simulator/random.ts';
 import { AT_LEADER } from '../cluster/aimedFaults.ts';
+import { randomBriefScenario } from '../cluster/brief.ts';
+import { DEPLOYMENTS } from '../cluster/deployments.ts';
 import { TERMS } from '../cluster/longLife.ts';
 import { coordinationPrograms } from './campaign.ts';
 import { SHARED } from './machines.ts';
@@ -22,6 +25,18 @@ test('a behaviour does not depend on those that used its modules before', () => 
   };
   const seeds = [1, 2, 3, 4];
   expect(seeds.map(digestOf)).toEqual(seeds.toReversed().map(digestOf).reverse());
+});
+
+test('a behaviour with TLS does not get the stand-ins of an earlier one', () => {
+  const programs = coordinationPrograms();
+  const brief = randomBriefScenario(new Random(1), DEPLOYMENTS.store, []);
+  const secure = { ...brief, setup: { ...brief.setup, tls: true } };
+  const digestOf = (scenario) =>
+    behavioursOf(programs, scenario).run({ seed: 1 }, { digest: true }).digest;
+  stopWorld();
+  const first = digestOf(secure);
+  digestOf(randomLockScenario(new Random(1)));
+  expect(digestOf(secure)).toBe(first);
 });
 
 test('the incomplete message of a removed server is discarded', () => {

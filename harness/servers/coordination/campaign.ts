@@ -10,11 +10,11 @@ import { plural } from '../../../impl/support/counts.ts';
 import { z } from '../../../impl/zod.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import type { System } from '../../models/system.ts';
-import { cachedProjectOf, prepareFiles } from '../../programs/files.ts';
+import { cachedProjectOf } from '../../programs/files.ts';
 import type { ProgramSystem } from '../../programs/programSystem.ts';
 import { campaignOf } from '../../programs/programs.ts';
 import type { FaultKind } from '../../programs/scenario.ts';
-import { HOME, type MachineConfig } from '../../programs/worldMessages.ts';
+import type { MachineConfig } from '../../programs/worldMessages.ts';
 import { REPLICA_STORES } from '../../services/rsl/stores.ts';
 import { REPLICA_TRACES } from '../../services/rsl/trace.ts';
 import type { Random } from '../../simulator/random.ts';
@@ -25,27 +25,26 @@ import { withCallResults } from '../cluster/callResults.ts';
 import { probeConfigOf, serverPrograms } from '../cluster/campaign.ts';
 import { DEPLOYMENTS } from '../cluster/deployments.ts';
 import { LOCK_FAULTS } from '../cluster/locks/workload.ts';
-import { builtPath, REDIS_PORTS, STATELESS_PACKAGES } from '../cluster/machines.ts';
+import { builtPath, prepareKeys, REDIS_PORTS, STATELESS_PACKAGES } from '../cluster/machines.ts';
 import { withRandomKeys } from '../cluster/randomKeys.ts';
 import { type ServerScenario, scenario as schema } from '../cluster/scenario.ts';
+import { commandOf } from '../cluster/scripts/script.ts';
 import { withSecondStrikes } from '../cluster/secondStrikes.ts';
 import { withSteadyDelays } from '../cluster/steadyDelays.ts';
 import { CoordinationChecker, PROBE_GOALS, unreachableGoals } from './checker.ts';
 import { earlierScenario } from './earlierScenario.ts';
-import { keysMachine, type Machine, machinesOf, SHARED } from './machines.ts';
+import { keysOf, type Machine, machinesOf, SHARED } from './machines.ts';
 import { randomScenario, SERVERS } from './scenario.ts';
 
 const builtScript = (name: string): string => builtPath(`coordination/scripts/${name}.js`);
 
-/** By import, the faster script that replaces it. Even without TLS, programs read key files with `node:tls`. */
-const STAND_INS = {
-  './connection/handshake.js': 'withoutTls',
-  '../network/connection/handshake.js': 'withoutTls',
-  '../identity/transientIdentity.js': 'withoutTls',
-  '../../identity/transientIdentity.js': 'withoutTls',
-  '../../../../impl/identity/transientIdentity.js': 'withoutTls',
-  tls: `${SHARED}/cachedContexts`,
-};
+/** The modules of which `scripts/withoutTls.ts` has faster versions. */
+const STAND_INS = Object.fromEntries(
+  ['network/connection/handshake', 'identity/transientIdentity'].map((name) => [
+    builtPath(`../../impl/${name}.js`),
+    builtScript('withoutTls'),
+  ]),
+);
 
 const STORE_SERVERS = serverPrograms('store', { traces: REPLICA_TRACES, stores: REPLICA_STORES });
 
@@ -79,23 +78,13 @@ export function coordinationPrograms(
 ): ProgramSystem<ServerScenario> {
   const scriptPath = (name: string): string => scripts[name] ?? builtScript(name);
   const project = cachedProjectOf([builtScript('server'), ...Object.values(scripts)]);
-  const replace = Object.fromEntries(
-    Object.entries(STAND_INS).map(([name, script]) => [name, scriptPath(script)]),
-  );
   const configOf = ({ name, script, config = {}, args = [] }: Machine): MachineConfig => ({
     name,
     group: script === 'server' ? script : 'client',
     script: config,
     exit: 'done',
     proxiedPorts: REDIS_PORTS,
-    command: {
-      file: scriptPath(script),
-      args,
-      env: {},
-      folder: HOME,
-      // The script that creates the keys uses the real modules.
-      ...(name !== 'keys' && { replace }),
-    },
+    command: commandOf(scriptPath(script), args),
   });
   return {
     name: 'coordination',
@@ -111,8 +100,7 @@ export function coordinationPrograms(
     *worldConfig(scenario, seed, signal) {
       if (scenario.setup.isBrief) return yield* STORE_SERVERS.worldConfig(scenario, seed, signal);
       const { latency, healsAt, faults } = scenario;
-      const keys = configOf(keysMachine(scenario));
-      const saved = yield* prepareFiles(project, keys, 'the script for keys', signal);
+      const saved = yield* prepareKeys(keysOf(scenario), signal);
       return {
         ...project,
         seed,
@@ -127,6 +115,7 @@ export function coordinationPrograms(
           argument: probeConfigOf(scenario, 'services'),
           // This prefix matches every path, so any module may be evaluated once and shared by all programs.
           stateless: ['/'],
+          standIns: STAND_INS,
         },
       };
     },

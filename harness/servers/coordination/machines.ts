@@ -26,17 +26,14 @@ export const SHARED = '../../cluster/scripts';
 
 const served = DEPLOYMENTS.store;
 
-/** Creates the files with which all machines start. */
-export const keysMachine = ({
+/** Describes the files with which all machines start. */
+export const keysOf = ({
   setup: { servers, tls, keys, sessions },
-}: ServerScenario): Machine => ({
-  name: 'keys',
-  script: `${SHARED}/keys`,
-  config: {
-    served,
-    setup: { servers, tls, keys },
-    hasUsers: sessions?.login === 'users',
-  } satisfies KeysScript,
+}: ServerScenario): KeysScript => ({
+  served,
+  setup: { servers, tls, keys },
+  hasUsers: sessions?.login === 'users',
+  hasRespTls: false,
 });
 
 export function machinesOf({ setup, calls, healsAt, latency }: ServerScenario): readonly Machine[] {

@@ -14,7 +14,6 @@ import { campaignOf } from '../../programs/programs.ts';
 import type { MachineConfig, WorldConfig } from '../../programs/worldMessages.ts';
 import type { CancelSignal, Coroutine } from '../../programs/worldThread.ts';
 import { formatLimits, probeGoalsIn } from '../../simulator/smallLimits.ts';
-import { commandFor } from '../availability/scripts/command.ts';
 import type { MainModules } from '../cluster/campaign.ts';
 import { OPERATOR, serverNames } from '../cluster/deployments.ts';
 import {
@@ -27,6 +26,7 @@ import {
   serverMachine,
 } from '../cluster/machines.ts';
 import type { ProbeConfig } from '../cluster/scripts/probes.ts';
+import { commandOf } from '../cluster/scripts/script.ts';
 import { RolloutChecker } from './checker.ts';
 import { GOALS } from './requirements.ts';
 import {
@@ -79,7 +79,7 @@ function* buildWorld(
   const saved = yield* prepareKeys(keys, signal);
   const machines: readonly MachineConfig[] = [
     ...serverNames(setup.servers).map(serverMachine),
-    scriptedMachine(OPERATOR, commandFor(client), {
+    scriptedMachine(OPERATOR, commandOf(client), {
       scenario,
       server: cli,
     } satisfies OperatorConfig),

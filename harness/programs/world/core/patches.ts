@@ -30,7 +30,7 @@ const patchesByProgram = new WeakMap<PatchOwner, readonly Patch[]>();
 /** The running program, and whether its patches are applied. */
 let current: PatchOwner | undefined;
 let isApplied = false;
-/** The programs that have run since the last scan. */
+/** The programs that have run since the last scan. Without any, nothing is patched. */
 const candidates = new Set<PatchOwner>();
 /** The modules that have run in this thread. */
 const scannedFiles = new Set<string>();
@@ -79,6 +79,8 @@ function resume(): void {
 
 /** Removes all patches, including those in slots that are not yet hot. */
 function scan(): void {
+  stepsUntilScan = STEPS_BETWEEN_SCANS;
+  if (candidates.size === 0) return;
   const knownPatches = removePatches(hotSlots);
   const newPatches: Patch[] = [];
   for (let index = 0; index < slotGroups.length; index++)
@@ -92,7 +94,6 @@ function scan(): void {
     savePatches(soleCandidate, [...(patchesByProgram.get(soleCandidate) ?? []), ...newPatches]);
   candidates.clear();
   if (current !== undefined) candidates.add(current);
-  stepsUntilScan = STEPS_BETWEEN_SCANS;
 }
 
 /** Called before each step, and with `undefined` when the simulator takes over. */
@@ -157,6 +158,7 @@ export const hideFromLoader = (slots: readonly Slot[]): void => void loaderSlots
  * behaviour only.
  */
 export function withOriginalFs<Result>(work: () => Result): Result {
+  if (candidates.size === 0) return work();
   const patches: Patch[] = [];
   for (const slots of loaderSlots) removePatches(slots, patches);
   for (const { slot } of patches) {
@@ -172,7 +174,7 @@ export function withOriginalFs<Result>(work: () => Result): Result {
 
 /** Called at the end of a behaviour. Returns the name of a patch that may have leaked to another program. */
 export function findLeak(): string | undefined {
-  if (candidates.size > 0) scan();
+  scan();
   const name = leak;
   leak = undefined;
   return name;

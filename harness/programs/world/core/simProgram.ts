@@ -278,7 +278,7 @@ export interface ProgramWorld {
   timeAfter(delay: number): number;
   /** True if some event is due within this many milliseconds, or a packet is about to be sent. */
   isDueIn(ms: number): boolean;
-  bind(run: () => void): () => void;
+  bind<Args extends unknown[]>(run: (...args: Args) => void): (...args: Args) => void;
   addOutput(output: StepOutput): void;
   /** Called when the program is idle. Ends its step, and applies the faults that the step triggers. */
   finishStep(program: SimProgram): void;

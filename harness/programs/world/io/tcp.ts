@@ -8,7 +8,6 @@
  * endpoint has data or space, `#poll` schedules `#read`, or `#drain` for the queued writes.
  */
 
-import { AsyncResource } from 'node:async_hooks';
 import { constants } from 'node:fs';
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers';
@@ -295,7 +294,7 @@ export class Tcp extends JSStream {
       this.bind(isLoopback(address) ? loopback : machine.address, this.#local.port);
     }
     const name = port === undefined ? address : `${to?.config.name ?? address}:${port}`;
-    const complete = AsyncResource.bind((code?: string, reason = '') => {
+    const complete = this.#program.world.bind((code?: string, reason = '') => {
       if (this.#state !== 'connecting') return;
       this.#state = code ? 'broken' : 'open';
       if (code)
@@ -471,7 +470,7 @@ export class Tcp extends JSStream {
     this.#pendingWrites.push({
       rest: bytes.subarray(count),
       buffers: this.#program.world.config.rareResults?.lateSocketWrite ? buffers : undefined,
-      callback: AsyncResource.bind(callback),
+      callback: this.#program.world.bind(callback),
     });
     return 'waits';
   }

@@ -19,23 +19,42 @@ const PROBES = fileURLToPath(new URL('../../../../impl/framework/probes.js', imp
 const ANY_PROBES = /[\\/]impl[\\/]framework[\\/]probes\.[jt]s$/;
 const PROBE_EXPORTS: Exports = { __esModule: true, ...probes };
 
-interface ThreadCache {
-  /** By file: the module and all that it imports, or `undefined` if one of them may have state. */
-  readonly graphs: Map<string, readonly string[] | undefined>;
-  readonly exports: Map<string, Exports>;
+/** By file: the module and all that it imports, or `undefined` if one of them may have state. */
+type Graphs = Map<string, readonly string[] | undefined>;
+
+/** The exports that stand-ins have replaced, each with a copy of its original values. */
+const originals = new Map<Exports, Exports>();
+
+/**
+ * Shared modules call each other through their exports. So stand-ins are assigned there, and behaviours with and without
+ * them run the same instances of all other modules.
+ */
+export function useStandIns(
+  standIns: Readonly<Record<string, string>>,
+  load: (file: string) => Exports,
+): void {
+  for (const [exports, original] of originals) Object.assign(exports, original);
+  // A stand-in may capture an original while it loads.
+  const pairs = Object.entries(standIns).map(([file, other]) => [load(file), load(other)] as const);
+  for (const [exports, standIn] of pairs) {
+    if (!originals.has(exports)) originals.set(exports, { ...exports });
+    for (const name of Object.keys(exports)) exports[name] = standIn[name] ?? exports[name];
+  }
 }
 
 /** One program's view of the shared modules. */
 export class StatelessModules {
   readonly #prefixes: readonly string[];
-  readonly #cache: ThreadCache;
+  readonly #graphs: Graphs;
+  readonly #exports: Map<string, Exports>;
   readonly #loaded = new Set<string>();
 
   /** Programs with other replacements of packages get other instances. */
   constructor(prefixes: readonly string[], replacements: object | undefined) {
     this.#prefixes = prefixes;
-    const key = `stateless ${JSON.stringify([prefixes, replacements])}`;
-    this.#cache = computeOnce(key, () => ({ graphs: new Map(), exports: new Map() }));
+    const key = JSON.stringify(replacements);
+    this.#graphs = computeOnce(`stateless graphs ${key} ${prefixes}`, () => new Map());
+    this.#exports = computeOnce(`stateless exports ${key}`, () => new Map());
   }
 
   /** True if this program would have loaded the module by now, if it had its own instances. */
@@ -47,7 +66,8 @@ export class StatelessModules {
   load(file: string, evaluate: () => Exports): Exports | undefined {
     if (file === PROBES || (ANY_PROBES.test(file) && isListed(file, this.#prefixes)))
       return PROBE_EXPORTS;
-    const { graphs, exports } = this.#cache;
+    const graphs = this.#graphs;
+    const exports = this.#exports;
     if (!graphs.has(file)) graphs.set(file, statelessGraphOf(file, this.#prefixes));
     const graph = graphs.get(file);
     if (graph === undefined) return undefined;

@@ -11,15 +11,40 @@ import { Random } from '../../../simulator/random.ts';
 import { builtIn, internalBinding } from '../core/seams.ts';
 import type { Phase, ProgramEvent, ProgramLoop, SimProgram } from '../core/simProgram.ts';
 
+/** While an immediate is deferred: the map with its `hasRef`. */
+const HOLDER = Symbol('holder');
+
 interface Immediate extends NodeJS.Immediate {
   _destroyed: boolean;
   _idleNext: Immediate | null;
   _idlePrev: Immediate | null;
+  [HOLDER]?: Map<Immediate, boolean> | undefined;
 }
 
-export const { immediateQueue } = builtIn<{
+export const {
+  immediateQueue,
+  Immediate: { prototype },
+} = builtIn<{
+  Immediate: { prototype: Immediate };
   immediateQueue: Record<'head' | 'tail', Immediate | null> & { append(item: Immediate): void };
 }>('internal/timers');
+
+// Own methods on a deferred immediate would change its shape, and slow down Node's code for all of them.
+const { ref, unref, hasRef } = prototype;
+const methods = {
+  ref(this: Immediate) {
+    return this[HOLDER]?.set(this, true) ? this : ref.call(this);
+  },
+  unref(this: Immediate) {
+    return this[HOLDER]?.set(this, false) ? this : unref.call(this);
+  },
+  hasRef(this: Immediate) {
+    const holder = this[HOLDER];
+    return holder ? !this._destroyed && holder.get(this) === true : hasRef.call(this);
+  },
+};
+for (const [name, value] of Object.entries(methods))
+  Object.defineProperty(prototype, name, { value });
 
 const { immediateInfo } = internalBinding<{ immediateInfo: Uint32Array }>('timers');
 const REF_COUNT_INDEX = 1;
@@ -177,21 +202,16 @@ export class EventLoop implements ProgramLoop {
 
   /** Unrefs the immediate, since Node's real loop would otherwise spin until it has run. */
   #hold(immediate: Immediate): void {
-    const setRef = (hasRef: boolean) => (): Immediate => {
-      this.#heldImmediates.set(immediate, hasRef);
-      return immediate;
-    };
-    setRef(immediate.hasRef())().unref();
-    const hasRef = (): boolean =>
-      !immediate._destroyed && this.#heldImmediates.get(immediate) === true;
-    Object.assign(immediate, { ref: setRef(true), unref: setRef(false), hasRef });
+    this.#heldImmediates.set(immediate, immediate.hasRef());
+    immediate.unref();
+    immediate[HOLDER] = this.#heldImmediates;
   }
 
   #release(): void {
     if (this.#checkEvent) this.#checkEvent.run = undefined;
     this.#checkEvent = undefined;
     for (const [immediate, hasRef] of this.#heldImmediates) {
-      for (const name of ['ref', 'unref', 'hasRef']) Reflect.deleteProperty(immediate, name);
+      immediate[HOLDER] = undefined;
       if (immediate._destroyed) continue;
       if (hasRef) immediate.ref();
       immediateQueue.append(immediate);

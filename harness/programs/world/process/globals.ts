@@ -33,7 +33,8 @@ export function switchTo(next: SimProgram | undefined): void {
   const { program } = running;
   if (program !== next) {
     if (program !== undefined) program.exitCode = process.exitCode;
-    process.exitCode = next?.exitCode;
+    // The setter is slow.
+    if (process.exitCode !== next?.exitCode) process.exitCode = next?.exitCode;
   }
   running.program = undefined;
   // This project's own programs patch nothing.

@@ -1,7 +1,7 @@
 /** # The operator's control of clients. Each runs on a machine of its own, with keys of its own. */
 import type { Shell } from '../../../programs/world/shell.ts';
 import { HOME } from '../../../programs/worldMessages.ts';
-import { commandFor } from './command.ts';
+import { commandOf } from '../../cluster/scripts/script.ts';
 import { type Activity, CONNECTED, type Workload } from './workload.ts';
 
 export const KEYS_PER_CLIENT = 1_000;
@@ -52,7 +52,7 @@ export class Clients {
     };
     if (cutFrom) this.#updateServiceFile(client);
     if (cutFrom && !isCutLater) await this.cut(client, cutFrom);
-    this.#shell.start(client.name, commandFor(this.#script, [JSON.stringify(workload)]));
+    this.#shell.start(client.name, commandOf(this.#script, [JSON.stringify(workload)]));
     await this.#shell.waitForLine(client.name, new RegExp(`^${CONNECTED}$`));
     return client;
   }

@@ -12,9 +12,8 @@ import {
   serverNames,
   serviceFile,
 } from '../../cluster/deployments.ts';
-import { checkExitCode, httpGet } from '../../cluster/scripts/script.ts';
+import { checkExitCode, commandOf, httpGet } from '../../cluster/scripts/script.ts';
 import { type AvailabilityScenario, bytesPerMs, optionsOf, type Setup } from '../scenario.ts';
-import { commandFor } from './command.ts';
 
 const POLL_MS = 100;
 
@@ -75,7 +74,7 @@ export class Cluster {
   async start(name: string): Promise<void> {
     const args = [...(this.#members.get(name) ?? []), ...this.#options];
     this.scaleBandwidth(1, [name]);
-    this.#shell.start(name, commandFor(this.#cli, [this.served.server, ...args]));
+    this.#shell.start(name, commandOf(this.#cli, [this.served.server, ...args]));
     await this.#shell.waitForLine(name, /\[\[READY]]/);
   }
 
@@ -131,7 +130,7 @@ export class Cluster {
   async administer(command: readonly string[], ...args: readonly string[]): Promise<void> {
     const key = `key=${keyFile(this.served, 'Main', 'admin1')}`;
     const words = [...command, this.file, ...args, key];
-    checkExitCode(await this.#shell.run(this.#shell.name, commandFor(this.#cli, words)));
+    checkExitCode(await this.#shell.run(this.#shell.name, commandOf(this.#cli, words)));
   }
 
   /** Runs `rsl-admin add` or `replace` for the spare machine, and starts the server as that command says. */

@@ -69,7 +69,7 @@ export const shuffled = <Item>(items: Iterable<Item>): Item[] =>
     .sort(([a], [b]) => a - b)
     .map(([, item]) => item);
 
-export const commandOf = (file: string, args: readonly string[]): ProgramCommand => ({
+export const commandOf = (file: string, args: readonly string[] = []): ProgramCommand => ({
   file,
   args,
   env: {},

@@ -7,8 +7,11 @@
 import * as transient from '../../../../impl/identity/transientIdentity.ts';
 import * as handshake from '../../../../impl/network/connection/handshake.ts';
 
-export const createHandshake: typeof handshake.createHandshake = (_, ...rest) =>
-  handshake.createHandshake({ useSsl: false }, ...rest);
+// The world replaces the exports themselves.
+const real = { ...handshake, ...transient };
 
-export const transientIdentity: typeof transient.transientIdentity = () =>
-  transient.transientIdentity({ useSsl: false });
+export const createHandshake: typeof real.createHandshake = (_, ...rest) =>
+  real.createHandshake({ useSsl: false }, ...rest);
+
+export const transientIdentity: typeof real.transientIdentity = () =>
+  real.transientIdentity({ useSsl: false });
