@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
 import { isSupply } from './stateTransfer.ts';
+import { priorityOf } from './traffic.ts';
 
 /** The size of a decision with one increment. */
 const SIZE = CATCH_UP_COST.decision + CATCH_UP_COST.request + 8;
@@ -62,6 +63,41 @@ test.for([
   write(160);
   cluster.advance(200);
   expect(cluster.hosts.slice(0, 2).map(({ catchUp }) => catchUp.log.length)).toEqual([10, 10]);
+});
+
+test('a snapshot is cancelled once the replica has caught up, but not by an old proposal', () => {
+  const cluster = new PartitionedReplicas(3, { maxCatchUpBytes: 0 });
+  const missed = [];
+  cluster.isLost = (packet) => packet.dst === cluster.ids[2] && missed.push(packet) > 0;
+  for (let count = 0; count < 3; count++) cluster.write(0);
+  cluster.advance(300);
+  cluster.isLost = () => false;
+  const replica = cluster.hosts[2];
+  const cancelledAt = [];
+  replica.flow.dropChunked = () => cancelledAt.push(replica.executor.operationsComplete);
+  // Heartbeats overtake proposals.
+  const isUrgent = ({ bytes }) => Number(priorityOf(bytes) === 'urgent');
+  for (const { src, dst, bytes } of missed.toSorted((a, b) => isUrgent(b) - isUrgent(a))) {
+    cluster.post(src, dst, bytes);
+    cluster.settle([2]);
+  }
+  expect(cancelledAt).toEqual([3]);
+});
+
+test('a replica that has requested a snapshot awaits it, instead of requesting decisions too', () => {
+  const cluster = new PartitionedReplicas(3, { maxCatchUpBytes: 0, maxLogLength: 2 });
+  cluster.write(0);
+  cluster.isolate(2);
+  for (let count = 0; count < 20; count++) cluster.write(0);
+  cluster.isLost = ({ bytes }) => isSupply(bytes);
+  while (cluster.count('supplyState') === 0) cluster.advance(10);
+  // Data in transit and a gap in the proposals are a reason to request decisions.
+  cluster.hosts[2].flow.transferOf = () => ({ isSending: true, isReceiving: false, bytes: 0 });
+  cluster.write(0);
+  cluster.advance(900);
+  expect(cluster.count('supplyState')).toBe(1);
+  cluster.advance(200);
+  expect([cluster.count('requestDecisions'), cluster.count('supplyState')]).toEqual([1, 2]);
 });
 
 test('a follower that counts votes itself, but receives too few, fetches the decision', () => {

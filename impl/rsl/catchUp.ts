@@ -18,7 +18,7 @@ import { BATCH, type Batch, type Request } from './batch.ts';
 import type { Links } from './links.ts';
 import { type Ballot, type Decision, type Message, marshal } from './messages.ts';
 import type { Parameters } from './parameters.ts';
-import { PERIODS_BETWEEN_STATES, type Retry } from './retry.ts';
+import { answerDeadline, type Retry } from './retry.ts';
 import type { RoleContext } from './roleContext.ts';
 import type { Transfers } from './transfers.ts';
 
@@ -319,13 +319,12 @@ function lagsTooFarToForward(r: CatchUpContext): boolean {
 const POLLS_PER_PERIOD = 4;
 
 export function requestDecisions(r: CatchUpContext, io: Io, now: number): string {
-  const { retryPeriod, heartbeatPeriod } = r.constants.parameters;
+  const { heartbeatPeriod } = r.constants.parameters;
   const source = bestSource(r) ?? -1;
   // A neighbour that is ahead will answer, maybe with a snapshot. Another one answers only if it has executed more.
-  const waitMs = isAhead(r, source)
-    ? PERIODS_BETWEEN_STATES * retryPeriod
-    : Math.ceil(heartbeatPeriod / POLLS_PER_PERIOD);
-  r.catchUp.notBefore = now + waitMs + r.links.roundTripMs;
+  r.catchUp.notBefore = isAhead(r, source)
+    ? answerDeadline(r, now)
+    : now + Math.ceil(heartbeatPeriod / POLLS_PER_PERIOD) + r.links.roundTripMs;
   const operation = r.executor.operationsComplete + 1;
   const request = marshal({ type: 'appStateRequest', ballot: r.election.view, operation });
   io.send(r.membership.replicas[source] ?? '', request);

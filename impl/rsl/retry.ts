@@ -111,7 +111,7 @@ interface RetryContext extends RoleContext {
   readonly learner: Learner;
   readonly links: Links;
   readonly transfers: Transfers;
-  readonly catchUp: { readonly supplier: number | undefined };
+  readonly catchUp: { readonly supplier: number | undefined; notBefore: number };
   readonly flow: FlowControl;
 }
 
@@ -247,6 +247,12 @@ function repeat2a(r: RetryContext, io: Io): string {
   return 'repeat2a';
 }
 
+/** When a replica that is ahead should have begun to answer a request for its state. */
+export const answerDeadline = (
+  { constants, links }: Pick<RetryContext, 'constants' | 'links'>,
+  now: number,
+): number => now + PERIODS_BETWEEN_STATES * constants.parameters.retryPeriod + links.roundTripMs;
+
 /**
  * Prefers, in this order: replicas with a lower `requestsVersion`, the last snapshot's sender (which can continue with
  * decisions), replicas that are ahead, and those that are alive.
@@ -275,6 +281,10 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   const source = state.nextStateSource(now, candidates, leader);
   const operation = executor.operationsComplete + 1;
   const msg = marshal({ type: 'appStateRequest', ballot: election.view, operation });
-  if (source !== undefined) io.send(source, msg);
+  if (source === undefined) return 'requestSnapshot';
+  io.send(source, msg);
+  // A request for decisions could go to another replica meanwhile, whose snapshot would replace this one.
+  const willAnswer = isAhead(r, indexOf(source)) && state.isAlive(indexOf(source), now);
+  if (willAnswer) r.catchUp.notBefore = answerDeadline(r, now);
   return 'requestSnapshot';
 }
