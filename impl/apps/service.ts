@@ -7,6 +7,7 @@
  *
  * Follows Services/RSL/AppStateMachine.s.dfy of IronFleet and the Service class of its servers.
  */
+import type { RepeatFinder } from '../framework/repeats.ts';
 
 /**
  * An instance of a replicated state machine. It must be deterministic: no clock, no random numbers, and no input other
@@ -52,6 +53,8 @@ export interface Service {
   reads?(request: Uint8Array): boolean;
   /** @internal About the bytes that the reply to a request would need now; see `impl/network/flow/replyPacer.ts`. */
   estimateReply?(request: Uint8Array): number;
+  /** @internal Returns a finder for the chunks of a `snapshot` that begins now; see `impl/framework/repeats.ts`. */
+  repeatFinder?(): RepeatFinder;
   /** The bytes of the `limitedTo` budget in use. Servers report it, and warn when the state is nearly full. */
   readonly usedBytes?: number;
   /** The number of requests rejected so far for exceeding the budget. Servers report it to operators. */

@@ -11,6 +11,7 @@ import {
   joinChunks,
 } from './chunkedTransfer.ts';
 import type { ChunkedMessage } from './io.ts';
+import { array, marshal, u64 } from './marshal.ts';
 
 const decode = (frame: Uint8Array): ChunkFrame => {
   expect(isChunkFrame(frame)).toBe(true);
@@ -124,6 +125,24 @@ describe('a chunked message', () => {
     expect(answer('b', chunk(3n, 0))).toEqual(['confirm', 1]);
     expect(answer('b', encodeChunk('cancel', 3n, 0))).toBeUndefined();
     expect(receiver.isReceiving).toBe(false);
+  });
+
+  test.for([
+    ['are valid', 'confirm', [50, 0, 50], [100, 10, 32]],
+    ['overlap', 'cancel', [50, 0, 50], [99, 10, 32]],
+    ['refer to later bytes', 'cancel', [50, 1, 50]],
+    ['follow bytes that have not arrived', 'cancel', [51, 0, 50]],
+    ['are too short', 'cancel', [50, 0, 31]],
+    ['make it too long', 'cancel', [50, 0, 50], [100, 0, 51]],
+    ['are malformed', 'cancel', [50, 0]],
+  ])('with repeats that %s gets the reply %s', ([, kind, ...repeats]) => {
+    const receiver = new ChunkReceiver(150);
+    const list = Buffer.from(marshal(array(u64), repeats.flat()));
+    list.writeBigUInt64BE(BigInt(repeats.length));
+    receiver.receive('a', decode(encodeChunk('chunk', 1n, 0, [new Uint8Array(50)])));
+    const reply = receiver.receive('a', decode(encodeChunk('repeats', 1n, 1, [list])));
+    expect([decode(reply).kind, receiver.isReceiving]).toEqual([kind, kind === 'confirm']);
+    receiver.discard();
   });
 
   test('is prepared incrementally before delivery, unless it is discarded', async () => {

@@ -6,6 +6,7 @@
  * runs in production, in a campaign and under a recorder.
  */
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import type { RepeatFinder } from './repeats.ts';
 
 /** An incoming packet. The transport authenticates `src`; `bytes` is untrusted. */
 export interface ReceivedPacket {
@@ -25,6 +26,8 @@ export interface ChunkedMessage {
    * if the message cannot be sent after all.
    */
   header(): Uint8Array | undefined;
+  /** Finds the bytes that need not be sent twice. If it is used, it is called with each chunk right after that is pulled. */
+  readonly findRepeats?: RepeatFinder;
 }
 
 /** All input and output of a host. One step uses it in the order receive, then clock, then send. */

@@ -10,6 +10,7 @@ import type { Service } from '../apps/service.ts';
 import { deserializeInSteps, snapshotOf } from '../apps/snapshots.ts';
 import { sendChunked } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io } from '../framework/io.ts';
+import type { RepeatFinder } from '../framework/repeats.ts';
 import { isBelow } from './ballot.ts';
 import type { MemberConfiguration } from './configuration.ts';
 import type { ExecutorContext } from './executor.ts';
@@ -114,6 +115,7 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
   #appBytes = 0;
   #bytes = SUPPLY_HEADER;
   #isTooLarge = false;
+  readonly findRepeats: RepeatFinder;
 
   constructor(r: StateTransferContext) {
     const { app, operationsComplete: operation, maxBallotReflected: ballot } = r.executor;
@@ -127,6 +129,8 @@ class ChunkedSnapshot implements ChunkedMessage, Iterator<Uint8Array> {
     this.#catchTooLarge(() => {
       this.#app = snapshotOf(app);
     });
+    const findInApp = app.repeatFinder?.();
+    this.findRepeats = (chunk) => (this.#app && findInApp?.(chunk)) ?? [];
   }
 
   get chunks(): Iterator<Uint8Array> {

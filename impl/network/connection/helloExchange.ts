@@ -177,6 +177,7 @@ export class HelloExchange {
     const capabilities = {
       takesPieces: true,
       takesLong: true,
+      takesRepeats: true,
       takesChosen: true,
       takesQuestions: true,
       messages: this.#messages,

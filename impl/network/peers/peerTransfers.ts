@@ -32,6 +32,7 @@ export class PeerTransfers implements LongMessages {
   acceptsChunks = false;
   /** True if it accepts any long message in chunks. */
   takesLong = false;
+  #takesRepeats = false;
   readonly #endPoint: EndPoint;
   readonly #context: TransferContext;
   readonly #chunkSender: ChunkSender;
@@ -58,15 +59,16 @@ export class PeerTransfers implements LongMessages {
     return this.#longSender.isBusy;
   }
 
-  onHello({ takesPieces: acceptsChunks, takesLong }: Hello): void {
+  onHello({ takesPieces: acceptsChunks, takesLong, takesRepeats }: Hello): void {
     this.acceptsChunks = acceptsChunks === true;
     this.takesLong = takesLong === true;
+    this.#takesRepeats = takesRepeats === true;
   }
 
   /** Sends a chunked message, or drops it if another is in flight. */
   send(begin: () => ChunkedMessage): void {
     if (this.#chunkSender.isBusy) this.#context.counters.droppedQueueFull++;
-    else this.#chunkSender.send(begin());
+    else this.#chunkSender.send(begin(), this.#takesRepeats);
   }
 
   /** Bytes of long messages behind the one in flight. */

@@ -53,6 +53,8 @@ export interface Hello extends TrackingTerms {
   readonly takesPieces?: boolean | undefined;
   /** The server accepts any long message in chunks; see `impl/network/flow/longMessage.ts`. */
   readonly takesLong?: boolean | undefined;
+  /** The server restores the repeats that a chunked message omits; see `impl/framework/repeats.ts`. */
+  readonly takesRepeats?: boolean | undefined;
   /** The server answers liveness probes from other servers; see `impl/network/peers/failureDetector.ts`. */
   readonly takesQuestions?: boolean | undefined;
   /** The server's replica accepts read requests; see `impl/rsl/reads.ts`. */
@@ -210,6 +212,7 @@ export const helloSchema = z.object({
   longestRequest: z.int().min(0).optional().catch(undefined),
   takesPieces: z.boolean().optional().catch(undefined),
   takesLong: z.boolean().optional().catch(undefined),
+  takesRepeats: z.boolean().optional().catch(undefined),
   takesQuestions: z.boolean().optional().catch(undefined),
   takesReads: z.boolean().optional().catch(undefined),
   takesAsks: z.boolean().optional().catch(undefined),

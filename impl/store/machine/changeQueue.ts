@@ -32,6 +32,14 @@ const RECORD = oneOf({ change: { number: RECORDS.change.number, fields: { change
 export const decodeChange = (record: Uint8Array): ChangeMessage | undefined =>
   decode(RECORD, record)?.change;
 
+/** If the record at `start` is a change that sets a value, returns the offset of its key's length. */
+export function keyFieldOfSet(records: Uint8Array, start: number): number | undefined {
+  const isSet =
+    readInt32(records, start + OFFSETS.recordType) === RECORDS.change.number
+    && readInt32(records, start + OFFSETS.type) === CHANGES.set.number;
+  return isSet ? start + OFFSETS.keyLength : undefined;
+}
+
 /** Changes with consecutive revisions. */
 class ChangeSegment {
   readonly buffer: Buffer;

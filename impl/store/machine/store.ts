@@ -50,6 +50,8 @@ import {
 } from './storeMessages.ts';
 import { execute, range, transact } from './storeOperations.ts';
 import type { StoreQueues } from './storeQueues.ts';
+import type { RepeatFinder } from '../../framework/repeats.ts';
+import { repeatFinder } from './storeRepeats.ts';
 import { checksumInSteps, SnapshotLoader, serialize, snapshot } from './storeSnapshot.ts';
 import type { StoreTime } from './storeTime.ts';
 import { StoreUsers } from './storeUsers.ts';
@@ -130,6 +132,10 @@ export class StoreStateMachine implements Service {
 
   snapshot(): Iterator<Uint8Array> {
     return snapshot(this, this.#keyspace);
+  }
+
+  repeatFinder(): RepeatFinder {
+    return repeatFinder(this.changes.snapshot());
   }
 
   checksumInSteps(): Generator<void, number> {

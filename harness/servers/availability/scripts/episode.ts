@@ -16,7 +16,7 @@ export interface EpisodeContext {
   /** The clients that run throughout. The hash table has no locks. */
   readonly prober: RunningClient;
   readonly holder: RunningClient | undefined;
-  /** The total size of the values that have been written. */
+  /** The total size of the values that have been written. A snapshot may send each of them once. */
   storedBytes: number;
 }
 
@@ -31,9 +31,6 @@ export async function observeCalm({ reporter }: EpisodeContext): Promise<void> {
   reporter.report({ type: 'calm', durationMs: CALM_MS });
   await sleep(CALM_MS + AFTER_CALM_MS);
 }
-
-/** A snapshot has each value twice: under its key, and among the latest changes, which watches read. */
-export const snapshotBytes = ({ storedBytes }: EpisodeContext): number => 2 * storedBytes;
 
 export const totalOf = (sizes: readonly number[]): number =>
   sizes.reduce((sum, bytes) => sum + bytes, 0);

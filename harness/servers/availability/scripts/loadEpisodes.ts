@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RECOVERY_MS } from '../requirements.ts';
 import type { EpisodeOf } from '../scenario.ts';
-import { type EpisodeContext, SMALL_CALLS, snapshotBytes, totalOf } from './episode.ts';
+import { type EpisodeContext, SMALL_CALLS, totalOf } from './episode.ts';
 
 const SLOW_FOLLOWER_FACTOR = 1 / 8;
 
@@ -30,7 +30,7 @@ export async function burst(context: EpisodeContext, episode: EpisodeOf<'burst'>
     if ((await cluster.metric(name, 'operation')) < operation) reporter.meet('slowFollower');
     cluster.scaleBandwidth(1, slow);
     // It may need a snapshot by now.
-    await reporter.task(`wait for ${name}`, () => cluster.settle(), snapshotBytes(context));
+    await reporter.task(`wait for ${name}`, () => cluster.settle(), context.storedBytes);
   }
 }
 

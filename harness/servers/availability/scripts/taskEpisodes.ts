@@ -4,7 +4,7 @@ import { PAUSE_MS, RECOVERY_MS } from '../requirements.ts';
 import type { EpisodeOf } from '../scenario.ts';
 import { KEYS_PER_CLIENT } from './clients.ts';
 import { until } from './cluster.ts';
-import { type EpisodeContext, preload, SMALL_CALLS, snapshotBytes, totalOf } from './episode.ts';
+import { type EpisodeContext, preload, SMALL_CALLS, totalOf } from './episode.ts';
 import type { Activity } from './workload.ts';
 
 const WEB_SERVER: Activity = { type: 'independent', gapMs: 100 };
@@ -34,7 +34,7 @@ export async function restart(
   const writer = await clients.start(WEB_SERVER);
   shell.makeAddressStale(follower, staleMs);
   const resolvable = sleep(staleMs > 0 ? staleMs + RECOVERY_MS : 0);
-  await startUntilReady(context, follower, snapshotBytes(context));
+  await startUntilReady(context, follower, context.storedBytes);
   const reached = await cluster.metric(follower, 'operation');
   if (reached < operation)
     reporter.violate('ready', `${follower} is ready at operation ${reached} of ${operation}.`);
@@ -75,7 +75,7 @@ export async function failover(
   await preload(context, episode.sizes);
   const operation = await cluster.metric(leader, 'operation');
   // The transfer may begin again, from another server.
-  const started = startUntilReady(context, follower, 2 * snapshotBytes(context));
+  const started = startUntilReady(context, follower, 2 * context.storedBytes);
   await sleep(CATCHING_UP_MS);
   if ((await cluster.metric(follower, 'operation')) < operation) reporter.meet('behind');
   // The operator has not waited for `/readyz`, so this is a failure and no routine restart.
@@ -95,7 +95,7 @@ export async function members(
   const old = episode.removesLeader ? leader : follower;
   await preload(context, episode.sizes);
   const writer = await clients.start(WEB_SERVER);
-  const bytes = snapshotBytes(context);
+  const bytes = context.storedBytes;
   reporter.report({ type: 'elections', candidates: 'leader' });
   const change = (text: string, work: () => Promise<void>, copiedBytes = 0) => {
     reporter.report({ type: 'change', isOver: false });
