@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import { wireTypeOf } from './messages.ts';
 import { isSupply } from './stateTransfer.ts';
 import { priorityOf } from './traffic.ts';
 
@@ -98,6 +99,34 @@ test('a replica that has requested a snapshot awaits it, instead of requesting d
   expect(cluster.count('supplyState')).toBe(1);
   cluster.advance(200);
   expect([cluster.count('requestDecisions'), cluster.count('supplyState')]).toEqual([1, 2]);
+});
+
+test('while decisions arrive from one replica, they are not requested from a better source', () => {
+  const cluster = new PartitionedReplicas(5, { maxLogLength: 2 });
+  cluster.write(0);
+  cluster.isolate(4);
+  for (let count = 0; count < 20; count++) cluster.write(0);
+  let sender;
+  cluster.isLost = ({ src, bytes }) => {
+    if (wireTypeOf(bytes) === 'decisions') sender ??= src;
+    return wireTypeOf(bytes) === 'decisions';
+  };
+  const replica = cluster.hosts[4];
+  const { flow } = replica;
+  const arrival = { isSending: false, isReceiving: true, bytes: 0 };
+  Object.assign(replica, {
+    flow: { ...flow, transferOf: (other) => (other === sender ? arrival : undefined) },
+  });
+  while (sender === undefined) cluster.advance(10);
+  // The sender falls behind the others.
+  const { isLost } = cluster;
+  cluster.isLost = (packet) =>
+    isLost(packet) || (packet.dst === sender && priorityOf(packet.bytes) === 'ordered');
+  cluster.write(0);
+  cluster.advance(3_000);
+  expect(cluster.count('requestDecisions', 4)).toBe(0);
+  cluster.advance(9_000);
+  expect(cluster.count('requestDecisions', 4)).toBeGreaterThan(0);
 });
 
 test('a follower that counts votes itself, but receives too few, fetches the decision', () => {

@@ -55,6 +55,8 @@ export class CatchUp {
   isFetching = false;
   /** The local time before which no further decisions are requested. */
   notBefore = Number.NEGATIVE_INFINITY;
+  /** The index of the replica whose answer `notBefore` waits for. */
+  awaited = -1;
   /** The highest operation whose proposal has arrived at a durable replica. It may still wait for the disk. */
   highestLogged = -1;
   /** After a snapshot was sent, the log has a higher size limit until this many more bytes are executed. */
@@ -273,7 +275,8 @@ export function fetchTime(r: CatchUpContext): number {
   if (needsSnapshot || flow.isReceivingLong || r.retry.isSnapshotPending) {
     return Number.POSITIVE_INFINITY;
   }
-  const mayBeArriving = r.transfers.of(source).isReceiving;
+  // The best source changes with every heartbeat, and each would send the same decisions.
+  const mayBeArriving = [source, catchUp.awaited].some((each) => r.transfers.of(each).isReceiving);
   return (
     catchUp.notBefore + (mayBeArriving ? ARRIVAL_PERIODS * r.constants.parameters.retryPeriod : 0)
   );
@@ -296,7 +299,7 @@ function lacksVoters({
   return !membership.isQuorum(next, new Set([...voters].filter((voter) => links.works(voter))));
 }
 
-/** While data arrives from the source, a request to it is repeated only after this many retry periods. */
+/** While data arrives from the source, a request is repeated only after this many retry periods. */
 const ARRIVAL_PERIODS = 100;
 
 /** Proposals arrive in order, so a gap is a loss. It is left to retries, unless they wait for data in transit. */
@@ -322,6 +325,7 @@ export function requestDecisions(r: CatchUpContext, io: Io, now: number): string
   const { heartbeatPeriod } = r.constants.parameters;
   const source = bestSource(r) ?? -1;
   // A neighbour that is ahead will answer, maybe with a snapshot. Another one answers only if it has executed more.
+  r.catchUp.awaited = source;
   r.catchUp.notBefore = isAhead(r, source)
     ? answerDeadline(r, now)
     : now + Math.ceil(heartbeatPeriod / POLLS_PER_PERIOD) + r.links.roundTripMs;

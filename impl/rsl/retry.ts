@@ -111,7 +111,7 @@ interface RetryContext extends RoleContext {
   readonly learner: Learner;
   readonly links: Links;
   readonly transfers: Transfers;
-  readonly catchUp: { readonly supplier: number | undefined; notBefore: number };
+  readonly catchUp: { readonly supplier: number | undefined; notBefore: number; awaited: number };
   readonly flow: FlowControl;
 }
 
@@ -284,7 +284,9 @@ function requestSnapshot(r: RetryContext, io: Io, now: number): string {
   if (source === undefined) return 'requestSnapshot';
   io.send(source, msg);
   // A request for decisions could go to another replica meanwhile, whose snapshot would replace this one.
-  const willAnswer = isAhead(r, indexOf(source)) && state.isAlive(indexOf(source), now);
-  if (willAnswer) r.catchUp.notBefore = answerDeadline(r, now);
+  if (isAhead(r, indexOf(source)) && state.isAlive(indexOf(source), now)) {
+    r.catchUp.awaited = indexOf(source);
+    r.catchUp.notBefore = answerDeadline(r, now);
+  }
   return 'requestSnapshot';
 }
