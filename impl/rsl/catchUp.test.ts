@@ -106,7 +106,7 @@ test('while decisions arrive from one replica, they are not requested from a bet
   cluster.write(0);
   cluster.isolate(4);
   for (let count = 0; count < 20; count++) cluster.write(0);
-  let sender;
+  let sender: string | undefined;
   cluster.isLost = ({ src, bytes }) => {
     if (wireTypeOf(bytes) === 'decisions') sender ??= src;
     return wireTypeOf(bytes) === 'decisions';

@@ -25,6 +25,7 @@ import { type ByteString, bufferOf, type StoredValue } from '../../apps/fields.t
 import type { IncomingMessage } from '../../apps/messages.ts';
 import type { Service, ServiceClass } from '../../apps/service.ts';
 import { Limit, Probe, Tap } from '../../framework/probes.ts';
+import type { RepeatFinder } from '../../framework/repeats.ts';
 import { INVALID, Keyspace, NOT_FOUND, STORED } from './keyspace.ts';
 import {
   CHANGED_VALUE_BYTES,
@@ -50,7 +51,6 @@ import {
 } from './storeMessages.ts';
 import { execute, range, transact } from './storeOperations.ts';
 import type { StoreQueues } from './storeQueues.ts';
-import type { RepeatFinder } from '../../framework/repeats.ts';
 import { repeatFinder } from './storeRepeats.ts';
 import { checksumInSteps, SnapshotLoader, serialize, snapshot } from './storeSnapshot.ts';
 import type { StoreTime } from './storeTime.ts';
