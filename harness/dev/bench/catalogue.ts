@@ -1,6 +1,7 @@
 /** # All benchmarks, and the page that shows them */
 
 import { type Benchmark, FULL, type Page } from './benchmark.ts';
+import { PLANTED_BUGS } from './bugs.ts';
 import { BURST } from './burst.ts';
 import { CAMPAIGNS } from './campaigns.ts';
 import { COMMANDS } from './commands.ts';
@@ -80,7 +81,16 @@ export const RESULT_PAGE: Page = {
     },
     {
       heading: 'Checks',
-      benchmarks: [COMMANDS, CAMPAIGNS, DEEP_BUGS, PROGRAMS, EXPLORER, HISTORIES, TRACES],
+      benchmarks: [
+        COMMANDS,
+        CAMPAIGNS,
+        PLANTED_BUGS,
+        DEEP_BUGS,
+        PROGRAMS,
+        EXPLORER,
+        HISTORIES,
+        TRACES,
+      ],
     },
   ],
 };

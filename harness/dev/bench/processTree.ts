@@ -24,7 +24,7 @@ export function processTree(pid = String(process.pid)): readonly string[] {
   return [pid, ...children.flatMap((child) => processTree(child))];
 }
 
-function sumStatFields(numbers: readonly number[], pids = processTree()): number {
+function sumStatFields(numbers: readonly number[], pids: readonly string[]): number {
   return pids
     .flatMap((pid) =>
       unlessExited(() => {
@@ -37,8 +37,9 @@ function sumStatFields(numbers: readonly number[], pids = processTree()): number
 }
 
 /** Includes descendants that have exited. */
-export const treeCpuSeconds = (): number =>
-  sumStatFields([STAT.utime, STAT.stime, STAT.cutime, STAT.cstime]) / TICKS_PER_SECOND;
+export const treeCpuSeconds = (root?: string): number =>
+  sumStatFields([STAT.utime, STAT.stime, STAT.cutime, STAT.cstime], processTree(root))
+  / TICKS_PER_SECOND;
 
 /** Counts only the children of this process that have exited. */
 export function exitedChildrenCpuSeconds(): number {
