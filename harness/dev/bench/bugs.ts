@@ -106,7 +106,7 @@ class BuildCopy {
   /** A campaign writes its failure file before it shrinks the counterexample. */
   async secondsToViolation(campaign: string, seed: number): Promise<number> {
     const failureFile = join(newFolder(), 'failure.json');
-    const args = `campaign ${campaign} --jobs 1 --seed ${seed} --failure-file`.split(' ');
+    const args = `campaign ${campaign} --json --jobs 1 --seed ${seed} --failure-file`.split(' ');
     const child = spawn(process.execPath, [cliOf(this.#folder), ...args, failureFile], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });

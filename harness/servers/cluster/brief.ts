@@ -43,6 +43,9 @@ const TASKS: readonly OperatorTask[] = [
 /** After each power cut a server waits 10 s for its lease, so only this share of the scenarios has any. */
 const POWER_CUT_SHARE = 0.1;
 
+/** Only a power cut after a backup or an export shows whether its files were flushed. */
+const CUT_AFTER_TASK_SHARE = 0.6;
+
 /** A connection counts as silent after 2.5 s, and as dead after 4.5 s. */
 const SILENCES_MS = [3_000, 3_500, 5_200];
 
@@ -76,6 +79,8 @@ export function randomBriefScenario(
   if (random.happens(0.25)) scenario = withSilence(random, scenario, kinds);
   scenario = withAudit(random, withSlowTasks(random, scenario, kinds));
   scenario = completeScenario(random, served, scenario, kinds);
+  if (chosenTasks === undefined && allKinds.includes('powerCut'))
+    scenario = withPowerCutAfterTask(random, scenario);
   return { ...scenario, faults: scenario.faults.filter(({ at }) => at >= FAULTS_FROM_MS) };
 }
 
@@ -90,6 +95,12 @@ function withFewClients(random: Random, base: ServerScenario): ServerScenario {
     ({ client, ttl }) => kept.includes(client) && (isTimed || ttl === undefined),
   );
   return { ...base, calls };
+}
+
+function withPowerCutAfterTask(random: Random, base: ServerScenario): ServerScenario {
+  const writesFiles = base.calls.some(({ op }) => op === 'backups' || op === 'transfer');
+  if (!writesFiles || !random.happens(CUT_AFTER_TASK_SHARE)) return base;
+  return { ...base, setup: { ...base.setup, cutsPower: true } };
 }
 
 /** Adds a fault that outlasts the timeouts of connections. */

@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { emptyOutcome, endOf } from '../behaviour/outcome.ts';
+import { runBatch } from '../batch.ts';
+import { runCampaign } from '../campaign.ts';
+import { requestFor } from '../phases/request.ts';
+import { rank } from './ranking.ts';
+import fc from 'fast-check';
+
+test('new features come first, unless they cost too much', () => {
+  const profileOf = (item) => ({ features: new Set(item), cost: item.includes('x') ? 9 : 1 });
+  const items = ['a', 'wxyz', 'abc', 'ab', 'de'];
+  expect(rank(items, profileOf, 9)).toEqual(['abc', 'de', 'ab', 'wxyz', 'a']);
+  expect(rank(items, profileOf, 2)).toEqual(['abc', 'de']);
+});
+
+/** Returns the costs of a campaign's behaviours, in the order in which they ran. */
+async function costsOf(runs, isRanked) {
+  const costs: number[] = [];
+  const service = {
+    name: 'toy',
+    optionErrors: () => [],
+    shapes: () => fc.integer({ min: 1 }).map((config) => ({ config, plan: { seed: 1 } })),
+    profileOf: isRanked ? ({ config }) => ({ features: new Set('a'), cost: config }) : undefined,
+    behaviours: (config) => ({
+      never: [],
+      run() {
+        costs.push(config);
+        return emptyOutcome(endOf(undefined));
+      },
+    }),
+  };
+  const runnerFor = () => ({
+    atOnce: 1,
+    progress: () => ({}),
+    close: async () => {},
+    run: async (job) => runBatch(service, job),
+  });
+  await runCampaign(requestFor(service, {}, { seed: 1, runs }), { runnerFor });
+  return costs;
+}
+
+test.each([
+  [150, 100],
+  [350, 200],
+])('a campaign of %d behaviours only changes the order of the first %d', async (runs, count) => {
+  const plain = await costsOf(runs, false);
+  const cheapestFirst = plain.slice(0, count).sort((a, b) => a - b);
+  expect(plain).toHaveLength(runs);
+  expect(await costsOf(runs, true)).toEqual([...cheapestFirst, ...plain.slice(count)]);
+});
