@@ -13,13 +13,14 @@ test('new features come first, unless they cost too much', () => {
   expect(rank(items, profileOf, 2)).toEqual(['abc', 'de']);
 });
 
-/** Returns the costs of a campaign's behaviours, in the order in which they ran. */
-async function costsOf(runs, isRanked) {
+/** Returns the costs of a campaign's behaviours, in the order of their first runs. */
+async function costsOf(runs, batch, isRanked) {
   const costs: number[] = [];
   const service = {
     name: 'toy',
     optionErrors: () => [],
-    shapes: () => fc.integer({ min: 1 }).map((config) => ({ config, plan: { seed: 1 } })),
+    shapes: () =>
+      fc.noBias(fc.integer({ min: 1 })).map((config) => ({ config, plan: { seed: 1 } })),
     profileOf: isRanked ? ({ config }) => ({ features: new Set('a'), cost: config }) : undefined,
     behaviours: (config) => ({
       never: [],
@@ -35,16 +36,16 @@ async function costsOf(runs, isRanked) {
     close: async () => {},
     run: async (job) => runBatch(service, job),
   });
-  await runCampaign(requestFor(service, {}, { seed: 1, runs }), { runnerFor });
-  return costs;
+  await runCampaign({ ...requestFor(service, {}, { seed: 1, runs }), batch }, { runnerFor });
+  return [...new Set(costs)];
 }
 
 test.each([
-  [150, 100],
-  [350, 200],
-])('a campaign of %d behaviours only changes the order of the first %d', async (runs, count) => {
-  const plain = await costsOf(runs, false);
+  [25, 10, 20],
+  [170, 50, 150],
+])('of %d behaviours in batches of %d, the first %d are reordered', async (runs, batch, count) => {
+  const plain = await costsOf(runs, batch, false);
   const cheapestFirst = plain.slice(0, count).sort((a, b) => a - b);
   expect(plain).toHaveLength(runs);
-  expect(await costsOf(runs, true)).toEqual([...cheapestFirst, ...plain.slice(count)]);
+  expect(await costsOf(runs, batch, true)).toEqual([...cheapestFirst, ...plain.slice(count)]);
 });

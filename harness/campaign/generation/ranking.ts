@@ -12,10 +12,13 @@ export interface TestCaseProfile {
 }
 
 /** The number of test cases that are ranked. More would delay the first behaviour. */
-export const MAX_RANKED = 200;
+export const MAX_RANKED = 150;
 
 /** Each use of a feature multiplies its value by this factor. */
 const DECAY = 0.5;
+
+/** The first behaviours run before their code is optimised, so their cost counts squared. */
+const COLD_RUNS = 2;
 
 /** Returns the first `count` items in greedy order. Of equal items, the earlier one comes first. */
 export function rank<Item>(
@@ -25,12 +28,12 @@ export function rank<Item>(
 ): readonly Item[] {
   const remaining = items.map((item) => ({ item, ...profileOf(item) }));
   const values = new Map<string, number>();
+  const ranked: Item[] = [];
   const scoreOf = ({ features, cost }: TestCaseProfile): number => {
     let sum = 0;
     for (const feature of features) sum += values.get(feature) ?? 1;
-    return sum / cost;
+    return sum / (ranked.length < COLD_RUNS ? cost ** 2 : cost);
   };
-  const ranked: Item[] = [];
   while (ranked.length < count) {
     const scores = remaining.map(scoreOf);
     const [best] = remaining.splice(scores.indexOf(Math.max(...scores)), 1);
