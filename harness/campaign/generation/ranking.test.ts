@@ -1,10 +1,10 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { emptyOutcome, endOf } from '../behaviour/outcome.ts';
 import { runBatch } from '../batch.ts';
+import { emptyOutcome, endOf } from '../behaviour/outcome.ts';
 import { runCampaign } from '../campaign.ts';
 import { requestFor } from '../phases/request.ts';
 import { rank } from './ranking.ts';
-import fc from 'fast-check';
 
 test('new features come first, unless they cost too much', () => {
   const profileOf = (item) => ({ features: new Set(item), cost: item.includes('x') ? 9 : 1 });
