@@ -1,6 +1,6 @@
 /** # The features and the cost of a server scenario, by which a campaign ranks its first behaviours */
 import type { TestCaseProfile } from '../../campaign/generation/ranking.ts';
-import { CLIENTS } from './deployments.ts';
+import { CLIENTS, OPERATOR } from './deployments.ts';
 import type { ServerScenario, ServerSetup } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 
@@ -12,8 +12,16 @@ const CHECK_FACTOR = 1.3;
 /** A kind of client, or a task of the operator. Each has much code of its own. */
 const activityOf = ({ client, op }: ScheduledCall): string => CLIENTS[client] ?? op;
 
-const operationOf = ({ client, op, library, ttl }: ScheduledCall): string =>
-  `${client} ${library?.op ?? op}${ttl === undefined ? '' : ' with a time to live'}`;
+/** Many bugs need calls that overlap. So an operation is a new feature each time its count doubles. */
+function operationsOf(calls: readonly ScheduledCall[]): readonly string[] {
+  const counts = new Map<string, number>();
+  return calls.map(({ client, op, library, ttl }) => {
+    const operation = `${CLIENTS[client]} ${library?.op ?? op}${ttl ? ' with a time to live' : ''}`;
+    const count = (counts.get(operation) ?? 0) + 1;
+    counts.set(operation, count);
+    return `${operation} ${Math.floor(Math.log2(count))}`;
+  });
+}
 
 function conditionsOf({ limits = {}, ...setup }: ServerSetup): readonly string[] {
   const { data, cutsPower, trace, calm, tls, admits, sessions } = setup;
@@ -26,18 +34,23 @@ function conditionsOf({ limits = {}, ...setup }: ServerSetup): readonly string[]
 
 export function serverProfile({ setup, calls, faults, healsAt }: ServerScenario): TestCaseProfile {
   const activities = [...new Set(calls.map(activityOf))];
+  const tasks = calls.filter(({ client }) => client === OPERATOR);
   const conditions = conditionsOf(setup);
   const features = new Set([
     `${setup.servers} servers`,
     `${setup.bulk?.keys} keys`,
     ...activities,
     ...activities.flatMap((activity) => conditions.map((each) => `${activity} with ${each}`)),
-    ...calls.map(operationOf),
+    ...operationsOf(calls),
+    ...tasks.flatMap(({ op, at }) =>
+      faults
+        .filter((fault) => fault.at <= at && at < fault.at + fault.for)
+        .map(({ kind }) => `${op} during ${kind}`),
+    ),
     ...faults.map(
       ({ kind, program }) => `${kind} of a ${program in CLIENTS ? 'client' : 'server'}`,
     ),
   ]);
-  const tasks = calls.filter(({ client }) => !(client in CLIENTS));
   const work =
     setup.servers * (COST.server + (COST.serverSecond * healsAt) / 1_000)
     + calls.length * COST.call
