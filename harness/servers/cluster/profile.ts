@@ -5,7 +5,7 @@ import type { ServerScenario, ServerSetup } from './scenario.ts';
 import type { ScheduledCall } from './scheduledCall.ts';
 
 /** Rough processor times, in milliseconds. */
-const COST = { server: 120, serverSecond: 30, call: 8, task: 300, bulkData: 500 };
+const COST = { server: 120, serverSecond: 30, call: 8, task: 100, bulkData: 500 };
 /** Traces and twins each slow all steps by about this factor. */
 const CHECK_FACTOR = 1.3;
 
