@@ -1,5 +1,7 @@
 /** # Registers the replicated service with the harness */
 
+// Declares a limit of the scope `disk`. A seed must draw the same limits whether or not a server is loaded.
+import '../../../impl/storage/durableNetwork.ts';
 import { withFaultSetting } from '../../campaign/generation/faultSetting.ts';
 import { withProofSetting } from '../../campaign/generation/proofSetting.ts';
 import { withWrongSetting } from '../../campaign/generation/wrongSetting.ts';
