@@ -4,7 +4,7 @@ import { type Benchmark, FULL, type Page } from './benchmark.ts';
 import { PLANTED_BUGS } from './bugs.ts';
 import { BURST } from './burst.ts';
 import { CAMPAIGNS } from './campaigns.ts';
-import { COMMANDS } from './commands.ts';
+import { BESIDE_QUINT, COMMANDS } from './commands.ts';
 import { COMPARED_STATE } from './comparedState.ts';
 import { DEAD_CONNECTION } from './deadConnection.ts';
 import { DEEP_BUGS } from './deepBugs.ts';

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
 const program = (apt: string, file: string, flag = '--version') => ({
-  apt,
+  install: `sudo apt-get install ${apt}`,
   version: async () => /\d+(?:\.\d+)+/.exec((await promisify(execFile)(file, [flag])).stdout)?.[0],
 });
 
@@ -21,6 +21,8 @@ const PEERS = {
   h2load: program('nghttp2-client', 'h2load'),
   Redis: program('redis-server', 'redis-server'),
   'redis-benchmark': program('redis-tools', 'redis-benchmark'),
+  PostgreSQL: program('postgresql', 'psql'),
+  Quint: { ...program('', 'quint'), install: 'npm install --global @informalsystems/quint' },
   Spin: program('spin', 'spin', '-V'),
   cc: program('gcc libc6-dev', 'cc'),
   OpenSSL: program('openssl', 'openssl', 'version'),
@@ -44,5 +46,5 @@ export async function findPeers(peers: readonly Peer[]) {
 }
 
 export const formatMissing = (peers: readonly Peer[]): string =>
-  `cannot find ${peers.join(', ')}; run: sudo apt-get install ${peers.map((peer) => PEERS[peer].apt).join(' ')}`
+  `cannot find ${peers.join(', ')}; run: ${peers.map((peer) => PEERS[peer].install).join('; ')}`
   + (peers.includes('etcd') ? ' (etcd must be 3.5 or newer, as in Debian 13)' : '');
