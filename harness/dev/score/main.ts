@@ -112,6 +112,7 @@ interface Options {
   readonly seed: number;
   readonly size: number;
   readonly path: readonly string[];
+  readonly since?: string;
   readonly campaigns?: boolean;
   readonly list?: boolean;
   readonly json?: boolean;
@@ -120,7 +121,7 @@ interface Options {
 async function score(checks: readonly string[], options: Options): Promise<void> {
   const { seed, size, campaigns, list, json } = options;
   const paths = options.path.map((path) => relative(ROOT, path));
-  const sample = await drawSample(paths, size, seed);
+  const sample = await drawSample(paths, size, seed, options.since);
   const { population } = sample;
   log(`Drew ${sample.mutants.length} of ${population} mutants, with --seed ${seed}.`);
   if (list) {
@@ -160,6 +161,7 @@ try {
     .option('--seed <number>', 'repeats a sample (default: a new one)', positiveInteger)
     .option('--size <count>', 'mutants in the sample', positiveInteger, 200)
     .option('--path <paths...>', 'the folders or files to mutate', ['protocol', 'impl'])
+    .option('--since <commit>', 'mutate only new lines, not moved or renamed ones')
     .option('--campaigns', 'run only the campaigns')
     .option('--list', 'print the sample, and run nothing')
     .option('--json', 'print each mutant with the check that killed it')

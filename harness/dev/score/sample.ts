@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type GeneratedMutant, instrument } from '../mutants/generatedMutants.ts';
 import { compile } from '../mutants/patchedBuild.ts';
 import { ROOT } from '../testing/pages.ts';
+import { codeAt, newLinesSince } from './newLines.ts';
 
 export interface Sample {
   readonly mutants: readonly GeneratedMutant[];
@@ -31,20 +32,30 @@ const rankOf = ({ file, within, was, is, nth }: GeneratedMutant, seed: number): 
     .digest()
     .readUIntBE(0, 6);
 
-/** Draws `size` of the mutants in these folders or files, each with the same probability. */
+/** Draws `size` of the mutants in these folders or files, each with the same probability. `since` is a commit. */
 export async function drawSample(
   paths: readonly string[],
   size: number,
   seed: number,
+  since?: string,
 ): Promise<Sample> {
   const sourceOf = (file: string): string => readFileSync(join(ROOT, file), 'utf8');
+  const newLinesOf = since === undefined ? undefined : newLinesSince(codeAt(since));
   const all: GeneratedMutant[] = [];
   const firstIds = new Map<string, number>();
+  let nextId = 0;
   for (const file of [...new Set(paths.flatMap(sourceFilesIn))].sort()) {
-    firstIds.set(file, all.length);
-    all.push(...instrument(file, sourceOf(file), all.length).mutants);
+    const source = sourceOf(file);
+    const { mutants } = instrument(file, source, nextId);
+    firstIds.set(file, nextId);
+    nextId += mutants.length;
+    const lines = newLinesOf?.(source);
+    all.push(...mutants.filter(({ line }) => lines?.has(line) ?? true));
   }
-  if (all.length === 0) throw new RangeError(`there are no mutants in ${paths.join(' and ')}`);
+  if (all.length === 0) {
+    const where = `${since === undefined ? '' : 'the new lines of '}${paths.join(' and ')}`;
+    throw new RangeError(`there are no mutants in ${where}`);
+  }
   const mutants = all
     .map((mutant) => ({ mutant, rank: rankOf(mutant, seed) }))
     .sort((a, b) => a.rank - b.rank)
