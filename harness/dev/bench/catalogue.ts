@@ -83,6 +83,7 @@ export const RESULT_PAGE: Page = {
       heading: 'Checks',
       benchmarks: [
         COMMANDS,
+        BESIDE_QUINT,
         CAMPAIGNS,
         PLANTED_BUGS,
         DEEP_BUGS,
