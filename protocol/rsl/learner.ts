@@ -131,7 +131,7 @@ export const learnAccepted: RoleReceiver<LeaderContext> = fromReplica('accepted'
     ),
   step: (r, vote, src) => {
     const batch = r.proposer.proposed.get(vote.operation) ?? [];
-    return { state: { ...r, learner: countVote(r, { batch, ...vote }, src) }, sends: [] };
+    return { state: { ...r, learner: countVote(r, { ...vote, batch }, src) }, sends: [] };
   },
 });
 
