@@ -14,6 +14,7 @@ import {
 } from '../testing/checkers/histories.ts';
 import {
   GROWING_LIST_WORKLOAD,
+  QUEUE_WORKLOAD,
   SILENT_REGISTER_WORKLOAD,
 } from '../testing/checkers/toyStateMachines.ts';
 
@@ -43,7 +44,7 @@ const UNSOUND_RULES: readonly (readonly [
   ],
   [
     'equal calls are tried in reverse order of completion',
-    SINGLE_KEY,
+    QUEUE_WORKLOAD,
     'choices',
     '(completedAt[b] as number) - (completedAt[a] as number)',
     '(completedAt[a] as number) - (completedAt[b] as number)',
@@ -81,18 +82,23 @@ const UNSOUND_RULES: readonly (readonly [
 const build = new PatchedBuild('refinement/framework/linearizability.js');
 
 /** True if `check` agrees with a brute-force search on small histories. */
-const agreesWithBruteForce = (
+function agreesWithBruteForce(
   workload: HistoryWorkload,
   check: typeof checkHistory,
   numRuns: number,
-): boolean =>
-  !fc.check(
+): boolean {
+  const { failed, errorInstance } = fc.check(
     fc.property(possiblyWrongHistory(workload, 2), (history) => {
       const { verdict } = check(workload.model(), history);
       return (verdict === 'linearizable') === hasLinearization(workload.application, history);
     }),
     { numRuns, endOnFailure: true },
-  ).failed;
+  );
+  // An exception is no wrong verdict.
+  if (errorInstance instanceof Error && !errorInstance.message.includes('returning false'))
+    throw errorInstance;
+  return !failed;
+}
 
 test.each(UNSOUND_RULES)(
   'some verdicts are wrong if %s',
