@@ -16,7 +16,6 @@ import type { Corpus } from './corpus.ts';
 import { CorpusGuide } from './corpusGuide.ts';
 import { ViolationSet } from './counterexamples/violationSet.ts';
 import { type CampaignTally, neverHappened } from './coverage/coverage.ts';
-import { MAX_RANKED } from './generation/ranking.ts';
 import type { CampaignOptions } from './generation/settings.ts';
 import { deepSearchOf } from './phases/deepSearch.ts';
 import type { SystematicSearch } from './services.ts';
@@ -63,8 +62,6 @@ export interface CampaignRequest {
   readonly batch?: number | undefined;
   /** True if the programs have probes. Later batches then prefer pairs of probe and fault that have not been tried. */
   readonly hasProbes?: boolean | undefined;
-  /** True if the first test cases are ranked: see `generation/ranking.ts`. */
-  readonly isRanked?: boolean | undefined;
   /** True if batches also search for deep violations. */
   readonly searchesDeep?: boolean | undefined;
   /** Cuts behaviours short once they stop reaching rare states. */
@@ -171,18 +168,12 @@ class BatchPlanner {
   readonly #runs: number;
   readonly #batchSize: number;
   readonly #aims: AimHistory | undefined;
-  readonly #rankedSeeds: readonly number[];
 
   constructor(request: CampaignRequest, search: SystematicSearch | undefined) {
     this.#request = request;
     this.#runs = request.runs ?? Number.POSITIVE_INFINITY;
     this.#batchSize = request.batch ?? BATCH_SIZE;
     this.#aims = request.hasProbes ? new AimHistory() : undefined;
-    const rankedRuns = request.isRanked ? Math.min(this.#runs, MAX_RANKED) : 0;
-    this.#rankedSeeds = Array.from(
-      { length: Math.floor(rankedRuns / this.#batchSize) },
-      (_, batch) => seedOf(request.seed, batch),
-    );
     this.systematic = search && new SystematicBatches(search, this.#batchSize, this.#runs);
   }
 
@@ -194,7 +185,6 @@ class BatchPlanner {
     const request = this.#request;
     const index = this.next++;
     const deepSearch = request.searchesDeep ? deepSearchOf(index) : undefined;
-    const seeds = this.#rankedSeeds;
     const job: BatchJob = {
       system: request.module ?? request.service,
       level: request.level,
@@ -202,7 +192,6 @@ class BatchPlanner {
       seed: seedOf(request.seed, index),
       runs: Math.min(this.#batchSize, this.#runs - index * this.#batchSize),
       ...(index === 0 && request.batch !== undefined && { repeatsFirst: true }),
-      ...(index < seeds.length && { ranked: { seeds, batch: index } }),
       ...(deepSearch !== undefined && { deepSearch }),
     };
     const runPlan = async (plan: BatchPlan): Promise<BatchResult> =>

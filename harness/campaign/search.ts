@@ -22,7 +22,6 @@ import type { NewCoverage } from './corpusGuide.ts';
 import { addAimCounts } from './coverage/aims.ts';
 import type { AimCounts } from './coverage/coverage.ts';
 import { toLocalArbitrary } from './generation/arbitrary.ts';
-import { rank } from './generation/ranking.ts';
 import { type CampaignOptions, fixesNothing } from './generation/settings.ts';
 import type { AnyCampaignService, TestCase } from './services.ts';
 import { takeTurn } from './systematicSearch.ts';
@@ -35,8 +34,6 @@ export interface SearchRequest {
   readonly runs: number;
   /** Always runs the first behaviour twice. */
   readonly repeatsFirst?: boolean | undefined;
-  /** The seeds of the batches whose test cases are ranked together, and the index of this one. All have `runs`. */
-  readonly ranked?: { readonly seeds: readonly number[]; readonly batch: number } | undefined;
   /** If set, the search is guided, and runs these test cases to completion alongside generated ones. */
   readonly again?: readonly TestCase<unknown>[] | undefined;
   /**
@@ -79,12 +76,16 @@ export function* search(
   service: AnyCampaignService,
   request: SearchRequest,
 ): Generator<TestCaseResult> {
-  const { options, seed, again: corpus } = request;
+  const { options, seed, runs, again: corpus } = request;
   const coverage = corpus && new StateCoverage();
   // Generating a test case runs a description's `initial`, which may be slow or hang. Polling the signal is the
   // heartbeat.
   if (request.signal?.aborted) return;
-  const sample = unlessStopped(() => generate(service, request)) ?? [];
+  const testCases = toLocalArbitrary(service.shapes(options)).map((testCase) => {
+    if (request.signal?.aborted) throw new Stopped();
+    return testCase;
+  });
+  const sample = unlessStopped(() => fc.sample(testCases, { seed, numRuns: runs })) ?? [];
   const aimed = addAimCounts({}, request.aimed ?? {});
   const systematic = request.planned
     ? undefined
@@ -117,20 +118,6 @@ export function* search(
     const lone = result.failed ? undefined : runLoneHost(service, request, loneRandom);
     yield { ...result, reached: coverage?.newCells, lone };
   }
-}
-
-function generate(
-  service: AnyCampaignService,
-  { options, seed, runs, ranked, signal }: SearchRequest,
-): readonly TestCase<unknown>[] {
-  const testCases = toLocalArbitrary(service.shapes(options)).map((testCase) => {
-    if (signal?.aborted) throw new Stopped();
-    return testCase;
-  });
-  const sample = (batchSeed: number) => fc.sample(testCases, { seed: batchSeed, numRuns: runs });
-  if (ranked === undefined || service.profileOf === undefined) return sample(seed);
-  const first = ranked.batch * runs;
-  return rank(ranked.seeds.flatMap(sample), service.profileOf, first + runs).slice(first);
 }
 
 /** Sets up each configuration once. A model has few, and that costs as much as a dozen steps. */

@@ -12,7 +12,6 @@ import type { Behaviours } from './behaviour/behaviour.ts';
 import type { CampaignFailure } from './behaviour/failure.ts';
 import type { AimCounts } from './coverage/coverage.ts';
 import { type Arbitrary, toLocalArbitrary } from './generation/arbitrary.ts';
-import type { TestCaseProfile } from './generation/ranking.ts';
 import type {
   CampaignOptions,
   CampaignSettings,
@@ -115,8 +114,6 @@ interface ServiceInfo<ServiceSettings> {
   explorerChecks?(options: CampaignOptions): readonly string[];
   /** Further coverage goals, and whether a behaviour meets them by having this configuration. */
   configGoals?(config: unknown, options: CampaignOptions): Readonly<Record<string, boolean>>;
-  /** If set, the first behaviours are ranked by their profiles: see `generation/ranking.ts`. */
-  profileOf?(testCase: TestCase<unknown>): TestCaseProfile;
   /** The settings that this service has. */
   readonly settings: SettingDefinitions;
   /** Validates the options. Returns one sentence for each reason why no configuration satisfies them. */

@@ -3,7 +3,6 @@
 import type { z } from '../../impl/zod.ts';
 import type { BoundaryViolation } from '../../refinement/framework/violation.ts';
 import type { ExerciseCounts } from '../campaign/coverage/gaps.ts';
-import type { TestCaseProfile } from '../campaign/generation/ranking.ts';
 import type { CampaignOptions, SettingDefinitions } from '../campaign/generation/settings.ts';
 import type { SerialReport, SystematicSearch } from '../campaign/services.ts';
 import type { Random } from '../simulator/random.ts';
@@ -29,8 +28,6 @@ export interface ProgramSystem<Scenario extends AnyScenario> {
     kinds: readonly FaultKind[] | undefined,
     options: CampaignOptions,
   ): Scenario;
-  /** If set, a campaign ranks its first scenarios by their profiles. */
-  readonly profileOf?: (scenario: Scenario) => TestCaseProfile;
   /** The coverage goals that cannot be met with only these faults and options. */
   unreachableGoals?(
     kinds: readonly FaultKind[] | undefined,

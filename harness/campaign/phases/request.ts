@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import type { CampaignRequest } from '../campaign.ts';
-import { type CampaignOptions, fixesNothing } from '../generation/settings.ts';
+import type { CampaignOptions } from '../generation/settings.ts';
 import type { AnyCampaignService } from '../services.ts';
 import { isLongEnoughToSearch } from './deepSearch.ts';
 
@@ -57,8 +57,6 @@ export function requestFor(
     batch: service.programs?.batch,
     // Only programs with probes, which mark rare states in their code, have the method `steer`.
     hasProbes: service.programs?.steer && true,
-    // A long `--duration` would make it slow to generate many test cases.
-    isRanked: (service.profileOf && fixesNothing(options)) || undefined,
     keepGoing: choices.keepGoing ?? hasCorpus,
     searchesDeep: (service.searchDeep && isLongEnoughToSearch(runs, options)) || undefined,
     // `--guided` is ignored if there is a deep search, which replaces it. A corpus always needs the coverage map.

@@ -5,7 +5,7 @@ import { verdictOf } from '../verdict.ts';
 import { decisivePart, runInTurns } from './turns.ts';
 
 /** Runs two campaigns on one core. `failing` have a violation, and a signal arrives after `maxBatches`. */
-async function run({ failing = [], maxBatches = 99, keepGoing = false, ...length } = {}) {
+async function run({ failing = [], maxBatches = 99, keepGoing = false } = {}) {
   const order: string[] = [];
   const interrupt = new AbortController();
   const runnerFor = () => ({
@@ -32,9 +32,8 @@ async function run({ failing = [], maxBatches = 99, keepGoing = false, ...length
     batch: 1,
     jobs: 1,
     keepGoing,
-    ...length,
   };
-  const other = { ...own, service: 'other', runs: 2 * own.runs, usualRuns: 2 * own.usualRuns };
+  const other = { ...own, service: 'other', runs: 4, usualRuns: 40 };
   const part = decisivePart(
     own,
     await runInTurns(own, [other], { runnerFor, signal: interrupt.signal }),
@@ -48,13 +47,6 @@ test('batches alternate in proportion, and a note counts those of the companion'
     verdict: 'green',
     notes: ['campaign other ran too: no violation in 4 behaviours'],
   });
-});
-
-test.each([
-  [undefined, 'other other other other other own other own own'],
-  [60, 'other own other other own other other own other'],
-])('a companion has a head start unless time is limited: %s', async (seconds, order) => {
-  expect(await run({ runs: 3, usualRuns: 100, seconds })).toMatchObject({ order });
 });
 
 test.each([

@@ -2,9 +2,8 @@
  * # Campaigns that take turns
  *
  * `campaign store` also runs its *companions*, the campaigns `coordination` and `availability`. Their batches of
- * behaviours alternate on the same cores, so each has had about its share when the command stops. Short behaviours find
- * most bugs sooner, so the companions begin first, in their order. Taking turns does not change which behaviours a
- * campaign runs.
+ * behaviours alternate on the same cores, so each has had its share however early the command stops. Taking turns does
+ * not change which behaviours a campaign runs.
  */
 import { availableParallelism } from 'node:os';
 import { plural } from '../../../impl/support/counts.ts';
@@ -34,9 +33,6 @@ export interface CombinedResult extends CampaignResult {
   readonly companions?: readonly Part[];
 }
 
-/** Each campaign stays ahead of the next one by this share of its default length. */
-const HEAD_START = 0.02;
-
 /**
  * Gives each free core to the campaign that has started the smallest share of its default length. Ties go to the longest
  * one, whose behaviours are the cheapest.
@@ -49,19 +45,14 @@ class Cores {
     this.#free = count;
   }
 
-  /** Wraps a runner, so that its batches wait for a core. `delay` is added to its share. */
-  schedule(
-    runner: BatchRunner,
-    defaultRuns: number,
-    delay: number,
-    stop: BatchStopSignals,
-  ): BatchRunner {
+  /** Wraps a runner, so that its batches wait for a core. */
+  schedule(runner: BatchRunner, defaultRuns: number, stop: BatchStopSignals): BatchRunner {
     let runs = 0;
     return {
       atOnce: runner.atOnce,
       threads: runner.threads,
       run: async (job, onInterim) => {
-        const share = delay + runs / defaultRuns;
+        const share = runs / defaultRuns;
         runs += job.runs;
         this.#dispatchSoon();
         await new Promise<void>((start) => this.#waiting.push({ share, defaultRuns, start }));
@@ -96,10 +87,6 @@ export async function runInTurns(
   { signal, onProgress, onInterim, onFailure, runnerFor }: CampaignHooks,
 ): Promise<CombinedResult> {
   const { jobs = availableParallelism(), keepGoing } = request;
-  // A time limit could end the command before the last campaign has begun.
-  const headStart = request.seconds === undefined ? HEAD_START : 0;
-  const delayOf = (each: CampaignRequest): number =>
-    headStart * [...companions, request].indexOf(each);
   const cores = new Cores(jobs);
   const stopMain = new AbortController();
   const turns = companions.map((companion) => ({ companion, stop: new AbortController() }));
@@ -110,7 +97,7 @@ export async function runInTurns(
   const stopAll = (): void => stopAllBut();
   if (signal?.aborted) stopAll();
   signal?.addEventListener('abort', stopAll);
-  const hooksFor = (each: CampaignRequest, own: AbortController): CampaignHooks => ({
+  const hooksFor = ({ usualRuns = 1 }: CampaignRequest, own: AbortController): CampaignHooks => ({
     signal: own.signal,
     onFailure,
     onInterim(failure) {
@@ -118,8 +105,7 @@ export async function runInTurns(
       if (!keepGoing && !own.signal.aborted) stopAllBut(own);
       onInterim?.(failure);
     },
-    runnerFor: (stop) =>
-      cores.schedule(runnerFor(stop, jobs), each.usualRuns ?? 1, delayOf(each), stop),
+    runnerFor: (stop) => cores.schedule(runnerFor(stop, jobs), usualRuns, stop),
   });
   let mainTally = emptyTally();
   const runCompanion = async ({ companion, stop }: (typeof turns)[number]): Promise<Part> => ({

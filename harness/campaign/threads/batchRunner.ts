@@ -22,7 +22,6 @@ export interface BatchJob
     | 'planned'
     | 'aimed'
     | 'repeatsFirst'
-    | 'ranked'
     | 'deepSearch'
   > {
   /** The name of a built-in system, or the absolute path of a user's module. */

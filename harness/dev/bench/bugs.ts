@@ -146,8 +146,8 @@ export const PLANTED_BUGS: Benchmark = {
   method: `
     Each of ${BUGS.length} bugs is planted in a copy of the build: two thirds in the servers, and one third in the hosts.
     The service's default campaign then runs on one thread, with several seeds. Its time lasts from the command's start
-    to the first violation, without shrinking. A run is stopped after ${CAP_SECONDS} s, and counts as that. The order
-    and mix of behaviours were tuned with one half of the bugs.`,
+    to the first violation, without shrinking. A run is stopped after ${CAP_SECONDS} s, and counts as that. The mix
+    of behaviours was tuned with one half of the bugs.`,
   alternatesWithBaseline: true,
   timeoutMinutes: 40,
   async measure({ quick, runs, numbers: [seeds = runs, onlyHalf], baselineRoot }) {

@@ -36,7 +36,6 @@ import {
   type AvailabilityScenario,
   EPISODES,
   type EpisodeKind,
-  profileOf,
   randomScenario,
   type ScenarioOptions,
   SERVICE_NAMES,
@@ -140,7 +139,6 @@ export const availabilityPrograms = (modules = BUILT): ProgramSystem<Availabilit
   validateOptions,
   generateScenario: (random, _, options) =>
     withRandomKeys(random, randomScenario(random, scenarioOptions(options))),
-  profileOf,
   unreachableGoals: (_, options) => unreachableGoals(scenarioOptions(options)),
   worldConfig: (scenario, seed, signal) => buildWorld(modules, scenario, seed, signal),
   createChecker: (scenario) => new AvailabilityChecker(scenario),

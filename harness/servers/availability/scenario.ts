@@ -6,7 +6,6 @@
  */
 
 import { z } from '../../../impl/zod.ts';
-import type { TestCaseProfile } from '../../campaign/generation/ranking.ts';
 import { ANY_SCENARIO } from '../../programs/scenario.ts';
 import type { Random } from '../../simulator/random.ts';
 import { OPERATOR } from '../cluster/deployments.ts';
@@ -150,17 +149,6 @@ export function randomScenario(random: Random, options: ScenarioOptions): Availa
     calls: possible.map((kind) => randomEpisode(random, kind, setup)),
   };
   return withSteadyDelays(random, base, changesMembers);
-}
-
-/** The features are the kinds of episodes and their variants. An episode with large values costs twice as much. */
-export function profileOf({ setup, calls }: AvailabilityScenario): TestCaseProfile {
-  const features = calls.flatMap(({ client: _, follower: __, ...episode }) =>
-    Object.entries(episode).flatMap(([name, value]) =>
-      name === 'sizes' ? [] : `${episode.kind} ${name} ${value}`,
-    ),
-  );
-  const cost = calls.reduce((sum, episode) => sum + ('sizes' in episode ? 2 : 1), 0);
-  return { features: new Set(features), cost: setup.servers * cost };
 }
 
 function randomEpisode(random: Random, kind: EpisodeKind, setup: Setup): Episode {

@@ -51,7 +51,6 @@ import {
   serverMachine,
   statelessFoldersOf,
 } from './machines.ts';
-import { serverProfile } from './profile.ts';
 import { withRandomKeys } from './randomKeys.ts';
 import {
   EPISODE_MS,
@@ -129,7 +128,6 @@ export function serverPrograms(
       const scenario = withRandomKeys(random, completeScenario(random, served, workload, kinds));
       return withRandomAccess(random, served, scenario);
     },
-    profileOf: serverProfile,
     unreachableGoals: (kinds, options) => goalsRuledOut(served, scenarioOptions(kinds, options)),
     probeGoals: () => probeGoalsIn(scopesOf(served)),
     worldConfig: (scenario, seed, signal) =>

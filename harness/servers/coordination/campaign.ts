@@ -26,7 +26,6 @@ import { probeConfigOf, serverPrograms } from '../cluster/campaign.ts';
 import { DEPLOYMENTS } from '../cluster/deployments.ts';
 import { LOCK_FAULTS } from '../cluster/locks/workload.ts';
 import { builtPath, prepareKeys, REDIS_PORTS, STATELESS_PACKAGES } from '../cluster/machines.ts';
-import { serverProfile } from '../cluster/profile.ts';
 import { withRandomKeys } from '../cluster/randomKeys.ts';
 import { type ServerScenario, scenario as schema } from '../cluster/scenario.ts';
 import { commandOf } from '../cluster/scripts/script.ts';
@@ -96,7 +95,6 @@ export function coordinationPrograms(
     validateOptions,
     generateScenario: (random, kinds, options) =>
       withRandomKeys(random, generateScenario(random, kinds, options)),
-    profileOf: serverProfile,
     unreachableGoals,
     probeGoals: () => PROBE_GOALS,
     *worldConfig(scenario, seed, signal) {

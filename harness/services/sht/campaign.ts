@@ -17,7 +17,6 @@ import {
 import { PARAMETERS } from '../../../spec/sht/parameters.ts';
 import { behavioursOf, protocolBehavioursOf } from '../../campaign/behaviour/behaviour.ts';
 import { withClientLibrary } from '../../campaign/generation/clientLibrary.ts';
-import { hostProfile } from '../../campaign/generation/hostProfile.ts';
 import {
   arbitraryParameters,
   fixedParameters,
@@ -337,6 +336,5 @@ export const shtHostCampaign: CampaignService<ShtConfig, ShtSettings> = {
       .map(withOneTightClientLimit)
       .map((testCase) => (fixesNothing(options) ? withQuietPhases(testCase) : testCase)),
   config: shtHostConfig,
-  profileOf: (testCase: TestCase<ShtConfig>) => hostProfile(testCase, testCase.config.hosts),
   behaviours: (config) => behavioursOf(shtHosts(config)),
 };
