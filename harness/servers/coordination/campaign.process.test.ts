@@ -1,4 +1,5 @@
 // @module-tag deep
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { PatchedBuild } from '../../../dist/harness/dev/mutants/patchedBuild.js';
@@ -40,11 +41,9 @@ test('a behaviour with TLS does not get the stand-ins of an earlier one', () => 
 });
 
 test('the incomplete message of a removed server is discarded', () => {
-  const programs = coordinationPrograms();
-  const seed = 231;
-  const scenario = programs.generateScenario(new Random(seed), undefined, {});
-  expect(scenario.calls.map(({ op }) => op)).toEqual(expect.arrayContaining(['fill', 'replace']));
-  expect(run(programs, scenario, seed, undefined).violation?.message).toBeUndefined();
+  const file = new URL('./removedServer.scenario.json', import.meta.url);
+  const scenario = JSON.parse(readFileSync(file, 'utf8'));
+  expect(run(coordinationPrograms(), scenario, 231, undefined).violation?.message).toBeUndefined();
 });
 
 const SERVER = new PatchedBuild('harness/servers/coordination/scripts/server.js');
