@@ -348,8 +348,8 @@ test.for([
   {
     bug: 'a snapshot reads the reply cache late',
     file: 'impl/rsl/snapshot.ts',
-    find: 'inGroups(replies,',
-    replace: 'inGroups([...executor.replyCache],',
+    find: 'const replies = [...executor.replyCache];',
+    replace: 'const replies = executor.replyCache;',
     expected: /a host that is rebuilt[\s\S]*differ in the reply cache/,
   },
 ])('detects the bug: $bug', { tags: 'deep' }, async ({ expected, ...patch }) => {

@@ -1,4 +1,5 @@
 // @module-tag deep
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { withPatchedServers } from '../../../dist/harness/dev/mutants/patchedServers.js';
 import { DATA_BUGS } from '../../dev/testing/serverBugs.ts';
@@ -139,4 +140,10 @@ describe.for(Object.entries(BUGS))('%s', ([name, { file, find, replace, ...bug }
     );
     expect(violation?.message).toMatch(bug.expected);
   });
+});
+
+test('a rebuilt replica knows no member that the original has yet to meet', () => {
+  const file = new URL('./unknownFounder.scenario.json', import.meta.url);
+  const stored = JSON.parse(readFileSync(file, 'utf8'));
+  expect(run(membersPrograms(), stored, -1862956246, undefined).violation).toBeUndefined();
 });

@@ -38,16 +38,21 @@ export function replicaPart(
   const withoutBackup: ServiceClass = Object.create(service, {
     initialize: { value: () => service.deserialize(new Uint8Array(0)) },
   });
-  const meet = () => new Map(Array.from(membership.indices, ([id, index]) => [index, id]));
+  /** The replicas that the original knew at the point that the copy has reached. It may meet a member only later. */
+  let known = [...membership.replicas];
+  const meet = () => new Map([...known.entries()].filter(([, id]) => id !== ''));
   return {
     createEmpty: () =>
       new Replica(me, replicas, parameters, withoutBackup, {
-        flow: { ...NO_FLOW_CONTROL, meet },
+        flow: { ...NO_FLOW_CONTROL, meet, laterMemberIndex: (id) => membership.indices.get(id) },
         storage: NO_STORAGE,
         members: options?.members,
         observer: original.observer.requestFailed ? { requestFailed() {} } : {},
       }),
-    snapshot: () => createSnapshot(original),
+    snapshot() {
+      known = [...membership.replicas];
+      return createSnapshot(original);
+    },
     factsOf,
     parse: (bytes) => parse(bytes, false),
     beginStep() {
@@ -55,9 +60,15 @@ export function replicaPart(
       const forwarded = decided && [...original.forwarded];
       const { logTruncationPoint: logStart } = acceptor;
       return (action): Replay<Replica> | undefined => {
-        if (DURABLE_ACTIONS.has(action)) return (copy, io) => copy.step(io, 'packet');
+        const knownAfter = [...membership.replicas];
+        if (DURABLE_ACTIONS.has(action))
+          return (copy, io) => {
+            known = knownAfter;
+            return copy.step(io, 'packet');
+          };
         if (action === 'execute')
           return (copy, io) => {
+            known = knownAfter;
             copy.executor.decided = decided;
             copy.forwarding.forwarded.clear();
             for (const entry of forwarded ?? []) copy.forwarding.forwarded.set(...entry);
