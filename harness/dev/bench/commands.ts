@@ -33,7 +33,7 @@ const WORKLOADS: Readonly<Record<string, string>> = {
   [LONG_CAMPAIGN]: SEEDED,
   'campaign raftHost.ts --runs 30': SEEDED,
   'campaign poll.ts --runs 100': SEEDED,
-  'campaign bank/bank.ts': SEEDED,
+  'campaign bank.ts': SEEDED,
   'campaign rsl --runs 60': SEEDED,
   'campaign sht --runs 60': SEEDED,
   'campaign sharding --runs 10': SEEDED,
@@ -73,7 +73,8 @@ function runNode(args: readonly string[], cwd: string): Run {
 /** Returns a folder with the examples of a checkout, and with traces of its servers. Later checkouts can read both. */
 async function writeInputs(root: string): Promise<string> {
   const folder = newFolder();
-  cpSync(join(root, 'harness/examples'), folder, { recursive: true });
+  for (const examples of ['harness/examples', 'harness/examples/bank'])
+    cpSync(join(root, examples), folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
   for (const step of parseExamples(readFileSync(join(root, SERVICE_PAGE), 'utf8'))) {
     if (step.kind === 'save') writeFileSync(join(folder, step.path), step.lines.join('\n'));
