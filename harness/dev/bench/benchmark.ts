@@ -25,6 +25,9 @@ export interface Table {
 /** The heading of the figures of `--baseline`. Their ratios follow in the next column. */
 export const BASELINE = 'baseline';
 
+/** Precedes the baseline's part of a cell that has text. */
+export const BASELINE_SEPARATOR = `; ${BASELINE}: `;
+
 export const ratio = (ours: Stats, peer: Stats): Cell => ({ ratio: ours.median / peer.median });
 
 /** Returns the cells of a figure, followed by each peer and the ratio to it. */

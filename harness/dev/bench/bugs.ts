@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { applyPatch, type Patch } from '../mutants/mutant.ts';
 import { compile, compiledPath } from '../mutants/patchedBuild.ts';
 import { ROOT } from '../testing/pages.ts';
-import { BASELINE, type Benchmark, beside, type Row } from './benchmark.ts';
+import { BASELINE, BASELINE_SEPARATOR, type Benchmark, beside, type Row } from './benchmark.ts';
 import { cliOf, importFrom } from './checkout.ts';
 import { newFolder } from './machine.ts';
 import { treeCpuSeconds } from './processTree.ts';
@@ -136,7 +136,7 @@ function rowOf(label: string, sides: readonly (readonly number[])[]): Row {
   const capped = sides.map(
     (times) => `${times.filter((time) => time === CAP_SECONDS).length} of ${times.length}`,
   );
-  return [label, capped.join(`; ${BASELINE}: `), ...beside(ours, ...others)];
+  return [label, capped.join(BASELINE_SEPARATOR), ...beside(ours, ...others)];
 }
 
 export const PLANTED_BUGS: Benchmark = {
@@ -163,7 +163,7 @@ export const PLANTED_BUGS: Benchmark = {
         for (const [side, copy] of copies.entries())
           sides[side]?.push(await copy.secondsToFind(campaign, name, SEEDS_PER_BUG * index + run));
       }
-      console.log(`${name}: ${sides.map((times) => times.join(', ')).join(`; ${BASELINE}: `)}`);
+      console.log(`${name}: ${sides.map((times) => times.join(', ')).join(BASELINE_SEPARATOR)}`);
       results.push({ name: `\`${campaign}\`: ${name}`, half, sides });
     }
     const halfRows = HALVES.flatMap((label, half) => {

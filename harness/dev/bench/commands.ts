@@ -6,7 +6,7 @@ import { showCount } from '../../../impl/support/counts.ts';
 import { forEachConcurrently } from '../../load/program.ts';
 import { parseExamples } from '../manual/examples.ts';
 import { ROOT } from '../testing/pages.ts';
-import { BASELINE, type Benchmark, beside, type Row } from './benchmark.ts';
+import { BASELINE, BASELINE_SEPARATOR, type Benchmark, beside, type Row } from './benchmark.ts';
 import { cliOf } from './checkout.ts';
 import { deployStore } from './deployed/ownServers.ts';
 import { newFolder } from './machine.ts';
@@ -151,7 +151,7 @@ export const COMMANDS: Benchmark = {
     const rows = commands.map((command): Row => {
       const [ours = [], ...others] = runsOf(command);
       const work = new Set(runsOf(command).map(workOf));
-      const label = [...work].join(`; ${BASELINE}: `);
+      const label = [...work].join(BASELINE_SEPARATOR);
       return [`\`${command}\``, label, ...beside(multiples(ours), ...others.map(multiples))];
     });
     const compared = baselineRoot === undefined ? [] : [BASELINE, 'ratio'];

@@ -157,7 +157,7 @@ test('each section keeps its own date and machine', () => {
 test("a saved result lacks the baseline's columns", () => {
   const columns = [...TABLE.columns, BASELINE, 'ratio', 'variant'];
   const rows = [
-    ['many', 4, 2, { ratio: 2 }, 1, { ratio: 4 }, 3],
+    ['many; baseline: few', 4, 2, { ratio: 2 }, 1, { ratio: 4 }, 3],
     ['alone', 7],
   ];
   expect(saved({ ...TABLE, columns, rows }).tables[0]).toMatchObject({

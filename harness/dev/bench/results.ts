@@ -7,19 +7,26 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../testing/pages.ts';
-import { BASELINE, type Benchmark, type BenchRun, type Table } from './benchmark.ts';
+import {
+  BASELINE,
+  BASELINE_SEPARATOR,
+  type Benchmark,
+  type BenchRun,
+  type Table,
+} from './benchmark.ts';
 import { formatCell, type Result, type TextTable, versionsOf } from './render.ts';
 
 export const RESULTS_FILE = 'harness/dev/bench/results.jsonl';
 
-/** The page compares with peers only, so the baseline's column and its ratios are dropped. */
+/** The page compares with peers only, so the baseline's texts, its column and its ratios are dropped. */
 function withoutBaseline({ caption, columns, rows }: Table): TextTable {
   const isKept = (_: unknown, index: number): boolean =>
     columns[index] !== BASELINE && columns[index - 1] !== BASELINE;
+  const ownPart = (text: string): string => text.split(BASELINE_SEPARATOR)[0] ?? text;
   return {
     caption,
     columns: columns.filter(isKept),
-    rows: rows.map((row) => row.filter(isKept).map(formatCell)),
+    rows: rows.map((row) => row.filter(isKept).map(formatCell).map(ownPart)),
   };
 }
 
