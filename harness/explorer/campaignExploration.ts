@@ -1,7 +1,7 @@
 /**
  * # The exploration that precedes a campaign's random behaviours
  *
- * Its limit is a number of states, so that its result is the same on every machine. It reports why it has ended early,
+ * Its limits count states and work, so that its result is the same on every machine. It reports why it has ended early,
  * because the verdict depends on that.
  */
 
@@ -20,6 +20,12 @@ import { DEFAULT_MAX_STATES, firstStates } from './firstStates.ts';
 
 /** A medium-sized system explores this many states in less than a quarter of a second. */
 const STATES_PER_SECOND_OF_CAMPAIGN = 2_000;
+
+/**
+ * Four times that of a typical model. A state costs far more if a log or the network has grown for thousands of steps,
+ * or if handlers have hundreds of choices. Fewer such states are explored.
+ */
+const WORK_PER_STATE = 200;
 
 /** If a deep search follows, the exploration stops at this many states when most of them are still unexpanded. */
 const STATES_BEFORE_DEEP_SEARCH = 10_000;
@@ -44,6 +50,7 @@ export function exploreForCampaign(
       ...limits,
       maxStates,
       givesUpAfter,
+      workPerState: WORK_PER_STATE,
       allInstances,
     });
   } catch (error) {

@@ -164,6 +164,9 @@ const SAMPLED = { collects: [], checksOrder: false, keepsOrder: true, maxRemembe
 /** A packet index that means that no packet is removed from the network. */
 const NO_REMOVAL = -1;
 
+/** Applying a move takes about as long as hashing this many values. */
+const STEP_WORK = 8;
+
 export class DescribedModel
   implements FairHostsModel<DescribedState, DescribedMove, DescribedGlobalState>
 {
@@ -181,6 +184,8 @@ export class DescribedModel
   readonly #initials = new Map<DescribedState, Options['initials'][number]>();
   /** Numbers the expansions. A packet is in flight in the current state if its `lastExpansion` equals this. */
   #expanded = 0;
+  /** The work of expansions, without that of handlers and fingerprints. */
+  #work = 0;
   /** The violation, if any, in the step being visited. */
   #violation: Verdict;
 
@@ -274,6 +279,10 @@ export class DescribedModel
     return this.#moves.orders.areMerged ? 'merged' : undefined;
   }
 
+  get work(): number {
+    return this.#work + this.#moves.work;
+  }
+
   get notChecked(): readonly string[] {
     return [...this.#checks.gaps, ...(this.#options.purity?.gaps ?? [])];
   }
@@ -314,6 +323,7 @@ export class DescribedModel
     if (this.impurity !== undefined) this.finish();
     moves.clearIfFull();
     this.#expanded++;
+    this.#work += s.inFlight.all.length;
     for (const packet of s.inFlight.all) packet.lastExpansion = this.#expanded;
     // A tick is one step of each host, in order. `isUrgent` means that a tick has begun, and only it may continue.
     const tick = this.#options.hasTicks ? nextTick(this.wholeOf(s).states) : undefined;
@@ -499,6 +509,7 @@ export class DescribedModel
   #applyMove(s: DescribedState, move: DescribedMove, removedIndex: number): DescribedState {
     const { before, after, sends } = move;
     const checks = this.#checks;
+    this.#work += STEP_WORK;
     const memory = checks.memoryAfter(s, move);
     const hosts = after === before ? s.hosts : withHost(s.hosts, after);
     let packets =

@@ -111,6 +111,9 @@ export interface MovesOptions {
 
 const MAX_CACHED = 2 ** 19;
 
+/** Running a handler takes about as long as hashing this many values. */
+const HANDLER_WORK = 20;
+
 /**
  * The first handler runs are all checked for order dependence. The interval between checks then grows to the maximum.
  */
@@ -155,6 +158,11 @@ export class DescribedMoves {
     this.#usesCache = protocol.hosts.length > 1;
     this.collectedTypes = options.separate || options.channels?.isInOrder ? [] : options.collects;
     this.#collected = protocol.hosts.map(() => new Map());
+  }
+
+  /** See `Model.work`. */
+  get work(): number {
+    return this.prints.hashed + HANDLER_WORK * (this.#computations + this.createdMoves);
   }
 
   /** `before` is the state from which a step leads to this one. */

@@ -21,6 +21,8 @@ const [TRUE, FALSE, UNDEFINED] = [true, false, undefined].map(fingerprint) as [
 export class Fingerprinter implements Fingerprint {
   hi = 0;
   lo = 0;
+  /** The number of values so far, including the parts of others. */
+  hashed = 0;
   readonly #cache = new Map<unknown, Fingerprint>();
   #isCaching = false;
 
@@ -44,6 +46,7 @@ export class Fingerprinter implements Fingerprint {
   }
 
   #hash(value: unknown, depth: number): void {
+    this.hashed++;
     if (typeof value === 'number' && Object.is(value | 0, value)) {
       this.#finish(value, 1);
       return;

@@ -20,6 +20,8 @@ export interface ExploreOptions {
   readonly maxStates?: number;
   /** Beyond this many states, stop as at `maxStates` if most of them are not expanded yet: the end is then far off. */
   readonly givesUpAfter?: number;
+  /** Stop as at `maxStates` once the model's `work` exceeds this much for each of those states. */
+  readonly workPerState?: number;
   /** Do not expand states that are this many steps from an initial state. */
   readonly maxDepth?: number;
   readonly maxSeconds?: number;
@@ -274,6 +276,8 @@ class BreadthFirstSearch<State, Label> {
     const { size } = this.#table;
     const unexpanded = this.#level.length - index + this.#nextLevel.length;
     if (size >= maxStates || (size >= givesUpAfter && 2 * unexpanded > size)) return 'maxStates';
+    const { workPerState = Number.POSITIVE_INFINITY } = this.#options;
+    if ((this.#model.work ?? 0) > workPerState * maxStates) return 'maxStates';
     if (this.#table.bytes > maxMemory / 2) return 'maxMemory';
     if (this.#level.isCut || this.#nextLevel.isCut) return 'disk';
     if (this.#options.signal?.aborted) return 'signal';

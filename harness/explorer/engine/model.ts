@@ -66,6 +66,8 @@ export interface Model<State, Label = string> {
   readonly notChecked?: readonly string[];
   /** Legal but probably unintended behaviour, one sentence each. */
   readonly warnings?: readonly string[];
+  /** The work that the model has done, if the cost of its states can vary widely. A unit is about one hashed value. */
+  readonly work?: number;
   /** The coverage goals that no checked state has met. */
   readonly unmet?: readonly string[];
   /** The number of states that the checked ones represent under symmetry reduction. */
