@@ -49,7 +49,12 @@ import type { SmallSystem } from '../explorer/exploration.ts';
 import type { AnyDescription } from './description.ts';
 import { notExploredIn, omittedFaultsIn } from './exploredParts.ts';
 import { formatFailureModel, withFailureModel } from './failureModel.ts';
-import { type InitialChoiceIndices, type InitialChoices, InitialStates } from './initialStates.ts';
+import {
+  type InitialChoiceIndices,
+  type InitialChoices,
+  type InitialState,
+  InitialStates,
+} from './initialStates.ts';
 import { checkHandlers, withPureFunctions } from './pureFunctions.ts';
 import type { PurityCheck } from './purityCheck.ts';
 import type { ClientsProgress } from './retryingClient.ts';
@@ -83,7 +88,7 @@ export const channelsIn = (
 
 export type RefinementOptions = Pick<
   HandlerOptions,
-  'timed' | 'samplesTimers' | 'ignores' | 'exactTimers' | 'rests' | 'timeOf' | 'begins'
+  'timed' | 'samples' | 'ignores' | 'exactTimers' | 'rests' | 'timeOf' | 'begins'
 >;
 
 type LivenessPredicate = (now: AnySnapshot, then: AnySnapshot) => boolean;
@@ -216,7 +221,7 @@ export class DescribedProtocol {
     const exploreWhile = this.description.exploreWhile ?? (ticks && withinDefaultTicks(ticks));
     const livenessChecks = Object.entries(eventually ?? {}) as [string, LivenessPredicate][];
     return {
-      ...this.#explorerSetup(ticks, { ...options, samplesTimers: isSampled }),
+      ...this.#explorerSetup(ticks, { ...options, samples: isSampled }),
       ...this.#samplingOptions(isSampled),
       purity: this.#purity,
       mayViewChange: hasChecks(this.description.spec?.next),
@@ -300,9 +305,7 @@ export class DescribedProtocol {
   /** Returns the explorer's initial states and network, and the equivalent campaign configuration. */
   #explorerSetup(ticks: TickOptions | undefined, options: Partial<RefinementOptions>) {
     const { channels, configuration, description } = this;
-    const initials = new InitialStates(description, configuration)
-      .all()
-      .filter((each) => this.beginning === undefined || equal(each.indicesByHost, this.beginning));
+    const initials = this.#initialStates(options.samples);
     const begins = initials[0]?.indicesByHost;
     const handlers = this.#handlers({ ...options, timed: false, rests: true, begins }, ticks);
     const refinement = this.#refinementOf(handlers, ticks);
@@ -364,6 +367,12 @@ export class DescribedProtocol {
         ...(ticks && { timesOf: (host: HandlerHostState) => timesOf(host, ticks.length) }),
       },
     };
+  }
+
+  #initialStates(isSampled = false): readonly InitialState[] {
+    const states = new InitialStates(this.description, this.configuration);
+    if (this.beginning) return [states.withIndices(this.beginning)];
+    return isSampled ? states.allOrSome() : states.all();
   }
 
   #programOf(me: string) {

@@ -19,7 +19,7 @@ import { initialGhost } from '../../refinement/framework/historyVariable.ts';
 import { snapshotOf } from '../../refinement/framework/viewRefinement.ts';
 import { show } from '../../spec/framework/difference.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
-import type { Random } from '../simulator/random.ts';
+import { Random } from '../simulator/random.ts';
 import { callUserFunction } from './checkedFunctions.ts';
 import type { AnyDescription } from './description.ts';
 import type { AnyConfiguration } from './roles.ts';
@@ -32,6 +32,9 @@ export type InitialChoiceIndices = Readonly<Record<string, ChoiceIndices>>;
 
 /** Limits the explorer's initial states, and a campaign's attempts to sample one. */
 const MAX_INITIAL_STATES = 100_000;
+
+/** The deep search starts from this many random initial states, if there are more than the explorer supports. */
+const SAMPLED_STATES = 200;
 
 /** A host's initial state, with the indices and the values of the options that led to it. */
 interface HostStart {
@@ -96,13 +99,35 @@ export class InitialStates {
     return all.map((starts) => new Combination(starts));
   }
 
+  /** Enumerates the initial states. If there are too many, returns a sample, which is always the same. */
+  allOrSome(): readonly InitialState[] {
+    try {
+      return this.all();
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      const random = new Random(0);
+      return Array.from({ length: SAMPLED_STATES }, () => this.#randomState(random));
+    }
+  }
+
+  /** The initial state for a result of {@link indicesOf}. */
+  withIndices(indices: InitialChoiceIndices): InitialState {
+    return new Combination(
+      this.#starts((_, name, choice) => entryOf(indices, name)?.[choice] ?? 0),
+    );
+  }
+
   /** Returns random choices, or `undefined` if no host chooses. Throws a UsageError if no allowed state is found. */
   sample(random: Random): InitialChoices | undefined {
+    const { chosen } = this.#randomState(random);
+    return Object.keys(chosen).length > 0 ? chosen : undefined;
+  }
+
+  #randomState(random: Random): InitialState {
     for (let attempts = 0; attempts < MAX_INITIAL_STATES; attempts++) {
       const starts = this.#starts(({ length }) => random.below(length));
-      const hasChoices = starts.some(({ picks }) => picks.length > 0);
-      if (this.#isAllowed(starts)) return hasChoices ? byHost(starts, 'values') : undefined;
-      if (!hasChoices) throw this.#noInitialStateError('none');
+      if (this.#isAllowed(starts)) return new Combination(starts);
+      if (starts.every(({ picks }) => picks.length === 0)) throw this.#noInitialStateError('none');
     }
     throw this.#noInitialStateError(`none of ${showCount(MAX_INITIAL_STATES)} random ones`);
   }

@@ -110,6 +110,24 @@ test('searches rotate through the sizes, unless an option fixes one', () => {
   expect(search(system, { hosts: 3 }).tally.sizes).toEqual({ 3: 1 });
 });
 
+test.each(['initial', 'action'])('too many choices in an %s are sampled', (where) => {
+  const DIGITS = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9];
+  const sumOfSeven = (choose) => DIGITS.slice(3).reduce((sum) => sum + choose(DIGITS), 0);
+  const drawing = defineSystem({
+    name: 'drawing',
+    hosts: 1,
+    messages: {},
+    initial: ({ choose }) => ({ draws: 0, sum: where === 'initial' ? sumOfSeven(choose) : 0 }),
+    actions: {
+      draw({ state: { draws, sum }, choose, update }) {
+        update({ draws: draws + 1, sum: where === 'initial' ? sum : sumOfSeven(choose) });
+      },
+    },
+    invariants: { small: ({ hosts: [{ state }] }) => state.draws === 0 || state.sum < 40 },
+  });
+  expect(replayedClause(drawing)).toBe('small');
+});
+
 test('a search does not depend on those before it', () => {
   const first = search(mutex);
   expect(first.tally.steps).toBeGreaterThan(1_000);
