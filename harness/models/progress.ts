@@ -60,7 +60,7 @@ export function progressOf(
   return {
     silent: 0,
     begin(healed) {
-      const open = behaviour.openRequests();
+      const open = healed.isWithoutRetry ? [] : behaviour.openRequests();
       const [name, request] = open[Math.abs(healed.seed ?? 0) % (2 * open.length)] ?? [];
       if (request === undefined) return main(healed);
       const client = clientOf(name, { id: 0, request: toJson(request), isOpen: true });
@@ -74,7 +74,7 @@ function checkOf(
   eventually: NonNullable<AnyDescription['eventually']>,
   client: RetryingClient | undefined,
   within: number,
-  { latency }: HealedConditions,
+  { latency, deadlineFactor = 1 }: HealedConditions,
 ): LivenessCheck<AnyMessage> {
   const atHealing = takeSnapshot();
   const goals = new GoalTracker<[now: AnySnapshot, atHealing: AnySnapshot]>(eventually);
@@ -88,7 +88,7 @@ function checkOf(
   return {
     property: ANSWERED,
     propertyFor: (name) => (goals.unmet.includes(name) ? name : ANSWERED),
-    bound: within,
+    bound: within * deadlineFactor,
     ...(client && { client }),
     observe(host, action) {
       const counts = actionCounts[host];

@@ -22,6 +22,10 @@ export interface HealedConditions {
   readonly reaction: number;
   /** For checks that make random choices. */
   readonly seed?: number;
+  /** Multiplies the deadlines of a described system. */
+  readonly deadlineFactor?: number | undefined;
+  /** True for the liveness check of a version 1 failure file, in which no client retries an earlier request. */
+  readonly isWithoutRetry?: boolean;
   /** True if faults will resume. The checks may then end sooner, but must not differ: a replay does not set it. */
   readonly isQuietPhase?: boolean;
   /** Describes what an implementation host still holds or waits for. */

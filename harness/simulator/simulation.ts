@@ -283,9 +283,8 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     const live = [...this.#world.names.keys()].filter((host) => !healPlan.silent.includes(host));
     const { bound, maxDiskMs } = this.#resetForHealing(healPlan);
     const latency = bound + (machines === undefined ? 0 : DISK_OPERATIONS_PER_REPLY * maxDiskMs);
-    const { clocks, seed } = healPlan;
     const backlogOf = (host: number) => this.#world.backlogOf(host);
-    const healed = { live, clocks, latency, reaction: REACTION_MS, seed, isQuietPhase, backlogOf };
+    const healed = { ...healPlan, live, latency, reaction: REACTION_MS, isQuietPhase, backlogOf };
     // Paused and crashed hosts resume now. Waking a host too early is harmless.
     for (const host of live) this.#wake(host, this.#now);
     this.#world.heal();
@@ -293,9 +292,7 @@ export class Simulation<Payload, P extends SimPacket<Payload>> {
     // The liveness check is derived from the hosts' states, so they must first receive all queued packets.
     for (const sent of this.#world.receiveQueued(live, healPlan.clocks)) this.#transmit(sent);
     for (const host of live) this.#pollMachine(host);
-    const check = liveness.begin(healed);
-    const { deadlineFactor: factor } = healPlan;
-    this.#runLivenessChecks(factor ? { ...check, bound: check.bound * factor } : check, healed);
+    this.#runLivenessChecks(liveness.begin(healed), healed);
     if (!isQuietPhase) this.#world.checkAll();
   }
 

@@ -46,7 +46,8 @@ export function rerun(
   failure: CampaignFailure,
   { full: wantsFull = false, why = false }: RerunOptions = {},
 ): Rerun {
-  const { plan, schedule, config, foundIn = config, refusal: violation } = failure;
+  const { plan, config, foundIn = config, refusal: violation } = failure;
+  const schedule = scheduleOf(failure);
   // A counterexample from the explorer is already complete, and has no plan.
   const full = wantsFull && isPlanned(failure);
   const runConfig = full ? foundIn : config;
@@ -69,6 +70,13 @@ export function rerun(
   const { boundary, clause, message } = differs;
   const record = { ...result.record, violation: { boundary, reason: { failed: clause }, message } };
   return { ...result, record, differs };
+}
+
+/** Version 1 had no retry in its liveness check. One could unblock the hosts, and so hide the saved violation. */
+function scheduleOf({ version, schedule }: CampaignFailure): CampaignFailure['schedule'] {
+  if (version !== 1 || schedule?.thenFair === undefined) return schedule;
+  const thenFair = { ...schedule.thenFair, isWithoutRetry: true };
+  return { ...schedule, thenFair };
 }
 
 /** Runs a plan and returns the record, whether or not there is a violation. */
