@@ -38,6 +38,13 @@ test('finds a clause where it is checked, not where its name is listed', () => {
   );
 });
 
+test('cites no list of mistakes for a clause whose name is computed', async () => {
+  await import('../../services/lock/mistakes.ts');
+  const failed = 'once the network delivers, every host comes to accept in time';
+  const lines = formatSourceLocations(violationAt('accept', { failed }), 'lock');
+  expect(lines.join()).not.toContain('mistakes');
+});
+
 test('finds a clause that two campaigns have in the one that failed', async () => {
   await import('../../services/rsl/historyRecorder.ts');
   await import('../../services/sht/historyRecorder.ts');

@@ -181,6 +181,9 @@ const LEVELS = ['refinement', 'protocol', 'spec', 'impl', 'harness'];
 /** The folder of one service's campaigns. All services share `servers`. */
 const SERVICE_FOLDER = /^harness.services.(?!servers\b)/;
 
+/** The lists of mistakes repeat the names of clauses, and define none. */
+const MISTAKES = /^harness\/services\/\w+\/(?:mistakes\b|.*Mutants\.)/;
+
 /** Returns the sources in search order: the user's, then this package's for the service, then shared ones. */
 export function loadedSources(service: string): readonly Source[] {
   const thisPackage = projectOf(fileURLToPath(import.meta.url));
@@ -192,6 +195,7 @@ export function loadedSources(service: string): readonly Source[] {
     const source = sourceFile(project, file);
     const lines = readFileSync(source, 'utf8').split('\n');
     const path = withSlashes(relative(project, source));
+    if (isBuiltIn && MISTAKES.test(path)) return [];
     return [{ path, isBuiltIn, isOwn: !isBuiltIn || path.split('/').includes(folder), lines }];
   });
   const rank = ({ path, isBuiltIn, isOwn }: Source): number => {

@@ -104,10 +104,10 @@ ${table}
 
 /**
  * Returns the source files to search for actions and clauses. This process loads all services, so a system given as a
- * file is limited to its imports. Lists of mutations are excluded because they repeat clause names.
+ * file is limited to its imports.
  */
 function sourcesOf(system: string, sources: Sources): readonly Source[] {
-  const loaded = loadedSources(system).filter(({ path }) => !path.includes('mistakes'));
+  const loaded = loadedSources(system);
   if (!system.endsWith('.ts')) return loaded;
   const reachable = new Set([system]);
   for (const path of reachable) {
