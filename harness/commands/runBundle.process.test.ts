@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { CLI } from '../dev/testing/serverProcess.ts';
@@ -13,6 +13,7 @@ const PASSED = { status: 0, stdout: expect.stringMatching(/^LINEARIZABLE/), stde
 
 const checkHistory = (variables = {}) =>
   spawnSync(process.execPath, [CLI, 'check-history', HISTORY], {
+    cwd: folder,
     encoding: 'utf8',
     env: { ...process.env, XDG_CACHE_HOME: folder, ...variables },
   });
@@ -37,4 +38,21 @@ test('the code of both threads is cached, and replaced only if it is damaged', (
 
 test('a command runs without a usable cache', () => {
   expect(checkHistory({ XDG_CACHE_HOME: HISTORY })).toMatchObject(PASSED);
+});
+
+test('another architecture has code of its own', () => {
+  checkHistory();
+  const preload = "Object.defineProperty(process, 'arch', { value: 'other' })";
+  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(preload)}`;
+  expect(checkHistory({ NODE_OPTIONS })).toMatchObject(PASSED);
+  expect(cachedFiles()).toHaveLength(4);
+});
+
+test('a command leaves nothing in a home that is not private, or if `HOME` is empty', () => {
+  const shared = join(folder, 'shared');
+  mkdirSync(shared);
+  chmodSync(shared, 0o777);
+  for (const HOME of [shared, ''])
+    expect(checkHistory({ XDG_CACHE_HOME: '', HOME })).toMatchObject(PASSED);
+  expect(readdirSync(folder, { recursive: true }).sort()).toEqual(['calls.json', 'shared']);
 });

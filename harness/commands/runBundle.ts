@@ -23,8 +23,9 @@ export function runBundle(bundle: URL): Promise<void> {
   const source = readFileSync(bundle);
   const [command, ...args] = process.argv.slice(2);
   const thread = isMainThread ? 'main' : 'worker';
-  // V8 itself compares only the length of the source.
-  const name = CACHE_PREFIX + [command, thread, process.version, crc32(source)].join('-');
+  // V8 itself compares only the length of the source, and crashes on the code of another architecture.
+  const { version, arch } = process;
+  const name = CACHE_PREFIX + [command, thread, version, arch, crc32(source)].join('-');
   const usesCache = process.env['NODE_DISABLE_COMPILE_CACHE'] === undefined;
   const cachedData = usesCache ? readCode(name) : undefined;
   const script = new Script(source.toString(), { filename: bundle.href, cachedData });

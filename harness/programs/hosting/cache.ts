@@ -14,13 +14,22 @@ function isPrivate(path: string, isParent = false): boolean {
   return path === dirname(path) || isPrivate(dirname(path), true);
 }
 
+/** Creates nothing in another account's folder. `sudo` may keep `HOME`, whose owner could not use a `.cache` of root. */
+function makePrivateFolder(path: string): void {
+  if (path === dirname(path) || fs.existsSync(path)) return;
+  makePrivateFolder(dirname(path));
+  if (isPrivate(fs.realpathSync(dirname(path)), true))
+    fs.mkdirSync(path, { recursive: true, mode: 0o700 });
+}
+
 /** Returns the cache's folder or one within it, unless another account could change that. */
 export function cacheFolder(...subfolder: readonly string[]): string | undefined {
   try {
     const cacheHome = process.env['XDG_CACHE_HOME'] ?? '';
     const home = isAbsolute(cacheHome) ? cacheHome : join(homedir(), '.cache');
+    if (!isAbsolute(home)) return undefined;
     const folder = join(home, 'ironfleet', ...subfolder);
-    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    makePrivateFolder(folder);
     const real = fs.realpathSync(folder);
     return isPrivate(real) ? real : undefined;
   } catch {
