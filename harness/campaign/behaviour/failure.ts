@@ -22,7 +22,7 @@ export const FAILURE_VERSION = 2;
 const READABLE_VERSIONS = [1, 2];
 
 export const failureSchema = z.strictObject({
-  /** The version of the format. */
+  /** 2 adds long behaviours and leaps: `plan.counting`, `raise` in an event, and `thenFair.deadlineFactor`. */
   version: z.literal(READABLE_VERSIONS),
   /** The system's name. */
   service: z.string(),

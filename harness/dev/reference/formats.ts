@@ -37,7 +37,8 @@ function jsonType(file: SourceModule, source: string): string {
   const resolve = (name: string) => file.textOf(file.resolve(name));
   const literals = text.match(/(?<=^z\.literal\()[^)]+|(?<=(?:^|\|)typeof)[A-Z]\w+/g);
   if (literals !== null) {
-    return literals.map((each) => code((resolve(each) || each).replaceAll("'", '"'))).join(', ');
+    const values = literals.flatMap((each) => (resolve(each) || each).match(/[^[\], ]+/g) ?? []);
+    return values.map((value) => code(value.replaceAll("'", '"'))).join(', ');
   }
   const [, type] = JSON_TYPES.find(([pattern]) => pattern.test(text)) ?? [];
   const alias = resolve(text.replace(/\W.*/, ''));

@@ -3,13 +3,23 @@
  *
  *     npm run stored FOLDER SERVICE…
  *
- * Runs durable servers of these services under a small workload, and copies their data into a new folder. Snapshots are
- * taken after few records, to keep the files small.
+ * Runs durable servers of these services under a small workload, and copies their data and traces into a new folder.
+ * Two servers take snapshots after few records. The third takes none, so its log has the first records too.
  */
-import { cpSync, existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { rejects } from 'node:assert/strict';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { gzipSync } from 'node:zlib';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
 import { createCerts } from '../../../impl/identity/createCerts.ts';
@@ -45,7 +55,8 @@ const hosts = new Map<string, DurableHost>();
 // The servers run in this process. This patch makes their snapshots frequent, and collects their hosts.
 const open = DurableStore.open;
 DurableStore.open = (disk, identity, id) => {
-  const store = open.call(DurableStore, disk, identity, id, { longLogBytes: 1_500 });
+  const longLogBytes = identity.name?.endsWith('server3') ? 1_000_000 : 1_500;
+  const store = open.call(DurableStore, disk, identity, id, { longLogBytes });
   const recover = store.recover;
   store.recover = (host, progress) => {
     hosts.set(identity.host, host);
@@ -82,6 +93,26 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
     await WORKLOADS.counter(serviceFile);
     // A truncation that is on disk at the stop, but not yet in memory, would be missing from the expected state.
     await sleep(1_000);
+  },
+  async undo(serviceFile) {
+    const counter = await CounterClient.connect(serviceFile);
+    for (let count = 0; count < 9; count++) {
+      await counter.increment();
+      await rejects(counter.client.submit(new Uint8Array(0)));
+    }
+    counter.close();
+    await until(areCheckpointed);
+    await sleep(1_000); // As for `own`.
+  },
+  async forgetting(serviceFile) {
+    // New clients begin at the same sequence number, so the first eviction makes the rest of a batch forgotten.
+    for (let round = 0; round < 4; round++) {
+      const connecting = Array.from({ length: 6 }, () => CounterClient.connect(serviceFile));
+      const clients = await Promise.all(connecting);
+      await Promise.allSettled(clients.map((client) => client.increment()));
+      for (const client of clients) client.close();
+    }
+    await until(areCheckpointed);
   },
   async kv(serviceFile) {
     const client = await KvClient.connect(serviceFile);
@@ -181,7 +212,7 @@ const WORKLOADS: Readonly<Record<StoredServiceName, (serviceFile: string) => Pro
   },
   election: () =>
     until(() =>
-      runningHosts<HostAdapter<RunningHost>>().every(({ state }) => Number(state['term']) > 100),
+      runningHosts<HostAdapter<RunningHost>>().every(({ state }) => Number(state['term']) > 45),
     ),
 };
 
@@ -212,7 +243,7 @@ async function generateFixture(name: StoredServiceName, target: string): Promise
     );
   }
   hosts.clear();
-  const servers = await StoredServers.start(name, workFolder);
+  const servers = await StoredServers.start(name, workFolder, true);
   await WORKLOADS[name](servers.serviceFile);
   await servers.stop();
   makeFolder(target);
@@ -223,6 +254,7 @@ async function generateFixture(name: StoredServiceName, target: string): Promise
     for (const each of ['service', 'key', 'data'] as const) {
       cpSync(files[each], targetFiles[each], { recursive: true });
     }
+    writeFileSync(`${targetFiles.trace}.gz`, gzipSync(readFileSync(files.trace)));
     const host = runningHosts<LockHost>()[index] as LockHost;
     writeFileSync(
       targetFiles.expectedState,

@@ -6,16 +6,16 @@
  * these files, so they are never changed. A release that writes a new format adds a folder with all services that use
  * it:
  *
- *     npm run stored harness/dev/stored/format7 kv members
+ *     npm run stored harness/dev/stored/format7-0.8.0 forgetting undo store
  *
- * A folder whose name ends in a version has the data or the traces of that release.
+ * A folder whose name ends in a version has the data, the traces or the corpus of that release.
  */
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { CounterService } from '../../../impl/apps/counter.ts';
 import { KeyValueService } from '../../../impl/apps/keyValue.ts';
-import type { ServiceClass } from '../../../impl/apps/service.ts';
+import type { Service, ServiceClass } from '../../../impl/apps/service.ts';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
 import { toJson } from '../../../impl/framework/json.ts';
 import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHost.ts';
@@ -25,6 +25,7 @@ import type { LockHost } from '../../../impl/lock/host.ts';
 import { runLockServer } from '../../../impl/main/lock/server.ts';
 import { runRslServer } from '../../../impl/main/rsl/server.ts';
 import { runShtServer } from '../../../impl/main/sht/server.ts';
+import { INCREMENT } from '../../../impl/rsl/client/counterClient.ts';
 import type { Replica } from '../../../impl/rsl/replica.ts';
 import type { Surroundings } from '../../../impl/server/serve.ts';
 import type { ServerArguments } from '../../../impl/server/serverArguments.ts';
@@ -58,14 +59,34 @@ const defineService = <Host extends DurableHost>(
   service: StoredService<Host>,
 ): StoredService<Host> => service;
 
-const replicas = (service: ServiceClass) =>
+/** A counter that throws on an empty request, after it has counted it. */
+const failingCounter = (counter: Service): Service => ({
+  serialize: () => counter.serialize(),
+  handleRequest(request) {
+    const reply = counter.handleRequest(INCREMENT);
+    if (request.length === 0) throw new Error('the request is empty');
+    return reply;
+  },
+});
+
+export const FAILING_COUNTER: ServiceClass = {
+  serviceName: 'FailingCounter',
+  initialize: () => failingCounter(new CounterService()),
+  deserialize: (state) => failingCounter(CounterService.deserialize(state)),
+};
+
+const replicas = (service: ServiceClass, ...options: readonly string[]) =>
   defineService<Replica>({
     type: `IronRSL${service.serviceName}`,
     // The default of storebytes= depends on the machine.
-    options: ['window=8', ...(service.limitedTo === undefined ? [] : ['storebytes=1MiB'])],
+    options: [
+      'window=8',
+      ...options,
+      ...(service.limitedTo === undefined ? [] : ['storebytes=1MiB']),
+    ],
     run: (args, environment) => runRslServer(service, args, environment),
     recover: (store) => storedReplica(store, service),
-    durableState: ({ acceptor, proposer, executor }) => ({
+    durableState: ({ acceptor, proposer, executor, replayCheck }) => ({
       promised: acceptor.maxBallot,
       started: proposer.maxBallotSent1a,
       logTruncationPoint: acceptor.logTruncationPoint,
@@ -79,6 +100,9 @@ const replicas = (service: ServiceClass) =>
       state: executor.app.serialize(),
       replies: [...executor.replyCache].map(([client, { message }]) => [client, message]),
       configurations: executor.configurations,
+      forgotten: executor.forgotten || undefined,
+      // Otherwise the state that a clean stop has saved would hide a wrong replay.
+      correctedAt: replayCheck?.correctedAt || undefined,
     }),
   });
 
@@ -97,6 +121,10 @@ export const STORED_SERVICES = {
     initialize: () => new CounterService(),
     deserialize: CounterService.deserialize,
   }),
+  /** A user's service with failed calls, which were undone. */
+  undo: replicas(FAILING_COUNTER),
+  /** Its reply cache has evicted clients, and its log has requests that were skipped as forgotten. */
+  forgetting: replicas(CounterService, 'cachedreplies=2'),
   kv: replicas(KeyValueService),
   /** With users, times to live and changes. */
   store: replicas(StoreService),
@@ -147,13 +175,13 @@ export const STORED_SERVICES = {
 export type StoredServiceName = keyof typeof STORED_SERVICES;
 export const STORED_SERVICE_NAMES = Object.keys(STORED_SERVICES) as readonly StoredServiceName[];
 
-const HERE = join(ROOT, 'harness', 'dev', 'stored');
+export const STORED = join(ROOT, 'harness', 'dev', 'stored');
 
 /** All fixtures, one for each service and format. */
-export const FIXTURES = readdirSync(HERE)
+export const FIXTURES = readdirSync(STORED)
   .filter((file) => file.startsWith('format'))
   .flatMap((format) =>
-    STORED_SERVICE_NAMES.map((name) => ({ format, name, directory: join(HERE, format, name) })),
+    STORED_SERVICE_NAMES.map((name) => ({ format, name, directory: join(STORED, format, name) })),
   )
   .filter(({ directory }) => existsSync(directory));
 export type StoredFixture = (typeof FIXTURES)[number];
@@ -175,6 +203,7 @@ export const filesOf = (directory: string, server: number) => ({
   key: join(directory, `server${server}.private.txt`),
   data: join(directory, `server${server}.data`),
   expectedState: join(directory, `server${server}.remembered.txt`),
+  trace: join(directory, `server${server}.trace`),
 });
 
 /** Runs the servers of a fixture in this process, on free ports. */
@@ -184,7 +213,12 @@ export class StoredServers {
   readonly #exitCodes: readonly Promise<0 | 1>[];
   #printed: string[];
 
-  private constructor(name: StoredServiceName, directory: string, ports: readonly number[]) {
+  private constructor(
+    name: StoredServiceName,
+    directory: string,
+    ports: readonly number[],
+    isTraced: boolean,
+  ) {
     const { options, run } = STORED_SERVICES[name];
     const service = readServiceIdentity(filesOf(directory, 1).service);
     const servers = service.servers.map((server, index) => ({
@@ -196,7 +230,7 @@ export class StoredServers {
     writeFileSync(this.serviceFile, serviceFileText({ ...service, servers }));
     this.#printed = SERVERS.map(() => '');
     this.#exitCodes = SERVERS.map((server, index) => {
-      const { key, data } = filesOf(directory, server);
+      const { key, data, trace } = filesOf(directory, server);
       const output = new Writable({
         write: (chunk, _, done) => {
           this.#printed[index] += `${chunk}`;
@@ -204,6 +238,7 @@ export class StoredServers {
         },
       });
       const serverOptions = [`data=${data}`, 'addr=127.0.0.1', `port=${ports[index]}`];
+      if (isTraced) serverOptions.push(`trace=${trace}`);
       return run(
         {
           serviceFile: this.serviceFile,
@@ -215,8 +250,12 @@ export class StoredServers {
     });
   }
 
-  static async start(name: StoredServiceName, directory: string): Promise<StoredServers> {
-    const servers = new StoredServers(name, directory, await freePorts(SERVERS.length));
+  static async start(
+    name: StoredServiceName,
+    directory: string,
+    isTraced = false,
+  ): Promise<StoredServers> {
+    const servers = new StoredServers(name, directory, await freePorts(SERVERS.length), isTraced);
     const ready = until(() => servers.printed.every((text) => text.includes('[[READY]]')));
     // Rejects if a server fails to start.
     await Promise.race([ready, ...servers.#exitCodes]);

@@ -1,6 +1,15 @@
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { DurableHost } from '../../../impl/framework/durable.ts';
@@ -10,16 +19,23 @@ import { NodeDisk } from '../../../impl/storage/nodeDisk.ts';
 import { openManifest, recoverHost } from '../../../impl/storage/recovery.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { builtInSystems } from '../../registry/registry.ts';
+import { userService } from '../../services/rsl/userService.ts';
 import { verifyData } from '../../tools/data/verify.ts';
+import { checkTracesOf } from '../../traces/checkTraces.ts';
+import { TRACED_SERVICES } from '../testing/builtIn.ts';
 import election from '../testing/checkers/election.ts';
 import {
+  FAILING_COUNTER,
   FIXTURES,
   filesOf,
   SERVERS,
+  STORED,
   STORED_SERVICES,
   type StoredFixture,
   toPlainJson,
 } from './services.ts';
+
+const failingCounter = userService(FAILING_COUNTER);
 
 let folder: string;
 
@@ -105,7 +121,7 @@ describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
   test('is allowed by the specification', async () => {
     const folders = SERVERS.map((server) => filesOf(fixture.directory, server).data);
     const { problems, isCompared } = await verifyData(
-      [...(await builtInSystems()), election],
+      [...(await builtInSystems()), election, failingCounter],
       folders,
     );
     expect({ problems, isCompared }).toEqual({ problems: [], isCompared: true });
@@ -149,5 +165,21 @@ describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
     );
     renameSync(join(path, 'manifest'), join(path, 'other'));
     expect(() => stateAfterRestart(fixture, 1, path)).toThrow('its manifest is missing');
+  });
+});
+
+const TRACE_FOLDERS = readdirSync(STORED, { recursive: true, encoding: 'utf8' })
+  .filter((path) => basename(path) === 'server1.trace.gz')
+  .map(dirname);
+
+test.each(TRACE_FOLDERS)('the traces in %s pass the check, with all their steps', (stored) => {
+  const names = readdirSync(join(STORED, stored)).filter((name) => name.endsWith('.trace.gz'));
+  const paths = names.map((name) => join(folder, basename(name, '.gz')));
+  const texts = names.map((name) => gunzipSync(readFileSync(join(STORED, stored, name))));
+  for (const [index, path] of paths.entries()) writeFileSync(path, texts[index]);
+  const services = { ...TRACED_SERVICES, ...election.traces, ...failingCounter.traces };
+  const { violation, unchecked, steps } = checkTracesOf(services, paths);
+  expect({ violation, unchecked, steps }).toEqual({
+    steps: texts.join('').match(/^\{"action"/gm)?.length,
   });
 });

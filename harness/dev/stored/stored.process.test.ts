@@ -38,6 +38,17 @@ test.each(['counter', 'own'])('the service %s resumes from its stored value', (n
   }),
 );
 
+test.each([
+  ['undo', 'failed calls', 10n],
+  ['forgetting', 'forgotten requests', 13n],
+])('the service %s resumes without the effects of its %s', (name, _, next) =>
+  withServers(name, async ({ serviceFile }) => {
+    const client = await CounterClient.connect(serviceFile);
+    expect(await client.increment()).toBe(next);
+    client.close();
+  }),
+);
+
 test('a key-value store recovers its values', () =>
   withServers('kv', async ({ serviceFile }) => {
     const client = await KvClient.connect(serviceFile);
