@@ -131,7 +131,8 @@ describe('create-certs', () => {
     await create([outputDirArg('new/deep'), 'addr1=localhost', 'port1=1']);
     expect(readdirSync(inDirectory('new/deep')).sort()).toEqual([DEFAULT_PRIVATE, DEFAULT_SERVICE]);
     if (LACKS.fileModes) return;
-    expect(statSync(inDirectory('new/deep')).mode & 0o777).toBe(0o700);
+    // Servers and clients may run as other users, so the folder has the default mode, like its parent.
+    expect(statSync(inDirectory('new/deep')).mode).toBe(statSync(inDirectory('new')).mode);
     expect(statSync(inDirectory(`new/deep/${DEFAULT_PRIVATE}`)).mode & 0o777).toBe(0o600);
   });
 
