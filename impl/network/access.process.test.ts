@@ -24,6 +24,7 @@ test.for(['dials', 'is dialled'])(
     else sendText(guarded, two, 'waits');
     await until(() => onLimit.mock.calls.length > 0);
     expect(access.needsKey).toHaveBeenCalledWith('127.0.0.1');
+    expect(onLimit.mock.calls[0].join(': ')).toMatch(/^A server is rejected.* 127\.0\.0\.1 /);
     expect([guarded.waiting, outside.waiting]).toEqual([0, 0]);
     access.needsKey.mockReturnValue(false);
     sendText(guarded, two, 'waits');

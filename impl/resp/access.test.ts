@@ -66,6 +66,14 @@ test.for([
   expect(await dial(address).send(commands)).toMatch(expected);
 });
 
+test('a client outside allow= learns its address, and the server warns once', async () => {
+  const { dial, warnings } = await serve('allow');
+  const reason = `its address ${FAR} is outside the networks of allow=`;
+  expect(await dial(`::ffff:${FAR}`).send('PING')).toContain(reason);
+  await dial('10.0.1.8').send('PING');
+  expect(warnings).toEqual([`WARNING - A Redis client is rejected: ${reason}`]);
+});
+
 test('a certificate that has expired at the start is reported', async () => {
   const keys = { close() {} };
   const { warnings } = await memoryRedisPort(keys, { tls: { cert: expired, key: expired } });

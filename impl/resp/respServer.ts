@@ -9,8 +9,9 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer } from 'node:tls';
 import { GAUGES, Limit } from '../framework/probes.ts';
 import { listenAt } from '../network/addresses/extraPort.ts';
+import { notAllowed } from '../network/connection/gate.ts';
 import { queueHandshake } from '../network/connection/handshakeQueue.ts';
-import { limitWarner } from '../network/limitWarner.ts';
+import { type LimitWarner, limitWarner } from '../network/limitWarner.ts';
 import { DEFAULT_LIMITS } from '../network/transportLimits.ts';
 import { UsageError } from '../support/usageError.ts';
 import { VERSION } from '../support/version.ts';
@@ -56,8 +57,6 @@ const MAX_BUFFERED_BYTES = new Limit(256 * 1024 * 1024, {
 
 const LOADING = new ErrorReply('LOADING Redis is loading the dataset in memory');
 
-const DENIED = new ErrorReply("DENIED This client's address is outside the networks of allow=");
-
 export class RespServer implements ConnectionOwner {
   readonly access: RespAccess;
   readonly password: Password | undefined;
@@ -72,7 +71,7 @@ export class RespServer implements ConnectionOwner {
   readonly storeBytes: number | undefined;
   readonly unreadReplies: RespSettings['unreadReplies'];
   readonly maxBufferedBytes = MAX_BUFFERED_BYTES.value;
-  readonly onLimit: (text: string) => void;
+  readonly onLimit: LimitWarner;
   readonly #settings: RespSettings;
   readonly #keys: KeyspaceOwner;
   readonly #server: Server;
@@ -225,7 +224,13 @@ export class RespServer implements ConnectionOwner {
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
     this.#admission.add(socket, connection);
-    if (!this.access.admits(connection.peer.host)) connection.reject(DENIED);
+    if (!this.access.admits(connection.peer.host)) this.#deny(connection);
+  }
+
+  #deny(connection: RespConnection): void {
+    const reason = notAllowed(connection.peer.host);
+    this.onLimit('A Redis client is rejected', reason);
+    connection.reject(new ErrorReply(`DENIED This client is rejected: ${reason}`));
   }
 }
 

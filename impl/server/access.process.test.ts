@@ -71,11 +71,16 @@ describe('a service with client keys', () => {
 
   test('needs no key from the networks of allow=, but from all others', async () => {
     const service = await TestService.create('IronRSLStore', directory, { ...WITH_KEYS, count: 2 });
-    await service.startAll((number) => [number === 1 ? 'allow=127.0.0.0/8' : 'allow=10.0.0.0/8']);
+    const servers = await service.startAll((number) => [
+      number === 1 ? 'allow=127.0.0.0/8' : 'allow=10.0.0.0/8',
+    ]);
     const [first, second] = service.identity.servers;
     const connect = (server) => RslClient.connect({ ...service.identity, servers: [server] });
     (await connect(first)).close();
     await expect(connect(second)).rejects.toThrow('only clients with a key');
+    await expect
+      .poll(() => servers[1].stderr)
+      .toContain('is rejected: its address 127.0.0.1 is outside');
   });
 
   test('lets the Redis port of a server reach the keys on another', async () => {

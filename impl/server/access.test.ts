@@ -29,7 +29,9 @@ test.for([
   const { checkListenAddress } = access(settings);
   checkListenAddress('127.0.1.1');
   for (const address of ['10.0.0.1', '0.0.0.0', '::'])
-    expect(() => checkListenAddress(address)).toThrow(reason);
+    expect(() => checkListenAddress(address)).toThrow(
+      new RegExp(`${reason}.* its servers and clients`),
+    );
 });
 
 test.for([{ clients: [] }, { acceptClients: false }, { useSsl: false, allow: '10.0.0.0/24' }])(

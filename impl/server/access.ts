@@ -29,13 +29,11 @@ export function accessOf({
     needsKey: (address) => !allow?.includes(address) && (hasClientKeys || !isLoopback(address)),
     checkListenAddress(address) {
       if (isAuthenticated || allow !== undefined || isLoopback(address)) return;
-      const [lacking, trusted] = useSsl
-        ? ['client keys', 'clients']
-        : ['TLS', 'servers and clients'];
+      const lacking = useSsl ? 'client keys' : 'TLS';
       throw new UsageError(
         `Service ${friendlyName} has no ${lacking}, so this server listens only on loopback, not on ${address}. `
-          + `Name the networks of its ${trusted}, such as allow=10.0.0.0/24: every machine in them may read and change `
-          + 'all data. Or move to a new service, for which create-certs makes keys',
+          + 'Name the networks of its servers and clients, such as allow=10.0.0.0/24: every machine in them may read '
+          + 'and change all data. Or move to a new service, for which create-certs makes keys',
       );
     },
   };

@@ -71,6 +71,8 @@ export class PeerConnection implements InboxOwner {
   isMuted = false;
   /** True if a client's messages pass only once it has proved a key. */
   needsKey = false;
+  /** The peer's IP address. */
+  readonly remoteAddress: string;
   readonly #socket: Socket;
   readonly #reader: FrameReader;
   readonly #writer: SocketWriter;
@@ -103,6 +105,7 @@ export class PeerConnection implements InboxOwner {
     listener: ConnectionListener,
   ) {
     this.#socket = opened.socket;
+    this.remoteAddress = opened.socket.remoteAddress ?? '';
     this.#reader = opened.reader;
     this.#writer = new SocketWriter(opened.socket, () => performance.now());
     this.#helloReader = new HelloReader(inboxes.onLimit);

@@ -19,9 +19,12 @@ export interface Access {
  */
 export const NO_PROOF = '';
 
-/** Why a client without a key is rejected: by a service with client keys, and by one without. */
+/** Why a service with client keys rejects a client without one. */
 export const KEY_REQUIRED = 'this service serves only clients with a key';
-export const NOT_ALLOWED = 'its address is outside the networks of allow=';
+
+/** Behind a NAT or proxy, only the server knows the address that `allow=` must include. */
+export const notAllowed = (address: string): string =>
+  `its address ${address.replace(/^::ffff:(?=\d+\.)/, '')} is outside the networks of allow=`;
 
 export interface Gate {
   /** Returns the reason for rejecting a client with this hello, or `undefined` to accept it. */

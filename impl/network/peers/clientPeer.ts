@@ -24,7 +24,7 @@ export interface ClientContext extends PeerContext {
   /** Returns false for a client's message that must be dropped. */
   readonly isFromClientValid: ((message: Uint8Array) => boolean) | undefined;
   /** Counts and logs the rejection of a client that needs a key and has none. Returns the reason. */
-  rejectKeyless(client: EndPoint): string;
+  rejectKeyless(address: string): string;
   /**
    * Reserves `bytes` of the send capacity shared by all clients, for a client that has used up its own quota. Returns
    * false if none is left.
@@ -106,7 +106,7 @@ export class ClientPeer extends Peer<ClientContext> implements ConnectionListene
   #checkHello(connection: PeerConnection, hello: Hello): string | undefined {
     const { gate, helloExchange, counters, hasClientKeys } = this.context;
     if (hello.proof === NO_PROOF && this.#lacksKey(connection))
-      return this.context.rejectKeyless(this.endPoint);
+      return this.context.rejectKeyless(connection.remoteAddress);
     // In a service without client keys, a key adds nothing to an allowed address.
     const checksKey = hasClientKeys || connection.needsKey;
     const gateRejection = checksKey ? gate?.rejectionOf(this.endPoint, hello) : undefined;
@@ -126,7 +126,7 @@ export class ClientPeer extends Peer<ClientContext> implements ConnectionListene
   filterMessages(from: PeerConnection, received: readonly Uint8Array[]): readonly Uint8Array[] {
     const { gate, relay, isFromClientValid, traffic, limits } = this.context;
     if (this.#lacksKey(from)) {
-      const rejection = this.context.rejectKeyless(this.endPoint);
+      const rejection = this.context.rejectKeyless(from.remoteAddress);
       from.reject(limits, from.hasReceivedHello ? encodeHello({ refusal: rejection }) : []);
       return [];
     }

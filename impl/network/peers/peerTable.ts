@@ -19,7 +19,7 @@ import { describeEndPoint, type ServerIdentity } from '../../identity/identity.t
 import type { RateLimitedLog } from '../../support/rateLimitedLog.ts';
 import type { KnownService } from '../addresses/knownService.ts';
 import type { FileSender } from '../addresses/serverAddresses.ts';
-import { type Access, type Gate, KEY_REQUIRED, NOT_ALLOWED } from '../connection/gate.ts';
+import { type Access, type Gate, KEY_REQUIRED, notAllowed } from '../connection/gate.ts';
 import type { Handshake, HandshakeRejection } from '../connection/handshake.ts';
 import type { HelloExchange } from '../connection/helloExchange.ts';
 import type { ListenerOwner } from '../connection/listener.ts';
@@ -33,6 +33,7 @@ import {
 import type { Inboxes } from '../flow/inboxes.ts';
 import { ReplyPacer } from '../flow/replyPacer.ts';
 import { UnreadReplies } from '../flow/unreadReplies.ts';
+import type { LimitWarner } from '../limitWarner.ts';
 import type { ClientLimit, TransportCounters, TransportLimits } from '../transportLimits.ts';
 import { type ClientContext, ClientPeer } from './clientPeer.ts';
 import type { FailureDetectorTimes } from './failureDetector.ts';
@@ -71,7 +72,7 @@ export class PeerTable implements ServerContext, ClientContext, ListenerOwner {
   /** Called when the servers or their reachability may have changed. */
   reachChanged: () => void = () => {};
   onComparison: (server: EndPoint, message: Uint8Array) => void = () => {};
-  onLimit: ((text: string) => void) | undefined;
+  onLimit: LimitWarner | undefined;
   clientLimit = (): ClientLimit => this.limits;
   readonly #rejectedConnections: RejectedConnections;
   readonly #me: EndPoint;
@@ -273,23 +274,22 @@ export class PeerTable implements ServerContext, ClientContext, ListenerOwner {
    * narrow an `allow=` stops at its first server.
    */
   #rejectAddress(connection: IdentifiedSocket): void {
-    this.#rejectedConnections.reject(connection, NOT_ALLOWED);
-    this.failed({ reason: 'unknownKey', detail: NOT_ALLOWED, address: connection.address });
     const server = this.#servers.get(connection.peer);
-    if (server === undefined) return;
-    this.onLimit?.(
-      'A server is refused, because the service has no TLS: allow= must include the addresses of all servers',
-    );
-    if (server.wantsConnection) server.dial();
+    const warning = server && 'A server is rejected, because the service has no TLS';
+    const reason = this.rejectKeyless(connection.socket.remoteAddress ?? '', warning);
+    this.#rejectedConnections.reject(connection, reason);
+    if (server?.wantsConnection) server.dial();
   }
 
   get hasClientKeys(): boolean {
     return this.known.service.clients !== undefined;
   }
 
-  rejectKeyless(client: EndPoint): string {
-    const detail = this.hasClientKeys ? KEY_REQUIRED : NOT_ALLOWED;
-    this.failed({ reason: 'unknownKey', detail, address: this.#nameOf(client) });
+  /** It warns, because clients change to another server silently, and those of the original cannot show the reason. */
+  rejectKeyless(address: string, warning = 'A client without a key is rejected'): string {
+    const detail = this.hasClientKeys ? KEY_REQUIRED : notAllowed(address);
+    this.failed({ reason: 'unknownKey', detail, address });
+    this.onLimit?.(warning, notAllowed(address));
     return detail;
   }
 
