@@ -78,6 +78,17 @@ export const restartableServers = (
     (_, index) => isDurable && crashRules?.mayRestart(index, servers.length) !== false,
   );
 
+/** Returns the reason if this server has run before, and must not run again. */
+export const whyNotRestartable = (
+  service: LocalService,
+  folder: ServiceFolder,
+  files: ServerFiles,
+): string | undefined =>
+  existsSync(files.data) && !restartableServers(service, folder).includes(files)
+    ? `${files.name} has run before, and its role has no \`durable\`, so no check covers its restart; `
+      + 'declare that, even as [], or start from scratch with --fresh'
+    : undefined;
+
 /** RSA keys of this length are quick to generate, and long enough for local use. */
 export const KEY_BITS = 2048;
 
@@ -102,7 +113,7 @@ export function hideFromGit(path: string): void {
 
 /**
  * Opens the service in a folder, or creates it. Throws a {@link UsageError} if the folder holds a different service, or
- * one that does not match the options.
+ * one that does not match the options or cannot resume.
  */
 export async function openFolder(
   path: string,
@@ -134,7 +145,11 @@ export async function openFolder(
     );
   }
   const administrator = join(path, `Local.${serviceType}.admin1.private.txt`);
-  return { path, service, administrator, servers, isTraced: options.trace === true || hasTraces };
+  const isTraced = options.trace === true || hasTraces;
+  const folder = { path, service, administrator, servers, isTraced };
+  const [reason] = servers.flatMap((files) => whyNotRestartable(definition, folder, files) ?? []);
+  if (reason !== undefined) throw new UsageError(reason);
+  return folder;
 }
 
 /** Returns the files of the server with this index. */

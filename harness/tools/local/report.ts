@@ -118,7 +118,7 @@ type ServerExit = Extract<LocalEvent, { event: 'ended' }>;
 
 const RESUME_NOTE = 'Run the same command again to resume.';
 const DURABLE_ROLES_NOTE =
-  'The same command resumes only those whose role has `durable`; with --fresh, all start from scratch.';
+  'They cannot resume, because a role has no `durable`. With --fresh, all start from scratch.';
 const IN_MEMORY_NOTE =
   'They kept their state in memory only, so the same command starts with an empty state.';
 

@@ -1,5 +1,8 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testFolder } from '../../dev/testing/testFolder.ts';
+import { openFolder } from './folder.ts';
 import { type LocalEvent, LocalRun, parseCommand } from './run.ts';
 import { findService } from './services.ts';
 
@@ -44,4 +47,20 @@ test('a server whose role has no durable fields does not run a second time', asy
     { event: 'refused', reason: expect.stringMatching(/^server1 has run before.*--fresh$/) },
     { event: 'stopped' },
   ]);
+});
+
+test('nor does the rest of its service resume without it', async () => {
+  const crashRules = { mayRestart: (index: number) => index === 0 };
+  const service = {
+    ...(await findService('kv')),
+    serviceType: 'Mixed',
+    administrators: 0,
+    crashRules,
+  };
+  const open = () => openFolder(home, service, { servers: 2, port: 4001 });
+  await open();
+  mkdirSync(join(home, 'server1.data'));
+  await open();
+  mkdirSync(join(home, 'server2.data'));
+  await expect(open()).rejects.toThrow(/^server2 has run before.*--fresh$/);
 });

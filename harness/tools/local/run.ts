@@ -5,7 +5,6 @@
  * exits, the others keep running.
  */
 
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readCredentials, serversByIndex } from '../../../impl/identity/identity.ts';
 import { RslAdministrator } from '../../../impl/rsl/client/administrator.ts';
@@ -16,10 +15,10 @@ import {
   filesOf,
   isLost,
   KEY_BITS,
-  restartableServers,
   type ServerFiles,
   type ServiceFolder,
   serverArgs,
+  whyNotRestartable,
 } from './folder.ts';
 import { GuardedProcess, type ProcessExit } from './guardedProcess.ts';
 import { freePorts, HOST } from './ports.ts';
@@ -120,11 +119,9 @@ export class LocalRun {
       this.#emit({ event: 'lost', server: server.name });
       return;
     }
-    if (
-      existsSync(files.data)
-      && !restartableServers(this.#service, this.#folder).includes(files)
-    ) {
-      this.#emit({ event: 'refused', reason: cannotRestartRole(server.name) });
+    const reason = whyNotRestartable(this.#service, this.#folder, files);
+    if (reason !== undefined) {
+      this.#emit({ event: 'refused', reason });
       return;
     }
     server.start();
@@ -262,10 +259,6 @@ const CANNOT_REPLACE =
 
 const FIXED_HOSTS =
   'the hosts of a described system are fixed, so no new server can replace one whose disk is lost';
-
-const cannotRestartRole = (server: string): string =>
-  `${server} has run before, and its role has no \`durable\`, so no check covers its restart; `
-  + 'declare that, even as [], or start from scratch with --fresh';
 
 const CANNOT_RESTART =
   'these servers keep their state in memory only, so a restarted server would forget what it '
