@@ -220,6 +220,13 @@ describe('a correct implementation', () => {
     expect(runLong(terms({ next, store: in16Bits })).text).toBeUndefined();
   });
 
+  it('is not refused if an invariant states the width of its counter', () => {
+    const store = in16Bits;
+    for (const hasOwner of [false, true])
+      expect(runLong(terms({ store, max: 0xffff, hasOwner })).text).toBeUndefined();
+    expect(runLong(terms({ store, max: 100_000 })).text).toContain('allows 65,536');
+  });
+
   it('is not refused if a leap skips its bound', () => {
     const next = (term: number): number => (term === 54_321 ? 0 : term + 1);
     for (const hasOwner of [false, true])

@@ -10,7 +10,7 @@ import type { SimulatedClient } from '../clients/client.ts';
 import type { SimWorld } from '../world.ts';
 import type { Raise, SimPacket } from '../worldEvent.ts';
 import { type Counter, type CountingPhase, counterName, mapNumbers, maximaOf } from './counters.ts';
-import { hasSkippedBound, inputOf, type ModelInput } from './modelSteps.ts';
+import { hasSkippedBound, inputOf, invariantsExclude, type ModelInput } from './modelSteps.ts';
 
 export const WIDTHS = [8, 16, 24, 32];
 
@@ -105,7 +105,11 @@ export class LeapPhase<Payload, P extends SimPacket<Payload>> implements Countin
   }
 
   hasSkippedBound(limit: number): boolean {
-    return hasSkippedBound(this.#world, this.#inputs, (value) => isNear(value, limit), limit);
+    const isCounter = (value: number): boolean => isNear(value, limit);
+    return (
+      invariantsExclude(this.#world, isCounter, limit)
+      || hasSkippedBound(this.#world, this.#inputs, isCounter, limit)
+    );
   }
 
   observe(packet: P): P | undefined {

@@ -41,6 +41,26 @@ export const resultsOf = ({ actions }: Pick<Protocol, 'actions'>, input: ModelIn
 export const numbersAfter = (protocol: Pick<Protocol, 'actions'>, input: ModelInput) =>
   input.state === undefined ? [] : numbersIn(resultsOf(protocol, input));
 
+/**
+ * Returns true if an invariant keeps the counter below the limit. A host overflows in the very step that would violate
+ * it, and B1 is checked first. Shifting downwards shows that the shift itself breaks no invariant.
+ */
+export function invariantsExclude(
+  world: Pick<SimWorld<unknown>, 'names' | 'stateOf' | 'invariantsHoldAfter'>,
+  isCounter: (value: number) => boolean,
+  limit: number,
+): boolean {
+  const { names } = world;
+  const values = numbersIn(names.map((_, host) => world.stateOf(host))).filter(isCounter);
+  const shift = names.length * Math.ceil((limit - Math.max(...values)) / names.length);
+  const holdAfter = (change: number): boolean =>
+    world.invariantsHoldAfter(
+      <Data>(data: Data) =>
+        mapNumbers(data, (value) => (isCounter(value) ? value + change : value)) as Data,
+    );
+  return shift > 0 && holdAfter(-shift) && !holdAfter(shift);
+}
+
 /** A step is repeated for each value in this range, if its input has few numbers. */
 const SCANNED = { from: 20, to: 2 ** 16, maxNumbers: 100 };
 

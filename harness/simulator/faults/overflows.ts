@@ -81,7 +81,7 @@ const asOverflow = (violation: BoundaryViolation, raise: Raise): LeapVerdict => 
   violation: violation.withDetails([
     `    leap      ${formatRaise(raise)}, since it had kept growing in a long behaviour.`,
     `              The description allows ${showCount(raise.limit)} after that, where the implementation overflows.`,
-    '              If the description stops or wraps at a number that was skipped, state that bound in `invariants`.',
+    '              If the counter stops or wraps earlier, or will never get that far, state its bound in `invariants`.',
   ]),
 });
 
