@@ -414,6 +414,73 @@ test('without a liveness property, a type of message must not always be dropped'
   );
 });
 
+test('nor if liveness holds without that type', () => {
+  const eventually = { 'a host counts': ({ hosts }) => hosts[0].state.next > 1 };
+  class Deaf extends Host {
+    item() {}
+  }
+  expect(run(Deaf, { eventually }).sometimes['the implementation handles item']).toBe(false);
+});
+
+test('a message that only restarts a timer is not dropped by waiting behind others', () => {
+  const parts = {
+    network: 'in order',
+    eventually: undefined,
+    on: { item: model.on.item, ack: ({ set }) => set('tick', 150) },
+  };
+  class Staggered extends Batches {
+    start(world) {
+      super.start(world);
+      world.set('flush', this.others.includes(namesOf(3)[0]) ? 400 : 200);
+    }
+  }
+  const { violation, sometimes } = run(Staggered, parts);
+  expect(violation).toBeUndefined();
+  expect(sometimes['the implementation handles ack']).not.toBe(false);
+});
+
+describe('a client must get its answer from a host', () => {
+  /** The description answers every copy of a request. */
+  const server = (replies) =>
+    defineSystem({
+      name: 'server',
+      hosts: 1,
+      messages,
+      initial: () => ({}),
+      on: { item: ({ message: { n }, from, send }) => send(from, { type: 'ack', n }) },
+      clients: {
+        sends: ['item'],
+        request: ({ id }) => ({ type: 'item', n: id }),
+        answers: (message, { n }) => message.n === n,
+        machine: { initial: 0, handle: (state, { n }) => ({ state, reply: { type: 'ack', n } }) },
+      },
+      implementation: {
+        create: () => ({
+          copies: new Map(),
+          receive(from, bytes, world) {
+            const { n } = decode(messages, bytes);
+            const copy = (this.copies.get(from + n) ?? 0) + 1;
+            this.copies.set(from + n, copy);
+            if (replies(n, copy)) world.send(from, encode(messages, { type: 'ack', n }));
+          },
+        }),
+        state: () => ({}),
+      },
+    });
+  const check = (replies) => server(replies).check({ seed: 1, runs: 20, strict: false });
+
+  test.each([
+    ['that does not repeat a reply', (_, copy) => copy === 1],
+    ['that omits the reply to some requests', (n) => n !== 2],
+  ])('%s', (_, replies) => {
+    expect(() => check(replies)).toThrow(/client[12] gets an answer.*omitted the send of ack/s);
+  });
+
+  test('that may omit some copies', () => {
+    expect(() => check((_, copy) => copy % 2 === 0)).not.toThrow();
+  });
+});
+
 describe('`toModel`', () => {
   const compacting = (keptOf) => ({
     durable: ['seen'],

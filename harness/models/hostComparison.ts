@@ -101,8 +101,8 @@ export const sendsGoal = (type: string): string => `the implementation sends ${t
 export const handlesGoal = (type: string): string => `the implementation handles ${type}`;
 
 /**
- * Without a liveness property, a host that drops every packet would pass. So a message type that it has dropped becomes
- * a coverage goal.
+ * A host that always drops a type of message passes, unless a liveness property needs that type. So a type that it has
+ * dropped becomes a coverage goal.
  */
 export class UsedMessages {
   readonly #sends = new Map<string, boolean>();

@@ -342,14 +342,13 @@ export class SystemInstance extends DescribedProtocol {
     goals.evaluate(latest);
     premises?.evaluate(latest);
     const used = new UsedMessages();
-    const checksOmissions = implementation && !hasLiveness(this.description);
     // A send that a host has omitted must not count as progress.
     const variable = implementation && eventually && ghost?.sent && ghost;
     let history = first.snapshot.ghost;
     return {
       ...(variable && { history: () => history }),
       step: (step, { snapshot, view, calls }) => {
-        if (checksOmissions) used.step(step);
+        if (implementation) used.step(step);
         if (variable) {
           const { me: name, state: after } = step.step.state;
           const change = { name, before: step.before.state, after };
@@ -382,8 +381,8 @@ export class SystemInstance extends DescribedProtocol {
         hosts: this.configuration.hosts,
         states,
         takeSnapshot: () => this.#snapshot(states, clock.time, history()),
-        openRequests: () =>
-          Object.entries(monitor?.ghost.calls?.open ?? {}).filter(([client]) =>
+        requests: (kind) =>
+          Object.entries(monitor?.ghost.calls?.[kind] ?? {}).filter(([client]) =>
             this.firstClients.includes(client),
           ),
         heldBy: (host) => monitor?.heldBy?.(host),

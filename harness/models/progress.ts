@@ -37,8 +37,8 @@ export interface ObservedBehaviour {
   /** Kept up to date by the monitor. */
   readonly states: readonly HandlerHostState[];
   takeSnapshot(): AnySnapshot;
-  /** The clients' requests that no host has answered. */
-  openRequests(): readonly (readonly [client: string, request: AnyMessage])[];
+  /** Each client's latest request, or only those that the description has not answered. */
+  requests(kind: 'latest' | 'open'): readonly (readonly [client: string, request: AnyMessage])[];
   /** The packets that a host of the implementation has delayed or dropped. */
   heldBy(host: number): Held;
 }
@@ -60,8 +60,11 @@ export function progressOf(
   return {
     silent: 0,
     begin(healed) {
-      const open = healed.isWithoutRetry ? [] : behaviour.openRequests();
-      const [name, request] = open[Math.abs(healed.seed ?? 0) % (2 * open.length)] ?? [];
+      if (healed.isWithoutRetry) return main(healed);
+      // A host that omits packets may never send a reply that the description has sent, or never repeat a lost one.
+      const hasOmitted = behaviour.hosts.some((_, host) => packetsIn(behaviour.heldBy(host))[0]);
+      const requests = behaviour.requests(hasOmitted ? 'latest' : 'open');
+      const [name, request] = requests[Math.abs(healed.seed ?? 0) % (2 * requests.length)] ?? [];
       if (request === undefined) return main(healed);
       const client = clientOf(name, { id: 0, request: toJson(request), isOpen: true });
       return { ...checkOf(behaviour, {}, client, within, healed), after: main };

@@ -31,7 +31,7 @@ export interface Explanation<State, Message> {
   readonly steps: readonly ProtocolStep<State, Message>[];
   /** The packets that these steps send, and the host has not sent. */
   readonly unsent?: readonly Packet<Message>[] | undefined;
-  /** The packets that these steps receive, unless that is just the one that the host has received. */
+  /** The packets that these steps receive, unless that is unknown or just the one that the host has received. */
   readonly handled?: readonly Packet<Message>[];
 }
 
@@ -69,7 +69,8 @@ export class StepMatcher<Impl, State, Message> {
     const mayDefer = !(packet && this.#tolerance.guaranteesOf(packet)?.isReliable);
     if (packet && mayDefer && sends.length === 0 && held.isBehind(packet) && !compare(before)) {
       held.defer(packet);
-      return STUTTER;
+      // Without `handled`, because the host may have handled a packet that has no effect.
+      return { steps: [] };
     }
     const action = this.#actions.get(location.action);
     const named = action ? this.#stepsOf(action, before, observed) : [];
