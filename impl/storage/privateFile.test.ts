@@ -11,7 +11,8 @@ test.skipIf(LACKS.fileModes).for([
   ['700', '600'],
   ['755', '600'],
   ['1777', '600'],
-  ['750', '640'],
+  ['750', '600'],
+  ['2750', '640'],
   ['2775', '640'],
 ])('in a folder of mode %s, a new file has mode %s', ([folderMode, fileMode]) => {
   const umask = process.umask(0o022);

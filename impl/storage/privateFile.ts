@@ -8,11 +8,10 @@ const GROUP_READ = 0o040;
 const OTHERS = 0o007;
 const SETGID = 0o2000;
 
-/** A group may read the file if the folder was set up for it: with the setgid bit, or closed to others. */
+/** A group may read the file if the folder was set up for it, with the setgid bit. A home's group may be all users. */
 function modeOfNewFileIn(folder: string): number {
   const mode = existsSync(folder) ? statSync(folder).mode : 0;
-  const isForGroup = (mode & SETGID) !== 0 || (mode & OTHERS) === 0;
-  return isForGroup ? PRIVATE_MODE | (mode & GROUP_READ) : PRIVATE_MODE;
+  return mode & SETGID ? PRIVATE_MODE | (mode & GROUP_READ) : PRIVATE_MODE;
 }
 
 /** Opens a file for writing. A new one grants others no rights, and an existing one of this user loses theirs. */
