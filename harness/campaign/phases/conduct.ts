@@ -128,5 +128,5 @@ function gapOf(
   if (abortedBy !== undefined) return ABORTED[abortedBy];
   if (error === undefined || checks.length === 0) return undefined;
   const names = checks.map((name) => `\`${name}\``).join(' and ');
-  return `${names} need the first exploration, which failed (${error})`;
+  return `${names} need the first exploration, which failed (${error}); turn \`strict\` off to leave them to random behaviours`;
 }
