@@ -115,8 +115,6 @@ export interface ExploredViolation {
   readonly report: string;
   /** The options with which `ironfleet explore` finds it. */
   readonly flags: readonly string[];
-  /** True if the model has no `clocks`, and the simulator could not take the steps in this order. */
-  readonly needsTimerOrder: boolean;
 }
 
 export interface CampaignResult extends CampaignSpeed {

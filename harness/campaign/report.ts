@@ -277,19 +277,15 @@ function formatExplored({
   return `Explored first: ${all}${showCount(states)} states of ${subject}${suffix}.`;
 }
 
-const TIMER_ORDER_HINT =
-  'Without `clocks`, timers and delayed actions may fire in any order. If the model relies on their durations, declare `clocks`.';
-
 /** Formats the steps of a violation that has no failure file, and how to repeat it. */
 export function formatExploredViolation(
-  { report: steps, flags, needsTimerOrder }: ExploredViolation,
+  { report: steps, flags }: ExploredViolation,
   module = 'MODULE',
 ): string {
   return [
     steps,
     '',
     `The first exploration found this, with any seed. See it again with: ${formatCommand('explore', module, ...flags)}`,
-    ...(needsTimerOrder ? [TIMER_ORDER_HINT] : []),
   ].join('\n');
 }
 

@@ -131,20 +131,18 @@ function runSearch(
     return { explored: [summary], isExhaustive, lacksOnlyOrders: isWhole && !isExhaustive };
   }
   const start = [...model.initial()].indexOf(counterexample.behaviour.initial);
-  let needsTimerOrder = false;
   try {
     const path = pathOf(model, counterexample.behaviour, timesOf);
     const startConfig = configAt?.(start) ?? config;
     const outcome = simulatePath(protocol.behaviours(startConfig), path);
     const failure = outcome && failureOf(protocol, startConfig, outcome, { signal: limits.signal });
     if (failure !== undefined) return { explored: [summary], failure };
-    needsTimerOrder = outcome?.isBlocked === true && timesOf === undefined;
   } catch {
     // The violation stands, even if the simulator cannot run its path.
   }
   const [verdict = '', ...lines] = violationReport(model, result).join('\n').trim().split('\n');
   return {
     explored: [{ ...summary, isRefused: true }],
-    exploredViolation: { verdict, report: lines.join('\n'), flags, needsTimerOrder },
+    exploredViolation: { verdict, report: lines.join('\n'), flags },
   };
 }

@@ -92,19 +92,16 @@ export function failureOf(
   };
 }
 
-/** Replays the path up to the first disabled step. Returns the outcome with its schedule, and whether a step was disabled. */
+/** Replays the path up to the first disabled step. Returns the outcome with its schedule. */
 export function simulatePath(
   behaviours: Behaviours,
   path: readonly PathStep[],
-): (BehaviourOutcome & { readonly isBlocked: boolean }) | undefined {
-  let isBlocked = false;
+): BehaviourOutcome | undefined {
   const driver: Driver = (world) => {
     const follower = new PathFollower(world);
-    isBlocked = !path.every((step) => follower.take(step));
-    if (!isBlocked) world.checkAll();
+    if (path.every((step) => follower.take(step))) world.checkAll();
   };
-  const outcome = behaviours.drive?.(driver, { schedule: true });
-  return outcome && { ...outcome, isBlocked };
+  return behaviours.drive?.(driver, { schedule: true });
 }
 
 class PathFollower<Payload, P extends SimPacket<Payload>> {
