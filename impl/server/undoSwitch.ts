@@ -36,11 +36,12 @@ export class UndoSwitch {
   check(replica: Replica, print: (line: string) => void): void {
     if (this.#isDone) return;
     const { app } = replica.executor;
+    const { tracking, isSeqnoPending } = this.#clients.terms ?? {};
     if (app instanceof UndoingService && app.isSwitched) {
       this.#isDone = true;
       if (this.keepsFailedChanges) print('Failed calls are undone from now on');
       this.#admitDeferred(false);
-    } else if (this.#clients.terms?.tracking === 'known') {
+    } else if (tracking === 'known' && !isSeqnoPending) {
       if (!this.keepsFailedChanges) this.#admitDeferred(true);
     } else {
       // A follower sends it too after a delay, because only a pending request makes replicas replace a dead leader.

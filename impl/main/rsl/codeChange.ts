@@ -194,6 +194,7 @@ export class CodeChange {
       (policy.versionOf?.(constants.me) ?? 1) > (journal?.storage.requestsVersion ?? 1);
     policy.isProvisional = () =>
       this.#status === STATUS.changed && (this.#needsOtherState || isHigherVersion());
+    policy.mayNeedPreviousCode = () => this.#status === STATUS.changed;
     policy.mayExecute = () =>
       this.hasTakenOver
       || (this.#status !== STATUS.changed && record.checksums.has(this.#operation));

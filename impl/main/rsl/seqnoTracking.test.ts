@@ -14,7 +14,7 @@ const peerIn = (stage: string) => ({
 
 function serverWith(
   peers: readonly string[],
-  { isNew = false, format = 6, isFounder = true } = {},
+  { isNew = false, format = 6, isFounder = true, isChanged = false } = {},
 ) {
   const transport = {
     servers: { others: peers.map(peerIn) },
@@ -34,7 +34,9 @@ function serverWith(
   const replyCache = new ReplyCache();
   const tracking = new SeqnoTracking(transport, isFounder);
   tracking.opened(data);
-  tracking.serves({ executor: { app: {}, replyCache }, constants: { parameters } }, () => {});
+  const policy = { mayNeedPreviousCode: () => isChanged };
+  const replica = { executor: { app: {}, replyCache }, constants: { parameters }, policy };
+  tracking.serves(replica, () => {});
   const execute = (client: string, seqno: number): void => {
     cacheReply(replyCache, client, new EncodedReply(seqno, 0), parameters);
     tracking.check();
@@ -52,6 +54,9 @@ test.each([
   [['known', '0.7.0'], {}, KNOWN],
   [['known', 'down'], {}, KNOWN],
   [['known', 'known'], {}, PENDING],
+  [['known', 'known'], { isChanged: true }, KNOWN],
+  [[], { isChanged: true }, KNOWN],
+  [['required', 'known'], { isChanged: true }, ACTIVE],
   [['required', 'down'], {}, ACTIVE],
   [['required', 'known', 'known', 'down'], {}, PENDING],
   [['active', 'down', 'down', 'down'], {}, ACTIVE],

@@ -12,7 +12,8 @@
  *
  * 1. `known`: the server works beside those of 0.7.0.
  * 2. `required`: all members know tracking, or one requires it. The server raises the format of its data, which 0.7.0
- *    then does not open, and rejects servers of 0.7.0. The founders of a new service begin here.
+ *    then does not open, and rejects servers of 0.7.0. The founders of a new service begin here. A server whose
+ *    code has changed is not the first, until it has taken over (`codeChange.ts`): if refused, it needs 0.7.0 again.
  * 3. `active`: a majority requires it, so no server of 0.7.0 learns of another decision. Only now does the hello have a
  *    `firstSeqno`.
  */
@@ -36,7 +37,7 @@ const MAX_ORDINARY_SEQNO = FIRST_TRACKED_SEQNO + 2 ** 50;
 const MAX_SEQNO_JUMP = 2 ** 20;
 
 type TrackedTransport = Pick<Transport, 'servers' | 'clients' | 'announce' | 'reportLimit'>;
-type TrackedReplica = Pick<Replica, 'executor' | 'constants'>;
+type TrackedReplica = Pick<Replica, 'executor' | 'constants' | 'policy'>;
 type TrackedData = Pick<DurableStore, 'isNew' | 'format' | 'requireFormat'>;
 
 interface Announcement {
@@ -90,13 +91,14 @@ export class SeqnoTracking {
   }
 
   /** Returns true if the stage has changed. */
-  #advance({ executor }: TrackedReplica): boolean {
+  #advance({ executor, policy }: TrackedReplica): boolean {
     const before = this.#stage;
     const { others } = this.#transport.servers;
     const stages = others.map(({ hello, isReached }) => (isReached ? hello?.tracking : undefined));
     const isActive = isTracked(executor.replyCache.highestSeqno) || stages.includes('active');
     if (before === 'known') {
-      const isAgreed = stages.includes('required') || !stages.includes(undefined);
+      const mayBegin = !stages.includes(undefined) && !policy.mayNeedPreviousCode?.();
+      const isAgreed = mayBegin || stages.includes('required');
       if (!(isActive || isAgreed || this.#foundsService)) {
         this.#isPending = false;
         return false;
@@ -186,8 +188,9 @@ export const withSeqnoTracking =
         tracking.opened(data);
       },
       serves(host, print, wake) {
-        tracking.serves(host as Replica, print);
+        // The extension sets the policy that tracking reads.
         extension?.serves(host, print, wake);
+        tracking.serves(host as Replica, print);
       },
       afterBatch() {
         tracking.check();
