@@ -2,9 +2,11 @@
  * # Pacing the clients whose writes throw
  *
  * Replicas *undo* a write that throws by reloading the state, which blocks them all; see `impl/server/undoLog.ts`. So a
- * client is a *suspect* from a failed write until its next successful one. The writes of all suspects are released one
- * at a time, each in its *turn*, and wait in the transport meanwhile. While other clients call, each undo is followed
- * by a *pause* without turns, so that undos take a small share of the time.
+ * client whose writes often fail is a *suspect* from a failed write until its next successful one. The writes of all
+ * suspects are released one at a time, each in its *turn*, and wait in the transport meanwhile. While other clients
+ * call, a suspect's undo is followed by a *pause* without turns, so that its undos take a small share of the time.
+ *
+ * Occasional failures cause no wait: a program shares one client among all its users, and a wait would delay them all.
  */
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { ReceivedPacket } from '../../framework/io.ts';
@@ -16,8 +18,9 @@ import { NOT_UNDONE, UndoingService } from '../../server/undoingService.ts';
 /** A pause lasts this many times as long as its undo. The service stalls twice: for the leader and the followers. */
 const PAUSE_FACTOR = 10;
 
-/** This many failures cause no wait, so that an occasional one does not delay its client. */
-const FREE_FAILURES = 2;
+/** A suspect's failure rate is at least this high. The rate is a moving average over about `RECENT_WRITES`. */
+const SUSPECT_RATE = 0.4;
+const RECENT_WRITES = 16;
 
 /** A shorter wait is not worth a timer. */
 const MIN_WAIT_MS = 2;
@@ -25,21 +28,21 @@ const MIN_WAIT_MS = 2;
 /** Other clients count as calling for this long after their latest request. */
 const CONTENTION_MS = 10_000;
 
-const MAX_SUSPECTS = 1024;
+const MAX_CLIENTS = 1024;
 
 export class FailurePacer {
   readonly #replica: Replica;
-  /** The suspects, in the order of their latest failures. */
+  /** The rates of the clients that have had a failure, in the order of their latest failures. */
+  readonly #failureRates = new Map<EndPoint, number>();
   readonly #suspects = new Set<EndPoint>();
   readonly #waiting: (() => void)[] = [];
-  /** The latest two clients that have called without being suspects, since the latest undo. */
+  /** The latest two clients that have called without being suspects, since a suspect's latest undo. */
   #callers: readonly [latest?: EndPoint | undefined, before?: EndPoint | undefined] = [];
-  /** Until this time, other clients count as calling, so undos add pauses to `#paidAt`. */
+  /** Until this time, other clients count as calling, so undos are followed by pauses. */
   #contendedUntil = 0;
-  /** The length of the pause for the latest undo. */
+  /** The length of the pause for a suspect's latest undo. */
   #pauseMs = 0;
-  /** When the pauses for all undos so far are over. */
-  #paidAt = 0;
+  #pauseEndsAt = 0;
   /** When the current turn ends, unless its write is executed earlier. */
   #turnEndsAt = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -77,28 +80,44 @@ export class FailurePacer {
     const undoMs = app instanceof UndoingService ? app.undoMs : undefined;
     if (undoMs === undefined) return;
     const wasSuspect = this.#suspects.delete(client);
-    if (undoMs !== NOT_UNDONE) this.#onUndone(client, undoMs);
+    const hasFailed = undoMs !== NOT_UNDONE;
+    const rate = this.#updateRate(client, hasFailed);
+    if (hasFailed && rate >= SUSPECT_RATE) this.#suspect(client, undoMs);
     if (!wasSuspect) return;
     this.#turnEndsAt = 0;
     this.#admit();
   }
 
-  #onUndone(client: EndPoint, undoMs: number): void {
+  #updateRate(client: EndPoint, hasFailed: boolean): number {
+    const rates = this.#failureRates;
+    if (!hasFailed && !rates.has(client)) return 0;
+    const before = rates.get(client) ?? 0;
+    const rate = before + (Number(hasFailed) - before) / RECENT_WRITES;
+    if (hasFailed) rates.delete(client);
+    rates.set(client, rate);
+    if (rates.size > MAX_CLIENTS) {
+      const [oldest = client] = rates.keys();
+      rates.delete(oldest);
+      this.#suspects.delete(oldest);
+    }
+    return rate;
+  }
+
+  #suspect(client: EndPoint, undoMs: number): void {
     const now = performance.now();
-    const [oldest = client] = this.#suspects.add(client);
-    if (this.#suspects.size > MAX_SUSPECTS) this.#suspects.delete(oldest);
+    this.#suspects.add(client);
     if (this.#callers.some((caller) => caller !== undefined && caller !== client))
       this.#contendedUntil = now + CONTENTION_MS;
     this.#callers = [];
     this.#pauseMs = PAUSE_FACTOR * undoMs;
-    if (now < this.#contendedUntil) this.#paidAt = Math.max(now, this.#paidAt) + this.#pauseMs;
+    if (now < this.#contendedUntil) this.#pauseEndsAt = now + this.#pauseMs;
   }
 
   #admit(): void {
     clearTimeout(this.#timer);
     while (this.#waiting.length > 0) {
       const now = performance.now();
-      const waitMs = Math.max(this.#paidAt - FREE_FAILURES * this.#pauseMs, this.#turnEndsAt) - now;
+      const waitMs = Math.max(this.#pauseEndsAt, this.#turnEndsAt) - now;
       if (waitMs >= MIN_WAIT_MS) {
         this.#timer = setTimeout(() => this.#admit(), waitMs);
         return;
