@@ -57,7 +57,7 @@ export interface ReplyHandler {
 
 export interface SessionRequest {
   /** The encoded message. */
-  readonly message: Uint8Array;
+  message: Uint8Array;
   readonly waiter: ReplyHandler;
   /** True if the caller declared the request read-only. */
   readonly reads: boolean;
@@ -215,6 +215,18 @@ export class RequestWindow {
     if (request.isRead) this.#readsInFlight--;
     if (!request.reads) this.#writesInFlight--;
     while (this.oldest < this.next && this.get(this.oldest) === undefined) this.#numbered.shift();
+  }
+
+  /** Puts a request in flight back at the front of the queue, as if it had never been sent. */
+  requeue(request: SessionRequest): void {
+    this.remove(request);
+    // A connection may still hold the bytes, with the old sequence number.
+    request.message = new Uint8Array(request.message);
+    request.asked.length = 0;
+    request.number = undefined;
+    request.sentAt = NEVER;
+    request.overtakenAt = NEVER;
+    this.#waiting.addFirst(request);
   }
 
   onBusy(at: number): void {

@@ -60,17 +60,55 @@ test('no request is numbered for a server whose `firstSeqno` is pending', async 
   expect(sentNow()).toEqual(['0: 501']);
 });
 
-test('a forgotten request fails, and is never sent under another number', async () => {
-  const { timers, replicas, request, submit, sentNow, warmUp } = clientFixture();
+/** The fixture without a leader, and a function that delivers a server's refusal of the numbers up to `seqno`. */
+async function refusingReplicas() {
+  const fixture = clientFixture();
+  const { replicas, warmUp } = fixture;
   await warmUp();
   replicas.setLeader(undefined);
-  const [reply] = request(1);
-  replicas.enqueueToClient(0, { msg: marshal({ type: 'forgotten', seqno: 70 }) });
-  replicas.deliverToClient(0);
+  const refuse = (server: number, seqno = 70): void => {
+    replicas.enqueueToClient(server, { msg: marshal({ type: 'forgotten', seqno }) });
+    replicas.deliverToClient(server);
+  };
+  return { ...fixture, refuse };
+}
+
+test.each([
+  ['has been resent', 1, 600, 0],
+  ['is in flight with another', 2, 0, 0],
+  ['was sent to another server', 1, 0, 1],
+])('a forgotten request that %s fails, and keeps its number', async (_, count, ms, server) => {
+  const { timers, replicas, request, submit, sentNow, refuse } = await refusingReplicas();
+  const replies = request(count);
+  timers.pass(ms);
+  refuse(server);
   timers.pass(5_000);
-  expect(await reply).toMatchObject({ name: 'FateUnknownError', fate: 'unknown' });
-  expect(replicas.sent.filter(({ number }) => number !== 1)).toEqual([]);
+  for (const reply of replies)
+    expect(await reply).toMatchObject({ name: 'FateUnknownError', fate: 'unknown' });
+  expect(replicas.sent.filter(({ number }) => number > count)).toEqual([]);
   sentNow();
   submit(1);
   expect(replicas.sent[0]?.number).toBe(71);
+});
+
+test('a request gets a new number if its only copy is refused', async () => {
+  const { timers, replicas, request, sentNow, refuse } = await refusingReplicas();
+  const [reply] = request(1);
+  timers.pass(2 * DELAY);
+  refuse(0);
+  refuse(0);
+  expect(sentNow()).toEqual(['0: 1 71']);
+  replicas.setLeader(0);
+  timers.pass(5_000);
+  expect(await reply).toBe('reply to 1');
+});
+
+test('the refusal of a later request proves nothing about an earlier one', async () => {
+  const { timers, request, refuse } = await refusingReplicas();
+  const later = new AbortController();
+  const [reply] = [...request(1), ...request(1, { signal: later.signal })];
+  later.abort();
+  refuse(0);
+  timers.pass(5_000);
+  expect(await reply).toMatchObject({ name: 'FateUnknownError' });
 });
