@@ -83,13 +83,32 @@ test('a mebibyte of requests in flight, or of unread replies, pauses a client', 
   expect([held.length, server.bufferedBytes]).toEqual([2, MIB]);
   client.cork();
   await answer(found(MIB / 2));
-  expect([held.length, server.bufferedBytes]).toEqual([0, client.writableLength]);
+  expect([held.length, server.bufferedBytes]).toEqual([0, server.clients[0].backlog]);
   client.uncork();
   await client.send();
   expect(held).toHaveLength(1);
   client.destroy(new Error('reset'));
   await answer();
   expect([server.connected, server.bufferedBytes]).toEqual([0, 0]);
+});
+
+test.each([
+  [1, MIB],
+  [16, MIB / 16],
+])('a slow client is seen to read %i replies of %i bytes', async (count, bytes) => {
+  const { client, answer, server } = await serve();
+  // Like a socket, it takes all waiting chunks in one write.
+  client._write = client._writev = (...args) => void setTimeout(args.at(-1), 1_000);
+  await client.send(repeat(count, 'GET a'));
+  await answer(found(bytes));
+  const backlogs = [server.clients[0].backlog];
+  while (backlogs.at(-1) > 0) {
+    await vi.advanceTimersByTimeAsync(1_000);
+    backlogs.push(server.clients[0].backlog);
+  }
+  const steps = backlogs.slice(1).map((backlog, index) => backlogs[index] - backlog);
+  expect(backlogs[0]).toBeGreaterThan(MIB);
+  expect(Math.max(...steps)).toBeLessThan(MIB / 2);
 });
 
 test('a transaction counts against the memory budget until it is answered', async () => {

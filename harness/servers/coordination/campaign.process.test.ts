@@ -159,8 +159,8 @@ test('long lives detect a former leader that keeps the clock of its last term', 
 test('sessions detect a slow subscriber that stays connected and misses notifications', () => {
   const patch = {
     file: 'impl/resp/connection.ts',
-    find: 'this.#socket.writableLength)) {',
-    replace: 'this.#socket.writableLength)) { return;',
+    find: 'this.backlog)) {',
+    replace: 'this.backlog)) { return;',
   };
   return SERVER.with([patch], async (url) => {
     const programs = coordinationPrograms({ server: fileURLToPath(url) });

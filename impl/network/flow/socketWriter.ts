@@ -121,6 +121,14 @@ export class SocketWriter {
     this.#writeBuffers(framesOfParts(payloads));
   }
 
+  /** Writes without a frame, for another protocol. A string has one character for each byte. */
+  writeUnframed(data: string | Uint8Array): void {
+    // Node would join the writes that wait in the socket into a single one, which shows no progress.
+    if (this.#isBusy || MIN_SLICE_BYTES.isExceededBy(this.#socket.writableLength + data.length))
+      this.#enqueue([typeof data === 'string' ? Buffer.from(data, 'latin1') : data]);
+    else this.#socket.write(data, 'latin1');
+  }
+
   #writeBuffers(buffers: readonly Uint8Array[]): void {
     const [first] = buffers;
     if (first === undefined) return;
