@@ -83,6 +83,8 @@ export function serviceFailure(
 
 /** The innermost stack frame of a failure, preferably outside dependencies, as in `at add (shop.js:3:9)`. */
 export function locationOf({ cause }: Error): string | undefined {
+  // A failed undo is found in this package, but its cause is in the class.
+  if (cause instanceof UndoError) return undefined;
   if (!(cause instanceof Error) || typeof cause.stack !== 'string') return undefined;
   const frames = cause.stack.replace(cause.message, '').match(/(?<=^ +)at .*:\d+:\d+\)?$/gm) ?? [];
   const inFiles = frames.filter((frame) => !/[ (]node:/.test(frame));

@@ -2,7 +2,7 @@ import { fc, test } from '@fast-check/vitest';
 import { afterEach, expect, vi } from 'vitest';
 import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
 import { deserializeInSteps, restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
-import { isFatal } from '../rsl/serviceFailure.ts';
+import { isFatal, locationOf } from '../rsl/serviceFailure.ts';
 import { SWITCH_BYTES, withUndo } from './undoingService.ts';
 
 afterEach(() => {
@@ -57,7 +57,9 @@ function send(app, text) {
   try {
     return Buffer.from(app.handleRequest(Buffer.from(text, 'latin1'))).toString();
   } catch (error) {
-    return isFatal(error) ? error.message : 'failed';
+    if (!isFatal(error)) return 'failed';
+    expect(locationOf({ cause: error })).toBeUndefined();
+    return error.message;
   }
 }
 
