@@ -93,6 +93,12 @@ test.for([
   expect(await verdictOf(`${requests}, ignore: ['${name}']`, 6)).toMatch(/^green: /);
 });
 
+test('a request that is meant to fail may have a generated path', async () => {
+  const requests = `concurrent: ['POST /add'], after: [() => 'GET /thisSeed'],
+    ignore: ['GET /otherSeed gets 404 (after 0)']`;
+  expect(await verdictOf(requests, 1)).toMatch(/^green: /);
+});
+
 test('a request that is meant to fail must fail in that way', async () => {
   const requests =
     "concurrent: ['POST /private'], ignore: ['POST /private gets 409 (concurrent 0)']";

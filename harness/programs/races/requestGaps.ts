@@ -69,10 +69,17 @@ function nameOfFailure({ name, planned, reply }: HttpExchange): string {
   return `${routeOf(name)} gets ${result} (${part} ${index})`;
 }
 
-export const isAsIntended = (
+export function isAsIntended(
   exchange: HttpExchange,
   requests: RequestsDescription | undefined,
-): boolean => !problemOf(exchange) || requests?.ignore?.includes(nameOfFailure(exchange)) === true;
+): boolean {
+  if (!problemOf(exchange)) return true;
+  const { part, index } = exchange.planned.request;
+  // A function may put a random word into the path, which then differs from seed to seed.
+  const isComputed = typeof requests?.[part]?.[index] === 'function';
+  const keyOf = (entry: string): string => (isComputed ? entry.replace(/ \S+/, '') : entry);
+  return (requests?.ignore ?? []).map(keyOf).includes(keyOf(nameOfFailure(exchange)));
+}
 
 interface CheckedRequests {
   readonly effects: Effects | undefined;
