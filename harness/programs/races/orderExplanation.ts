@@ -4,6 +4,7 @@ import { showBoth } from '../../../spec/framework/difference.ts';
 import { groupBy } from '../statements.ts';
 import { type ShownDifference, showEffects, showField } from './effectsExplanation.ts';
 import type { Outcome } from './outcomes.ts';
+import { responseNameOf } from './replyMasks.ts';
 import type { NamedReply } from './requests.ts';
 import type { Instability, SerialComparison } from './serialComparer.ts';
 
@@ -30,7 +31,7 @@ export function showDifferences(comparison: SerialComparison): readonly ShownDif
     const field = masks.replies.ignorableField(each, serial.replies[index]);
     if (field) return showField(field);
     const text = `${each.name} got ${each.reply?.text ?? 'no response'} instead of ${serialText(serial, index)}.`;
-    return { text, names: [masks.replies.nameOf(each)] };
+    return { text, names: [responseNameOf(each)] };
   });
   const distinct = new Map(replies.map((each) => [String(each.names), each]));
   return [...distinct.values(), ...showContents(comparison)];

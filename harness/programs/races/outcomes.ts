@@ -16,6 +16,8 @@ export interface Outcome {
   readonly endTime: number;
   /** True if work has continued after a response. */
   readonly hasLateWork?: boolean;
+  /** For each request of a serial run: its status, and its number of writes and calls. */
+  readonly requestWork?: readonly string[];
   /** The clause that a program violated, if that ended the run. */
   readonly violatedClause?: string | undefined;
 }

@@ -17,6 +17,9 @@ type ReplyPart = 'replies' | 'bodies';
 
 const WHOLE_RESPONSE = '.response';
 
+/** The entry of `ignore` that leaves out the whole response, with its status. */
+export const responseNameOf = ({ name }: NamedReply): string => routeOf(name) + WHOLE_RESPONSE;
+
 export class ReplyMasks {
   readonly masks = new Map<string, Mask>();
   readonly #ignore: readonly string[];
@@ -49,18 +52,13 @@ export class ReplyMasks {
     const isSame = (each: NamedReply, other: HttpReply | undefined): boolean => {
       const { reply } = each;
       if (isDeepStrictEqual(reply?.compared, other?.compared)) return true;
-      if (this.#ignore.includes(this.nameOf(each))) return true;
+      if (this.#ignore.includes(responseNameOf(each))) return true;
       if (reply === undefined || other === undefined) return false;
       if (reply.isExact || reply.status !== other.status) return false;
       const mask = this.maskOf(each);
       return mask.keyOf(reply.compared) === mask.keyOf(other.compared);
     };
     return a.flatMap((each, index) => (isSame(each, b[index]?.reply) ? [] : index));
-  }
-
-  /** The entry of `ignore` that leaves out the whole response, with its status. */
-  nameOf(request: NamedReply): string {
-    return this.maskOf(request).path + WHOLE_RESPONSE;
   }
 
   /** Returns the first difference between two replies, if it is in a field that `ignore` can name. */

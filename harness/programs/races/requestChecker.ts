@@ -116,13 +116,23 @@ export class RequestChecker extends SpecChecker {
     const pauses = exchanges.flatMap(({ lastStep }, index) =>
       this.steps.slice(lastStep, exchanges[index + 1]?.startStep ?? this.contentsStep),
     );
-    const isWork = (program: string, output: StepOutput): boolean =>
-      output.type === 'wire' && output.event.type === 'statement'
-        ? accessOf(output.event.text, this.#kindOf(program) === 'redis').writes
-        : output.type === 'request';
-    return (
-      gate?.hasLateTimer
-      || pauses.some(({ program, output }) => output.some((each) => isWork(program, each)))
+    return gate?.hasLateTimer || this.#writesAndCallsIn(pauses).length > 0;
+  }
+
+  get requestWork(): readonly string[] {
+    return this.exchanges('concurrent').map(({ startStep, lastStep, reply }) => {
+      const work = this.#writesAndCallsIn(this.steps.slice(startStep, lastStep));
+      return `${reply?.status} ${work.length}`;
+    });
+  }
+
+  #writesAndCallsIn(steps: readonly ProgramStep[]): readonly StepOutput[] {
+    return steps.flatMap(({ program, output }) =>
+      output.filter((each) =>
+        each.type === 'wire' && each.event.type === 'statement'
+          ? accessOf(each.event.text, this.#kindOf(program) === 'redis').writes
+          : each.type === 'request',
+      ),
     );
   }
 

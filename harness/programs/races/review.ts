@@ -16,6 +16,7 @@ import type { DeploymentScenario } from '../scenario.ts';
 import type { CancelSignal, Coroutine } from '../worldThread.ts';
 import { differingTables } from './effectsExplanation.ts';
 import { explain, violationOf } from './explanation.ts';
+import { changedParts, comparableParts, partsOf } from './jobBetweenRequests.ts';
 import { isDueSoon, isIgnored, TIMER_WAIT_MS } from './pendingTimers.ts';
 import { RequestChecker } from './requestChecker.ts';
 import { settleOf } from './requestPlan.ts';
@@ -56,37 +57,71 @@ export function* review(
     (each) => isDueSoon(each) && !isIgnored(each, requests) && (isSelfPair || !each.isBackground),
   );
   if (!order?.alternates || !hasTimers || settleOf(requests) > TIMER_WAIT_MS) return run;
-  const late = yield* awaitTimers(context, run, scenario, 0);
-  if (late.violation || !isComplete(late.checker)) return late;
-  if (isDeepStrictEqual(lastingOutcomeOf(checker), lastingOutcomeOf(late.checker))) return late;
-  // The timers changed the outcome. A job that handles both requests at once may race in the serial runs too, so
-  // compare again with serial runs in which it fires between the requests.
-  return yield* awaitTimers(context, late, scenario, TIMER_WAIT_MS);
+  return yield* awaitTimers(context, run, scenario);
 }
 
-const lastingOutcomeOf = (checker: RequestChecker) => [
-  checker.effects?.tables.filter(({ kind }) => kind !== 'expiring keys'),
+/** Repeats a pair of requests that has passed in `early`, and reads its outcome one minute later, or also two. */
+function* awaitTimers(
+  context: ReviewContext,
+  early: ProgramsRun,
+  scenario: DeploymentScenario,
+): Coroutine<ProgramsRun> {
+  const { requests, serialRuns, signal } = context;
+  // A run lasts as long as its serial runs with their pause, so that a periodic job runs equally often in all.
+  const drainMs = settleOf(requests) + TIMER_WAIT_MS;
+  const longer = { ...scenario, drainMs };
+  const late = yield* rerun(context, early, longer);
+  if (late.violation || !isComplete(late.checker) || !isComplete(early.checker)) return late;
+  // The first comparison has covered the work of fast pollers. If they were idle since, long serial runs add only cost.
+  const isPolling = early.checker.timers
+    .filter(isDueSoon)
+    .every(({ periodMs, job }) => periodMs <= settleOf(requests) && !job);
+  if (isPolling && isDeepStrictEqual(readingOf(early.checker), readingOf(late.checker)))
+    return late;
+  const violation = yield* compare(context, late, longer, { drainMs: TIMER_WAIT_MS, gapMs: 0 });
+  const changed = changedParts(early.checker, late.checker);
+  if (violation || changed.length === 0) return { ...late, violation };
+
+  // The timers have changed the outcome: see `jobBetweenRequests.ts`.
+  const longest = { ...scenario, drainMs: drainMs + TIMER_WAIT_MS };
+  const last = yield* rerun(context, late, longest);
+  if (last.violation || !isComplete(last.checker)) return last;
+  const waits = { drainMs: TIMER_WAIT_MS, gapMs: TIMER_WAIT_MS };
+  const changing = changedParts(late.checker, last.checker);
+  const { seed } = last.worldConfig;
+  const behaviour = { checker: last.checker, scenario: longest, waits, seed, signal };
+  const compared = yield* comparableParts(
+    new SerialComparer(requests, serialRuns, behaviour),
+    changed.filter((part) => !changing.includes(part)),
+  );
+  for (const part of changed.filter((each) => !compared.includes(each)))
+    last.checker.addUncompared(part, 'for races within one run of a job');
+  if (compared.length === 0) return last;
+  const skipped = [early.checker, late.checker, last.checker]
+    .flatMap(partsOf)
+    .filter((part) => !compared.includes(part));
+  return { ...last, violation: yield* compare(context, last, longest, waits, skipped) };
+}
+
+const readingOf = (checker: RequestChecker) => [
+  checker.effects?.tables.map(({ name, rows }) => [name, rows]),
+  checker.effects?.messageCounts,
   checker.exchanges('after').map(({ reply }) => reply?.compared),
 ];
 
-/** Repeats a pair of requests that has passed in `earlier`. `gapMs` is added to the pause of its serial runs. */
-function* awaitTimers(
-  context: ReviewContext,
+/** The new run takes over the coverage and the notes of `earlier`. */
+function* rerun(
+  { programs, signal }: ReviewContext,
   earlier: ProgramsRun,
   scenario: DeploymentScenario,
-  gapMs: number,
 ): Coroutine<ProgramsRun> {
-  const { programs, requests, signal } = context;
   const { seed, hasCoverage = false, reportsSilentSteps = false } = earlier.worldConfig;
-  // It lasts as long as its serial runs with their pause, so that a periodic job runs equally often in all.
-  const longer = { ...scenario, drainMs: settleOf(requests) + gapMs + TIMER_WAIT_MS };
   const extras = { hasCoverage, reportsSilentSteps };
-  const run = yield* runIsolated(programs, longer, seed, signal, undefined, extras);
-  if (run.violation || !isComplete(run.checker) || !isComplete(earlier.checker)) return run;
-  run.checker.addUncomparedOf(earlier.checker);
+  const run = yield* runIsolated(programs, scenario, seed, signal, undefined, extras);
+  if (isComplete(run.checker) && isComplete(earlier.checker))
+    run.checker.addUncomparedOf(earlier.checker);
   if (run.coverage) addCounts(run.coverage.functions, earlier.coverage?.functions ?? {});
-  const violation = yield* compare(context, run, longer, { drainMs: TIMER_WAIT_MS, gapMs });
-  return { ...run, violation };
+  return run;
 }
 
 const isComplete = (checker: ProgramsRun['checker']): checker is RequestChecker =>
@@ -97,17 +132,13 @@ function* compare(
   run: ProgramsRun,
   scenario: DeploymentScenario,
   waits: SerialWaits,
+  skipped?: readonly string[],
 ): Coroutine<BoundaryViolation | undefined> {
   const { checker, worldConfig } = run;
   if (!isComplete(checker)) return undefined;
   const { seed } = worldConfig;
-  const comparer = new SerialComparer(requests, serialRuns, {
-    checker,
-    scenario,
-    waits,
-    seed,
-    signal,
-  });
+  const behaviour = { checker, scenario, waits, skipped, seed, signal };
+  const comparer = new SerialComparer(requests, serialRuns, behaviour);
   const finding = yield* checkSerial(comparer);
   comparer.reportUncompared();
   if (finding === undefined) return undefined;
@@ -118,11 +149,10 @@ function* compare(
   if (later === undefined || !isComplete(later.checker))
     return violationOf(comparer, finding, yield* explain(comparer, finding));
   const laterComparer = new SerialComparer(requests, serialRuns, {
+    ...behaviour,
     checker: later.checker,
     scenario: longer,
     waits: { ...waits, drainMs: (waits.drainMs ?? 0) + extraMs },
-    seed,
-    signal,
   });
   const lasting = yield* checkSerial(laterComparer);
   const waitMs = settleOf(requests) + longer.drainMs;

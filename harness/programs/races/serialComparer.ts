@@ -40,6 +40,8 @@ interface CheckedBehaviour {
   readonly checker: RequestChecker;
   readonly scenario: DeploymentScenario;
   readonly waits: SerialWaits;
+  /** The parts that an earlier comparison has covered, and that this one leaves out. */
+  readonly skipped?: readonly string[] | undefined;
   readonly seed: number;
   readonly signal: CancelSignal;
 }
@@ -94,7 +96,7 @@ export class SerialComparer {
   readonly #ownTwinSeed: number;
 
   constructor(requests: RequestsDescription, runs: SerialRuns, behaviour: CheckedBehaviour) {
-    const { checker, scenario, waits, seed } = behaviour;
+    const { checker, scenario, waits, skipped = [], seed } = behaviour;
     const { faults, burst } = scenario;
     if (faults.length > 0) this.kind = 'crash';
     else if (burst) this.kind = 'burst';
@@ -114,7 +116,7 @@ export class SerialComparer {
     // Many pauses would outlast a rate limit's window. So a burst has none, unless it waits for work after responses.
     const defaultPauseMs = burst && waits.drainMs === undefined ? 0 : settle;
     const pauseMs = this.kind === 'crash' ? RETRY_MS : defaultPauseMs;
-    this.masks = new OutcomeMasks(requests.ignore);
+    this.masks = new OutcomeMasks([...(requests.ignore ?? []), ...skipped]);
     this.timing = { seed: SEEDS.serial, latency: 1, pauseMs, ...waits };
     this.#behaviour = behaviour;
     this.#runs = runs;
@@ -135,6 +137,7 @@ export class SerialComparer {
 
   /** Adds what was left out of the comparison to the verdict. */
   reportUncompared(): void {
+    if (this.#behaviour.skipped) return;
     const omitted = [...this.compared].flatMap(({ effects }) => effects?.omitted ?? []);
     for (const [name, reason] of this.masks.entries) this.checker.addUncompared(name, reason);
     for (const { name, reason } of omitted) this.checker.addUncompared(name, reason);

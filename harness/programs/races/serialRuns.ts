@@ -148,6 +148,7 @@ export class SerialRuns {
     return {
       ...checker.outcomeWith(replies),
       hasLateWork: checker.hasLateWork(gate),
+      requestWork: checker.requestWork,
       violatedClause: violation?.clause,
     };
   }
