@@ -107,6 +107,7 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   const { openHistories } = await import('../../histories/openHistories.ts');
   const { checkHistories } = await import('../../histories/checkHistories.ts');
   const { describeReport, gapsOf, reportJson } = await import('../../histories/report.ts');
+  const { withoutOutput } = await import('../../services/apps/userClass/withoutOutput.ts');
   const { models, files } = await resolveArguments(args);
   const views =
     folder === undefined ? undefined : await import('../../reports/report/writeReport.ts');
@@ -116,13 +117,15 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   let report: HistoryReport;
   try {
     const history = await openHistories(models, files, { model, initial, ignoreNilReads });
-    report = checkHistories(history, {
-      progress: progress.update,
-      searching: (elapsed) => progress.search(elapsed, time),
-      ignoreNilReads,
-      time,
-      record: folder !== undefined,
-    });
+    const check = () =>
+      checkHistories(history, {
+        progress: progress.update,
+        searching: (elapsed) => progress.search(elapsed, time),
+        ignoreNilReads,
+        time,
+        record: folder !== undefined,
+      });
+    report = json ? withoutOutput(check) : check();
   } finally {
     progress.stop();
   }

@@ -58,6 +58,7 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   );
   const { writeResults } = await import('../output/writeResults.ts');
   const { prepareViews, writeViews } = await import('../output/writeViews.ts');
+  const { withoutOutput } = await import('../../services/apps/userClass/withoutOutput.ts');
   const { systems, files } = await tracedSystemsOf(args);
   prepareViews(options);
   const isRecorded = folder !== undefined || options.export !== undefined;
@@ -65,7 +66,9 @@ async function run(args: readonly string[], options: Options): Promise<number> {
   const progress = await traceProgress(!json);
   let report: TraceReport;
   try {
-    report = checkTracesOf(services, files, allowTorn, progress.update, undefined, isRecorded);
+    const check = () =>
+      checkTracesOf(services, files, allowTorn, progress.update, undefined, isRecorded);
+    report = json ? withoutOutput(check) : check();
   } finally {
     progress.stop();
   }

@@ -66,6 +66,16 @@ const REPORT_GAPS = ['--no-strict'];
 
 const MAX_REPORT_BYTES = 64 * 1024 * 1024;
 
+const NO_REPORT = 'it printed no report';
+
+/** A user's module may log to the same stream, also in JSON. Only a checker's report has one of these lists. */
+const REPORT_LINE = /^\{.*"(?:gaps|problems)":\[.*\}$/gm;
+
+export function reportIn(stdout: string): object | undefined {
+  const line = stdout.match(REPORT_LINE)?.at(-1);
+  return line === undefined ? undefined : JSON.parse(line);
+}
+
 /** Runs a command that checks files. */
 const runCheck = (
   command: readonly string[],
@@ -76,9 +86,11 @@ const runCheck = (
     const args = [CLI, ...command, ...flags, '--json', ...files];
     const options = { maxBuffer: MAX_REPORT_BYTES };
     execFile(process.execPath, args, options, (error, stdout, stderr) => {
-      const report = stdout.startsWith('{') ? JSON.parse(stdout) : {};
+      const found = reportIn(stdout);
+      const report = Object(found);
       const { refusal, problems, gaps = [] } = report;
-      const reason = refusal?.message ?? refusal?.clause ?? problems?.join('\n') ?? stderr;
+      const reason =
+        refusal?.message ?? refusal?.clause ?? problems?.join('\n') ?? (stderr || NO_REPORT);
       const rerunHint = `  See it again: ironfleet ${[...command, ...files].join(' ')}`;
       resolve({
         report,
@@ -87,7 +99,9 @@ const runCheck = (
           remedy: 'Try other values of --rate and --cycles',
         })),
         violation:
-          error === null ? undefined : `${command.join(' ')} failed: ${reason}\n${rerunHint}`,
+          error === null && found
+            ? undefined
+            : `${command.join(' ')} failed: ${reason}\n${rerunHint}`,
       });
     });
   });
