@@ -27,7 +27,14 @@ import {
   type Transaction,
   type UserRequest,
 } from '../store/machine/storeMessages.ts';
-import { type RequestPlan, toRedisReply, unexpectedReply } from './requestPlan.ts';
+import {
+  type Execute,
+  expectStatus,
+  type RequestPlan,
+  STATUS,
+  toRedisReply,
+  unexpectedReply,
+} from './requestPlan.ts';
 
 export interface WatchedTimer {
   /** Infinite if the key has none. */
@@ -50,18 +57,94 @@ const SLACK_MS = 2_000;
 /** The maximum number of conditions that are copied into the writes of a batch. */
 const MAX_COPIED_CONDITIONS = 1_000;
 
+/** Up to this many keys are first tested for a time to live, each with a request of its own. */
+const MAX_TESTED_KEYS = 16;
+
+/**
+ * Returns the store's revision, and the times to live of the first keys; `undefined` for a missing key. Reading a time
+ * to live goes through the log and waits for the disks, but testing for one does not.
+ */
+export async function readTimers(execute: Execute, keys: readonly Buffer[]) {
+  if (keys.length <= MAX_TESTED_KEYS) {
+    const [status, tests] = await Promise.all([
+      execute(STATUS),
+      Promise.all(keys.map((key) => execute(testForTimer(key)))),
+    ]);
+    if (tests.every(hasFailed)) {
+      const ttls = tests.map((test) => (isFound(test) ? Number.POSITIVE_INFINITY : undefined));
+      return { revision: expectStatus(status).revision, ttls };
+    }
+  }
+  const reads = keys.slice(0, MAX_GUARDED_KEYS).map((key) => ({ type: 'ttl', key }) as const);
+  const reply = await execute({ type: 'batch', watched: [], requests: [STATUS, ...reads] });
+  const [status = reply, ...timers] = reply.type === 'batched' ? reply.replies : [];
+  return { revision: expectStatus(status).revision, ttls: timers.map(ttlIn) };
+}
+
+/** Holds if the key has a time to live. Otherwise its reply shows whether the key exists. */
+const testForTimer = (key: Buffer): Transaction =>
+  transactionOf([{ type: 'expiresWithin', key, ttl: MAX_TTL + 1 }], [], [{ type: 'length', key }]);
+
+const isFound = (test: StoreReply): boolean =>
+  test.type === 'committed' && test.replies[0]?.type === 'number';
+
+function ttlIn(reply: StoreReply): number | undefined {
+  if (reply.type !== 'number') return undefined;
+  return reply.number < 0n ? Number.POSITIVE_INFINITY : Number(reply.number);
+}
+
 /** Returns a plan that has no effect, and answers `null`, if a time to live has changed. */
 export function guardTimers(plan: BatchPlan, timers: WatchedTimers, now: number): RequestPlan {
   const guard = [...timers].flatMap(([key, timer]) => conditionsOf(bytesOf(key), timer, now));
   if (guard.length === 0) return plan;
+  if (mayCopy(guard, plan, timers)) return guardEachWrite(plan, guard);
+  const fused = fuseLastWrites(plan);
+  return mayCopy(guard, fused, timers)
+    ? guardEachWrite(fused, guard)
+    : guardWholeBatch(plan, guard);
+}
+
+function mayCopy(guard: readonly Condition[], plan: BatchPlan, timers: WatchedTimers): boolean {
   const { requests } = plan.request;
   const writes = requests.filter((request) => !isReadOnly(request));
-  const mayCopy =
+  return (
     requests.length < MAX_LIST_LENGTH
     && guard.length * writes.length <= MAX_COPIED_CONDITIONS
     && writes.every((write) => acceptsGuard(guard, write))
-    && writes.slice(0, -1).every((write) => keepsTimers(write, timers));
-  return mayCopy ? guardEachWrite(plan, guard) : guardWholeBatch(plan, guard);
+    && writes.slice(0, -1).every((write) => keepsTimers(write, timers))
+  );
+}
+
+/** These fail only if the store is full. They then fail together, as a whole transaction does in Redis. */
+const FUSIBLE: ReadonlySet<string> = new Set(['set', 'replace', 'delete', 'expire', 'persist']);
+
+function isFusible(request: BatchedRequest): boolean {
+  const { conditions, operations } = asTransaction(request);
+  return conditions.length === 0 && operations.every(({ type }) => FUSIBLE.has(type));
+}
+
+/** Turns the unconditional writes at the end of a batch, such as `SET` and `EXPIRE`, into one transaction. */
+function fuseLastWrites(plan: BatchPlan): BatchPlan {
+  const { requests } = plan.request;
+  const start = requests.findLastIndex((request) => !isFusible(request)) + 1;
+  const last = requests.slice(start);
+  const operations = last.flatMap((request) => asTransaction(request).operations);
+  if (last.length < 2 || operations.length > MAX_LIST_LENGTH) return plan;
+  const fused = [...requests.slice(0, start), transactionOf([], operations)];
+  return {
+    request: { ...plan.request, requests: fused },
+    answer(reply) {
+      const whole = reply.type === 'batched' ? reply.replies[start] : undefined;
+      if (reply.type !== 'batched' || whole === undefined) return plan.answer(reply);
+      const pending = whole.type === 'committed' ? [...whole.replies] : [];
+      const split = last.map((request) => {
+        if (whole.type !== 'committed') return whole;
+        if (request.type !== 'transaction') return pending.shift() ?? whole;
+        return { ...whole, replies: pending.splice(0, request.operations.length) };
+      });
+      return plan.answer({ ...reply, replies: [...reply.replies.slice(0, start), ...split] });
+    },
+  };
 }
 
 function conditionsOf(key: Buffer, { ttl, readAt }: WatchedTimer, now: number): Condition[] {
