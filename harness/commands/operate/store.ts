@@ -230,8 +230,8 @@ The input is an export, lines such as {"key":"colour","value":"blue","ttlMs":300
 etcdctl get -w json. Permanent keys get the new value and time to live; no key is deleted. Times to
 live count from the import.
 
-A key that has a time to live is never changed, because it may be a held lock. It is kept if the input
-has the same value with a time to live, and skipped with a warning if the input has a lock.
+A key that has a time to live keeps its value, because it may be a held lock. If the input has the same
+value with a time to live, the later expiry wins. If the input has a lock, it is skipped with a warning.
 
 Otherwise such a key cannot be imported. Nor can one that is too long or has too long a value, that
 expires in over 100 years, or that the user may not write. The import stops after that key's batch,

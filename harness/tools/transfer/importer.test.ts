@@ -153,6 +153,30 @@ test('an import of keys that expire can be repeated', async () => {
     warnings: [],
   });
   expect(store.read('k')).toEqual(['v', 50]);
+  expect((await store.import([['k', 'v', 50]])).summary).toBe(
+    'Imported 0 keys; kept 1 existing key',
+  );
+  expect((await store.import([['k', 'v', 500]])).summary).toBe(
+    'Imported 1 key, of which 1 existed',
+  );
+  expect(store.read('k')).toEqual(['v', 500]);
+});
+
+test.each([1, 2])('a key that changes before request %d is judged again', async (changedAt) => {
+  const changes: readonly [UserRequest, expected: readonly [string, number], isError: boolean][] = [
+    [{ type: 'delete', key: 'k' }, ['v', 500], false],
+    [{ type: 'persist', key: 'k' }, ['v', 500], false],
+    [{ type: 'expire', key: 'k', ttl: 900 }, ['v', 900], false],
+    [{ type: 'append', key: 'k', value: '2' }, ['v2', 50], true],
+  ];
+  for (const [change, expected, isError] of changes) {
+    const store = createStore();
+    store.set('k', 'v', 50);
+    const { error } = await store.import([['k', 'v', 500]], {}, (step) => {
+      if (step === changedAt) store.execute(change);
+    });
+    expect([store.read('k'), error !== undefined]).toEqual([expected, isError]);
+  }
 });
 
 test('the last entry of a key wins, or the first with --if-missing', async () => {

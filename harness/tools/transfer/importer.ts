@@ -1,8 +1,8 @@
 /**
  * # Writing entries to a store, for `ironfleet kv import`
  *
- * A key that has a time to live is never changed, even to the same value. The store does not mark locks, so any such key
- * may be one, and a shorter time to live would end it while its holder still relies on it.
+ * A key that has a time to live keeps its value, and never expires earlier. The store does not mark locks, so any such
+ * key may be one, and its holder relies on both.
  *
  * One transaction sets a key and its time to live, so an interruption never leaves a key permanent. One batch of
  * transactions is in flight at a time, so the entries of a key take effect in order.
@@ -122,7 +122,7 @@ export class Importer {
     return problem === undefined ? { ...entry, ttl } : this.#invalid(entry, problem);
   }
 
-  /** If it throws a TransferError for an entry, the earlier entries have been written. */
+  /** If it throws a TransferError for an entry, the earlier entries have been written, unless their keys had a time to live. */
   async write(
     entries: readonly SourceEntry[],
     requests: Requests,
@@ -158,9 +158,13 @@ export class Importer {
 
   async #writeBatch(batch: readonly Write[], send: Send): Promise<void> {
     BATCH_BEGUN.hit();
-    const kept = await this.#submit(batch, send);
-    if (this.#rules.ifMissing) this.#counts.kept += kept.length;
-    else if (kept.length > 0) await this.#reportExpiring(kept, send);
+    let pending = await this.#submit(batch, send);
+    if (this.#rules.ifMissing) {
+      this.#counts.kept += pending.length;
+      return;
+    }
+    while (pending.length > 0)
+      pending = await this.#submit(await this.#mergeExpiring(pending, send), send);
   }
 
   /** Returns the writes whose keys were kept. */
@@ -224,19 +228,27 @@ export class Importer {
     return kept;
   }
 
-  /** A key that already has the entry's value is no problem if both expire, so that an import can be repeated. */
-  async #reportExpiring(writes: readonly Write[], send: Send): Promise<void> {
-    const request = batchOf(writes.map(comparisonOf));
-    const reply = await send(request);
-    if (reply.type !== 'batched') throw errorOf(request, reply);
-    for (const [index, write] of writes.entries()) {
-      const compared = reply.replies[index];
-      const isSame = compared?.type === 'committed' && compared.holds;
-      if (namesHolder(write.value))
+  /**
+   * Handles the writes whose keys had a time to live. If the values are equal, the later expiry wins, so that an import
+   * can be repeated. Returns the writes to try again, because their keys have expired or changed meanwhile.
+   */
+  async #mergeExpiring(writes: readonly Write[], send: Send): Promise<readonly Write[]> {
+    const changed = new Set<Write>();
+    const extended: Write[] = [];
+    for (const [write, reply] of await transact(writes, comparisonOf, send)) {
+      const [left] = reply.replies;
+      if (left?.type !== 'number' || left.number < 0n) changed.add(write);
+      else if (namesHolder(write.value))
         this.#skip(write, { count: 'locks', problem: 'it is a lock that is held' });
-      else if (isSame && Number.isFinite(write.ttl)) this.#counts.kept++;
-      else this.#skipOrThrow(write, MAY_BE_LOCK);
+      else if (!reply.holds || !Number.isFinite(write.ttl)) this.#skipOrThrow(write, MAY_BE_LOCK);
+      else if (left.number < write.ttl) extended.push(write);
+      else this.#counts.kept++;
     }
+    for (const [write, { holds }] of await transact(extended, extensionOf, send)) {
+      if (holds) this.#counts.replaced++;
+      else changed.add(write);
+    }
+    return writes.filter((write) => changed.has(write));
   }
 
   async #describeFullStore(): Promise<string> {
@@ -254,9 +266,35 @@ const ttlProblem = (ttl: number): string | undefined =>
 const comparisonOf = ({ key, value }: Write): Transaction => ({
   type: 'transaction',
   conditions: [{ type: 'is', key, value }],
-  operations: [],
+  operations: [{ type: 'ttl', key }],
+  otherwise: [{ type: 'ttl', key }],
+});
+
+const extensionOf = ({ key, value, ttl }: Write): Transaction => ({
+  type: 'transaction',
+  conditions: [
+    { type: 'is', key, value },
+    { type: 'expiresWithin', key, ttl },
+  ],
+  operations: [{ type: 'expire', key, ttl }],
   otherwise: [],
 });
+
+/** Executes a transaction for each write, in one batch. Returns each write with its reply. */
+async function transact(
+  writes: readonly Write[],
+  transactionOf: (write: Write) => Transaction,
+  send: Send,
+) {
+  if (writes.length === 0) return [];
+  const request = batchOf(writes.map(transactionOf));
+  const reply = await send(request);
+  return writes.map((write, index) => {
+    const each = (reply.type === 'batched' && reply.replies[index]) || reply;
+    if (each.type !== 'committed') throw errorOf(request, each);
+    return [write, each] as const;
+  });
+}
 
 const batchOf = (requests: readonly Transaction[]): UserRequest => ({
   type: 'batch',

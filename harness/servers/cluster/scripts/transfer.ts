@@ -231,6 +231,10 @@ export class Transfer {
     // Later entries win.
     const kept = [...before].filter(([, entry]) => isKept(entry));
     const expected = new Map([...before, ...exported, ...kept]);
+    for (const [key, { value, days }] of ifMissing ? [] : kept) {
+      const entry = exported.get(key);
+      if (entry?.value === value && isKept(entry) && entry.days > days) expected.set(key, entry);
+    }
     const args = ['--prefix', this.#prefix, '--skip-invalid'];
     if (ifMissing) args.push('--if-missing');
     if (randomBelow(3) > 0) await this.#interrupt('import', args);
