@@ -7,6 +7,7 @@
 
 import { transientIdentity } from '../../impl/identity/transientIdentity.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
+import { type LoadOptions, MAX_SECONDS } from './options.ts';
 import { forEachConcurrently, type LoadProgram, type LoadTarget } from './program.ts';
 
 /** The keys that a workload sets or deletes, numbered from 0. */
@@ -21,13 +22,23 @@ export interface WrittenKeys {
 
 const READ_CONCURRENCY = 128;
 
-/** Returns false if not all keys could be read, and throws a {@link UsageError} if one is live. No history has the reads. */
+/** How long the load would wait for a service that is not ready, since it continues after a failed request. */
+export const durationMs = ({ duration }: LoadOptions): number => (duration || MAX_SECONDS) * 1000;
+
+/**
+ * Returns false if a key could not be read within `timeout`, and throws a {@link UsageError} if one is live. No history
+ * has the reads.
+ */
 export async function checkWrittenKeys<Counters>(
   program: LoadProgram<Counters>,
   { identity }: LoadTarget<Counters>,
   keys: WrittenKeys,
+  timeout: number | undefined,
 ): Promise<boolean> {
-  const client = await program.tryConnect(await transientIdentity(identity));
+  const client = await program.tryConnect(await transientIdentity(identity), {
+    inFlight: READ_CONCURRENCY,
+    timeout,
+  });
   if (client === undefined) return false;
   const check = async (index: number): Promise<void> => {
     if (!keys.isLive(index, await client.submit(keys.readOf(index)))) return;

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { CLI, killServers, ServerProcess } from '../../dev/testing/serverProcess.ts';
 import { ironfleet } from '../../dev/testing/servers/commandLine.ts';
@@ -105,6 +106,17 @@ describe('a client of a key-value store over TLS', () => {
     const { code, stderr } = await run();
     expect([code, stderr]).toEqual([2, expect.stringMatching(/^ERROR - The key www has /)]);
     expect((await ironfleet('kv', 'get', keyValue.serviceFile, 'www')).stdout).toContain('live');
+  });
+
+  test('waits for a late majority, however short its timeout', { tags: 'deep' }, async () => {
+    await keyValue.start(1).printed('[[READY]]');
+    const options = ['duration=0', 'sleep=0', 'timeout=200'];
+    const client = startClient('rsl-kv-client', keyValue.serviceFile, ...options);
+    await client.printed('[[READY]]');
+    await setTimeout(2000);
+    keyValue.start(2);
+    await client.printed('#req 0 1 ');
+    expect((await client.stop('SIGINT')).code).toBe(0);
   });
 
   test('supports quiet=, rate= and together=', { tags: 'deep' }, async () => {

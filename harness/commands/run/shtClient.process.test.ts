@@ -177,6 +177,12 @@ describe('a client that fails prints a one-line error', () => {
     expect((await ironfleet(...args, 'overwritekeys=true')).code).toBe(0);
   });
 
+  test('if it would have to read too many keys first', async () => {
+    const args = [single.serviceFile, 'workload=m', 'setup=false', 'numkeys=1000001'];
+    const { code, stderr } = await ironfleet('sht-client', ...args);
+    expect([code, stderr]).toEqual([2, expect.stringMatching(/too many .*overwritekeys=true\n$/)]);
+  });
+
   test('if a value is longer than the hosts accept', async () => {
     await single.startAll(['valuebytes=100']);
     const { code, stderr } = await ironfleet('sht-client', single.serviceFile, 'duration=1');
