@@ -7,6 +7,7 @@
 
 import { describe, type ServerIdentity } from '../identity/identity.ts';
 import { LOST_DATA_ADVICE } from '../storage/dataMarker.ts';
+import { AFRESH_ADVICE } from '../storage/manifest.ts';
 import type { PeerStores } from '../storage/peerStores.ts';
 import { UsageError } from '../support/usageError.ts';
 
@@ -63,6 +64,5 @@ function describeWait(stores: PeerStores, servers: readonly ServerIdentity[]): s
 
 const lostDataError = (peer: ServerIdentity): UsageError =>
   new UsageError(
-    `${describe(peer)} remembers that this server has had other data. ${LOST_DATA_ADVICE}. To start again with `
-      + 'all servers, empty all their data folders',
+    `${describe(peer)} remembers that this server has had other data. ${LOST_DATA_ADVICE}. ${AFRESH_ADVICE}`,
   );

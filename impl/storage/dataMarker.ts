@@ -15,7 +15,7 @@ import { retryWhileHeld } from '../support/heldFile.ts';
 import { TransientUsageError, UsageError } from '../support/usageError.ts';
 import { replaceFile, runStepsSync } from './disk.ts';
 import type { DurableStore } from './durableStore.ts';
-import { REPLACEMENT_ADVICE } from './manifest.ts';
+import { AFRESH_ADVICE, REPLACEMENT_ADVICE } from './manifest.ts';
 import { NodeDisk } from './nodeDisk.ts';
 
 export const LOST_DATA_ADVICE =
@@ -84,9 +84,9 @@ export class DataMarker {
 
   #formatError({ folder = 'a folder' }: MarkerContent, problem: string): string {
     return (
-      `This server has kept its data in ${folder}, and ${problem} ${LOST_DATA_ADVICE}. To start afresh `
-      + 'with all servers, or to go back to copies of all that were made while all were stopped, delete the '
-      + `marker files beside their private key files; this server's is ${this.#path}`
+      `This server has kept its data in ${folder}, and ${problem} ${LOST_DATA_ADVICE}. ${AFRESH_ADVICE}. `
+      + 'To go back to copies of all folders that were made while all were stopped, delete only the markers. '
+      + `This server's is ${this.#path}`
     );
   }
 

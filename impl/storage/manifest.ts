@@ -136,7 +136,7 @@ export function requireSameIdentity(
   });
   throw new UsageError(
     `The store was made ${storedText}, and the server is started ${expectedText}; this cannot be changed while there `
-      + 'is state',
+      + `is state. ${AFRESH_ADVICE}`,
   );
 }
 
@@ -161,6 +161,10 @@ export const REPLACEMENT_ADVICE =
 
 /** Advice for operators whose server has refused a process for its data. */
 export const REFUSED_PROCESS_ADVICE = `that process must stay stopped. If no other has the server's latest data, that data is lost; ${REPLACEMENT_ADVICE}`;
+
+export const AFRESH_ADVICE =
+  'To start afresh, stop all servers, empty all their data folders, and delete the marker files beside their private '
+  + 'key files';
 
 const RECOVERY_ADVICE =
   'this server cannot be started again, because it would forget what it promised. The other servers '

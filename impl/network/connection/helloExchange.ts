@@ -327,7 +327,9 @@ export class HelloExchange {
     let advice: string;
     if (versionMismatch !== undefined) advice = 'upgrade the earlier one';
     else if (mismatch !== undefined) advice = 'all servers of a service must be given the same';
-    else advice = 'if its data is lost, leave it stopped';
+    else if (this.#knownStarts !== undefined) advice = 'if its data is lost, leave it stopped';
+    else
+      advice = 'a server in memory cannot restart alone. To start afresh, first stop all servers';
     this.#warnAbout(server.endPoint, `Refused ${describe(server)}: it ${rejection}; ${advice}`);
     return rejection;
   }
