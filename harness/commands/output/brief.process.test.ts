@@ -41,7 +41,7 @@ test.each([
   expect(onTerminal(`${command} --verbose`).stdout).toMatch(expected);
 });
 
-test("a counterexample of RSL fits on a screen, and ends with its clause", () => {
+test('a counterexample of RSL fits on a screen, and ends with its clause', () => {
   const { status, stdout, lines, rows } = onTerminal(
     'campaign rsl --wrong proposes-when-one-fewer-than-a-quorum-has-promised --seed 10 --jobs 1',
   );
