@@ -31,7 +31,11 @@ async function serve(settings) {
     return { execute: (_, done) => held.push(done) };
   };
   const port = await memoryRedisPort({ connect, close }, settings);
-  return { ...port, held, answer, close, client: port.dial() };
+  const answerWatch = () => {
+    held.shift()({ type: 'status', revision: 1 });
+    return answer({ type: 'committed', holds: false, replies: [] });
+  };
+  return { ...port, held, answer, answerWatch, close, client: port.dial() };
 }
 
 test('replies keep their order and share a write, also after the client has half-closed', async () => {
@@ -112,9 +116,9 @@ test.each([
 });
 
 test('a transaction counts against the memory budget until it is answered', async () => {
-  const { client, answer, server } = await serve();
+  const { client, answer, answerWatch, server } = await serve();
   await client.send('WATCH abc; MULTI; GET a');
-  await answer({ type: 'status', revision: 1 });
+  await answerWatch();
   const bytes = WORD_COST + 'abc'.length + 'GET a'.length;
   expect(server.bufferedBytes).toBe(bytes);
   await client.send('EXEC');
@@ -274,18 +278,18 @@ test('denied notifications share one check of the user, and a closing connection
 });
 
 test('requests that were waiting are not executed after the connection breaks', async () => {
-  const { client, held, answer } = await serve();
+  const { client, held, answerWatch } = await serve();
   await client.send('WATCH a; SET a 1');
   client.destroy();
-  await answer({ type: 'status', revision: 1 });
+  await answerWatch();
   expect(held).toEqual([]);
 });
 
 test('a paused connection that closes reads on, so that the client gets its last replies', async () => {
-  const { client, answer } = await serve();
+  const { client, answerWatch } = await serve();
   await client.send(`WATCH a; QUIT; ECHO ${'x'.repeat(40_000)}`);
   expect(client.isPaused()).toBe(true);
-  await answer({ type: 'status', revision: 1 });
+  await answerWatch();
   expect([await client.send(), client.isPaused()]).toEqual(['+OK +OK', false]);
 });
 

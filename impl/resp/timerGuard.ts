@@ -62,7 +62,8 @@ const MAX_TESTED_KEYS = 16;
 
 /**
  * Returns the store's revision, and the times to live of the first keys; `undefined` for a missing key. Reading a time
- * to live goes through the log and waits for the disks, but testing for one does not.
+ * to live goes through the log and waits for the disks, but testing for one does not. A connection's requests take
+ * effect in order, so a key that a test finds missing can only be created after that revision.
  */
 export async function readTimers(execute: Execute, keys: readonly Buffer[]) {
   if (keys.length <= MAX_TESTED_KEYS) {
