@@ -79,6 +79,8 @@ export function createBackupHandler(
     isBusy = true;
     try {
       await sendBackup(socket, request === BACKUP_REQUEST);
+    } catch (error) {
+      socket.end(`The service could not make a snapshot: ${error}\n`);
     } finally {
       isBusy = false;
     }
