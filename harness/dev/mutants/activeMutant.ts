@@ -16,7 +16,7 @@ const callLimit = (normalCalls: number): number => 20_000_000 + 5 * normalCalls;
 export const callCount = (): number => state.calls;
 
 /** True if mutant `id` is active. `matters` is false if the mutation would not change the result here. */
-export function isActive(id: number, matters = true): boolean {
+export function isMutantActive(id: number, matters = true): boolean {
   if (state.active === NONE) {
     if (matters) state.reached.add(id);
   } else if (state.calls === state.maxCalls) throw new Error('the mutant does not terminate');
@@ -33,7 +33,7 @@ export const forceCondition = (
   forced: boolean,
   value: unknown,
   isResult = false,
-): unknown => (isActive(id, (isResult ? value : Boolean(value)) !== forced) ? forced : value);
+): unknown => (isMutantActive(id, (isResult ? value : Boolean(value)) !== forced) ? forced : value);
 
 /** Calls `run` with mutant `id` active. `normalCalls` is its {@link callCount} without a mutant. */
 export function withMutant<Result>(id: number, run: () => Result, normalCalls = 0): Result {

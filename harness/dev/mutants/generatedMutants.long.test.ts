@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import {
   callCount,
   forceCondition,
-  isActive,
+  isMutantActive,
   mutantsReachedBy,
   withMutant,
 } from './activeMutant.ts';
@@ -15,7 +15,10 @@ import { instrument } from './generatedMutants.ts';
 function instrumentedFunction(code: string) {
   const { source, mutants } = instrument('a.ts', `const f = (a, b, c) => ${code};`, 7);
   return {
-    f: new Function('isActive', 'forceCondition', `${source} return f;`)(isActive, forceCondition),
+    f: new Function('isMutantActive', 'forceCondition', `${source} return f;`)(
+      isMutantActive,
+      forceCondition,
+    ),
     mutants,
   };
 }
@@ -95,7 +98,7 @@ describe('generated mutants', () => {
 
   test('are aborted if they loop for ever', () => {
     const endless = () => {
-      while (!isActive(2));
+      while (!isMutantActive(2));
     };
     expect(() => withMutant(1, endless)).toThrow('does not terminate');
   });
@@ -103,7 +106,7 @@ describe('generated mutants', () => {
   test('are not aborted in a run that is just as long without them', () => {
     const calls = 21_000_000;
     const long = () => {
-      for (let call = 0; call < calls; call++) isActive(2);
+      for (let call = 0; call < calls; call++) isMutantActive(2);
     };
     expect(() => withMutant(1, long)).toThrow('does not terminate');
     mutantsReachedBy(long);

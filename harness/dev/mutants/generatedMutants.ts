@@ -3,14 +3,14 @@
  *
  * Mutation operators imitate common bugs: `<` for `<=`, a missing condition, an off-by-one constant, a missing
  * statement. New code therefore gets mutants automatically. All mutants of a module are compiled together, each behind
- * a switch such as `isActive(7)`, and a run activates one. (The literature on mutation testing calls this mutant
+ * a switch such as `isMutantActive(7)`, and a run activates one. (The literature on mutation testing calls this mutant
  * schemata.)
  *
  * A run *reaches* a mutant only where it makes a difference: `<=` for `<` where both sides are equal, or a missing
  * conjunct where that conjunct is false.
  */
 import { parseAst } from 'vite';
-import { forceCondition, isActive } from './activeMutant.ts';
+import { forceCondition, isMutantActive } from './activeMutant.ts';
 
 /** One mutation at one location in a source file. */
 export interface GeneratedMutant {
@@ -63,7 +63,7 @@ const TYPE_ONLY_NODES = /^(?:TS(?!As|Satisfies|NonNull)|Import|ExportAll)/;
 const TYPE_PARTS = /^(?:typeAnnotation|typeArguments|typeParameters|returnType)$/;
 
 /**
- * Instruments a module with all its mutants, numbered from `firstId`. The result calls {@link isActive} and
+ * Instruments a module with all its mutants, numbered from `firstId`. The result calls {@link isMutantActive} and
  * {@link forceCondition} but does not define them. Code outside of functions is not mutated. With `isIncluded`, the
  * source contains only some of the mutants.
  */
@@ -117,14 +117,14 @@ export function instrument(
  * it is the callee that gets the id of an active mutant each time that it makes a difference.
  */
 export const switchesFor = (ids: readonly number[], onReached?: string): string => `
-  function ${isActive.name}(id, matters = true) {
+  function ${isMutantActive.name}(id, matters = true) {
     const active = ${ids.map((id) => `id === ${id}`).join(' || ') || 'false'};
     ${onReached === undefined ? '' : `if (active && matters) ${onReached}(id);`}
     return active;
   }
   function ${forceCondition.name}(id, forced, value, isResult) {
     const matters = ${onReached === undefined ? 'true' : '(isResult ? value : !!value) !== forced'};
-    return ${isActive.name}(id, matters) ? forced : value;
+    return ${isMutantActive.name}(id, matters) ? forced : value;
   }`;
 
 const onOneLine = (code: string): string => code.replace(/\s+/g, ' ');
@@ -146,14 +146,14 @@ const runsLater = ({ type, static: isStatic }: Node): boolean =>
 const deleteStatement = (target: Node): Edit => ({
   target,
   is: '',
-  wrap: (id) => [`{if(!${isActive.name}(${id})){`, '}}'],
+  wrap: (id) => [`{if(!${isMutantActive.name}(${id})){`, '}}'],
 });
 
 /** `matters` is an expression that is true if the mutation makes a difference. */
 const replaceExpression = (target: Node, is: string, matters = 'true'): Edit => ({
   target,
   is,
-  wrap: (id) => [`(${isActive.name}(${id},${matters})?(${is}):(`, '))'],
+  wrap: (id) => [`(${isMutantActive.name}(${id},${matters})?(${is}):(`, '))'],
 });
 
 const forceTo = (target: Node, value: boolean, isResult = false): Edit => ({

@@ -117,7 +117,7 @@ function instrumentAll(files: readonly string[], active?: readonly number[]) {
     const switchModule = relative(dirname(file), 'harness/dev/mutants/activeMutant.ts');
     const switches = active
       ? switchesFor(active)
-      : `import { forceCondition, isActive } from '${switchModule}';`;
+      : `import { forceCondition, isMutantActive } from '${switchModule}';`;
     sources.set(file, instrumented.source + switches);
     all.push(...instrumented.mutants);
   }
