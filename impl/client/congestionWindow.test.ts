@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { CongestionWindow } from './congestionWindow.ts';
 import { WaitingRequests } from './waitingRequests.ts';
 
 const TIMEOUT = 1000;
@@ -115,4 +116,20 @@ test.for([
 ] as const)('under overload, the successes of %s use the capacity', ([, latency, starts]) => {
   const { successes } = simulate({ latencyMs: () => latency, gapMs: 26, costMs: 10, starts });
   expect(successes).toBeGreaterThan((0.95 * DURATION) / 10);
+});
+
+test('an overload that has ended has no effect on the next', () => {
+  const used = new CongestionWindow();
+  used.onOverload({ timeoutMs: 10 * TIMEOUT, tookMs: 10 * TIMEOUT, inFlight: 2 }, 0);
+  used.onBusy(0);
+  used.reset();
+  const [actual, expected] = [used, new CongestionWindow()].map((window) => {
+    window.onOverload({ timeoutMs: TIMEOUT, tookMs: TIMEOUT, inFlight: 3000 }, 0);
+    return [100, 300, 1000, 3000].map((inFlight) => ({
+      atOnce: window.admits(inFlight, TIMEOUT, 0),
+      withLongerTimeout: window.admits(inFlight, 2 * TIMEOUT, 0),
+      later: window.admits(inFlight, TIMEOUT, TIMEOUT),
+    }));
+  });
+  expect(actual).toEqual(expected);
 });

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { memoryServers, SERVICE } from '../../harness/dev/testing/servers/memoryServers.ts';
+import { KEY_REQUIRED } from '../network/connection/gate.ts';
 import { RslAdministrator } from '../rsl/client/administrator.ts';
 import { RslClient } from '../rsl/client/client.ts';
 import { ShtClient } from '../sht/client/client.ts';
@@ -38,6 +39,29 @@ test.for([
     expect(await outcome).toBe(expected);
   },
 );
+
+test.for([
+  [KEY_REQUIRED, /give the private key file/],
+  ['another reason', /b: refused/],
+])('a client that is refused with "%s" gets the error %s', async ([refusal, message]) => {
+  const network = {
+    names: ['a', 'b'],
+    isRefused: true,
+    connectionError: () => 'refused',
+    helloOf: (server) => [undefined, { refusal }][server],
+  };
+  await expect(new FirstConnections(timers).wait('Main', network, 10_000)).rejects.toThrow(message);
+});
+
+test('a ServerClient whose signal is already aborted does not wait for a server', async () => {
+  vi.useFakeTimers();
+  for (const server of memoryServers()) server.stop();
+  const failed = vi.fn();
+  const signal = AbortSignal.abort('cancelled');
+  ServerClient.open({ ...SERVICE, useSsl: false }, () => true, { signal }).catch(failed);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(failed).toHaveBeenCalledWith('cancelled');
+});
 
 const CLIENTS = {
   RslClient: (service) => RslClient.connect(service),

@@ -51,3 +51,11 @@ test('the link passes on the backpressure of the inbox', () => {
   vi.advanceTimersByTime(0);
   expect([link.send(), link.send()]).toEqual([true, false]);
 });
+
+test("the server's new hello is reported only while the link is connected", () => {
+  const { after, server } = fixture();
+  server.onHello();
+  expect(after(0)).toBe('onHello connected');
+  server.onHello();
+  expect(after(0)).toBe('onHello');
+});

@@ -78,3 +78,35 @@ test('so does time, however slow the route, and sooner once a server is no longe
     [1000, 1000],
   ]);
 });
+
+test('a quick reply does not narrow the window, even if the server is busy', () => {
+  const queue = new WaitingRequests();
+  queue.onBusy(5050);
+  queue.onReply(5000, 5100, requestAt(5000, 12));
+  expect(windowOf(queue, 5100)).toBe(1000);
+});
+
+test('the replies of one round trip at most double the window', () => {
+  const queue = overloaded();
+  for (let count = 0; count < 24; count++) queue.onReply(1200, 1200, requestAt(1200, 24));
+  expect(windowOf(queue, 1200)).toBeGreaterThan(4);
+  expect(windowOf(queue, 1200)).toBeLessThanOrEqual(8);
+});
+
+test('the window opens when steady replies show that the delay is no queue', () => {
+  const queue = overloaded();
+  for (const sentAt of [1400, 2000, 2600])
+    queue.onReply(sentAt, sentAt + 600, requestAt(sentAt, 24));
+  expect(windowOf(queue, 3200)).toBe(1000);
+});
+
+test('the latency of the route counts as no queue, until requests keep timing out', () => {
+  const queue = new WaitingRequests();
+  for (const sentAt of [0, 600, 1200]) queue.onReply(sentAt, sentAt + 600, requestAt(sentAt));
+  const windows = [1800, 3000, 4200, 5400].map((sentAt) => {
+    queue.onLateReply(sentAt);
+    queue.onTimeout(requestAt(sentAt, 24), sentAt, sentAt + TIMEOUT);
+    return windowOf(queue, sentAt + TIMEOUT);
+  });
+  expect([windows[0], windows.at(-1)]).toEqual([8, 4]);
+});
