@@ -82,3 +82,21 @@ test('a saturated host receives only from servers, and clients then take turns f
   expect([receive(2), receive(2), receive(9)]).toEqual(['ab', 'cb', 'cbc']);
   expect([receive(9), inboxes.isRationing]).toEqual(['', false]);
 });
+
+test('a client that must take turns gets one message for each turn, and delays no other', () => {
+  const { inboxes, put, turn } = congestible();
+  const releases = [];
+  inboxes.turns = {
+    mustWait: ({ src }) => src !== 'b',
+    enqueue: (release) => releases.push(release),
+  };
+  for (const name of 'ab') put(name, [1, 1]);
+  put('S', [1], 'server');
+  expect([turn(), turn()]).toEqual(['bbS', '']);
+  for (const expected of ['a', 'a']) {
+    expect(releases).toHaveLength(1);
+    releases.pop()();
+    expect(turn()).toBe(expected);
+  }
+  expect(releases).toEqual([]);
+});

@@ -15,7 +15,7 @@ function server() {
   const peers = {
     get: (client) => ({ queued: unread[client] ?? 0 }),
     unreadReplies: { pressure: 'none' },
-    delayed() {},
+    delayed: vi.fn(),
   };
   const wake = vi.fn();
   const pacer = new ReplyPacer(peers, wake);
@@ -42,7 +42,7 @@ function server() {
   const setUnread = (client, size) => {
     unread[client] = size * MIB;
   };
-  return { pacer, peers, wake, put, round, setUnread };
+  return { pacer, host, peers, wake, put, round, setUnread };
 }
 
 test('clients with long replies take turns, and neither short ones nor servers wait', () => {
@@ -84,4 +84,57 @@ test('while memory is scarce, a new client does not wait behind a crowd', () => 
   round();
   peers.unreadReplies.pressure = 'scarce';
   expect([round(), round(), round()]).toEqual(['ea', 'db', 'c']);
+});
+
+test.for([
+  ['none', 'abcdefg'],
+  ['scarce', 'gafbecd'],
+  ['full', ''],
+])(
+  'with the pressure %s, waiting requests resume once each, in the order "%s"',
+  ([pressure, order]) => {
+    const { pacer, peers } = server();
+    const resumed = [];
+    for (const name of 'abcdefg') pacer.enqueue(name, 1, () => resumed.push(name));
+    peers.unreadReplies.pressure = pressure;
+    pacer.admit();
+    expect(resumed.join('')).toBe(order);
+    expect(pacer.clients.size).toBe(7 - order.length);
+  },
+);
+
+test('a request waits while the host owes too many bytes, also for requests just resumed', () => {
+  const { pacer, host } = server();
+  for (const name of 'abc') pacer.enqueue(name, 1000 * MIB, () => {});
+  const waiting = [1000 * MIB, 0, undefined].map((owedBytes) => {
+    host.owedReplyBytes = owedBytes;
+    pacer.admit();
+    return [...pacer.clients].join('');
+  });
+  expect(waiting).toEqual(['abc', 'bc', 'c']);
+});
+
+test('without waiting requests, the pacer reports no delay and sets no timer', () => {
+  const { peers, put, round } = server();
+  put('a', [1]);
+  expect([round(), round()]).toEqual(['a', '']);
+  expect(peers.delayed).not.toHaveBeenCalled();
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test('the pacer reports a delay and polls with one timer, until no request waits', () => {
+  const { pacer, peers, wake, setUnread } = server();
+  setUnread('a', 1000);
+  pacer.enqueue('a', MIB, () => {});
+  for (const polls of [1, 2]) {
+    pacer.admit();
+    pacer.admit();
+    vi.runAllTimers();
+    expect(wake).toHaveBeenCalledTimes(polls);
+  }
+  expect(peers.delayed).toHaveBeenCalledTimes(4);
+  setUnread('a', 0);
+  pacer.admit();
+  vi.runAllTimers();
+  expect(wake).toHaveBeenCalledTimes(2);
 });
