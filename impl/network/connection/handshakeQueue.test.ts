@@ -37,7 +37,9 @@ describe('the interval between handshakes', () => {
           const before = times.length;
           await nextTurn();
           await nextTurn();
-          if (times.length === before) vi.advanceTimersToNextTimer();
+          if (times.length > before) continue;
+          expect(vi.getTimerCount(), 'timers of a paused queue').toBe(1);
+          vi.advanceTimersToNextTimer();
         }
         await nextTurn();
         return times.slice(1).map((time, index) => time - times[index]);
@@ -47,6 +49,7 @@ describe('the interval between handshakes', () => {
 
   test.each([
     { turnMs: 3, intervalMs: 3 },
+    { turnMs: 5, intervalMs: 6 },
     { turnMs: 8, intervalMs: 12 },
     { turnMs: 20, intervalMs: 25 },
     { turnMs: 40, intervalMs: 40 },
@@ -70,6 +73,18 @@ describe('the interval between handshakes', () => {
     vi.advanceTimersByTime(6);
     add(1);
     expect(await runUntil()).toEqual([20]);
+  });
+
+  test('also holds for connections that keep arriving during a pause', async () => {
+    const { add, runUntil } = fixture(() => 14);
+    add(1);
+    await runUntil();
+    for (let count = 0; count < 2; count++) {
+      vi.advanceTimersByTime(4);
+      add(1);
+      await nextTurn();
+    }
+    expect(await runUntil()).toEqual([24, 24]);
   });
 
   test('has no pause in a very large burst, but has one again in the next', async () => {
