@@ -1,10 +1,13 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Server } from 'node:net';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { memoryRedisPort } from '../../harness/dev/testing/servers/memoryRedisPort.ts';
 import { ClientClosedError, RequestAbortedError } from '../client/errors.ts';
+import { UnreadReplies } from '../network/flow/unreadReplies.ts';
 import { FAILURES } from '../store/machine/storeMessages.ts';
 import { errorFromException } from './keyspace.ts';
 import { respSettings } from './options.ts';
 import { WORD_COST } from './requestReader.ts';
+import { RespServer } from './respServer.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -305,4 +308,42 @@ test.for(Object.keys(FAILURES))('the failure %s of the store has a Redis error',
   await client.send('GET a');
   await answer({ type });
   expect(await client.send()).toMatch(/^-(ERR|OOM|NOPERM) \w/);
+});
+
+test('a client with unread replies is disconnected when they exceed the limit of the server', async () => {
+  const unreadReplies = new UnreadReplies(MIB, () => {});
+  const { client, dial, answer } = await serve({ unreadReplies });
+  const other = dial();
+  for (const [socket, bytes] of [
+    [client, 2 * MIB],
+    [other, 3 * MIB],
+  ]) {
+    await socket.send('GET a');
+    socket.cork();
+    await answer(found(bytes));
+  }
+  expect([client.destroyed, other.destroyed]).toEqual([true, false]);
+});
+
+test('a server that must not listen at its address stops listening', async () => {
+  const close = vi.fn();
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function (_, onListening) {
+    Object.assign(this, { close, address: () => ({ address: '0.0.0.0' }) });
+    onListening();
+  });
+  onTestFinished(() => listen.mockRestore());
+  const settings = { address: { host: 'localhost', port: 1 } };
+  await expect(RespServer.open(settings, { close() {} }, () => {})).rejects.toThrow('resp');
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test('unread replies are measured before and after a write, so that reading counts as progress', async () => {
+  const backlogs = [];
+  const unreadReplies = { update: ({ backlog }) => backlogs.push(backlog), delete() {} };
+  const { client, answer } = await serve({ unreadReplies });
+  await client.send('GET a');
+  client.cork();
+  backlogs.length = 0;
+  await answer(found(MIB));
+  expect([backlogs[0], backlogs.at(-1) > MIB]).toEqual([0, true]);
 });
