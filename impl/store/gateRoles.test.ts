@@ -82,6 +82,12 @@ describe.each(KIND_PAIRS)('with %s keys, and users with %s', async (kind, otherK
     expect(gate.rejectionOf('client', { proof })).toContain('no user');
   });
 
+  test("a service without users takes no key for a user's, even while its store is unknown", async () => {
+    const gate = new StoreGate({ service: SERVICE }, () => undefined);
+    const proof = await createProof(keys.stranger, 'client', SERVICE);
+    expect(gate.rejectionOf('client', { proof })).toContain('no user');
+  });
+
   test('a poll has the rights of its user, and only a write refreshes the time', async () => {
     const { gate, add, beforeWrite } = await connect('user');
     const write = new Uint8Array(requestMessage(REQUESTS.get));

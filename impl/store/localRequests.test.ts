@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { encodeManagementReply } from '../../spec/apps/storeMessages.ts';
-import { marshal } from '../rsl/messages.ts';
+import { marshal, parse } from '../rsl/messages.ts';
 import { LocalRequests, NO_OP } from './localRequests.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -29,3 +29,14 @@ test.for(['stored', 'invalid'])(
     ]);
   },
 );
+
+test('requests are numbered consecutively, from the first number that the server allows', () => {
+  const send = vi.fn();
+  const clients = { join: vi.fn(() => ({ send })), terms: { firstSeqno: 70 } };
+  const requests = new LocalRequests(clients);
+  requests.send(NO_OP);
+  clients.join.mock.calls[0][1].onHello();
+  requests.send(NO_OP);
+  requests.send(NO_OP);
+  expect(send.mock.calls.map(([message]) => parse(message).seqno)).toEqual([0, 70, 71]);
+});

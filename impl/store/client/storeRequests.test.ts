@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import {
   ADMINISTRATOR,
   memoryServers,
@@ -6,8 +6,9 @@ import {
 } from '../../../harness/dev/testing/servers/memoryServers.ts';
 import { scriptedStore } from '../../../harness/dev/testing/servers/scriptedStore.ts';
 import { MAX_TTL } from '../../../spec/apps/storeMessages.ts';
+import { RslClient } from '../../rsl/client/client.ts';
 import { prefixEnd, StoreClient } from './storeClient.ts';
-import { OperationFailedError, StoreRequests } from './storeRequests.ts';
+import { OperationFailedError, StoreRequests, UNTIL_ANSWERED } from './storeRequests.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -72,4 +73,23 @@ test('the requests of a client for a user have the rights of that user', async (
   const { client, sent } = scriptedStore([STORED]);
   await new StoreClient(client, 'ann').set('k', '');
   expect(sent).toEqual(['as']);
+});
+
+test('a store with users that stays at version 1 can be connected to', async () => {
+  const { client } = scriptedStore([{ type: 'invalid' }]);
+  const outdated = { ...client, storeVersion: 1, lacking: () => [] };
+  const connect = vi.spyOn(RslClient, 'connect').mockResolvedValue(outdated);
+  onTestFinished(() => connect.mockRestore());
+  const store = await StoreClient.connect({ ...SERVICE, clients: [] });
+  expect(store.client.closed.aborted).toBe(false);
+});
+
+test.for([
+  [undefined, false],
+  [UNTIL_ANSWERED, true],
+])('a write with the options %o may be repeated: %s', async ([options, expected]) => {
+  const { client } = scriptedStore([STORED]);
+  const submit = vi.fn(client.submit);
+  await new StoreRequests({ ...client, submit }).ask({ type: 'set', key: 'k', value: '' }, options);
+  expect(submit.mock.calls[0][1].merging.isIdempotent === true).toBe(expected);
 });

@@ -137,3 +137,37 @@ test.for([
   if (isValid) expect(restored()).toBe(bytes);
   else expect(restored).toThrow();
 });
+
+test('the next holder gets the remaining time of its waiter, and the budget is returned', () => {
+  const { request, enqueue, tick, release, service } = lockedStore();
+  const { ticket } = enqueue('a', 100);
+  tick(0, 1, ticket);
+  tick(1, 31, ticket);
+  expect([release(), request('ttl').number]).toEqual(['a', 70n]);
+  release();
+  expect(service.service.usedBytes).toBe(0);
+});
+
+test('a tick removes a limited number of dead waiters', () => {
+  const { enqueue, tick, release } = lockedStore({ expiredAtOnce: 2 });
+  for (const value of 'abcd') enqueue(value);
+  tick(0, 1, 4);
+  tick(1, 12, 4);
+  expect(release()).toBe('c');
+});
+
+test('a key is handed over between the parts of an each', () => {
+  const { request, enqueue } = lockedStore({}, 5);
+  enqueue('a');
+  const requests = ['delete', 'get'].map((type) => messages.encodeRequest({ type, key }));
+  const { replies } = request('each', { readOnly: false, maxReplyBytes: 99, requests });
+  expect(messages.decodeReply(replies[1])).toEqual({ type: 'found', value: 'a' });
+});
+
+test('a key stays deleted if the same batch removes its last waiter', () => {
+  const { request, enqueue } = lockedStore();
+  enqueue('a');
+  const requests = ['delete', 'dequeue'].map((type) => ({ type, key, value: 'a' }));
+  request('batch', { watched: [], requests });
+  expect(request('get').type).toBe('notFound');
+});

@@ -78,3 +78,14 @@ test.for([
     expect(transfer(store, [], false)).toBeGreaterThan(2 * count * bytes);
   },
 );
+
+test('the only value of a store is sent once', () => {
+  expect(transfer(storeAfter([set('k', 100_000, 1)]))).toBeLessThan(110_000);
+});
+
+test('long keys in timers and in deletions are not taken for values', () => {
+  const key = 'k'.repeat(2_000);
+  const writes = [set(key, 2_000, 1), { type: 'delete', key }, set(key, 2_000, 1)];
+  const store = storeAfter([...writes, { type: 'expire', key, ttl: 9 }]);
+  expect(transfer(store)).toBeLessThan(transfer(store, [], false) - 2 * 1_900);
+});
