@@ -251,13 +251,13 @@ describe('guardTimers', () => {
     expect([reply, execute({ type: 'get', key: 'n' }).type]).toEqual([null, 'notFound']);
   });
 
-  test.for([['many keys', Array.from({ length: 200 }, (_, index) => `${index}`)]])(
-    'the guard of %s is not copied into many writes',
-    ([, keys]) => {
-      const bytes = (writes) => encodeRequest(guard(Array(writes).fill(ADD), keys).request).length;
-      expect(bytes(200)).toBeLessThan(2 * bytes(1));
-    },
-  );
+  test.for([
+    ['many keys', Array.from({ length: 200 }, (_, index) => `${index}`)],
+    ['a long key', ['k'.repeat(100_000)]],
+  ])('the guard of %s is not copied into many writes', ([, keys]) => {
+    const bytes = (writes) => encodeRequest(guard(Array(writes).fill(ADD), keys).request).length;
+    expect(bytes(200)).toBeLessThan(2 * bytes(1));
+  });
 
   test.for([
     ['an empty reply', { type: 'replies', replies: [] }],

@@ -54,8 +54,9 @@ export const MAX_GUARDED_KEYS = 4_000;
 /** The store's time may be a second old at `WATCH`, and `EXEC` needs time to arrive. */
 const SLACK_MS = 2_000;
 
-/** The maximum number of conditions that are copied into the writes of a batch. */
+/** The maximum number of conditions that are copied into the writes of a batch, and of bytes in their keys. */
 const MAX_COPIED_CONDITIONS = 1_000;
+const MAX_COPIED_BYTES = 1024 * 1024;
 
 /** Up to this many keys are first tested for a time to live, each with a request of its own. */
 const MAX_TESTED_KEYS = 16;
@@ -108,9 +109,11 @@ export function guardTimers(plan: BatchPlan, timers: WatchedTimers, now: number)
 function mayCopy(guard: readonly Condition[], plan: BatchPlan, timers: WatchedTimers): boolean {
   const { requests } = plan.request;
   const writes = requests.filter((request) => !isReadOnly(request));
+  const keyBytes = guard.reduce((sum, { key }) => sum + key.length, 0);
   return (
     requests.length < MAX_LIST_LENGTH
     && guard.length * writes.length <= MAX_COPIED_CONDITIONS
+    && keyBytes * writes.length <= MAX_COPIED_BYTES
     && writes.every((write) => acceptsGuard(guard, write))
     && writes.slice(0, -1).every((write) => keepsTimers(write, timers))
   );
