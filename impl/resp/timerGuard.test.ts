@@ -147,6 +147,14 @@ test('a transaction may watch more expiring keys than are guarded', async () => 
   expect(await exec('INCR n')).toBe('*1 :2');
 });
 
+test('a write with too long a key does not roll back its neighbours', async () => {
+  const { client, exec } = await serve(EXPIRING);
+  const key = 'x'.repeat(LIMITS.keyBytes + 1);
+  await client.send('WATCH k');
+  const reply = await exec(`DEL k; *2; $3; DEL; $${key.length}; ${key}; SET a 1`);
+  expect(reply).toMatch(/^\*3 :1 -ERR .* \+OK$/);
+});
+
 describe('in a full store', () => {
   const LONG = 'x'.repeat(1_000);
 

@@ -21,6 +21,7 @@ import {
   decodeReply,
   encodeRequest,
   isReadOnly,
+  MAX_KEY_BYTES,
   type StoreOperation,
   type StoreReply,
   sizeOfReply,
@@ -119,12 +120,15 @@ function mayCopy(guard: readonly Condition[], plan: BatchPlan, timers: WatchedTi
   );
 }
 
-/** These fail only if the store is full. They then fail together, as a whole transaction does in Redis. */
+/** With a valid key, these fail only if the store is full. They then fail together, as a transaction does in Redis. */
 const FUSIBLE: ReadonlySet<string> = new Set(['set', 'replace', 'delete', 'expire', 'persist']);
 
 function isFusible(request: BatchedRequest): boolean {
   const { conditions, operations } = asTransaction(request);
-  return conditions.length === 0 && operations.every(({ type }) => FUSIBLE.has(type));
+  return (
+    conditions.length === 0
+    && operations.every(({ type, key }) => FUSIBLE.has(type) && key.length <= MAX_KEY_BYTES)
+  );
 }
 
 /** Turns the unconditional writes at the end of a batch, such as `SET` and `EXPIRE`, into one transaction. */
