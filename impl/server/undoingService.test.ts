@@ -3,7 +3,7 @@ import { afterEach, expect, vi } from 'vitest';
 import { UNDO_SWITCH } from '../../spec/apps/undoSwitch.ts';
 import { deserializeInSteps, restoreFrom, runToCompletion, snapshotOf } from '../apps/snapshots.ts';
 import { isFatal, locationOf } from '../rsl/serviceFailure.ts';
-import { SWITCH_BYTES, withUndo } from './undoingService.ts';
+import { NOT_UNDONE, SWITCH_BYTES, splitSnapshot, withUndo } from './undoingService.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -148,4 +148,72 @@ test('a class that cannot serialise its state runs until it throws', () => {
     }),
   });
   expect([send(app, 'a'), send(app, '')]).toEqual(['a', expect.stringMatching(/cannot be undone/)]);
+});
+
+test.each([
+  ['has its length', 'x'.repeat(UNDO_SWITCH.length)],
+  ['begins with it', `${UNDO_SWITCH}x`],
+])('a request that only %s is not the switch', (_, request) => {
+  const app = withUndo(List).initialize();
+  expect(JSON.parse(send(app, request))).toHaveLength(1);
+  expect(app.isSwitched).toBe(false);
+});
+
+test('the class decides which requests only read, except for the switch', () => {
+  const app = withUndo(listWith({ reads: (request) => request.length > 1 })).initialize();
+  const requests = [Buffer.from('read'), Buffer.from('w'), SWITCH_BYTES];
+  expect(requests.map((request) => app.reads(request))).toEqual([true, false, false]);
+});
+
+test('undoMs describes only the latest request', () => {
+  vi.useFakeTimers();
+  const deserialize = (state) => {
+    vi.advanceTimersByTime(7);
+    return List.deserialize(state);
+  };
+  const app = switched({ ...listWith({}), deserialize });
+  const undoMsOf = (request) => {
+    send(app, request);
+    return app.undoMs;
+  };
+  expect(['!', '?', 'a', '!', '?!'].map(undoMsOf)).toEqual([
+    7,
+    undefined,
+    NOT_UNDONE,
+    7,
+    undefined,
+  ]);
+});
+
+test.each([
+  ['usedBytes', Number.NaN],
+  ['requestsRefused', 0],
+  ['minCachedReplies', 0],
+])('%s is that of the class, and otherwise %d', (name, otherwise) => {
+  expect(switched(listWith({ [name]: 5 }))[name]).toBe(5);
+  expect(switched(List)[name]).toBe(otherwise);
+});
+
+test("the class's own checksum is used, which may ignore the order of its snapshot", () => {
+  const checksumInSteps = () => ({ next: () => ({ done: true, value: 42 }) });
+  expect(runToCompletion(switched(listWith({ checksumInSteps })).checksumInSteps())).toBe(42);
+});
+
+test("after the switch, a class's snapshot is still read lazily, and can be cancelled", () => {
+  const cancel = vi.fn(() => ({ done: true }));
+  const next = vi.fn(() => ({ done: false, value: Uint8Array.of(1) }));
+  const chunks = switched(listWith({ snapshot: () => ({ next, return: cancel }) })).snapshot();
+  expect([chunks.next().value, chunks.next().value]).toEqual([SWITCH_BYTES, Uint8Array.of(1)]);
+  chunks.return();
+  expect(cancel).toHaveBeenCalledOnce();
+});
+
+test('the snapshot of a class that only serialises can be cancelled too', () => {
+  expect(switched(List).snapshot().return().done).toBe(true);
+});
+
+test('a snapshot without chunks has no switch, and stays empty', () => {
+  const { isSwitched, own } = splitSnapshot([].values());
+  expect(isSwitched).toBe(false);
+  expect(own.next().done).toBe(true);
 });
