@@ -88,3 +88,24 @@ test('a service without an administration has no backups', async () => {
 test('another request closes the connection', async () => {
   expect(await ask(serve(), 'GET / HTTP/1.1\n')).toHaveLength(0);
 });
+
+test('a server with an obstacle does not wait for a confirmation', async () => {
+  const confirm = vi.fn();
+  await ask(serve({ confirm, backupObstacle: () => 'It has diverged' }), BACKUP_REQUEST);
+  expect(confirm).not.toHaveBeenCalled();
+});
+
+test('bytes after the request do not interrupt the backup', async () => {
+  expect(await headerOf(await ask(serve(), BACKUP_REQUEST, '\n'))).toMatchObject(NAMES);
+});
+
+test('the timeout applies to the request, and not to a slow backup', async () => {
+  const handler = serve();
+  let setTimeout: unknown;
+  const connect = (socket) => {
+    ({ setTimeout } = socket);
+    handler(socket);
+  };
+  await ask(connect, BACKUP_REQUEST);
+  expect(setTimeout.mock.calls).toEqual([[expect.any(Number), expect.any(Function)], [0]]);
+});
