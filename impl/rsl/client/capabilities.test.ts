@@ -7,7 +7,7 @@ import {
   memoryServers,
   SERVICE,
 } from '../../../harness/dev/testing/servers/memoryServers.ts';
-import { CASE_OFFSET, READ_CASE } from '../messages.ts';
+import { CASE_OFFSET, marshal, READ_CASE } from '../messages.ts';
 import { POLL_MS, pollFrame, readPoll, STREAM_LENGTH } from '../pollFrames.ts';
 import { RslClient } from './client.ts';
 import { CounterClient } from './counterClient.ts';
@@ -210,3 +210,33 @@ test('a long first request goes to one server even if none leads', async () => {
   client.submit(Buffer.alloc(500_000)).catch(() => {});
   expect(await sent()).toBe('request0');
 });
+
+test.for([
+  [false, 'request0'],
+  [true, ''],
+])('with relay: %s, a refused request is sent under a new number to "%s"', async ([relay, to]) => {
+  const { servers, sent, submit } = await connect([{}], { relay });
+  void submit();
+  expect(await sent()).toBe('request0');
+  servers[0].send(marshal({ type: 'forgotten', seqno: 70 }));
+  expect(await sent()).toBe(to);
+});
+
+const KEY_BYTES = { rsa: 270, ed25519: 32 };
+
+test.for([
+  ['IronRSLCounter', 'rsa', 'request0'],
+  ['IronRSLCounter', 'ed25519', ''],
+  ['IronRSLStore', 'rsa', ''],
+])(
+  'a request needs a hello, unless the servers may be those of the original: %s with %s',
+  async ([serviceType, kind, expected]) => {
+    const publicKey = new Uint8Array(KEY_BYTES[kind]);
+    const servers = PLAIN.servers.map((server) => ({ ...server, publicKey }));
+    const connecting = connect([undefined], {}, { ...PLAIN, serviceType, servers });
+    await vi.advanceTimersByTimeAsync(1_000);
+    const { sent, submit } = await connecting;
+    void submit();
+    expect(await sent()).toBe(expected);
+  },
+);

@@ -58,6 +58,14 @@ describe('a request', () => {
     expect(await failed).toMatchObject({ name: 'ServiceError', fate });
   });
 
+  test('that throws has an unknown fate if a server announced earlier that it keeps changes', async () => {
+    const { request, replicas } = scene();
+    replicas.deliverHello(0, { tracking: 'active', keepsFailedChanges: true });
+    const [failed] = request(1);
+    replicas.inject(0, Buffer.concat([12, 0, FAILURE_REPLY_BYTES].map(u64)));
+    expect(await failed).toMatchObject({ name: 'ServiceError', fate: 'unknown' });
+  });
+
   test('of a new version is not sent while an outdated server is connected', async () => {
     const { request, replicas, sentNow, timers, warmUp } = scene();
     const upgrade = (server: number) =>

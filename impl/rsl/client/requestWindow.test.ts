@@ -74,3 +74,17 @@ test('a cleared window is empty', () => {
   add(requests, 'W');
   expect(requests.admit(true)).toBe(true);
 });
+
+test('a requeued request starts afresh, and leaves the bytes that were sent alone', () => {
+  const requests = new RequestWindow({ inFlight: 9, inFlightBytes: 999 });
+  const request = requests.add(new Uint8Array(1), 60_000, NOOP_HANDLER);
+  const unsent = { ...request, entry: expect.anything(), asked: [] };
+  requests.admit(false);
+  request.asked.push(0);
+  request.sentAt = 1;
+  requests.overtake(1, 2);
+  requests.requeue(request);
+  expect([requests.inFlight, requests.bytesInFlight, requests.waiting]).toEqual([0, 0, 1]);
+  expect(request).toEqual(unsent);
+  expect(request.message).not.toBe(unsent.message);
+});

@@ -1,5 +1,5 @@
 import { fc, test } from '@fast-check/vitest';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { clientFixture, DELAY } from '../../../harness/dev/testing/rsl/clientFixture.ts';
 import { marshal } from '../messages.ts';
 import { Seqnos } from './seqnos.ts';
@@ -111,4 +111,53 @@ test('the refusal of a later request proves nothing about an earlier one', async
   refuse(0);
   timers.pass(5_000);
   expect(await reply).toMatchObject({ name: 'FateUnknownError' });
+});
+
+test('a refusal includes the request with exactly its sequence number', async () => {
+  const { submit, sentNow, refuse } = await refusingReplicas();
+  submit(1);
+  refuse(0, 1);
+  expect(sentNow()).toEqual(['0: 1 2']);
+});
+
+test('a skipped sequence number belongs to no request, and precedes the next one', () => {
+  const seqnos = new Seqnos();
+  seqnos.assign(0);
+  seqnos.skipTo(100, 0);
+  seqnos.assign(1);
+  expect([seqnos.numberOf(50), seqnos.firstFrom(50)]).toEqual([-1, 1]);
+});
+
+test('sequence numbers are dropped once their requests have ended', () => {
+  const seqnos = new Seqnos();
+  for (const number of [0, 1, 2]) {
+    seqnos.skipTo(100 * (number + 1), number);
+    seqnos.assign(number);
+  }
+  expect([100, 200, 300].map((seqno) => seqnos.numberOf(seqno))).toEqual([-1, -1, 2]);
+  expect(seqnos.seqnoOf(0)).toBeLessThan(300);
+});
+
+test('a numbered request is resent to a server whose `firstSeqno` is pending', async () => {
+  const { replicas, submit, sentNow, warmUp } = clientFixture();
+  await warmUp();
+  replicas.deliverHello(1, { isSeqnoPending: true });
+  submit(1);
+  replicas.disconnect(0);
+  expect(sentNow()).toEqual(['0: 1', '1: 1', '2: 1']);
+});
+
+test('connected servers learn the sequence number below which requests are abandoned', async () => {
+  const { replicas, request, warmUp } = clientFixture();
+  await warmUp();
+  replicas.abandon = vi.fn();
+  replicas.deliverHello(0, { firstSeqno: 500 });
+  replicas.disconnect(1);
+  const stop = new AbortController();
+  void request(1, { signal: stop.signal });
+  stop.abort();
+  expect(replicas.abandon.mock.calls).toEqual([
+    [0, 501],
+    [2, 501],
+  ]);
 });
