@@ -1,6 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { PartitionedReplicas } from '../../harness/dev/testing/rsl/partitionedReplicas.ts';
 import { CATCH_UP_COST } from '../../spec/rsl/parameters.ts';
+import { EMPTY_BATCH } from './batch.ts';
+import { fetchTime, requestDecisions } from './catchUp.ts';
 import { wireTypeOf } from './messages.ts';
 import { isSupply } from './stateTransfer.ts';
 import { priorityOf } from './traffic.ts';
@@ -169,4 +171,47 @@ test('a follower without a link to the leader follows the log of another, and is
   const requests = cluster.count('requestDecisions');
   cluster.advance(5_000);
   expect(cluster.count('requestDecisions')).toBe(requests);
+});
+
+test('a snapshot is cancelled by a fetched decision, although the replica still lags', () => {
+  const cluster = new PartitionedReplicas(3);
+  const replica = cluster.hosts[2];
+  replica.flow.dropChunked = vi.fn();
+  replica.acceptor.recordCheckpoint(0, 9);
+  const decision = { ballot: replica.election.view, operation: 0, batch: EMPTY_BATCH };
+  cluster.send('a0', 'c0', { type: 'decisions', decisions: [decision] });
+  cluster.settle([2]);
+  expect(replica.flow.dropChunked).toHaveBeenCalledOnce();
+});
+
+/** Returns a replica that has executed one operation, and is cut off from the leader. */
+function cutOffReplica() {
+  const cluster = new PartitionedReplicas(4);
+  cluster.write(0);
+  cluster.advance(500);
+  cluster.cutLink(0, 3);
+  cluster.advance(1_500);
+  return cluster.hosts[3];
+}
+
+test.for([
+  ['is ahead', 5],
+  ['is only polled', 1],
+])('on a slow link, a replica waits a round trip for a source that %s', ([, checkpoint]) => {
+  const replica = cutOffReplica();
+  replica.acceptor.recordCheckpoint(1, checkpoint);
+  const roundTripMs = 60_000;
+  Object.defineProperty(replica.links, 'roundTripMs', { value: roundTripMs });
+  requestDecisions(replica, { send() {} }, 0);
+  expect(replica.catchUp.notBefore).toBeGreaterThan(roundTripMs);
+});
+
+test('a request for decisions is not repeated to a better source while its answer arrives', () => {
+  const replica = cutOffReplica();
+  replica.acceptor.recordCheckpoint(1, 5);
+  requestDecisions(replica, { send() {} }, 0);
+  replica.acceptor.recordCheckpoint(2, 9);
+  const timeout = fetchTime(replica);
+  replica.transfers.statuses[1] = { isSending: false, isReceiving: true, bytes: 0 };
+  expect(fetchTime(replica)).toBeGreaterThan(timeout);
 });

@@ -165,3 +165,14 @@ test('maxBallotReflected is the highest executed ballot, not the latest', () => 
   expect(cluster.hosts.map(({ executor }) => executor.operationsComplete)).toEqual([1, 1, 1]);
   for (const { executor } of cluster.hosts) expect(executor.maxBallotReflected).toEqual(highest);
 });
+
+test('the policy is notified of each request, also of one that throws', () => {
+  const { cluster, submit } = clusterWithLeader(DEFAULT);
+  const clients: string[] = [];
+  cluster.hosts[0].policy.afterRequest = (client) => clients.push(client);
+  submit('01', 1, 7);
+  cluster.settle();
+  submit('02', 1, 99);
+  expect(() => cluster.settle()).toThrow('no 99 here');
+  expect(clients).toEqual(['01', '02']);
+});

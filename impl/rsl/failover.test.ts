@@ -302,3 +302,22 @@ test('the successor of a failed leader is the replica that has executed most', (
     cluster.ids[2],
   ]);
 });
+
+test.for([
+  ['keeps its suspicion if it still executes', true, undefined],
+  ['withdraws its suspicion if it is stalled', false, 1],
+])('a lagging follower with overdue requests %s', ([, hasProgressed, stale]) => {
+  const follower = new PartitionedReplicas(3).hosts[1];
+  follower.acceptor.recordCheckpoint(0, 5);
+  follower.election.addSuspector(1);
+  Object.assign(follower.election, { isOverdue: true, hasProgressed });
+  expect(staleSuspector(follower)).toBe(stale);
+});
+
+test('leadership is not transferred to an unknown server', () => {
+  const cluster = new PartitionedReplicas(3);
+  const obstacle = cluster.hosts[0].administration.transferLeadership('ff');
+  expect(obstacle).toBe('that server does not vote');
+  cluster.settle();
+  expect(cluster.leaders).toEqual([0]);
+});

@@ -130,3 +130,16 @@ test('neither a retry nor a read goes on to the other members', () => {
     0, 0, 2,
   ]);
 });
+
+test('in compatible mode, a replica sends only heartbeats that the original can parse', () => {
+  const cluster = new RunningReplicas(3, COMPATIBLE, CounterService);
+  cluster.settle();
+  expect(cluster.count('onHeartbeat')).toBeGreaterThan(0);
+  expect(cluster.hosts.map(({ counters }) => counters.malformed)).toEqual([0, 0, 0]);
+});
+
+test('in compatible mode, the status has nothing that needs a failure detector', () => {
+  const { status } = new Replica('a0', ['a0', 'b0', 'c0'], COMPATIBLE, CounterService);
+  expect(status.notReadyReason).toBeUndefined();
+  expect(status.gauges()).not.toHaveProperty('sinceProgressSeconds');
+});

@@ -90,3 +90,18 @@ test.each([
   submit(client, seqno);
   expect(counts()).toEqual([4, 4, 4]);
 });
+
+test('a copy of the cache keeps what was evicted, and the count of admissions', () => {
+  const cache = new ReplyCache();
+  const parameters = { ...DEFAULT, maxCachedReplies: 1 };
+  for (const client of ['01', '02'])
+    cacheReply(cache, client, new EncodedReply(FIRST_TRACKED_SEQNO, 0), parameters);
+  const copy = cache.youngCopy();
+  expect([copy.mayHaveForgotten('01', FIRST_TRACKED_SEQNO), copy.admissions]).toEqual([true, 2]);
+});
+
+test('the eviction of an untracked request is not recorded', () => {
+  const cache = new ReplyCache();
+  cache.forget(FIRST_TRACKED_SEQNO - 1);
+  expect(cache.forgotten).toBe(0);
+});

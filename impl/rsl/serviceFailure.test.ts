@@ -3,7 +3,7 @@ import { bankService } from '../../harness/dev/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
 import { FAILURE_REPLY_BYTES } from '../../spec/apps/application.ts';
 import { DEFAULT } from './parameters.ts';
-import { locationOf } from './serviceFailure.ts';
+import { locationOf, UndoError } from './serviceFailure.ts';
 
 const raise = (value) => {
   throw value;
@@ -48,6 +48,7 @@ test.each([
     'wrapped',
     () => raise(new Error('wrapped', { cause: new RangeError('Array buffer allocation failed') })),
   ],
+  ['cannot be undone', () => raise(new UndoError('cannot be undone'))],
   ['must not be async', async () => {}],
 ])('the replica stops with "%s"', (message, handleRequest) => {
   expect(() => submit({ handleRequest })).toThrow(message);
@@ -63,4 +64,8 @@ test('a read fails too, at a location that its text cannot forge', () => {
 test('a request on which `reads` throws goes through the log', () => {
   const { replies } = submit({ reads: () => JSON.parse('{') }, true);
   expect(replies.map((reply) => Buffer.from(reply).toString())).toEqual(['5', '5']);
+});
+
+test('a failed undo has no location, since it is not thrown by the service', () => {
+  expect(locationOf(new Error('failed', { cause: new UndoError() }))).toBeUndefined();
 });

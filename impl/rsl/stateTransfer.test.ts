@@ -1,12 +1,15 @@
 import { expect, test } from 'vitest';
 import type { InFlightPacket } from '../../harness/dev/testing/hosts/hostsInMemory.ts';
 import { RunningReplicas } from '../../harness/dev/testing/rsl/runningReplicas.ts';
+import { FIRST_TRACKED_SEQNO } from '../../spec/replication/seqnos.ts';
 import { CounterService } from '../apps/counter.ts';
 import { KeyValueService } from '../apps/keyValue.ts';
 import { joinChunks } from '../framework/chunkedTransfer.ts';
 import type { ChunkedMessage, Io, ReceivedPacket } from '../framework/io.ts';
+import { encodeLocalRecord } from './journal.ts';
 import { type Message, marshal, parse } from './messages.ts';
 import { COMPATIBLE, DEFAULT } from './parameters.ts';
+import { isSupply } from './stateTransfer.ts';
 
 const LIMITS = { keys: 100, keyLength: 100, valueLength: 100, reply: 1000 };
 
@@ -175,4 +178,53 @@ test('a leader answers a client that the snapshot with its request has evicted',
   cluster.send('01', 'a0', request(1));
   cluster.settle();
   expect(cluster.replies()).toMatchObject([{ client: '01', src: 'a0' }]);
+});
+
+test.for([
+  ['fixed', undefined],
+  ['dynamic', { founders: 3, administrators: [] }],
+])('with %s members, a snapshot carries the highest evicted sequence number', ([, members]) => {
+  const parameters = { ...DEFAULT, maxCachedReplies: 1 };
+  const cluster = new RunningReplicas(3, parameters, CounterService, () => ({ members }));
+  cluster.settle();
+  cluster.isLost = ({ dst }) => dst === 'c0';
+  for (const client of ['01', '02']) {
+    cluster.send(client, 'a0', request(FIRST_TRACKED_SEQNO));
+    cluster.settle();
+  }
+  cluster.isLost = () => false;
+  const ballot = cluster.hosts[0].election.view;
+  cluster.send('c0', 'a0', { type: 'appStateRequest', ballot, operation: 1 });
+  cluster.settle();
+  expect(cluster.hosts[2].executor).toMatchObject({
+    operationsComplete: 2,
+    forgotten: FIRST_TRACKED_SEQNO,
+  });
+});
+
+const REPEAT = 'a repeat';
+
+test.for([
+  ['finds repeats in its own chunks only', () => () => [REPEAT], [REPEAT]],
+  ['without a repeat finder has no repeats', undefined, []],
+])('a service %s', ([, repeatFinder, expected]) => {
+  const cluster = new RunningReplicas(3, DEFAULT, CounterService);
+  const [replica] = cluster.hosts;
+  Object.assign(replica.executor.app, { repeatFinder });
+  const bytes = marshal({ type: 'appStateRequest', ballot: replica.election.view, operation: 0 });
+  let snapshot: ChunkedMessage;
+  const sendChunked = (_, begin) => {
+    snapshot = begin();
+  };
+  replica.step({ receive: () => ({ src: 'b0', bytes }), sendChunked }, 'packet');
+  const nextRepeats = () => snapshot.findRepeats(snapshot.chunks.next().value);
+  const [ofState, ofReplyCache] = [nextRepeats(), nextRepeats()];
+  expect([ofState, ofReplyCache]).toEqual([expected, []]);
+});
+
+test('a local record is never taken for a snapshot', () => {
+  const bytes = marshal(supply(FIVE, 'with'));
+  const [marker] = encodeLocalRecord({ type: 'truncateLog', from: 0 });
+  expect(isSupply(bytes)).toBe(true);
+  expect(isSupply(Buffer.concat([marker, bytes.subarray(1)]))).toBe(false);
 });
