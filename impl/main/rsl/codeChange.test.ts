@@ -1,11 +1,13 @@
-import { fc, test } from '@fast-check/vitest';
-import { afterEach, beforeEach, expect, vi } from 'vitest';
+import { fc, test as propertyTest } from '@fast-check/vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { MemoryStorage } from '../../../harness/dev/testing/hosts/memoryStorage.ts';
 import { bankService } from '../../../harness/dev/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../../harness/dev/testing/rsl/runningReplicas.ts';
 import { SimulatedDisk } from '../../../harness/simulator/hosts/simulatedDisk.ts';
+import { marshal, parse } from '../../framework/marshal.ts';
 import { DEFAULT } from '../../rsl/parameters.ts';
-import { ExecutionRecord } from '../../storage/executionRecord.ts';
+import { COMPARISON_MESSAGE } from '../../server/comparisonMessages.ts';
+import { ExecutionRecord, UNBOUNDED } from '../../storage/executionRecord.ts';
 import { UsageError } from '../../support/usageError.ts';
 import { Absences } from './absences.ts';
 import { CodeChange } from './codeChange.ts';
@@ -329,7 +331,7 @@ const restart = fc.record({
   delayMs: fc.constantFrom(0, 100, 3000),
 });
 
-test.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
+propertyTest.prop([fc.array(restart, { maxLength: 4 })], { numRuns: 10 })(
   'new code keeps the balance, if necessary by the advice of its rejection',
   (restarts) => {
     const servers = new Deployment();
@@ -376,3 +378,286 @@ test.each(ALL)(
     expect(servers.balances()).toEqual(Array(4).fill(102));
   },
 );
+
+/** The values of `status` in a report. */
+const STATUS = { running: 0, starting: 1, behind: 2, changed: 3 };
+
+/** The operation at which a scripted server has recovered. */
+const NEXT = 10;
+
+/** A peer that waits at the same operation, and may have executed later ones. */
+const WAITING = { status: STATUS.changed, operation: NEXT, voted: 20, executed: 20 };
+const UNPROVEN = { ...WAITING, isUnproven: 1 };
+const SERVING = { status: STATUS.running, operation: NEXT, voted: 20, executed: UNBOUNDED };
+
+/** The ways in which a scripted server has recovered. */
+const AFTER_CRASH = { savedAt: 4 };
+const ACCEPTED = { ...AFTER_CRASH, hasUnsavedAcceptance: true };
+
+/** Longer than any timeout. */
+const MINUTE_MS = 60_000;
+
+/** The server a0, on data of the code `OLD`. The test plays its replica, and the peers b0 and c0. */
+class ScriptedServer {
+  readonly disk = new SimulatedDisk();
+  readonly warn = vi.fn();
+  readonly wake = vi.fn();
+  readonly advanceLog = vi.fn();
+  /** The latest message of each type that the server has sent. */
+  readonly sent = {};
+  readonly network = {
+    service: { servers: ['a0', 'b0', 'c0'].map((id) => ({ endPoint: id, friendlyName: id })) },
+    reached: new Set<string>(),
+    get others() {
+      return this.service.servers.slice(1).map(({ endPoint }) => ({
+        endPoint,
+        isConnected: this.reached.has(endPoint),
+        connectionsOpened: 0,
+      }));
+    },
+    sendComparison: (bytes) => {
+      const message = parse(COMPARISON_MESSAGE, bytes);
+      this.sent[message.type] = message;
+    },
+  };
+  readonly replica;
+  readonly change: CodeChange;
+
+  constructor({ code = HARMLESS, version = 1, voted = 20, executed = NEXT, ...recovery } = {}) {
+    this.replica = {
+      service: { serviceName: 'Bank' },
+      constants: { me: 'a0' },
+      executor: { operationsComplete: NEXT, checkpoint: 8, decided: {} },
+      acceptor: { highestVoted: voted - 1, logTruncationPoint: 0, lastCheckpointed: [] },
+      replayCheck: { savedAt: NEXT, optionToAccept: (from) => `acceptreplay=${from}`, ...recovery },
+      policy: { versionOf: () => version },
+      flow: {},
+      retry: {},
+    };
+    const previous = new ExecutionRecord(this.disk, NEXT, 'boot');
+    previous.begin({ code: OLD, from: 0, executed: NEXT });
+    for (let operation = NEXT; operation < executed; operation++) previous.append(operation, 7, 0);
+    this.change = new CodeChange(this.replica, this.network, {
+      code,
+      record: new ExecutionRecord(this.disk, NEXT, 'boot'),
+      absences: new Absences(this.network, { disk: this.disk, starts: ['first'] }),
+      advanceLog: this.advanceLog,
+      warn: this.warn,
+      wake: this.wake,
+    });
+  }
+
+  /** Connects a peer, and delivers its reports. */
+  receive(server: string, { isUnproven = 0, absences = [], ...report }) {
+    this.network.reached.add(server);
+    const deliver = (message) =>
+      this.network.onCodeReport(server, marshal(COMPARISON_MESSAGE, message));
+    if (report.status === STATUS.changed) deliver({ type: 'waitReport', isUnproven, absences });
+    deliver({ type: 'codeReport', isCandidate: 0, isPartial: 0, code: OLD, from: 0, ...report });
+    return this;
+  }
+
+  disconnect(server: string) {
+    this.network.reached.delete(server);
+    return this;
+  }
+
+  /** Returns the server's state after this time. */
+  after(ms: number): 'waits' | 'runs' | 'stops' {
+    vi.advanceTimersByTime(ms);
+    try {
+      this.change.check();
+    } catch (error) {
+      if (error instanceof UsageError) return 'stops';
+      throw error;
+    }
+    return this.change.hasTakenOver ? 'runs' : 'waits';
+  }
+}
+
+/** A server that lacks an operation, which none of its connected peers can supply. */
+const stalled = (options = {}) =>
+  new ScriptedServer(options).receive('b0', WAITING).receive('c0', WAITING);
+
+describe('changed code that lacks an operation', () => {
+  test('warns and then stops if all members wait, and names its checkpoint', () => {
+    const server = stalled();
+    expect(server.after(10_000)).toBe('waits');
+    expect(server.warn.mock.calls).toEqual([[expect.stringMatching(/acceptreplay=8$/)]]);
+    expect(server.after(MINUTE_MS)).toBe('stops');
+  });
+
+  test.for([
+    ['no request is pending', ({ replica }) => (replica.executor.decided = undefined)],
+    ['a long message is arriving', ({ replica }) => (replica.flow.isReceivingLong = true)],
+    ['a snapshot is pending', ({ replica }) => (replica.retry.isSnapshotPending = true)],
+    ['no majority is connected', (server) => server.disconnect('b0').disconnect('c0')],
+  ])('neither warns nor stops while %s', ([, arrange]) => {
+    const server = stalled();
+    arrange(server);
+    expect(server.after(MINUTE_MS)).toBe('waits');
+    expect(server.warn).not.toHaveBeenCalled();
+  });
+
+  test('does not stop while it makes progress', () => {
+    const server = stalled();
+    for (let count = 0; count < 5; count++) {
+      expect(server.after(10_000)).toBe('waits');
+      server.replica.executor.operationsComplete++;
+    }
+  });
+
+  test('does not stop while a peer runs', () => {
+    expect(stalled().receive('c0', SERVING).after(MINUTE_MS)).toBe('waits');
+  });
+
+  test.for([
+    ['was at the same operation', 'stops', [WAITING]],
+    ['was behind', 'stops', [{ ...WAITING, operation: NEXT - 1 }]],
+    ['was ahead', 'waits', [{ ...WAITING, operation: NEXT + 1 }]],
+    ['was ahead with an unproven state', 'stops', [{ ...UNPROVEN, operation: NEXT + 1 }]],
+    ['was a candidate', 'waits', [{ ...WAITING, isCandidate: 1 }]],
+    ['was running', 'waits', [SERVING]],
+    ['had replaced its unproven state', 'waits', [UNPROVEN, SERVING]],
+    ['has never reported', 'waits', []],
+  ])('if a disconnected member %s, it %s', ([, state, reports]) => {
+    const server = new ScriptedServer().receive('b0', WAITING);
+    for (const report of reports) server.receive('c0', report);
+    expect(server.disconnect('c0').after(MINUTE_MS)).toBe(state);
+  });
+
+  test('grants a late member the full timeout, even if that is ahead', () => {
+    const server = new ScriptedServer().receive('b0', WAITING);
+    server.after(MINUTE_MS);
+    server.receive('c0', { ...WAITING, operation: NEXT + 1 });
+    expect([server.after(10_000), server.after(MINUTE_MS)]).toEqual(['waits', 'stops']);
+  });
+
+  test.for([
+    ['all states are', 'stops', AFTER_CRASH, UNPROVEN],
+    ['all states but that of a peer are', 'waits', AFTER_CRASH, WAITING],
+    ['all states but its own are', 'waits', {}, UNPROVEN],
+  ])('if %s unproven, it %s after a few seconds', ([, state, recovery, report]) => {
+    const server = new ScriptedServer(recovery).receive('b0', UNPROVEN).receive('c0', report);
+    expect([server.after(100), server.after(3000)]).toEqual(['waits', state]);
+  });
+
+  test('repeats its report, and has itself checked, until it takes over', () => {
+    const server = stalled();
+    server.wake.mockClear();
+    server.replica.executor.operationsComplete = 15;
+    server.after(100);
+    expect(server.sent.codeReport).toMatchObject({ status: STATUS.changed, operation: 15 });
+    expect(server.wake).toHaveBeenCalled();
+    server.replica.executor.operationsComplete = 20;
+    expect([server.after(0), vi.getTimerCount()]).toEqual(['runs', 0]);
+  });
+});
+
+describe('an unproven state', () => {
+  test('stops the server even if no request is pending', () => {
+    const server = stalled(AFTER_CRASH);
+    server.replica.executor.decided = undefined;
+    expect(server.after(MINUTE_MS)).toBe('stops');
+  });
+
+  test('is not recorded as a result of the code that replaces it', () => {
+    const server = new ScriptedServer({ ...AFTER_CRASH, voted: NEXT });
+    expect(server.receive('b0', { ...SERVING, voted: NEXT }).after(0)).toBe('waits');
+    server.replica.executor.operationsComplete = NEXT + 5;
+    expect(server.after(0)).toBe('runs');
+    expect(server.sent.codeReport).toMatchObject({ code: HARMLESS, from: NEXT + 1 });
+  });
+
+  test.for([
+    ['unchanged code', { ...AFTER_CRASH, code: OLD }, SERVING, 0],
+    ['an accepted replay', ACCEPTED, WAITING, NEXT],
+  ])('does not result from %s', ([, recovery, report, from]) => {
+    const server = new ScriptedServer(recovery).receive('b0', report);
+    expect(server.after(3000)).toBe('runs');
+    expect(server.sent.codeReport.from).toBe(from);
+  });
+});
+
+test.for([
+  ['an unproven state', 'idle', true, AFTER_CRASH, SERVING],
+  ['an accepted replay', 'idle', true, ACCEPTED, SERVING],
+  ['a saved state', 'idle', false, {}, SERVING],
+  ['an unproven state', 'ahead', false, AFTER_CRASH, { ...SERVING, operation: NEXT + 1 }],
+  ['an unproven state', 'waiting', false, AFTER_CRASH, WAITING],
+])('with %s and a peer that is %s, it advances the log: %s', ([, , advances, recovery, report]) => {
+  const server = new ScriptedServer(recovery).receive('b0', report).receive('c0', WAITING);
+  server.after(100);
+  expect(server.advanceLog.mock.calls.length > 0).toBe(advances);
+});
+
+test('the best candidate begins only after it has been the best without interruption', () => {
+  const server = new ScriptedServer(ACCEPTED);
+  for (let count = 0; count < 5; count++) {
+    expect(server.receive('b0', WAITING).after(1000)).toBe('waits');
+    expect(server.disconnect('b0').after(100)).toBe('waits');
+  }
+  expect(server.receive('b0', WAITING).after(3000)).toBe('runs');
+});
+
+test('unchanged code warns if the others have continued with a higher version', () => {
+  const server = new ScriptedServer({ code: OLD });
+  server.replica.policy.versionOf = (id) => (id === 'a0' ? 1 : 2);
+  server.receive('b0', { ...SERVING, code: STRICT_V2, operation: 15 }).after(0);
+  expect(server.after(30_000)).toBe('waits');
+  expect(server.warn.mock.calls).toEqual([[expect.stringContaining('a higher requestsVersion')]]);
+});
+
+test.for([
+  ['unchanged code', { code: OLD, version: 2 }, false, false],
+  ['changed code', {}, true, false],
+  ['changed code of a higher version', { version: 2 }, true, true],
+  ['changed code after a crash', AFTER_CRASH, true, true],
+  ['an accepted replay', ACCEPTED, true, true],
+])('what %s may save before it takes over', ([, options, isChanged, isProvisional]) => {
+  const { change, replica } = new ScriptedServer(options);
+  expect(change.notSavedReason !== undefined).toBe(isChanged);
+  expect(replica.policy.mayNeedPreviousCode()).toBe(isChanged);
+  expect(replica.policy.isProvisional()).toBe(isProvisional);
+});
+
+test.for([
+  ['unchanged', 'a', true, { code: OLD, executed: NEXT + 1 }],
+  ['unchanged', 'no', false, { code: OLD }],
+  ['changed', 'a', false, { executed: NEXT + 1 }],
+])('before any report, %s code executes an operation with %s checksum: %s', (row) => {
+  const [, , mayExecute, options] = row;
+  expect(new ScriptedServer(options).replica.policy.mayExecute()).toBe(mayExecute);
+});
+
+describe('the absences of members', () => {
+  const IDLE = { ...WAITING, executed: NEXT };
+  const absent = (server: string) => ({ server, voted: NEXT });
+
+  test('are in the first report, and bound nothing without a waiting majority', () => {
+    const server = new ScriptedServer({ voted: NEXT });
+    expect(server.sent.waitReport.absences).toEqual([absent('b0'), absent('c0')]);
+    expect(server.after(0)).toBe('waits');
+  });
+
+  test('bound nothing while a waiting peer has not noted them', () => {
+    const server = new ScriptedServer({ voted: NEXT });
+    expect(server.receive('b0', IDLE).after(0)).toBe('waits');
+    expect(server.receive('b0', { ...IDLE, absences: [absent('c0')] }).after(0)).toBe('runs');
+  });
+
+  test('are saved by a clean stop, even if they began after the last batch', () => {
+    const server = stalled();
+    server.after(0);
+    server.disconnect('c0').change.close();
+    const next = new Absences(server.network, { disk: server.disk, starts: ['first', 'second'] });
+    expect(next.all).toEqual([{ server: 'c0', voted: 20 }]);
+  });
+});
+
+test('after a clean stop, the record of executed operations survives a reboot', () => {
+  const server = new ScriptedServer({ code: OLD }).receive('b0', SERVING);
+  expect(server.after(0)).toBe('runs');
+  server.change.close();
+  expect(new ExecutionRecord(server.disk, NEXT, 'another boot').executed).toBe(NEXT);
+});

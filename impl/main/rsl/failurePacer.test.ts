@@ -1,8 +1,9 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { bankService } from '../../../harness/dev/testing/rsl/bank.ts';
 import { RunningReplicas } from '../../../harness/dev/testing/rsl/runningReplicas.ts';
 import { marshal } from '../../rsl/messages.ts';
 import { DEFAULT } from '../../rsl/parameters.ts';
+import { EncodedReply } from '../../rsl/replyCache.ts';
 import { NOT_UNDONE, withUndo } from '../../server/undoingService.ts';
 import { FailurePacer } from './failurePacer.ts';
 
@@ -80,4 +81,101 @@ test('only the 1,024 clients with the latest failures are remembered', () => {
   for (const client of ['forgotten', 'kept']) write(client, true, FAILURES);
   for (let count = 0; count < 1023; count++) write(`${count}`, true);
   expect([write('forgotten', false), write('kept', false)]).toEqual([0, 1000]);
+});
+
+const PAUSE_MS = 1000;
+
+const request = (seqno: number, text = '1') =>
+  marshal({ type: 'request', seqno, request: Buffer.from(text) });
+
+/** A pacer whose client `failing` has just become a suspect. A contended one has begun a pause. */
+function withSuspect({ isContended = false } = {}) {
+  const [replica] = new RunningReplicas(1, DEFAULT, withUndo(bankService())).hosts;
+  const { app, replyCache } = replica.executor;
+  app.userInstance.reads = (bytes) => Buffer.from(bytes).toString() === 'read';
+  const pacer = new FailurePacer(replica);
+  const mustWait = (src: string, bytes = request(1)) => pacer.mustWait({ src, bytes });
+  const execute = (client: string, undoMs: number | undefined, count = 1): void => {
+    app.undoMs = undoMs;
+    for (let index = 0; index < count; index++) replica.policy.afterRequest(client);
+  };
+  /** The times at which writes were released, relative to the last failure. */
+  const released: number[] = [];
+  const startedAt = performance.now();
+  const enqueue = (count: number): void => {
+    for (let index = 0; index < count; index++)
+      pacer.enqueue(() => released.push(performance.now() - startedAt));
+  };
+  if (isContended) mustWait('other');
+  execute('failing', UNDO_MS, FAILURES);
+  return { pacer, replyCache, mustWait, execute, enqueue, released };
+}
+
+describe('a suspect', () => {
+  test.for([
+    ['a new write', true, request(6)],
+    ['a retry of an executed write', false, request(5)],
+    ['a read', false, request(6, 'read')],
+    ['a malformed message', false, Uint8Array.of(1)],
+  ])('has to wait with %s: %s', ([, waits, bytes]) => {
+    const { replyCache, mustWait } = withSuspect();
+    replyCache.set('failing', new EncodedReply(5, 0));
+    expect(mustWait('failing', bytes)).toBe(waits);
+  });
+
+  test('is cleared by a successful write, however many have failed', () => {
+    const { mustWait, execute } = withSuspect();
+    execute('failing', UNDO_MS, 100);
+    execute('failing', NOT_UNDONE);
+    expect(mustWait('failing')).toBe(false);
+  });
+
+  test('is neither cleared nor made by reads', () => {
+    const { mustWait, execute } = withSuspect();
+    for (const client of ['failing', 'reader']) execute(client, undefined, 100);
+    expect([mustWait('failing'), mustWait('reader')]).toEqual([true, false]);
+  });
+
+  test('is forgotten in the order of the latest failures', () => {
+    const { mustWait, execute } = withSuspect();
+    for (const client of ['second', 'third', 'failing']) execute(client, UNDO_MS, FAILURES);
+    for (let count = 0; count < 1023; count++) execute(`${count}`, UNDO_MS);
+    const suspects = ['failing', 'second', 'third'].filter((client) => mustWait(client));
+    expect(suspects).toEqual(['failing']);
+  });
+});
+
+describe('waiting writes', () => {
+  test.for([
+    [false, [0, PAUSE_MS, 2 * PAUSE_MS]],
+    [true, [PAUSE_MS, 2 * PAUSE_MS, 3 * PAUSE_MS]],
+  ])('are released one per turn if none is executed (contended: %s)', ([isContended, times]) => {
+    const { enqueue, released } = withSuspect({ isContended });
+    enqueue(3);
+    vi.runAllTimers();
+    expect(released).toEqual(times);
+  });
+
+  test('gain no turns from idle time', () => {
+    const { enqueue, released } = withSuspect();
+    vi.advanceTimersByTime(10 * PAUSE_MS);
+    enqueue(3);
+    expect(released).toHaveLength(1);
+  });
+
+  test('get the next turn as soon as a write of a suspect is executed, and of no other client', () => {
+    const { enqueue, execute, released } = withSuspect();
+    enqueue(3);
+    execute('other', NOT_UNDONE);
+    expect(released).toEqual([0]);
+    execute('failing', NOT_UNDONE);
+    expect(released).toEqual([0, 0]);
+  });
+
+  test('leave no timer after the pacer is closed', () => {
+    const { pacer, enqueue } = withSuspect({ isContended: true });
+    enqueue(3);
+    pacer.close();
+    expect(vi.getTimerCount()).toBe(0);
+  });
 });

@@ -1,10 +1,17 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { perTestFolder } from '../../../harness/dev/testing/testFolder.ts';
 import { CounterService } from '../../apps/counter.ts';
 import { KeyValueService } from '../../apps/keyValue.ts';
 import type { ServiceClass } from '../../apps/service.ts';
+import { createCerts } from '../../identity/createCerts.ts';
+import { Transport } from '../../network/transport.ts';
 import { marshal } from '../../rsl/messages.ts';
 import { COMPATIBLE, DEFAULT, NO_BUDGET } from '../../rsl/parameters.ts';
+import { encodeBackup } from '../../storage/backup.ts';
+import { StoreService } from '../../store/machine/store.ts';
 import { UsageError } from '../../support/usageError.ts';
 import { defineServer } from './defineServer.ts';
 import { longestMessageOf, membersOf, runRslServer } from './server.ts';
@@ -96,4 +103,40 @@ test('an excessive budget is rejected, and the error names the maximum', () => {
   expect(withBudget(3967)).toThrow(UsageError);
   expect(withBudget(3967)).toThrow('give all servers storebytes=3965MiB or less');
   expect(withBudget(3965)).not.toThrow();
+});
+
+const root = perTestFolder();
+
+test.for([
+  ['IronRSLStore', '.bump', StoreService],
+  ['IronRSLKV', '', KeyValueService],
+])('a restored %s announces its backup with the suffix "%s"', async (row) => {
+  const [type, suffix, serviceClass] = row;
+  const prepare = vi.spyOn(Transport, 'prepare').mockImplementation(() => {
+    throw new UsageError('This test has no network');
+  });
+  onTestFinished(() => prepare.mockRestore());
+  const args = ['name=My', `type=${type}`, 'keys=ed25519', 'addr1=127.0.0.1', 'port1=4001'];
+  await createCerts([...args, `outputdir=${root}`], { now: new Date(), print() {} });
+  const id = '7c0ee3a1-5bfb-4d5c-8ab8-6ff4a7a1a0f5';
+  const source = { service: 'My', serviceType: type, server: 'one', leads: true, operation: 7 };
+  const header = {
+    format: 'ironfleet-backup',
+    version: 1,
+    id,
+    time: new Date(0).toISOString(),
+    ...source,
+  };
+  const backup = join(root, 'backup');
+  writeFileSync(backup, Buffer.concat([...encodeBackup(header, [].values())]));
+  const files = {
+    serviceFile: join(root, `My.${type}.service.txt`),
+    privateKeyFile: join(root, `My.${type}.server1.private.txt`),
+  };
+  const output = { stdout: new PassThrough().resume(), stderr: new PassThrough().resume() };
+  const surroundings = { ...output, signal: new AbortController().signal };
+  const options = [`restore=${backup}`];
+  const run = runRslServer(serviceClass, { ...files, options }, surroundings);
+  await expect(run).rejects.toThrow('no network');
+  expect(prepare.mock.lastCall[0].terms.parameters.restored).toBe(id + suffix);
 });

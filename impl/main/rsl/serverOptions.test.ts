@@ -45,6 +45,11 @@ describe('the options of a server', () => {
     expect(parametersOf(parseServerOptions(['compatible=false']))).toEqual(DEFAULT);
   });
 
+  test('with compatible=true allow data=:memory:, and no folder', () => {
+    expect(() => parseServerOptions(['compatible=true', 'data=:memory:'])).not.toThrow();
+    expect(() => parseServerOptions(['compatible=true', 'data=folder'])).toThrow(UsageError);
+  });
+
   test('each set their parameter', () => {
     const args = ['window=1', 'batch=2', 'batchbytes=3', 'batchdelay=4', 'ViewTimeout=5'];
     const parameters = parametersOf(
