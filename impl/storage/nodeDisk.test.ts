@@ -1,7 +1,9 @@
-import { existsSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { LACKS } from '../../harness/dev/testing/platform.ts';
 import { testFolder } from '../../harness/dev/testing/testFolder.ts';
-import { NodeDisk } from './nodeDisk.ts';
+import { modeOfFilesIn, NodeDisk } from './nodeDisk.ts';
 
 const folder = testFolder();
 
@@ -18,6 +20,17 @@ test('a failed flush of a file is reported, in the background and at once', asyn
   expect((await new Promise((done) => file.flush(done)))?.message).toMatch(message);
   expect(() => file.flushNow()).toThrow(message);
   file.close();
+});
+
+test.skipIf(LACKS.fileModes).for([
+  ['700', '600'],
+  ['750', '640'],
+  ['777', '660'],
+])('files in a folder of mode %s get mode %s', ([folderMode, fileMode]) => {
+  const path = join(folder, folderMode);
+  mkdirSync(path, { recursive: true });
+  chmodSync(path, Number.parseInt(folderMode, 8));
+  expect(modeOfFilesIn(path).toString(8)).toBe(fileMode);
 });
 
 // This file system cannot flush its folders.

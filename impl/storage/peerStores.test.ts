@@ -63,3 +63,18 @@ describe('a new store', () => {
     expect(server('b', 'b2', b.disk).knownIds).toEqual({ b: 'b2' });
   });
 });
+
+test('a hello has the ids of its sender and its receiver only', () => {
+  const a = server('a');
+  for (const peer of ['b', 'c']) exchangeHellos(a, server(peer));
+  expect(a.idsFor('b')).toEqual({ a: 'a1', b: 'b1' });
+});
+
+test('a server in memory needs no admission, and is rejected after a restart', () => {
+  const b = server('b');
+  const start = () => Object.assign(PeerStores.inMemory('a'), { server: 'a' });
+  const first = start();
+  expect(first.isAdmitted).toBe(true);
+  expect(exchangeHellos(first, b)).toEqual([undefined, undefined, undefined]);
+  expect(exchangeHellos(start(), b)[0]).toMatch(/^has other data than before/);
+});

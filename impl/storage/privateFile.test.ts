@@ -1,6 +1,6 @@
-import { chmodSync, closeSync, statSync } from 'node:fs';
+import { chmodSync, closeSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { LACKS } from '../../harness/dev/testing/platform.ts';
 import { perTestFolder } from '../../harness/dev/testing/testFolder.ts';
 import { openPrivateFile } from './privateFile.ts';
@@ -21,4 +21,25 @@ test.skipIf(LACKS.fileModes).for([
   const path = join(directory, 'trace');
   closeSync(openPrivateFile(path, 'w'));
   expect((statSync(path).mode & 0o777).toString(8)).toBe(fileMode);
+});
+
+test.skipIf(LACKS.fileModes).for([
+  ['this user', '660', 0],
+  ['another user', '666', 1],
+])('an existing file of mode 666 that belongs to %s gets mode %s', ([, mode, uidOffset]) => {
+  const path = join(directory, 'trace');
+  writeFileSync(path, '');
+  chmodSync(path, 0o666);
+  const geteuid = vi.spyOn(process, 'geteuid').mockReturnValue(statSync(path).uid + uidOffset);
+  onTestFinished(() => geteuid.mockRestore());
+  closeSync(openPrivateFile(path, 'a'));
+  expect((statSync(path).mode & 0o777).toString(8)).toBe(mode);
+});
+
+test.skipIf(LACKS.fileModes)('only a regular file loses rights', () => {
+  const path = join(directory, 'folder');
+  mkdirSync(path);
+  chmodSync(path, 0o755);
+  closeSync(openPrivateFile(path, 'r'));
+  expect(statSync(path).mode & 0o777).toBe(0o755);
 });
