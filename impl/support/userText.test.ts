@@ -9,6 +9,14 @@ function decodeBytewise(bytes: Uint8Array): string {
   return parts.join('');
 }
 
+/** Decodes two chunks with `decode`. */
+function decodeSplit(bytes: Buffer, at: number): string {
+  const decoder = new UserTextDecoder();
+  const text = decoder.decode(bytes.subarray(0, at)) + decoder.decode(bytes.subarray(at));
+  decoder.end();
+  return text;
+}
+
 /** In UTF-16, one byte of "Ċ" is that of a newline. */
 const TEXT = 'schön\r\nĊ 😀\n\ufeff\ufffd';
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
@@ -36,4 +44,23 @@ test.each([
 ])('rejects %s, whole or byte by byte', (_, bytes, problem) => {
   expect(() => decodeUserText(bytes)).toThrow(`it is not ${problem}`);
   expect(() => decodeBytewise(bytes)).toThrow(`it is not ${problem}`);
+});
+
+test.for([
+  ['UTF-8', (text) => Buffer.from(text), `ö\n\n${TEXT}\nend`],
+  ['UTF-16', (text) => utf16(`\ufeff${text}`), `ö\n\n${TEXT}\nend`],
+  ['UTF-16 whose bytes are valid UTF-8', (text) => utf16(`\ufeff${text}`), '上中上中上中'],
+])('decode returns the text of %s, wherever a chunk ends', ([, encode, text]) => {
+  const bytes = encode(text);
+  for (let at = 0; at <= bytes.length; at++) expect(decodeSplit(bytes, at)).toBe(text);
+});
+
+test.for([
+  ['a\n\n\nb\n\xf6\nc\n', 'line 5 has invalid bytes'],
+  ['a\n\n\nb\n\0\nc\n', 'line 5 has zero bytes'],
+  ['a\nb\n\n\n\xf6', 'line 5 has invalid bytes'],
+  ['a\n\xc3b\xb6', 'line 2 has invalid bytes'],
+])('decode rejects %j, wherever a chunk ends', ([text, problem]) => {
+  const bytes = Buffer.from(text, 'latin1');
+  for (let at = 0; at <= bytes.length; at++) expect(() => decodeSplit(bytes, at)).toThrow(problem);
 });
