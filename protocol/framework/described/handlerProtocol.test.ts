@@ -76,3 +76,53 @@ test('a restart loses what is not durable, and repeats the choices of its own st
   expect(recovered).toEqual([1, 2, 1, 2].map((lost) => ({ kept: 7, lost })));
   expect(restart(starts[0]).state).toBe(starts[0].state);
 });
+
+const protocolOf = (hosts, options = { timed: false }) =>
+  handlerProtocol('x', { messages: {}, ...hosts }, { hosts: ['a'], settings: {} }, options);
+
+test.for([
+  ['never restarts', undefined, [1]],
+  ['has made no choice', ['n'], []],
+])(
+  'a host that %s records no choices, which would tell equal states apart',
+  ([, durable, choices]) => {
+    const { start } = protocolOf({ initial: () => ({ n: 0 }), durable });
+    expect(start('a', choices)).toEqual({ me: 'a', state: { n: 0 }, since: 0, timers: {} });
+  },
+);
+
+test('a restart keeps the collected messages, and sets the initial timers again', () => {
+  const hosts = {
+    initial({ set }) {
+      set('alarm', 10);
+      return { n: 0 };
+    },
+    timers: { alarm() {} },
+    durable: ['n'],
+  };
+  const started = protocolOf(hosts).init('a');
+  const collected = new Set([{ from: 'a', message: { type: 'vote' } }]);
+  // Another instance of the protocol, which has not started this host.
+  const restarted = protocolOf(hosts).restart({ ...started, timers: {}, collected });
+  expect(restarted).toEqual({ ...started, collected });
+});
+
+test('a restart loses a field that `initial` does not define', () => {
+  const { init, restart } = protocolOf({ initial: () => ({ kept: 0 }), durable: ['kept'] });
+  expect(restart({ ...init('a'), state: { kept: 1, extra: 1 } }).state).toEqual({ kept: 1 });
+});
+
+test.for([
+  ['the simulator', 3, 9, { timed: true }],
+  ['the simulator', 40, 1, { timed: true }],
+  ['a sampled behaviour', 40, 1, { timed: false, samples: true }],
+  ['the explorer', 40, 1_600, { timed: false }],
+])('in %s, two choices among %d options offer %d combinations', ([, count, offered, options]) => {
+  const numbers = Array.from({ length: count }, (_, index) => index);
+  const pick = ({ choose, update }) => update({ pair: [choose(numbers), choose(numbers)] });
+  const { actions, init } = protocolOf(
+    { initial: () => ({ pair: [] }), actions: { pick } },
+    options,
+  );
+  expect(actions[0].choices(init('a'), 0)).toHaveLength(offered);
+});
