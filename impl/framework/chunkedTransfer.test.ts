@@ -225,3 +225,87 @@ describe('a chunked message', () => {
     expect(isChunkFrame(new Uint8Array(40))).toBe(false);
   });
 });
+
+describe('a message with a repeat', () => {
+  const half = Buffer.alloc(1_000, 'abcdefg');
+  const whole = Buffer.concat([Buffer.from('header'), half, half]);
+  const findRepeats = () => [{ to: half.length, from: 0, length: half.length }];
+
+  test.for([
+    ['omits it if the receiver restores repeats', findRepeats, true, true],
+    ['is sent in full by default', findRepeats, undefined, false],
+    ['is sent in full if it cannot find the repeat', undefined, true, false],
+  ])('%s, and arrives intact', ([, finder, omitsRepeats, isShortened]) => {
+    const link = new FakeChannel();
+    const runNow = (work) => work();
+    const sender = new ChunkSender(
+      () => link,
+      runNow,
+      () => 0,
+    );
+    const chunks = [Buffer.concat([half, half])].values();
+    sender.send({ chunks, findRepeats: finder, header: () => Buffer.from('header') }, omitsRepeats);
+    sender.end();
+    expect(Buffer.concat(link.frames).length < whole.length).toBe(isShortened);
+    // The message is exactly as long as the receiver allows.
+    const receiver = new ChunkReceiver(whole.length, runNow);
+    const delivered = [];
+    receiver.deliver = ({ bytes }) => delivered.push(`${bytes}`);
+    for (const frame of link.frames) receiver.receive('a', decode(frame));
+    expect(delivered).toEqual([`${whole}`]);
+  });
+});
+
+describe('a receiver', () => {
+  /** Returns a receiver that has a message's first chunk. The test advances the clock and runs the deferred work. */
+  function setUp() {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const tasks = [];
+    const delivered = [];
+    const receiver = new ChunkReceiver(100, (work) => tasks.push(work));
+    receiver.deliver = ({ bytes }) => delivered.push(`${bytes}`);
+    const receive = (kind, index, text) =>
+      receiver.receive('a', decode(encodeChunk(kind, 1n, index, [Buffer.from(text)])));
+    receive('chunk', 0, 'body');
+    return { receiver, receive, tasks, delivered };
+  }
+
+  test('does not count a stalled message as arriving, until its next chunk', () => {
+    const { receiver, receive } = setUp();
+    vi.advanceTimersByTime(20_000);
+    expect(receiver.isReceiving).toBe(false);
+    receive('chunk', 1, 'more');
+    expect(receiver.isReceiving).toBe(true);
+  });
+
+  test('counts a complete message as arriving, however long it waits for its delivery', () => {
+    const { receiver, receive } = setUp();
+    receive('header', 1, 'header ');
+    vi.advanceTimersByTime(600_000);
+    expect(receiver.isReceiving).toBe(true);
+  });
+
+  test('ignores a frame that follows the header', () => {
+    const { receive, tasks, delivered } = setUp();
+    receive('header', 1, 'header ');
+    receive('chunk', 2, 'extra');
+    while (tasks.length > 0) tasks.shift()();
+    expect(delivered).toEqual(['header body']);
+  });
+
+  test.for([
+    ['in one turn if that is quick', 0, ['header body']],
+    ['in several turns if that is slow', 100, []],
+  ])('prepares a message %s', ([, stepMs, afterOneTurn]) => {
+    const { receiver, receive, tasks, delivered } = setUp();
+    receiver.prepare = function* () {
+      for (let step = 0; step < 5; step++) yield vi.advanceTimersByTime(stepMs);
+    };
+    receive('header', 1, 'header ');
+    tasks.shift()();
+    expect(delivered).toEqual(afterOneTurn);
+    while (tasks.length > 0) tasks.shift()();
+    expect(delivered).toEqual(['header body']);
+  });
+});

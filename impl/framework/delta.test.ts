@@ -119,3 +119,29 @@ test('with `keepsOrder`, a delta restores the order of keys, and is short if one
   const moved = compare(shadowOf(new Set('abcdefghijkl')), new Set('abdefghijklc'), true);
   expect(moved.delta).toEqual({ without: ['c'], add: ['c'] });
 });
+
+test('adjacent items of a list are each compared with their own earlier value', () => {
+  const before = [0, 1, 2, 3];
+  for (const after of [
+    [0, 7, 0, 3],
+    [0, 7, 8, 3],
+  ]) {
+    expect(applyDelta(before, computeDelta(before, after))).toEqual(after);
+  }
+});
+
+test.each([
+  ['a set', (keys) => new Set(keys)],
+  ['a record', (keys) => Object.fromEntries(keys.map((key) => [key, 1]))],
+  ['a set of lists', (keys) => new Set(keys.map((key) => [key]))],
+])('a new order of %s is a change only with `keepsOrder`', (_, make) => {
+  const before = make(['a', 'b', 'c']);
+  const after = make(['c', 'a', 'b']);
+  expect(computeDelta(before, after)).toBeUndefined();
+  const { delta } = compare(shadowOf(before), after, true);
+  expect(JSON.stringify(toJson(applyDelta(before, delta)))).toBe(JSON.stringify(toJson(after)));
+});
+
+test('without `keepsOrder`, a delta names only the key that is inserted before others', () => {
+  expect(computeDelta(new Set('bcd'), new Set('abcd'))).toEqual({ without: [], add: ['a'] });
+});

@@ -211,6 +211,17 @@ describe('running a host', () => {
     expect(await done).toMatchObject({ steps: 2 });
   });
 
+  test('on shutdown, the last step is taken and recorded after all packets are sent', async () => {
+    host.scheduling.leave = () => 'leave';
+    host.scheduling.lastStep = () => () => 'save';
+    const done = stage.run();
+    await eventLoopTurns();
+    events.length = 0;
+    stage.stop();
+    await done;
+    expect(events).toEqual(['leave', 'record', 'release 0', 'save', 'record']);
+  });
+
   test('a run that is aborted in advance does not start', async () => {
     network.arrive();
     stage.stop();

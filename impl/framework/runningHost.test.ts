@@ -233,6 +233,7 @@ describe('timers', () => {
 
   test.each([
     [(world: World) => world.set(10, 'tick'), /sets the timer 10, which is not a name/],
+    [(world: World) => world.set('', 10), /which is not a name/],
     [(world: World) => world.set('tick', [20, 10]), /the timer tick is set for \[20,10\]/],
     [(world: World) => world.set('tick', Number.NaN), /the timer tick is set for null/],
   ])('are rejected if the name or duration is invalid', (receive, expected) => {
