@@ -93,6 +93,17 @@ test('ignores a batch that is truncated or has too many requests', () => {
   expect(held.deliver('01', oversized.subarray(0, -16))).toBe('serve');
 });
 
+test.for([
+  ['seqno', 8],
+  ['arrived', 16],
+])('treats a batch as malformed if its `%s` is not a safe integer', ([, offset]) => {
+  const held = new SteppedShtHost();
+  const bytes = Buffer.from(marshal(batch(1, 0, set(1n, 'a'))));
+  bytes.writeBigUInt64BE(2n ** 63n, offset);
+  expect(held.deliver('01', bytes)).toBe('ignore');
+  expect([held.host.counters.malformed, held.host.table.size]).toEqual([1, 0]);
+});
+
 test('treats a batch as malformed in compatible mode', () => {
   const held = new SteppedShtHost({ compatible: true });
   expect(held.deliver('01', batch(1, 0, get(1n)))).toBe('ignore');

@@ -239,3 +239,10 @@ test('never processes another shard command after reaching maxDelegations', () =
   expect(held.deliver('b0', { type: 'ack', seqno: 1 })).toBe('onAck');
   expect(held.host.nextDeadline()).toBe(Number.POSITIVE_INFINITY);
 });
+
+test('an accepted request is not processed at the low priority of a pending move', () => {
+  const held = hostWithKeys(30n);
+  held.request('01', shard(ALL));
+  held.deliver('02', { type: 'single', seqno: 1, dst: 'a0', content: { type: 'get', key: 29n } });
+  expect(held.host.scheduling.isLowPriority()).toBe(false);
+});

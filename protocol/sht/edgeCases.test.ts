@@ -14,6 +14,7 @@ import {
   table,
   waiting,
 } from '../../harness/dev/testing/sht/shtHosts.ts';
+import { REPORT_MISSING } from '../../spec/sht/parameters.ts';
 import { serve } from './batchedRequests.ts';
 import { evictClientsIfFull, SEQNO_GAP } from './forgetting.ts';
 import { mayDelegate, peerAt } from './host.ts';
@@ -56,6 +57,24 @@ describe('a client that sends a batch', () => {
       [5, [4n]],
       [6, [5n]],
     ]);
+  });
+
+  test.each([
+    ['deletes a missing key', 'reply', REPORT_MISSING, 4n, undefined],
+    ['deletes a missing key, and requests no report', 'done', 0, 4n, undefined],
+    ['deletes a key that has a value', 'done', REPORT_MISSING, 3n, undefined],
+    ['sets a missing key', 'done', REPORT_MISSING, 4n, 'v'],
+    ['deletes a key of another host', 'redirect', REPORT_MISSING, 9n, undefined],
+  ])('and %s is answered with `%s`', (_, type, arrived, key, value) => {
+    const h = host({ delegationMap: MAP, table: table([3n, '']) });
+    const { sends } = serveBatch(h, { ...batch(1, { type: 'set', key, value }), arrived });
+    expect(sends).toMatchObject([{ msg: { contents: [{ type }] } }]);
+  });
+
+  test('may read a missing key in a batch that requests reports', () => {
+    const msg = { ...batch(1, GET), arrived: REPORT_MISSING };
+    const { sends } = serveBatch(host({ delegationMap: MAP }), msg);
+    expect(sends[0].msg.contents).toEqual([{ type: 'reply', key: 3n, value: undefined }]);
   });
 
   test('gets no more answers than it may leave unacknowledged', () => {

@@ -228,6 +228,39 @@ describe('a client of a hash table whose hosts are in compatible mode', () => {
   });
 });
 
+describe('a deletion', () => {
+  const wasMissing = ({ client, settled }, key, signal) =>
+    settled(new Promise((resolve, reject) => client.requestDeletion(key, resolve, reject, signal)));
+
+  test.for([
+    ['reports whether its key was missing', {}, [false, true]],
+    ['never reports a missing key in compatible mode', COMPATIBLE, [false, false]],
+  ])('%s', async ([, parameters, reports]) => {
+    const fixture = shtClientFixture({}, { parameters });
+    await fixture.set(5, 'five');
+    expect([await wasMissing(fixture, 5n), await wasMissing(fixture, 5n)]).toEqual(reports);
+    expect(await fixture.get(5)).toBeUndefined();
+  });
+
+  test('reports a missing key from the middle of a batch', async () => {
+    const fixture = shtClientFixture();
+    await fixture.get(1);
+    const earlier = fixture.client.get(1);
+    const report = new Promise((resolve) => fixture.client.requestDeletion(5n, resolve, resolve));
+    const later = fixture.client.get(1);
+    expect(await fixture.settled(Promise.all([earlier, report, later]))).toEqual([
+      undefined,
+      true,
+      undefined,
+    ]);
+  });
+
+  test('is not sent if its signal is aborted', async () => {
+    const error = await wasMissing(shtClientFixture(), 5n, AbortSignal.abort());
+    expect(error).toMatchObject({ fate: 'never sent' });
+  });
+});
+
 test('a client rejects keys and values of the wrong type or range', async () => {
   const { client, get } = shtClientFixture();
   for (const value of ['five', [5], null, new Uint16Array(5), new ArrayBuffer(5)]) {

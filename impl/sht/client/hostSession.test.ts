@@ -3,6 +3,7 @@ import { HOST_NAMES, RunningShtHosts } from '../../../harness/dev/testing/sht/ru
 import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
 import type { Hello } from '../../network/wire/hello.ts';
 import { type Content, KEY_INF, KEY_ZERO, type Message, marshal, parse } from '../messages.ts';
+import { REPORT_MISSING } from '../parameters.ts';
 import { HostSession } from './hostSession.ts';
 import { type HostResponse, requestFromHost, ShtHosts } from './hosts.ts';
 import { getRequest, keyOf, setRequest, shardCommand, statusRequest } from './messages.ts';
@@ -250,6 +251,19 @@ describe('with a host that supports batches, a session', () => {
     expect(mock.sent()).toEqual(['1: get set get (0)']);
     return mock;
   }
+
+  test('acknowledges answers separately if a batch requests reports of missing keys', () => {
+    const { session, timers, sent, answerAll } = mockHostSession({ takesAsks: true });
+    const submitDeletion = () => {
+      session.ask({ content: setRequest(1n, undefined), reportsMissing: true, ended() {} });
+      timers.pass(0);
+    };
+    submitDeletion();
+    expect(sent()).toEqual([`1: set (${REPORT_MISSING})`]);
+    answerAll(1, DONE);
+    submitDeletion();
+    expect(sent()).toEqual(['ack 1', `2: set (${REPORT_MISSING})`]);
+  });
 
   test('batches concurrent gets and sets, and sends other requests singly', () => {
     const { sent, submitAll, answerAll, acknowledge, outcomes } = setUp();
