@@ -19,8 +19,9 @@ const CLASSES: Readonly<Record<'injected' | 'scripted' | 'faultless', readonly s
   JSON.parse(readFileSync(new URL('../dev/testing/goalClasses.json', import.meta.url), 'utf8'));
 const CLASSIFIED = Object.values(CLASSES).flat();
 
-/** The goals of an application without hosts, and those that are derived from the names of actions. */
-const NEVER_ABOUT_FAULTS = /^\w+ alone: | changed what a restart keeps$/;
+/** The goals of an application without hosts, and those that are derived from the names of actions or messages. */
+const NEVER_ABOUT_FAULTS =
+  /^\w+ alone: | changed what a restart keeps$|^the implementation (?:sends|handles) \w+$/;
 
 const NO_FAULTS = { settings: { faults: 'none' } };
 
