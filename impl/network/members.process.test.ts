@@ -477,8 +477,8 @@ describe.each([
     });
 
     test('receives the health as soon as the server has a host', async () => {
-      // A stopped clock keeps the hello for clients in its cache.
-      const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+      // A stopped clock keeps the hello for clients in its cache. It stops after any pause between handshakes.
+      const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 100);
       onTestFinished(() => clock.mockRestore());
       const one = await start(0);
       one.announce.host({ health: () => ({ leads: 1 }) });
