@@ -65,7 +65,7 @@ const NOT_LOWERED = {
     rsl/retry:MAX_DOUBLINGS rsl/retry:MAX_MISSED_HEARTBEATS store/client/storeWatch:MAX_UNANSWERED_POLLS window=
     sht/client/arrange:MAX_COMMANDS_PER_ROUND`,
   'chooses between two ways that other transactions both take':
-    'resp/timerGuard:MAX_COPIED_CONDITIONS resp/timerGuard:MAX_TESTED_KEYS',
+    'resp/timerGuard:MAX_COPIED_CONDITIONS resp/timerGuard:MAX_COPIED_BYTES resp/timerGuard:MAX_TESTED_KEYS',
   'only makes a counter wrap': 'storage/blockingCalls:MAX_ID',
   'needs more names than a world has': 'network/addresses/sharedLookups:MAX_NAMES',
   'needs more clients than a world has': 'network/connection/handshakeQueue:MAX_BURST',
