@@ -181,7 +181,7 @@ async function supervise({
       else interrupt();
     });
     // If a module has ended the thread, its trial has the explanation.
-    thread.on('error', (error) => void trial.then(() => reject(explainOutOfMemory(error))));
+    thread.on('error', (error: Error) => void trial.then(() => reject(explainOutOfMemory(error))));
     thread.on('exit', (code) => void trial.then(() => resolve(code)));
   });
 }

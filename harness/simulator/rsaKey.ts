@@ -1,8 +1,8 @@
 /** # An RSA key from its primes and its public exponent (RFC 8017) */
-import type { JsonWebKey } from 'node:crypto';
+import type { webcrypto } from 'node:crypto';
 
 /** Returns `undefined` if the exponent and primes do not form a valid key. */
-export function rsaKey(p: bigint, q: bigint, e: bigint): JsonWebKey | undefined {
+export function rsaKey(p: bigint, q: bigint, e: bigint): webcrypto.JsonWebKey | undefined {
   const d = inverse(e, (p - 1n) * (q - 1n));
   const qi = inverse(q, p);
   if (d === undefined || qi === undefined) return undefined;

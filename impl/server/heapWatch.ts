@@ -6,7 +6,6 @@
  */
 import {
   constants,
-  type NodeGCPerformanceDetail,
   type PerformanceEntry,
   PerformanceObserver,
 } from 'node:perf_hooks';
@@ -32,7 +31,7 @@ export function heapWarning(used: number, limit: number): string | undefined {
   );
 }
 
-type GcEntry = PerformanceEntry & { readonly detail?: NodeGCPerformanceDetail };
+type GcEntry = PerformanceEntry & { readonly detail?: { readonly kind: number } };
 
 function serverWarning(used: number): string | undefined {
   return heapWarning(used, memoryOfProcess().heap);

@@ -201,6 +201,7 @@ export class BatchThreads implements BatchRunner {
     try {
       if (this.#isClosed) throw new Error('the threads are closed');
       const options = { signal: controller.signal, transferList: [interim] };
+      // @ts-expect-error: piscina infers the list's type from the wrong overload of `postMessage`
       return await this.#pool.run({ ...job, interim }, options);
     } catch (error) {
       // Ctrl-C also reaches the compiler's process. The resulting error must not discard a failure already found.

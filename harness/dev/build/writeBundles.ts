@@ -37,10 +37,13 @@ const importCrypto: Plugin = {
 /** A client writes its certificate with ASN.1, which is a tenth of node-forge. */
 const asn1Only: Plugin = {
   name: 'ASN.1 only',
-  setup: ({ onLoad }) =>
+  setup({ onLoad }) {
     onLoad({ filter: /node-forge.lib.index\.js$/ }, () => ({
       contents: "module.exports = { asn1: require('./asn1') };",
-    })),
+    }));
+    // ASN.1 needs neither its timers nor its cryptography.
+    onLoad({ filter: /node-forge.lib.platform\.js$/ }, () => ({ contents: 'module.exports = {};' }));
+  },
 };
 
 /** Its depth matters: `impl/support/version.ts` reads a file by a relative path. */

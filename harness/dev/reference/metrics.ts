@@ -23,7 +23,7 @@ const INTRODUCTION = `A server that is started with \`http=PORT\` serves these m
 servers of a store, a counter or a replicated service of your own, and SHT for those of a sharded hash table.
 
 Counters start at 0 with each process. The gauges of a host appear once it serves, and those of a store only if it
-reports a size and has a budget. Servers also export the default metrics of \`prom-client\`, whose names begin with \`process_\` and \`nodejs_\`.`;
+reports a size and has a budget. Servers also export the default metrics of \`@prometheus-io/client\`, whose names begin with \`process_\` and \`nodejs_\`.`;
 
 function scrape(): Promise<string> {
   const servers = { reached: new Set<string>() };

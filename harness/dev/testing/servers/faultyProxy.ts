@@ -94,7 +94,7 @@ export class FaultyProxy {
       this.#forward(accepted, dialled);
       this.#forward(dialled, accepted);
     } else {
-      accepted.once('data', (firstBytes) => {
+      accepted.once('data', (firstBytes: Buffer) => {
         const conditions = conditionsOf(firstBytes);
         accepted.pause().unshift(firstBytes);
         forwardUnder(conditions, accepted, dialled);

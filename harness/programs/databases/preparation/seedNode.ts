@@ -9,7 +9,7 @@ import type * as Fs from 'node:fs';
 
 /** Serialised with `toString`, so it must not refer to anything else in this module. */
 function seed(crypto: typeof Crypto, fs: typeof Fs, device: string): void {
-  let stream: Crypto.Cipher | undefined;
+  let stream: Crypto.Cipheriv | undefined;
   const next = (size: number): Buffer => {
     stream ??= crypto.createCipheriv(
       'aes-256-ctr',

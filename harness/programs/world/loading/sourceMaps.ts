@@ -10,6 +10,8 @@ import type { SourcePosition } from '../core/simProgram.ts';
 const COMMENT = /\/\/# sourceMappingURL=(\S+)\s*$/;
 const INLINE = /^data:[^,]*;base64,/;
 
+type Payload = Omit<SourceMapPayload, 'sources'> & { sources: string[] };
+
 /** The `sourceMappingURL` of each compiled file: an inline map, or the path of one. */
 const comments = new Map<string, string>();
 
@@ -41,12 +43,12 @@ function contentOf(file: string): string | undefined {
 }
 
 /** Loads the map at a `sourceMappingURL`, with absolute paths. Returns `undefined` if it is missing or malformed. */
-function payloadOf(comment: string, file: string): SourceMapPayload | undefined {
+function payloadOf(comment: string, file: string): Payload | undefined {
   try {
     const isInline = INLINE.test(comment);
     const path = isInline ? file : fileURLToPath(new URL(comment, pathToFileURL(file)));
     const json = isInline ? Buffer.from(comment.replace(INLINE, ''), 'base64') : readFileSync(path);
-    const map: SourceMapPayload = JSON.parse(json.toString());
+    const map: Payload = JSON.parse(json.toString());
     // esbuild names its input relative to the working directory, or not at all.
     const isItself = (source: string): boolean =>
       decodeURIComponent(source) === '<stdin>'

@@ -32,7 +32,7 @@ const MAX_LINE_LENGTH = 10_000;
 export function switchTo(next: SimProgram | undefined): void {
   const { program } = running;
   if (program !== next) {
-    if (program !== undefined) program.exitCode = process.exitCode;
+    if (program !== undefined) program.exitCode = process.exitCode ?? undefined;
     // The setter is slow.
     if (process.exitCode !== next?.exitCode) process.exitCode = next?.exitCode;
   }

@@ -16,7 +16,7 @@ import { cachedTranslation } from '../loading/translationCache.ts';
 import { EXPENSIVE } from './simThreadPool.ts';
 
 type Crypto = typeof import('node:crypto');
-type Options = RSAKeyPairOptions<'pem', 'pem'>;
+type Options = RSAKeyPairOptions;
 
 const EXPONENT = 65_537n;
 
