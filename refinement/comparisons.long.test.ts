@@ -64,7 +64,7 @@ test.each(HOSTS)(
     }
     const fields = new Set();
     const altered = new Set();
-    for (let states = 0; states < STATES; ) {
+    for (let states = 0; states < STATES;) {
       const { refinement, situations } = generate(random);
       for (const { impl, state } of situations) {
         states++;

@@ -145,7 +145,7 @@ export class HistoryWriter {
     try {
       if (!this.#hasWritten && fstatSync(this.#file).isFile()) ftruncateSync(this.#file);
       this.#hasWritten = true;
-      for (let offset = 0; offset < bytes.length; ) offset += writeSync(this.#file, bytes, offset);
+      for (let offset = 0; offset < bytes.length;) offset += writeSync(this.#file, bytes, offset);
     } catch (error) {
       throw new UsageError(
         `Could not write to history file ${this.#path}: ${messageOf(error)}; `

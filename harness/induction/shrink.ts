@@ -46,7 +46,7 @@ export function shrink<State, Message extends object, Ghost, Spec>(
     }
     return false;
   };
-  for (let improved = true; improved; ) {
+  for (let improved = true; improved;) {
     improved = false;
     for (const strategy of [fewerPackets, simplerHosts, simplerPackets] as const) {
       while (improve(strategy)) improved = true;

@@ -491,8 +491,8 @@ export type Description<
   Own
 > &
   // Only `settings` determines `S`, so that a description that is derived from another can add settings.
-  Pick<SharedDefinition<M, S>, 'settings'> &
-  (UniformHosts<M, State, NoInfer<S>> | HostsWithRoles<M, H, Roles, NoInfer<S>>);
+  Pick<SharedDefinition<M, S>, 'settings'>
+  & (UniformHosts<M, State, NoInfer<S>> | HostsWithRoles<M, H, Roles, NoInfer<S>>);
 
 /** A description with its type parameters erased. */
 // biome-ignore lint/suspicious/noExplicitAny: descriptions are checked where they are written

@@ -22,7 +22,7 @@ export function tokensOf(source: string): readonly Token[] {
   const tokens: Token[] = [];
   // `x! / 2` would start a regular expression.
   const masked = source.replace(/(?<=[\w)\]])!(?=\s*\/)/g, ' ');
-  for (let offset = 0; offset < source.length; ) {
+  for (let offset = 0; offset < source.length;) {
     const add = (kind: Token['kind'], from: number, to: number): void => {
       const start = offset + from;
       const end = offset + to;

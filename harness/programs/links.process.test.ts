@@ -50,7 +50,7 @@ function timesOf(script: string): Record<string, number> {
   };
   runBlocking(beginBehaviour(world, undefined));
   const times = {};
-  for (let time = 0; time < UNTIL_MS; ) {
+  for (let time = 0; time < UNTIL_MS;) {
     const reply = runBlocking(callWorld({ until: UNTIL_MS }, world, undefined));
     for (const output of reply.steps.flatMap((step) => step.output)) {
       expect(output).not.toMatchObject({ type: 'violation' });

@@ -48,7 +48,7 @@ export function* retrace(
   const worldConfig = { ...untraced, trace };
   const until = (steps.at(-1)?.time ?? 0) + AFTER_LAST_MS;
   if (!(yield* callWorld({ begin: worldConfig }, worldConfig, signal)).steps.every(onStep)) return;
-  for (let events = -1; ; ) {
+  for (let events = -1; ;) {
     const response = yield* callWorld({ until }, worldConfig, signal);
     if (!response.steps.every(onStep) || response.events <= events) return;
     ({ events } = response);

@@ -12,9 +12,7 @@ export interface OmittedSteps {
 
 /** A step (standing for `times` similar ones), a heading, or a count of omitted steps. */
 export type TranscriptLine =
-  | (TranscriptStep & { readonly times?: number })
-  | { readonly heading: string }
-  | OmittedSteps;
+  (TranscriptStep & { readonly times?: number }) | { readonly heading: string } | OmittedSteps;
 
 /** `healed` is the index of the first step after the network healed. Each part has at most about `maxLines` lines. */
 export function foldTranscript(

@@ -262,8 +262,8 @@ export class Cluster<Impl extends Host, State, Message, Ghost, Spec>
   }
 
   #createDurable(host: number, flow: SimulatedFlow, storage: Storage): Impl & DurableHost {
-    return this.#service.createDurable?.(this.names[host] as EndPoint, flow, storage) as Impl &
-      DurableHost;
+    return this.#service.createDurable?.(this.names[host] as EndPoint, flow, storage) as Impl
+      & DurableHost;
   }
 
   get hasSent(): boolean {

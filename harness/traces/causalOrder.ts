@@ -64,7 +64,7 @@ export class CausalOrder {
    */
   waitsFor(host: number): number | undefined {
     const visited = new Set<number>();
-    for (let current = host; !visited.has(current); ) {
+    for (let current = host; !visited.has(current);) {
       const src = this.#heads[current]?.waitsFor[0]?.src;
       if (src === undefined) return current;
       visited.add(current);

@@ -116,7 +116,7 @@ export class PagedMap {
   /** Yields the encoded entries in order, as views that are valid until the map changes. */
   *encode(): Generator<Uint8Array> {
     for (const page of this.#pages) {
-      for (let index = 0; index < page.count; ) {
+      for (let index = 0; index < page.count;) {
         const { bytes, end } = page.encodeRun(index, page.count);
         yield bytes;
         index = end;

@@ -50,7 +50,7 @@ test('a step of restoring writes at most one repeat, or the bytes between two', 
   const repeats = [100, 200, 300, 400, 500].map((to) => repeat(to, to - 70, 60));
   const { restorer, received } = transfer(bodyWith(repeats), repeats);
   const steps = restorer.restore(received);
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const before = Buffer.from(received);
     isDone = steps.next().done;
     expect(received.filter((byte, index) => byte !== before[index]).length).toBeLessThanOrEqual(60);

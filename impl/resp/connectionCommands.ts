@@ -147,7 +147,7 @@ function hello(
   if (protocol instanceof ErrorReply) return protocol;
   let name = session.name;
   let login: readonly [user: Buffer, password: Buffer] | undefined;
-  for (let i = 0; i < options.length; ) {
+  for (let i = 0; i < options.length;) {
     const [option, first, second] = options.slice(i, i + 3);
     const word = `${option}`.toUpperCase();
     if (word === 'AUTH' && first !== undefined && second !== undefined) {

@@ -106,7 +106,7 @@ async function* keyEvents(
   revision: number,
   signal: AbortSignal,
 ): AsyncGenerator<KeyEvent, void> {
-  for (let since = revision; ; ) {
+  for (let since = revision; ;) {
     try {
       for await (const change of store.watch({ since, signal })) {
         since = change.revision;

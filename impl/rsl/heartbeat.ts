@@ -18,9 +18,9 @@ import { isSignificantProgress, stableCheckpoint } from './snapshot.ts';
 import { STORED_BYTES_PER_MS, updateTransfers } from './transfers.ts';
 
 /** The part of a replica that sends heartbeats. */
-export type HeartbeatContext = ProposerContext &
-  ForwardingContext &
-  ReadinessContext & {
+export type HeartbeatContext = ProposerContext
+  & ForwardingContext
+  & ReadinessContext & {
     /** What the last heartbeat announced. `links` is the version of the links. */
     told:
       | { readonly view: Ballot; readonly suspicious: boolean; readonly links: number }

@@ -112,9 +112,9 @@ const NONE: readonly Request[] = [];
 const costOf = ({ request }: Request): number => request.length + REQUEST_COST;
 
 /** The part of a replica that serves reads. */
-export type ReadContext = RequestContext &
-  ProposerContext &
-  ExecutorContext & { readonly reads: Reads; readonly links: Links };
+export type ReadContext = RequestContext
+  & ProposerContext
+  & ExecutorContext & { readonly reads: Reads; readonly links: Links };
 
 /** If the service's `reads` throws, the request goes through the log, and `handleRequest` decides on it. */
 export function isReadOnly(app: Service, request: Uint8Array): boolean {

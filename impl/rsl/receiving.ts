@@ -35,10 +35,10 @@ import {
 } from './stateTransfer.ts';
 
 /** The part of a replica that receives packets: the contexts of all roles. */
-export type ReceiveContext = ReadContext &
-  HeartbeatContext &
-  CatchUpContext &
-  StateTransferContext & {
+export type ReceiveContext = ReadContext
+  & HeartbeatContext
+  & CatchUpContext
+  & StateTransferContext & {
     readonly counters: {
       /** Packets from non-members that are not requests. They are dropped without being parsed. */
       uncalledFor: number;

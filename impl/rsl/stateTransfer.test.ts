@@ -138,7 +138,7 @@ test('a replica catches up after a slow snapshot, although the others have trunc
   );
   let seqno = 0;
   const submit = (times: number) => {
-    for (const end = seqno + times; seqno < end; ) {
+    for (const end = seqno + times; seqno < end;) {
       cluster.send('01', 'a0', request(++seqno));
       cluster.advance(5);
     }

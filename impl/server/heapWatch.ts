@@ -4,11 +4,7 @@
  * Node aborts a process whose heap is full, without warning. A server can outgrow its heap if its service has no
  * budget, or if it behaves like the original. So it warns early, while clients can still save or delete data.
  */
-import {
-  constants,
-  type PerformanceEntry,
-  PerformanceObserver,
-} from 'node:perf_hooks';
+import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { memoryOfProcess } from './stateBudget.ts';
 

@@ -43,7 +43,7 @@ class WriteLog {
 
   /** Yields copies, because a service may keep a long request. */
   *[Symbol.iterator](): Generator<readonly [request: Uint8Array, checksum: number]> {
-    for (let offset = 0; offset < this.bytes; ) {
+    for (let offset = 0; offset < this.bytes;) {
       const start = offset + HEADER_BYTES;
       const checksum = this.#buffer.readUInt32LE(offset + CHECKSUM_OFFSET);
       offset = start + this.#buffer.readUInt32LE(offset);

@@ -106,8 +106,8 @@ interface Poll {
   deadline: number;
 }
 
-type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'> &
-  Partial<Pick<Transport, 'reportLimit'>>;
+type Network = Pick<Transport, 'send' | 'flush' | 'hasCapacityFor'>
+  & Partial<Pick<Transport, 'reportLimit'>>;
 
 export class Watchers {
   readonly #network: Network;

@@ -34,7 +34,7 @@ export class UserTextDecoder {
       bytes = first;
       this.#decoder = new TextDecoder(MARKS[start], { fatal: true });
     }
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const to = bytes.indexOf(NEWLINE, from) + 1 || bytes.length;
       yield this.#decode(this.#decoder, bytes.subarray(from, to));
       from = to;

@@ -20,8 +20,8 @@ import { HostViolation, RecoveryViolation } from './violation.ts';
 import { isFrameOf } from './wire.ts';
 
 /** How a service's implementation refines its protocol, and the protocol its specification. */
-export type Refinement<Impl, State, Message, Ghost, Spec> = HostRefinement<Impl, State, Message> &
-  MonitoredRefinement<State, Message, Ghost, Spec>;
+export type Refinement<Impl, State, Message, Ghost, Spec> = HostRefinement<Impl, State, Message>
+  & MonitoredRefinement<State, Message, Ghost, Spec>;
 
 /** The action name reported for a violation in a host's snapshot. */
 export const SAVES = 'saves';

@@ -166,7 +166,7 @@ const replyOrInvalid = (reply: Bytes, limits: KeyValueLimits): Bytes =>
 /** Parses entries in any order. Returns `undefined` if the bytes are malformed. */
 function restore(bytes: Bytes, limits: KeyValueLimits): KeyValueState | undefined {
   const store = new Map<string, string>();
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const key = readField(bytes, offset);
     const value = key && readField(bytes, key.end);
     if (key === undefined || value === undefined) return undefined;

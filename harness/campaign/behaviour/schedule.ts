@@ -99,8 +99,8 @@ export type Schedule = z.infer<typeof schedule>;
 /** Serialises an event. Must be called before the event is applied to the world. */
 export function toScheduledEvent<Payload, P extends SimPacket<Payload>>(
   event: WorldEvent<P>,
-  world: Pick<SimWorld<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'> &
-    Partial<Pick<SimWorld<Payload, P>, 'protocol'>>,
+  world: Pick<SimWorld<Payload, P>, 'names' | 'sentSoFar' | 'write' | 'clocks' | 'time'>
+    & Partial<Pick<SimWorld<Payload, P>, 'protocol'>>,
 ): ScheduledEvent {
   const backOf = ({ src, dst, index }: P): number => world.sentSoFar(src, dst) - 1 - index;
   switch (event.type) {

@@ -52,8 +52,8 @@ const SEARCHES = 4;
 const MAX_STEPS = 300;
 
 /** The violation that a shrunk schedule must still produce. */
-export type ShrinkTarget = Pick<BoundaryViolation, 'boundary' | 'clause'> &
-  Partial<Pick<BoundaryViolation, 'place'>>;
+export type ShrinkTarget = Pick<BoundaryViolation, 'boundary' | 'clause'>
+  & Partial<Pick<BoundaryViolation, 'place'>>;
 
 export interface ShrinkResult {
   readonly schedule: Schedule;
@@ -238,7 +238,7 @@ class Shrinker {
     for (const kind of KINDS) this.#cutKinds(kind);
     // Coarse pass: remove halves, quarters and so on, until nothing changes. Start at the end, because later events
     // depend on earlier ones.
-    for (let before = -1; before !== this.size; ) {
+    for (let before = -1; before !== this.size;) {
       before = this.size;
       for (let size = Math.ceil(before / 2); size >= 1; size = size > 1 ? Math.ceil(size / 2) : 0) {
         this.#cutWindows(size, Math.ceil(size / 2));
@@ -285,7 +285,7 @@ class Shrinker {
       () => this.#rewrite(withChoiceChanged),
       () => isShort() || this.#rewrite(withoutSpontaneousPair),
     ];
-    for (let before = -1; before !== this.size && this.size <= MAX_FINE_EVENTS; ) {
+    for (let before = -1; before !== this.size && this.size <= MAX_FINE_EVENTS;) {
       before = this.size;
       for (const pass of passes) if (this.size === before) pass();
     }

@@ -166,8 +166,8 @@ export function vacuityOf(
     specSteps,
     checked,
     faults,
-  }: Pick<CampaignTally, 'specSteps' | 'checked' | 'faults'> &
-    Partial<Pick<CampaignTally, 'behaviours'>>,
+  }: Pick<CampaignTally, 'specSteps' | 'checked' | 'faults'>
+    & Partial<Pick<CampaignTally, 'behaviours'>>,
   specifiesOnlyPackets = false,
 ): string | undefined {
   if (behaviours === 0 && specSteps === 0) return 'no behaviour finished';

@@ -63,8 +63,8 @@ export function saveFailure(
 }
 
 type ReplayedFailure = ReturnType<typeof explainFailure>;
-export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'violation' | 'place'> &
-  Partial<ReplayedFailure>;
+export type FormattedFailure = Pick<ReplayedFailure, 'text' | 'violation' | 'place'>
+  & Partial<ReplayedFailure>;
 
 /** Formats a failure with its steps or, after a signal, with only the message of its violation. */
 export async function showFailure(

@@ -37,7 +37,7 @@ function generate({ calls, keys, values, unanswered }: (typeof WORKLOADS)[number
   const processes = Array.from({ length: CLIENTS }, (_, client) => client);
   const pending = new Map<number, Operation>();
   const operations: Operation[] = [];
-  for (let started = 0; started < calls || pending.size > 0; ) {
+  for (let started = 0; started < calls || pending.size > 0;) {
     const client = random.below(CLIENTS);
     const process = processes[client] as number;
     const call = pending.get(client);

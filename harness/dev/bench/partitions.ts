@@ -28,7 +28,7 @@ async function timed(request: () => Promise<unknown>): Promise<number> {
 /** Writes for a while, and returns the longest latency. */
 async function longestPause(cluster: WiredCluster, durationMs: number): Promise<number> {
   let longest = 0;
-  for (const end = performance.now() + durationMs; performance.now() < end; ) {
+  for (const end = performance.now() + durationMs; performance.now() < end;) {
     longest = Math.max(longest, await timed(cluster.set));
     await sleep(WRITE_INTERVAL_MS);
   }

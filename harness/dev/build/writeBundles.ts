@@ -42,7 +42,9 @@ const asn1Only: Plugin = {
       contents: "module.exports = { asn1: require('./asn1') };",
     }));
     // ASN.1 needs neither its timers nor its cryptography.
-    onLoad({ filter: /node-forge.lib.platform\.js$/ }, () => ({ contents: 'module.exports = {};' }));
+    onLoad({ filter: /node-forge.lib.platform\.js$/ }, () => ({
+      contents: 'module.exports = {};',
+    }));
   },
 };
 

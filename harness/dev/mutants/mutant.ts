@@ -121,8 +121,8 @@ export function hostMutants(
 }
 
 /** A patch mutant whose service and level, and possibly its killing check, are filled in elsewhere. */
-export type ServiceMutant = Omit<Mutant, 'service' | 'level' | 'change'> &
-  Required<Pick<Mutant, 'patches'>>;
+export type ServiceMutant = Omit<Mutant, 'service' | 'level' | 'change'>
+  & Required<Pick<Mutant, 'patches'>>;
 
 export const patch = (file: string, find: string, replace: string): Patch => ({
   file,

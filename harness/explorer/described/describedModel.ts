@@ -98,9 +98,9 @@ export interface DescribedOptions extends Pick<MovesOptions, 'channels' | 'colle
   ) => boolean;
 }
 
-type Options = DescribedOptions &
-  MovesOptions &
-  Pick<
+type Options = DescribedOptions
+  & MovesOptions
+  & Pick<
     SmallSystem<HandlerHostState, AnyMessage, ViewGhost, unknown>,
     'clients' | 'showSpec' | 'sometimes'
   > & {

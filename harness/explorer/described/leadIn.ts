@@ -47,7 +47,7 @@ function followSteps(
   const steps: Step[] = [];
   const current = (): DescribedState => steps.at(-1)?.state ?? initial;
   for (const wanted of taken) {
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       if (model.checkState(current()) !== undefined) return { initial, steps };
       const [step, isWanted] = nextStep(model, current(), wanted);
       if (step !== undefined) steps.push(step);

@@ -122,7 +122,7 @@ export class PackedFrontier<State> implements StateList<State> {
   ): void {
     this.#fd ??= this.#openFile();
     const bytes = new Uint8Array(words.buffer);
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const transferred = readOrWrite(this.#fd, bytes, done, bytes.length - done, position + done);
       if (transferred === 0) throw new Error('the file of waiting states ends too early');
       done += transferred;

@@ -184,7 +184,7 @@ export class PacketSets<Message, Ghost> {
   /** Clears the cache. Sets in use stay valid, but equal ones are created again. */
   clear(): void {
     for (const first of this.#buckets.values()) {
-      for (let set: typeof first | undefined = first; set !== undefined; ) {
+      for (let set: typeof first | undefined = first; set !== undefined;) {
         const next: typeof first | undefined = set.nextInBucket;
         set.nextInBucket = undefined;
         set.grownFrom = undefined;

@@ -36,7 +36,7 @@ function checkResults(description, ...results) {
   let violation: BoundaryViolation | undefined;
   try {
     for (const result of results) checker.checkStep(commit([result]));
-    for (let time: number | undefined = 0; time !== undefined; ) time = checker.advanceTo(time);
+    for (let time: number | undefined = 0; time !== undefined;) time = checker.advanceTo(time);
   } catch (error) {
     if (!(error instanceof BoundaryViolation)) throw error;
     violation = error;

@@ -198,9 +198,9 @@ export const postgres = (
 export const redis = ({
   database,
   ...options
-}: ServerOptions &
-  ReplicaOptions &
-  Supervision & { readonly database?: number } = {}): DatabaseProgram =>
+}: ServerOptions
+  & ReplicaOptions
+  & Supervision & { readonly database?: number } = {}): DatabaseProgram =>
   programOf('redis', { ...options, ...(database !== undefined && { database: String(database) }) });
 
 /**

@@ -30,7 +30,7 @@ export function* formatAcceptance(comparer: SerialComparer, first: Finding): Cor
   const ignore = new Set(requests.ignore);
   const retryable = new Set(requests.retryable);
   const further: string[] = [];
-  for (let finding: Finding | undefined = first; finding !== undefined; ) {
+  for (let finding: Finding | undefined = first; finding !== undefined;) {
     const [closest] = finding.comparisons;
     const conflict = closest && conflictIn(comparer, closest);
     const sizeBefore = ignore.size + retryable.size;

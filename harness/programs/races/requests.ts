@@ -36,9 +36,7 @@ export interface RequestOptions {
  * failure file names requests by their index, so add further ones at the end.
  */
 export type DescribedRequest =
-  | string
-  | RequestOptions
-  | ((setup: readonly ReceivedResponse[]) => string | RequestOptions);
+  string | RequestOptions | ((setup: readonly ReceivedResponse[]) => string | RequestOptions);
 
 /**
  * Concurrent HTTP requests are compared with their serial orders, which are runs of your own programs: the responses,

@@ -3,15 +3,10 @@ import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Undecided } from '../proof/outcome.ts';
 
 export type LayeredOutcome =
-  | LayeredProved
-  | LayeredPartial
-  | LayeredCounterexample
-  | LayeredUndecided;
+  LayeredProved | LayeredPartial | LayeredCounterexample | LayeredUndecided;
 
 export type LayeredCounterexample =
-  | StepCounterexample
-  | CallCounterexample
-  | LivenessCounterexample;
+  StepCounterexample | CallCounterexample | LivenessCounterexample;
 
 export type Property = 'safety' | 'liveness';
 

@@ -226,7 +226,7 @@ class Ranges {
   }
 
   async makeInductive(): Promise<void> {
-    for (let isStable = false; !isStable; ) {
+    for (let isStable = false; !isStable;) {
       isStable = true;
       for (const obligation of this.#obligations) {
         if (await this.#keepsAll(obligation)) continue;

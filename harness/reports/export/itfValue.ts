@@ -12,11 +12,7 @@ import { equal } from '../../../spec/framework/equal.ts';
 import { kindOf, MAX_DEPTH } from '../../../spec/framework/kind.ts';
 
 export type ItfValue =
-  | boolean
-  | string
-  | number
-  | readonly ItfValue[]
-  | { readonly [field: string]: ItfValue };
+  boolean | string | number | readonly ItfValue[] | { readonly [field: string]: ItfValue };
 
 const NONE: ItfValue = { tag: 'None', value: { '#tup': [] } };
 

@@ -13,12 +13,7 @@ import type {
 
 /** A value as JSON; maps and logs are objects and lists. */
 export type PageValue =
-  | null
-  | boolean
-  | number
-  | string
-  | readonly PageValue[]
-  | { readonly [key: string]: PageValue };
+  null | boolean | number | string | readonly PageValue[] | { readonly [key: string]: PageValue };
 
 /** A change at one path in a value. `before` is absent for an addition, and `after` for a removal. */
 export interface ValueChange {

@@ -47,15 +47,7 @@ export type OperatorTask = (typeof TASKS)[number];
 
 /** How a client reaches the service. A monitor polls the `http=` port, and a stranger intrudes. */
 export type ClientKind =
-  | 'library'
-  | 'relay'
-  | 'redis'
-  | 'shell'
-  | 'monitor'
-  | 'stranger'
-  | 'bulk'
-  | 'session'
-  | 'locks';
+  'library' | 'relay' | 'redis' | 'shell' | 'monitor' | 'stranger' | 'bulk' | 'session' | 'locks';
 
 export const CLIENTS: Readonly<Record<string, ClientKind>> = {
   library1: 'library',

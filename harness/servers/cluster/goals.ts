@@ -101,12 +101,12 @@ const SHT_GOALS = {
   'a host has forgotten a client': nonzeroCounter('sendBeginAfter'),
 };
 
-type Goal = keyof (typeof COMMON_GOALS &
-  typeof STORE_GOALS &
-  typeof REPLICA_GOALS &
-  typeof TIME_GOALS &
-  typeof TRANSFER_GOALS &
-  typeof SHT_GOALS);
+type Goal = keyof (typeof COMMON_GOALS
+  & typeof STORE_GOALS
+  & typeof REPLICA_GOALS
+  & typeof TIME_GOALS
+  & typeof TRANSFER_GOALS
+  & typeof SHT_GOALS);
 
 const BY_TYPE: Readonly<Record<string, Patterns>> = {
   IronRSLKV: { ...STORE_GOALS, ...REPLICA_GOALS },

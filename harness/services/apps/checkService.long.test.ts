@@ -83,7 +83,7 @@ const withLastByte = (bytes: Uint8Array, last: number): Uint8Array => {
 function splitEntries(state: Uint8Array): readonly Uint8Array[] {
   const result: Uint8Array[] = [];
   const bytes = Buffer.from(state);
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const valueOffset = offset + 4 + bytes.readInt32BE(offset);
     const end = valueOffset + 4 + bytes.readInt32BE(valueOffset);
     result.push(bytes.subarray(offset, end));

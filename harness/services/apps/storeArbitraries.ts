@@ -24,8 +24,8 @@ type FieldArbitraries = { readonly [Kind in keyof FieldTypes]: fc.Arbitrary<Fiel
 
 /** Generates requests and replies from these fields, with lists of at most `maxListLength` elements. */
 export function storeMessages(
-  fields: Pick<FieldArbitraries, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'> &
-    Partial<FieldArbitraries>,
+  fields: Pick<FieldArbitraries, 'key' | 'value' | 'integer' | 'count' | 'yesOrNo'>
+    & Partial<FieldArbitraries>,
   maxListLength: number,
 ) {
   const list = <Element>(element: fc.Arbitrary<Element>) =>

@@ -33,7 +33,7 @@ class RedirectFollower {
 
   /** Sends a request, starting at the first host. Returns the bytes after the key in the reply. */
   async request(inner: Buffer): Promise<Buffer> {
-    for (let host = 0; ; ) {
+    for (let host = 0; ;) {
       const { inner: answer } = await this.#client.request(host, inner, true);
       expect(answer.subarray(8, 16)).toEqual(inner.subarray(8, 16));
       const kind = answer.readBigUInt64BE();

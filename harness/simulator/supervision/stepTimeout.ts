@@ -118,7 +118,7 @@ export function withHeartbeat<Result>(
   work: (signal: Pick<AbortSignal, 'aborted'>) => Result,
   outer?: Pick<AbortSignal, 'aborted'>,
 ): Result {
-  for (const attempts = new TimedAttempts(2 * maxMs); ; ) {
+  for (const attempts = new TimedAttempts(2 * maxMs); ;) {
     const progress = { steps: 0, at: performance.now() };
     const signal = {
       get aborted() {

@@ -136,7 +136,7 @@ export class CrashRound {
   async #startLoad(load: GuardedProcess): Promise<void> {
     const history = this.#historyPath('load');
     const deadline = performance.now() + START_TIMEOUT_MS;
-    for (let starts = 0; !hasReply(history) && !this.#options.signal.aborted; ) {
+    for (let starts = 0; !hasReply(history) && !this.#options.signal.aborted;) {
       if (this.#failure !== undefined) throw this.#failure;
       if (performance.now() > deadline || (!load.isRunning && starts++ === MAX_LOAD_STARTS))
         throw new ProcessFailure(NO_ANSWER, load.lastLines);

@@ -129,7 +129,7 @@ export class JsonLinesParser implements EntryParser {
   }
 
   write(chunk: Buffer): void {
-    for (let start = 0; start < chunk.length; ) {
+    for (let start = 0; start < chunk.length;) {
       const end = chunk.indexOf(NEWLINE, start);
       const part = chunk.subarray(start, end < 0 ? undefined : end);
       this.#parts.push(part);

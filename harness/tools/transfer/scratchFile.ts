@@ -76,7 +76,7 @@ const inFile =
   (fd: number, position: number, length: number): Block =>
   () => {
     const bytes = Buffer.allocUnsafe(length);
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const count = readSync(fd, bytes, done, length - done, position + done);
       if (count === 0) throw new TransferError('the temporary file is cut off; export again');
       done += count;

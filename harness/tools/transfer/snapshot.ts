@@ -176,7 +176,7 @@ export class SnapshotReader {
     visit: (change: ChangeMessage) => void,
   ): Promise<void> {
     if (after > target) throw rollbackError();
-    for (let since = after; since < target; ) {
+    for (let since = after; since < target;) {
       const { revision, changes } = await this.#expect('changed', {
         type: 'changes',
         prefix: this.#prefix,

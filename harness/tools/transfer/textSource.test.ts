@@ -136,7 +136,7 @@ test.each([
   async (start, filler, problem) => {
     function* endless() {
       yield Buffer.from(start);
-      for (const chunk = Buffer.alloc(1 << 20, filler); ; ) yield chunk;
+      for (const chunk = Buffer.alloc(1 << 20, filler); ;) yield chunk;
     }
     expect((await read(endless())).error).toContain(problem);
   },

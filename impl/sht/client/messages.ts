@@ -35,8 +35,7 @@ const MESSAGE_TAG = { single: 0, batch: 5, answer: 6 } as const;
 export type ShtReply = ReplyBytes | Extract<Content, { readonly type: 'done' }>;
 
 export type ShtAnswer =
-  | ShtReply
-  | Extract<Content, { readonly type: 'redirect' | 'status' | 'refusal' }>;
+  ShtReply | Extract<Content, { readonly type: 'redirect' | 'status' | 'refusal' }>;
 
 /** The answers in one message, numbered from `seqno`. */
 export interface AnswerBatch {
@@ -48,8 +47,7 @@ export interface AnswerBatch {
 
 /** A message from a host to a client. */
 export type HostMessage =
-  | AnswerBatch
-  | Extract<Message, { readonly type: 'ack' | 'numbers' | 'beginAfter' }>;
+  AnswerBatch | Extract<Message, { readonly type: 'ack' | 'numbers' | 'beginAfter' }>;
 
 const CONTROL_TYPES: ReadonlySet<string> = new Set(['ack', 'numbers', 'beginAfter']);
 

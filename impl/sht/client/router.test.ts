@@ -199,7 +199,7 @@ test('a client that keeps writing learns of a move before the former owner stops
   const administrator = new ShtHosts(HOST_NAMES, hosts.network('a2'), timers, SETTINGS);
   await set(150, 'first');
   void sendShardCommand(administrator, 0, shardCommand({ low: 100n, high: 200n }, 'b0'), 1000);
-  for (const end = timers.now() + 500; timers.now() < end; ) await set(1, 'busy');
+  for (const end = timers.now() + 500; timers.now() < end;) await set(1, 'busy');
   stop(0, 'silent');
   expect(await set(150, 'second')).toBeUndefined();
 });

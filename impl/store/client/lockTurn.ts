@@ -33,7 +33,7 @@ export class LockTurn {
     const { timers } = this.#requests.client;
     const request = { type: 'turn', key: this.#key, ticket } as const;
     let leaderSeenAt = timers.now();
-    for (const deadline = leaderSeenAt + timeoutMs; timers.now() < deadline; ) {
+    for (const deadline = leaderSeenAt + timeoutMs; timers.now() < deadline;) {
       if (this.#poll?.ticket !== ticket)
         this.#poll = { ticket, reply: requests.poll(request, signal) };
       const polled = await this.#within(deadline - timers.now(), this.#poll.reply);

@@ -130,7 +130,7 @@ export class Watches {
   async untilChanged(key: Text, revision: number, signal: AbortSignal | undefined): Promise<void> {
     const requests = this.#requests;
     const read = { type: 'length', key } as const;
-    for (let since = revision; ; ) {
+    for (let since = revision; ;) {
       const polled = await requests.poll(keyPoll(key, since), signal);
       if (polled?.type === 'batched') {
         const [status] = polled.replies;

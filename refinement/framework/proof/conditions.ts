@@ -20,13 +20,7 @@ const NO_GHOST: AnyGhost = { initial: () => undefined, advance: () => undefined,
 export const ghostOf = ({ ghost }: StatedProof['abstraction']): AnyGhost => ghost ?? NO_GHOST;
 
 type ProofTable =
-  | 'rules'
-  | 'lemmas'
-  | 'invariants'
-  | 'hostInvariants'
-  | 'packetInvariants'
-  | 'steps'
-  | 'theorems';
+  'rules' | 'lemmas' | 'invariants' | 'hostInvariants' | 'packetInvariants' | 'steps' | 'theorems';
 
 /** A condition that is false, and the table that has it. */
 export interface FalseCondition<Table = ProofTable> {

@@ -45,9 +45,9 @@ const mayTruncateAt = (h: History, point: Operation): boolean =>
 const isInWindow = (h: History, { operation }: Proposal): boolean =>
   mayTruncateAt(h, operation - h.setting.parameters.maxLogLength + 1);
 
-export const truncation: AbstractProtocol<History> &
-  Omit<Link<History, Replica, Message>, 'record'> &
-  Annotations<History> = {
+export const truncation: AbstractProtocol<History>
+  & Omit<Link<History, Replica, Message>, 'record'>
+  & Annotations<History> = {
   rules: {
     'no checkpoint is withdrawn': (h, next) => keeps(h.checkpoints, next.checkpoints),
     'a replica reports only its own checkpoints': (h, next, me) =>

@@ -72,7 +72,7 @@ export class FairService {
   }
 
   runFor(milliseconds: number): void {
-    for (const end = this.time + milliseconds; this.time < end; ) this.#round();
+    for (const end = this.time + milliseconds; this.time < end;) this.#round();
   }
 
   #round(): void {

@@ -64,7 +64,7 @@ export class LocalStore implements StoreFeatures {
   }
 
   async *watch(since: number, signal: AbortSignal): AsyncGenerator<KeyEvent> {
-    for (let revision = since; ; ) {
+    for (let revision = since; ;) {
       if (revision === this.#store.changes.revision)
         await once(this.#executed, 'request', { signal });
       const reply = this.#execute({ type: 'changes', prefix: '', since: revision });

@@ -53,7 +53,7 @@ function linesInChunks(kind: DatabaseKind, turns: readonly Turn[], sizes: readon
   const lines: string[] = [];
   let count = 0;
   for (const { from, bytes } of turns) {
-    for (let offset = 0; offset < bytes.length; ) {
+    for (let offset = 0; offset < bytes.length;) {
       const size = (sizes[count++ % sizes.length] ?? 1) * Math.ceil(bytes.length / 5000);
       const chunk = Buffer.from(bytes.subarray(offset, offset + size));
       lines.push(...feed(decoder, { from, bytes: chunk }));
@@ -135,7 +135,7 @@ export async function openMonitor(kind: DatabaseKind, { socket, login }: PlainSe
   let writes = 0;
   async function run<Result>(exchange: MonitorExchange<Result>): Promise<Result> {
     writes = 0;
-    for (let step = exchange.next(); ; ) {
+    for (let step = exchange.next(); ;) {
       if (step.done) return step.value;
       if (step.value.length > 0) {
         connection.write(step.value);

@@ -18,8 +18,7 @@ export interface PreparationJob {
 }
 
 export type PreparationOutcome =
-  | { readonly prepared: PreparedDatabase }
-  | { readonly usageError: string };
+  { readonly prepared: PreparedDatabase } | { readonly usageError: string };
 
 /** Names of the files in the job's temporary folder. */
 export const FILES = {

@@ -67,7 +67,7 @@ export class FrameSplitter {
   /** Calls `onFrame` for each frame that `chunk` completes, with its first `maxBytes` and its full length. */
   read(chunk: Buffer, onFrame: (frame: Buffer, length: number) => void): void {
     const partial = this.#partial;
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const { framing } = this;
       if (partial.length === 0 && chunk.length - offset >= framing.headerBytes) {
         const length = framing.lengthAt(chunk, offset);

@@ -130,7 +130,7 @@ export class RespReader {
 
   /** Calls back with each message that `chunk` completes, and the offset of its end. */
   read(chunk: Buffer, onMessage: (message: RespMessage, end: number) => void): void {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const start = offset;
       let value: RespValue | undefined;
       if (this.#string === undefined) {

@@ -31,7 +31,7 @@ export function send(
       const body = serialize(message);
       const bytes = Buffer.concat([Buffer.alloc(HEADER_BYTES), body]);
       bytes.writeUInt32LE(body.length);
-      for (let sent = 0; sent < bytes.length; ) sent += writeSync(MESSAGES_FD, bytes, sent);
+      for (let sent = 0; sent < bytes.length;) sent += writeSync(MESSAGES_FD, bytes, sent);
     });
   }
 }

@@ -170,7 +170,7 @@ function contentsAfterPowerCut(
   const sectorVersions: number[] = [];
   for (const [index, { start, end, before, size }] of [...writes.entries()].toReversed()) {
     if (appendsInOrder && start >= size && index < sizeVersion) continue;
-    for (let from = start; from < Math.min(end, bytes.length); ) {
+    for (let from = start; from < Math.min(end, bytes.length);) {
       const sector = Math.floor(from / SECTOR_BYTES);
       const to = Math.min(end, bytes.length, (sector + 1) * SECTOR_BYTES);
       const written = sectorVersions[sector] ?? first + samplePersisted(count);

@@ -117,7 +117,7 @@ export class DatabaseLinks {
     const output: [DatabaseLink, Buffer | undefined][] = [];
     for (const [link, { written, mayBeClosed }] of this.#changes) {
       if (written > MAYBE_FULL_BYTES) this.#scheduler.wake(link.channel);
-      for (let hasMore = this.#links.has(link.channel); hasMore; ) {
+      for (let hasMore = this.#links.has(link.channel); hasMore;) {
         const count = transfer(() => readSync(link.socket.fd, readBuffer));
         if (count === 0) this.#remove(link);
         if (count !== undefined)

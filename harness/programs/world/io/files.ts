@@ -282,7 +282,7 @@ function truncate(fd: number, size: number): void {
 }
 
 function writeAll(fd: number, bytes: Uint8Array): void {
-  for (let written = 0; written < bytes.length; ) written += write(fd, bytes.subarray(written));
+  for (let written = 0; written < bytes.length;) written += write(fd, bytes.subarray(written));
 }
 
 function withFile<Result>(

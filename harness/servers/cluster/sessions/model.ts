@@ -12,10 +12,7 @@ export const TOLERANCE_MS = 5 * 86_400_000;
 
 /** A reply, or a description of the possible ones. An error matches all errors that begin with its text. */
 export type Expected =
-  | Reply
-  | RegExp
-  | { readonly near: number; readonly within: number }
-  | readonly Expected[];
+  Reply | RegExp | { readonly near: number; readonly within: number } | readonly Expected[];
 
 export function matches(expected: Expected | undefined, actual: unknown): boolean {
   if (typeof expected !== 'object' || expected === null) return expected === actual;

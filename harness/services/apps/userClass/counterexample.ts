@@ -67,7 +67,7 @@ export function attempt(
   const running = () => subjects.find(({ calledAt }) => calledAt !== undefined);
   for (const subject of subjects) subject.mayPollute = hasRequestWith(INHERITED_NAME, events);
   // A timeout may only mean that the machine is slow. So the check is repeated until it ends, or a call hangs.
-  for (const attempts = new TimedAttempts(STEP_TIMEOUT_MS); ; ) {
+  for (const attempts = new TimedAttempts(STEP_TIMEOUT_MS); ;) {
     for (const subject of subjects) {
       subject.calledAt = undefined;
       subject.environment.use();

@@ -93,8 +93,8 @@ export const newRequestChecks = (previous: GuardedClass, current: GuardedClass) 
     },
   }) satisfies Record<string, Check>;
 
-export type VersionCheck = keyof (ReturnType<typeof oldRequestChecks> &
-  ReturnType<typeof newRequestChecks>);
+export type VersionCheck = keyof (ReturnType<typeof oldRequestChecks>
+  & ReturnType<typeof newRequestChecks>);
 
 /** Checks that are not reported if one of the others fails, because they would only repeat it. */
 export const EXPLAINED_BY: Partial<Record<VersionCheck, readonly VersionCheck[]>> = {

@@ -3,14 +3,7 @@
 export const UNKNOWN = Symbol('unknown');
 
 export type Value =
-  | string
-  | number
-  | boolean
-  | null
-  | undefined
-  | typeof UNKNOWN
-  | Value[]
-  | StaticObject;
+  string | number | boolean | null | undefined | typeof UNKNOWN | Value[] | StaticObject;
 
 export type Call = (args: readonly Value[], self?: Value) => Value;
 
