@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { projectWith, simulate } from '../dev/testing/programs.ts';
@@ -113,26 +112,23 @@ test.each([
   expect(redirectFiles(sql)).toBe(expected.replace('F(', 'ironfleet_path('));
 });
 
-// Node 20 has no SQLite.
-if (isBuiltin('node:sqlite')) {
-  test('SQLite keeps what was committed across a crash, and changes no real file', () => {
-    const folder = projectWith({
-      'app.db': '',
-      'a.js': `import { DatabaseSync } from 'node:sqlite';
+test('SQLite keeps what was committed across a crash, and changes no real file', () => {
+  const folder = projectWith({
+    'app.db': '',
+    'a.js': `import { DatabaseSync } from 'node:sqlite';
         const db = new DatabaseSync('app.db');
         db.exec("create table if not exists t (at default current_timestamp); insert into t default values");
         db.exec("attach '" + process.cwd() + "/other.db' as o; create table if not exists o.u (a)");
         console.log(db.prepare('select group_concat(at) as times from t').get().times);
         db.exec('begin; delete from t');
         setInterval(() => {}, 1000);`,
-    });
-    const programs = { app: { run: 'a.js', crashes: true } };
-    const crash = { kind: 'crash', program: 'app', at: 1_000, for: 100 } as const;
-    expect(simulate(folder, { programs }, [crash]).lines).toEqual([
-      'app: 2030-01-01 00:00:00',
-      'app: 2030-01-01 00:00:00,2030-01-01 00:00:01',
-    ]);
-    expect(readFileSync(join(folder, 'app.db'), 'utf8')).toBe('');
-    expect(existsSync(join(folder, 'other.db'))).toBe(false);
   });
-}
+  const programs = { app: { run: 'a.js', crashes: true } };
+  const crash = { kind: 'crash', program: 'app', at: 1_000, for: 100 } as const;
+  expect(simulate(folder, { programs }, [crash]).lines).toEqual([
+    'app: 2030-01-01 00:00:00',
+    'app: 2030-01-01 00:00:00,2030-01-01 00:00:01',
+  ]);
+  expect(readFileSync(join(folder, 'app.db'), 'utf8')).toBe('');
+  expect(existsSync(join(folder, 'other.db'))).toBe(false);
+});

@@ -7,8 +7,6 @@ const FLAGS = [
   '--initial-old-space-size=128',
   // The other cores run worlds of their own.
   '--no-parallel-scavenge',
-  // Thousands of functions are warm, and most do not repay early optimisation. Later versions reject this flag.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=135000'] : []),
 ];
 
 export function tuneForPrograms(): void {

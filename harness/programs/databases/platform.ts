@@ -5,7 +5,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 const ARCHITECTURES = ['x64', 'arm64'];
 
 const CONTAINER = [
-  'FROM node:22-bookworm',
+  'FROM node:26-bookworm',
   'RUN apt-get update && apt-get install -y postgresql redis-server mariadb-server',
 ];
 

@@ -42,7 +42,7 @@ test.each([
   ['linux', 'x64', false, 'Linux without glibc'],
 ])('%s on %s is rejected, and the error suggests a Dockerfile', (platform, arch, glibc, system) => {
   expect(() => checkPlatform('db', { platform, arch, hasGlibc: () => glibc })).toThrow(
-    new RegExp(`this is ${system}\\..*\\n  FROM node:22-bookworm\\n  RUN apt-get`),
+    new RegExp(`this is ${system}\\..*\\n  FROM node:26-bookworm\\n  RUN apt-get`),
   );
 });
 

@@ -33,7 +33,7 @@ export function simulateFiles(): void {
   if ('ReadFileJob' in binding) interceptWholeFileCalls();
 }
 
-/** Newer versions of Node read and write a whole file in native code, unless it is open already. */
+/** With `ReadFileJob`, Node reads and writes a whole file in native code, unless it is open already. */
 function interceptWholeFileCalls(): void {
   const isPath = (file: unknown): file is fs.PathLike =>
     typeof file === 'string' || file instanceof URL || Buffer.isBuffer(file);

@@ -334,7 +334,7 @@ function stats(inode: Inode, useBigInt: boolean) {
 }
 
 /** The errors that `throwIfNoEntry: false` suppresses. */
-const NO_ENTRY = process.versions.node.startsWith('20.') ? ['ENOENT'] : ['ENOENT', 'ENOTDIR'];
+const NO_ENTRY = ['ENOENT', 'ENOTDIR'];
 
 const statWith =
   (lookUp: typeof inodeAt) =>
@@ -464,15 +464,15 @@ export const OPERATIONS = {
     inodeAt(path);
     const total = 2 ** 24;
     const free = faultOf('fullDisk') ? 0 : 2 ** 24;
-    // Newer versions of Node have the fragment size after the block size.
+    // Not every release of Node 26 has the fragment size after the block size.
     const fragmentSize = binding.statFsValues.length > 7 ? [BLOCK_BYTES] : [];
     const fields = [0, BLOCK_BYTES, ...fragmentSize, total, free, free, total, total];
     return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
   },
   existsSync: (path: Path) => OPERATIONS.internalModuleStat(path) >= 0,
-  internalModuleStat(...args: unknown[]): number {
+  internalModuleStat(path: Path): number {
     try {
-      return inodeAt(args.at(-1) as Path).entries ? 1 : 0;
+      return inodeAt(path).entries ? 1 : 0;
     } catch {
       return errno('ENOENT');
     }

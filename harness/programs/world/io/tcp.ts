@@ -433,7 +433,7 @@ export class Tcp extends JSStream {
     return this.#write(request, Buffer.concat(buffers), buffers);
   }
 
-  /** Newer versions of Node pass no request, and expect one to be returned if the write is asynchronous. */
+  /** Node 26.1 passes a request. 26.15 passes none, and expects one to be returned if the write is asynchronous. */
   #write(
     nodeRequest: Request | null,
     bytes: Buffer,

@@ -67,15 +67,12 @@ export interface Loader {
 
 const NodeModule = builtIn<ModuleClass & typeof import('node:module')>('node:module');
 
-/** `module.constants.compileCacheStatus.DISABLED`, which Node 20 lacks. */
-const COMPILE_CACHE_DISABLED = 3;
-
 const readSource = (file: string): string =>
   computeOnce(`source ${file}`, () => readFileSync(file, 'utf8').replace(/^\uFEFF/, ''));
 
 /** Replacements for the functions of `node:module` that would reach the real process's loader or disk. */
 function processWideOverrides(program: SimProgram, loader: Loader): object {
-  const overrides = {
+  return {
     register(
       specifier: string | URL,
       second?: string | URL | RegisterOptions,
@@ -93,13 +90,12 @@ function processWideOverrides(program: SimProgram, loader: Loader): object {
     },
     registerHooks: () => program.rejectUnsupported('module.registerHooks'),
     runMain: () => program.rejectUnsupported('module.runMain'),
-    enableCompileCache: () => ({ status: COMPILE_CACHE_DISABLED }),
+    enableCompileCache: () => ({ status: NodeModule.constants.compileCacheStatus.DISABLED }),
     flushCompileCache() {},
     // Imports of Node's modules are always up to date here.
     syncBuiltinESMExports() {},
     _initPaths() {},
   };
-  return Object.fromEntries(Object.entries(overrides).filter(([name]) => name in NodeModule));
 }
 
 function createResolver(program: SimProgram, loader: Loader): ModuleClass['_resolveFilename'] {

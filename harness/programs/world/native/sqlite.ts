@@ -104,6 +104,7 @@ const withFilesRedirected = (
   ...args: unknown[]
 ) => real(redirectFiles(sql), ...args);
 
+/** Returns `undefined` if Node was built without SQLite. */
 function nodeBinding(): Record<string, Database> | undefined {
   try {
     return internalBinding('sqlite');
@@ -114,7 +115,7 @@ function nodeBinding(): Record<string, Database> | undefined {
 
 export function simulateNodeSqlite(): void {
   const binding = nodeBinding();
-  // The name depends on the version of Node.
+  // The class is `DatabaseSync` in Node 26.1, and `Database` in 26.15.
   const className = binding?.['Database'] ? 'Database' : 'DatabaseSync';
   const DatabaseSync = binding?.[className];
   if (binding === undefined || DatabaseSync === undefined) return;

@@ -21,7 +21,6 @@ interface Timer extends ListNode, Handle, NodeTimer {
 }
 
 interface Timers {
-  readonly Timeout: { readonly prototype: Handle };
   readonly timerListMap: Record<number, ListNode | undefined>;
   readonly timerListQueue: { insert(list: ListNode): void };
   getTimerCallbacks(runTicks: () => void): { processTimers(now: number): void };
@@ -81,8 +80,7 @@ const DUE_LIST_KEY = -1;
 function simulateTimers(): void {
   const lists =
     builtIn<Record<'append' | 'remove', (...items: ListNode[]) => void>>('internal/linkedlist');
-  const { timerListMap, timerListQueue, getTimerCallbacks, Timeout } =
-    builtIn<Timers>('internal/timers');
+  const { timerListMap, timerListQueue, getTimerCallbacks } = builtIn<Timers>('internal/timers');
   const { processTimers } = getTimerCallbacks(() => {});
   const { append, remove } = lists;
   const events = new WeakMap<ListNode, ProgramEvent>();
@@ -108,9 +106,6 @@ function simulateTimers(): void {
     cancel(timer);
     if (program === undefined) return;
     timer._idleNext = timer._idlePrev = timer;
-    // The deprecated `timers.active` of Node 20 and 22 accepts any object as a timer.
-    if (!('hasRef' in item))
-      Object.defineProperty(item, 'hasRef', { value: Timeout.prototype.hasRef });
     program.handles.add(timer);
     const run = (): void => {
       if (timerListMap[DUE_LIST_KEY] === undefined) timerListQueue.insert(dueList);

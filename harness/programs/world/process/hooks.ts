@@ -1,6 +1,6 @@
 /** # Isolates, per program, the subscribers, hooks and defaults that Node keeps per thread */
 
-import asyncHooks, { AsyncLocalStorage, type HookCallbacks } from 'node:async_hooks';
+import asyncHooks, { type HookCallbacks } from 'node:async_hooks';
 import diagnostics from 'node:diagnostics_channel';
 import type { PerformanceEntry } from 'node:perf_hooks';
 import { isDeepStrictEqual } from 'node:util';
@@ -12,25 +12,7 @@ import { ObjectSnapshot, type Slot, valueSlot } from '../core/slots.ts';
 
 type Functions = Record<string, (...args: unknown[]) => unknown>;
 
-/** On older versions of Node every store that is in use slows all promises down. */
-const stores = new Set<AsyncLocalStorage<unknown>>();
-
-export function disableStores(): void {
-  for (const store of stores) store.disable();
-  stores.clear();
-}
-
 export function isolateHooks(): void {
-  for (const name of ['run', 'enterWith']) {
-    replace<unknown[], AsyncLocalStorage<unknown>>(
-      AsyncLocalStorage.prototype,
-      name,
-      ({ self, real }, ...args) => {
-        stores.add(self);
-        return real(...args);
-      },
-    );
-  }
   isolateAsyncHooks();
   isolateChannels();
   isolateDefaults();

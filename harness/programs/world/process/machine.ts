@@ -180,7 +180,7 @@ function simulateReport(): void {
   for (const name of ['directory', 'filename']) perProgram(report, name, () => '');
   perProgram(report, 'signal', () => 'SIGUSR2');
   for (const name of ['compact', 'excludeNetwork', 'excludeEnv'])
-    if (name in report) perProgram(report, name, () => false);
+    perProgram(report, name, () => false);
   ignoreCalls(report, 'process.report.', ['writeReport']);
 }
 

@@ -120,8 +120,6 @@ export const loadShared = <Exports>(name: string): Exports =>
 function watchIntrinsics(): void {
   const { runInNewContext } = builtIn<typeof import('node:vm')>('node:vm');
   const names: string[] = runInNewContext('Object.getOwnPropertyNames(globalThis)');
-  if (!Object.hasOwn(Error, 'prepareStackTrace'))
-    defineProperty(Error, 'prepareStackTrace', { writable: true, configurable: true });
   watch(Object.prototype, 'Object.prototype', true);
   watch(Function.prototype, 'Function.prototype', true);
   for (const name of names.filter((each) => each !== 'globalThis' && each !== 'console'))
