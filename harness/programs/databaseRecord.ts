@@ -3,7 +3,7 @@ import { terminalLine } from '../../impl/support/terminalText.ts';
 import type { BehaviourRecord, RecordedPacket, RecordedStatement } from '../record/record.ts';
 import type { WireEvent } from './databases/wire/wire.ts';
 import { isSetup, summarize } from './statementSummary.ts';
-import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
+import { packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
 import type { MachineConfig, ProgramStep } from './worldMessages.ts';
 
 const MAX_LABEL_LENGTH = 160;
@@ -25,7 +25,7 @@ function labelsOf(
   steps: readonly ProgramStep[],
   statements: readonly RecordedStatement[],
 ): ReadonlyMap<number, string> {
-  const byStep = groupBy(statements, ({ step }) => step);
+  const byStep = Map.groupBy(statements, ({ step }) => step);
   const labels = new Map<number, string>();
   for (const [index, { received = -1, sent }] of record.steps.entries()) {
     const textsOf = (...types: readonly WireEvent['type'][]): readonly string[] =>
@@ -67,7 +67,7 @@ function sendersOf(
   statements: readonly TrafficStatement[],
 ): ReadonlyMap<TrafficStatement, number | undefined> {
   const senders = new Map<TrafficStatement, number | undefined>();
-  for (const [step, group] of groupBy(statements, (each) => steps[each.step])) {
+  for (const [step, group] of Map.groupBy(statements, (each) => steps[each.step])) {
     const sendingSteps = (step ? packetsReadBy(step) : []).map((packet) => packets[packet]?.sentBy);
     const soleSender = new Set(sendingSteps).size === 1 ? sendingSteps[0] : undefined;
     for (const [position, statement] of group.entries())

@@ -5,7 +5,7 @@
  * records the call site of each socket write, and of each promise that a driver settles with a result. The latter is
  * preferred, since a pool may write from another caller's callback. If both are ambiguous, the statement has no line.
  */
-import { groupBy, packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
+import { packetsReadBy, type TrafficStatement, trafficOf } from './statements.ts';
 import type { CallSite, MaybeSite, ProgramStep } from './worldMessages.ts';
 
 export interface StatementSource {
@@ -48,7 +48,7 @@ function sitesOfWrites(
   statements: readonly TrafficStatement[],
 ) {
   const siteByStatement = new Map<TrafficStatement, MaybeSite>();
-  for (const [reader, group] of groupBy(statements, ({ step }) => steps[step])) {
+  for (const [reader, group] of Map.groupBy(statements, ({ step }) => steps[step])) {
     const read = reader ? packetsReadBy(reader) : [];
     const sites = [...new Set(read.map((packet) => packets[packet]?.sites ?? []))].flat();
     if (sites.length === group.length || (group.length === 1 && areAllSame(sites)))
@@ -71,7 +71,7 @@ export function sourcesOf(
     const sender = steps[result?.step ?? -1];
     return sender && readers.get(sender);
   };
-  for (const [reader, group] of groupBy(statements, readerOf)) {
+  for (const [reader, group] of Map.groupBy(statements, readerOf)) {
     const settled = reader?.trace?.settled ?? [];
     if (settled.length === 0) continue;
     for (const [index, statement] of group.entries()) {
@@ -89,7 +89,7 @@ export function sourcesOf(
       requester: packets[trigger]?.sender.program,
     };
   };
-  const byStep = groupBy(statements, ({ step }) => step);
+  const byStep = Map.groupBy(statements, ({ step }) => step);
   return new Map(Array.from(byStep, ([step, group]) => [step, group.map(sourceOf)]));
 }
 
@@ -99,8 +99,8 @@ function wrappersIn(calls: readonly (CallSite & { readonly text: string })[]): R
     lines.slice(1).map((caller, depth) => ({ line: lines[depth] ?? '', caller, text })),
   );
   const wrappers = new Set<string>();
-  for (const [line, all] of groupBy(edges, (edge) => edge.line)) {
-    const firsts = [...groupBy(all, ({ caller }) => caller).values()].map(([first]) =>
+  for (const [line, all] of Map.groupBy(edges, (edge) => edge.line)) {
+    const firsts = [...Map.groupBy(all, ({ caller }) => caller).values()].map(([first]) =>
       first?.text.replace(/'[^']*'|\d+/g, ''),
     );
     if (new Set(firsts).size > 1) wrappers.add(line);

@@ -29,21 +29,6 @@ export interface DatabaseTraffic {
 export const packetsReadBy = ({ received, joined = [] }: ProgramStep): readonly number[] =>
   received === undefined ? [] : [received, ...joined];
 
-/** `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<Item, Key>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
-): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key) ?? [];
-    groups.set(key, group);
-    group.push(item);
-  }
-  return groups;
-}
-
 export function trafficOf(steps: readonly ProgramStep[]): DatabaseTraffic {
   const connections: TrafficConnection[] = [];
   const indexes = new Map<string, number>();

@@ -1,7 +1,6 @@
 /** # The effects of requests: the contents of the databases, and the calls to other programs, all as tables */
 import { NOTIFY_REASON, patternOf, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
 import type { HttpRequest } from '../programDescription.ts';
-import { groupBy } from '../statements.ts';
 import { EMBEDDED_REASON, type Omission, type ServerContents } from '../worldMessages.ts';
 
 export interface EffectTable {
@@ -48,7 +47,7 @@ const MAX_BODY_LENGTH = 100_000;
 
 /** Parses a query or a form. A repeated field becomes a list. */
 function fieldsOf(text: string): object {
-  const fields = groupBy([...new URLSearchParams(text)], ([name]) => name);
+  const fields = Map.groupBy([...new URLSearchParams(text)], ([name]) => name);
   return Object.fromEntries(
     Array.from(fields, ([name, pairs]) => {
       const values = pairs.map(([, value]) => value);
@@ -89,7 +88,7 @@ function omissionsOf(call: ReceivedCall): readonly Omission[] {
 }
 
 function tablesOfCalls(calls: readonly ReceivedCall[]): readonly EffectTable[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     calls.filter(({ method }) => !SAFE_METHODS.includes(method)),
     nameOf,
   );

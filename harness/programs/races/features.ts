@@ -9,7 +9,6 @@
  * `renaming.ts` compares the features. A `Mask` stands for one field, and a *cell* is one generated value in it.
  * An id's *domain* is its generator: one database sequence, or randomness. Equal texts of one domain are the same id.
  */
-import { groupBy } from '../statements.ts';
 import type { EffectTable } from './effects.ts';
 import { isIdentifier, MIN_RANDOM_LENGTH } from './generatedValues.ts';
 import type { GeneratedCell, Mask, MaskedRow } from './mask.ts';
@@ -162,8 +161,8 @@ export class Features {
           source && (isTime || source.domain === undefined) && isIdentifier(mask.path, text, isTime)
         );
       });
-    for (const [mask, ofField] of groupBy(cells, (cell) => cell.mask)) {
-      const [text, { length: amount }] = [...groupBy(ofField, (cell) => cell.text)].reduce(
+    for (const [mask, ofField] of Map.groupBy(cells, (cell) => cell.mask)) {
+      const [text, { length: amount }] = [...Map.groupBy(ofField, (cell) => cell.text)].reduce(
         (a, b) => (b[1].length > a[1].length ? b : a),
       );
       this.#add('duplicates', { part, shape: 0 }, mask, { label: `${amount}`, text, amount });

@@ -7,7 +7,6 @@
  */
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { MAX_TABLE_ROWS, TOO_LARGE_REASON } from '../databases/wire/contents.ts';
-import { groupBy } from '../statements.ts';
 import type { ProgramStep, RecordedEffects, SentMessage } from '../worldMessages.ts';
 import type { EffectTable, PartialEffects } from './effects.ts';
 import { publicationsIn } from './publications.ts';
@@ -53,7 +52,7 @@ export function messageEffectsOf(
   const tables: EffectTable[] = [];
   const omitted = [...(recorded?.omitted ?? [])];
   const messageCounts = new Map<string, number>();
-  for (const [name, group] of groupBy(all, (each) => each.name)) {
+  for (const [name, group] of Map.groupBy(all, (each) => each.name)) {
     const count = group.reduce((sum, each) => sum + countOf(each), 0);
     if (!hasCrash) messageCounts.set(name, count);
     const reason =

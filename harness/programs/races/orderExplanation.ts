@@ -1,7 +1,6 @@
 /** # Explains what one serial run did differently: `the second gets 409` */
 import { plural } from '../../../impl/support/counts.ts';
 import { showBoth } from '../../../spec/framework/difference.ts';
-import { groupBy } from '../statements.ts';
 import { type ShownDifference, showEffects, showField } from './effectsExplanation.ts';
 import type { Outcome } from './outcomes.ts';
 import { responseNameOf } from './replyMasks.ts';
@@ -82,7 +81,7 @@ const serialText = ({ replies, violatedClause }: Outcome, index: number): string
 
 /** Such as `201 (5 times) and 403 (27 times)`. */
 export function formatTally(texts: readonly string[]): string {
-  const counts = Array.from(groupBy(texts, String), ([text, { length }]) =>
+  const counts = Array.from(Map.groupBy(texts, String), ([text, { length }]) =>
     length === 1 ? text : `${text} (${length} times)`,
   );
   const rest = counts.splice(MAX_TALLIED).length;

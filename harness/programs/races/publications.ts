@@ -7,7 +7,7 @@
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { patternOf } from '../databases/wire/contents.ts';
 import { tokensOf } from '../statementSummary.ts';
-import { groupBy, type TrafficStatement, trafficOf } from '../statements.ts';
+import { type TrafficStatement, trafficOf } from '../statements.ts';
 import type { ProgramStep, SentMessage } from '../worldMessages.ts';
 
 /** The default prefixes of Bull, BullMQ, Bee-Queue and Graphile Worker. */
@@ -110,7 +110,7 @@ export function publicationsIn(
   kindOf: (server: string) => DatabaseKind | undefined,
 ): readonly SentMessage[] {
   const { connections, statements } = trafficOf(steps);
-  const sessions = groupBy(statements, ({ connection }) => connection);
+  const sessions = Map.groupBy(statements, ({ connection }) => connection);
   const direct = connections.flatMap(({ server }, index) => {
     const kind = kindOf(server);
     const messages = kind ? [...FINDERS[kind](sessions.get(index) ?? [])] : [];

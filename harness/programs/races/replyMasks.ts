@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Difference, difference } from '../../../spec/framework/difference.ts';
 import { without } from '../databases/rows.ts';
-import { groupBy } from '../statements.ts';
 import { Mask } from './mask.ts';
 import { type Outcome, type PartPair, routeOf } from './outcomes.ts';
 import type { HttpReply, NamedReply } from './requests.ts';
@@ -111,7 +110,7 @@ export class ReplyMasks {
         return [];
       return { mask: this.maskOf(request, kind), first: reply[field], second: other[field] };
     });
-    return [...groupBy(pairs, ({ mask }) => mask)].map(([mask, group]) => [
+    return [...Map.groupBy(pairs, ({ mask }) => mask)].map(([mask, group]) => [
       { kind, mask, rows: group.map(({ first }) => first) },
       { kind, mask, rows: group.map(({ second }) => second) },
     ]);

@@ -3,7 +3,7 @@ import { plural } from '../../../impl/support/counts.ts';
 import type { DatabaseKind } from '../databases/definitions.ts';
 import { limitationIn, logLineOf } from '../programChecker.ts';
 import { isSetup, summarize } from '../statementSummary.ts';
-import { groupBy, type TrafficStatement, trafficOf } from '../statements.ts';
+import { type TrafficStatement, trafficOf } from '../statements.ts';
 import type { ProgramStep } from '../worldMessages.ts';
 import { type HttpExchange, REQUEST_CLIENTS } from './requestPlan.ts';
 import { excerpt } from './requests.ts';
@@ -55,7 +55,7 @@ export class Transcript {
     this.#steps = steps;
     this.#kindOf = kindOf;
     this.#maxLines = maxLines;
-    this.#statementsByStep = groupBy(trafficOf(steps).statements, ({ step }) => step);
+    this.#statementsByStep = Map.groupBy(trafficOf(steps).statements, ({ step }) => step);
   }
 
   /** The lines from a step until the next request is sent, so with the work that continues after a response. */

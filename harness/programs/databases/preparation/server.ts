@@ -13,12 +13,9 @@ export async function withServer(
   const { job, installation } = server;
   const { file, product, version } = installation;
   const args = argumentsOf(job.kind, job.settings, engine.settings(server));
-  let onReady = (_: undefined): void => {};
-  const ready = new Promise<undefined>((resolve) => {
-    onReady = resolve;
-  });
+  const ready = Promise.withResolvers<undefined>();
   const onLine = (line: string): void => {
-    if (engine.ready.test(line)) onReady(undefined);
+    if (engine.ready.test(line)) ready.resolve(undefined);
   };
   const child = new Child({ ...options, file, args, onLine });
   const died = child.ended.then((failure = 'exited') => failure);
@@ -27,7 +24,7 @@ export async function withServer(
       throw prepareError(`${product} ${version} ${failure} ${when}. Its log:`, child.lines);
   };
   check(
-    await Promise.race([ready, died, timeout(internalTimeoutSeconds())]),
+    await Promise.race([ready.promise, died, timeout(internalTimeoutSeconds())]),
     'during startup; check `settings`',
   );
   check(await Promise.race([work().then(() => undefined), died]), 'during `prepare`');

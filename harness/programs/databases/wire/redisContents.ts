@@ -1,5 +1,4 @@
 /** # Reads the keys of a Redis database as tables, one for each pattern of keys */
-import { groupBy } from '../../statements.ts';
 import { MAX_CONTENTS_BYTES, MAX_TABLE_ROWS, patternOf, TOO_LARGE_REASON } from './contents.ts';
 import { requireValue } from './monitor.ts';
 import { pairsOf } from './resp.ts';
@@ -82,7 +81,7 @@ export function* readKeys(
     bytes += row.length;
     entries.push({ name, key, row, lifetime: Number(lifetimes[index]) });
   }
-  const groups = groupBy(entries, ({ name, lifetime }) => `${lifetime >= 0} ${name}`);
+  const groups = Map.groupBy(entries, ({ name, lifetime }) => `${lifetime >= 0} ${name}`);
   const tables = [...groups.values()].map((group) => ({
     name: group[0]?.name ?? '',
     rows: `[${group.map(({ row }) => row).join()}]`,
