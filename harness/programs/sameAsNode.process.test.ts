@@ -209,6 +209,30 @@ const PROGRAMS = {
     console.log(fs.readFileSync('copy'), fs.readFileSync('package.json', 'utf8').length);
     fs.writeSync(1, 'by its descriptor\\n');`,
 
+  'fs.cp': `
+    import fs from 'node:fs';
+    import { promisify } from 'node:util';
+    const recursive = true;
+    for (const [at, cp] of Object.entries({ sync: fs.cpSync, callback: promisify(fs.cp), promise: fs.promises.cp })) {
+      fs.mkdirSync(at + '/from/below', { recursive });
+      process.chdir(at);
+      fs.writeFileSync('from/a', 'a', { mode: 0o600 });
+      fs.writeFileSync('from/below/b', 'b');
+      fs.utimesSync('from/a', 5, 7);
+      fs.symlinkSync('a', 'from/link');
+      for (const args of [
+        ['from', 'new/tree', { recursive, verbatimSymlinks: true }], ['from/below', 'new/tree', { recursive }],
+        ['from', 'some', { recursive, filter: (path) => !path.endsWith('below') }], ['../package.json', 'file'],
+        ['from/a', 'file', { preserveTimestamps: true }], ['from/below/b', 'file', { force: false }],
+        ['from/a', 'file', { force: false, errorOnExist: true }], ['none', 'to'], ['from', 'to'], ['file', 'file'],
+        ['from', 'file', { recursive }], ['file', 'from'], ['from', 'from/below/to', { recursive }], ['from', 'to', { filter: 1 }],
+      ]) await logResult(() => cp(...args));
+      const { mode, mtimeMs } = fs.statSync('file');
+      console.log(fs.readdirSync('.', { recursive }).sort().join(), mode, mtimeMs, fs.readlinkSync('new/tree/link'));
+      console.log(['file', 'new/tree/below/b', 'some/link'].map((path) => fs.readFileSync(path, 'utf8')));
+      process.chdir('..');
+    }`,
+
   'zlib and crypto': `
     import crypto from 'node:crypto';
     import { promisify } from 'node:util';

@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import { Errno } from '../core/inode.ts';
 import { forbidCalls, internalBinding, replace } from '../core/seams.ts';
+import { simulateCp } from './copyTree.ts';
 import { performFileCall } from './fileCall.ts';
 import { toNodeError } from './fileErrors.ts';
 import { FLUSH, fileOf, OPERATIONS } from './files.ts';
@@ -23,6 +24,7 @@ export function simulateFiles(): void {
         forbidCalls(target, 'fs.', [name]);
     }
   }
+  simulateCp();
   simulateWatchers();
   replace(
     fs,
