@@ -8,7 +8,7 @@ const NO_EFFECT = new RegExp(
     'max-(?:old|semi)-space-size(?:-percentage)?=.+',
     'enable-source-maps|stack-trace-limit=.+',
     'no-warnings|no-deprecation|disable-warning=.+|trace-(?:warnings|deprecation|uncaught)',
-    'experimental-(?:strip-types|transform-types|require-module|detect-module|vm-modules)',
+    'experimental-(?:strip-types|require-module|detect-module|vm-modules)',
     'experimental-(?:modules|json-modules|import-meta-resolve|fetch|sqlite)',
     'unhandled-rejections=throw',
   ].join('|')})$`,
