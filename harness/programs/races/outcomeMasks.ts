@@ -112,9 +112,7 @@ const haveEqualRows = ([{ mask, rows }, other]: PartPair): boolean =>
 
 /** A pattern matches whole parts of a dotted name: `orders` and `db.*.total` both match `db.orders.total`. */
 export function matcherOf(patterns: readonly string[]): (name: string) => boolean {
-  const sources = patterns.map((pattern) =>
-    pattern.replace(/[\\^$.+?()[\]{}|]/g, '\\$&').replace(/\*+/g, '[^.]*'),
-  );
+  const sources = patterns.map((pattern) => pattern.split(/\*+/).map(RegExp.escape).join('[^.]*'));
   const expression = new RegExp(`(?:^|\\.)(?:${sources.join('|')})(?:$|\\.)`);
   return (name) => patterns.length > 0 && expression.test(name);
 }
