@@ -35,7 +35,7 @@ prepare_windows() {
     return 1
   fi
   WINEPREFIX=$TEST_WINEPREFIX WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml=' wine winecfg -v win10 &&
-    micromamba create -qy -p "$drive/node" --platform win-64 -c conda-forge --no-deps "nodejs=${WINDOWS_NODE_VERSION-22}" &&
+    micromamba create -qy -p "$drive/node" --platform win-64 -c conda-forge --no-deps "nodejs=${WINDOWS_NODE_VERSION-26}" &&
     esbuild=$(npm pack --silent --pack-destination "$results" "@esbuild/win32-x64@$(npx esbuild --version)") &&
     tar -xzf "$results/$esbuild" -C "$drive" --transform 's,^package,node_modules/@esbuild/win32-x64,' || return
   # esbuild imports this library, which Wine 8 lacks.

@@ -3,18 +3,9 @@
 # Where campaigns write their counterexamples.
 findings=soak-failures
 
-# Sets `soak_node` to the newest Node, on which campaigns are faster. The other jobs keep the Node for which their native
-# packages were installed.
-prepare_newest_node() {
-  micromamba create -qy -p "$results/node" -c conda-forge "nodejs${SOAK_NODE_VERSION:+=$SOAK_NODE_VERSION}" &&
-    soak_node=$results/node/bin/node
-}
-
-newest_node() { "$soak_node" "$@"; }
-
-# Adds a campaign with a failure file of its own. A seed of programs needs the same Node, so the name has its version.
+# Adds a campaign with a failure file of its own.
 add_campaign() {
-  queue+=("newest_node ${campaign#node } --seed $seed --failure-file $findings/$seed-${#queue[@]}.node-$soak_version.failure.json $*")
+  queue+=("$campaign --seed $seed --failure-file $findings/$seed-${#queue[@]}.failure.json $*")
 }
 
 add_random_jobs() {
@@ -63,19 +54,16 @@ add_fixed_jobs() {
 # Runs rounds of jobs, each round with the next seed, until the time is over or a round has found something.
 soak() {
   unset TEST_TIER
-  local soak_node=node soak_version
-  prepare_newest_node || echo "Campaigns use the installed Node, because micromamba did not fetch another."
-  soak_version=$(newest_node -p process.versions.node)
   local first=${SEED-$((RANDOM * 30000 + RANDOM + 1))} deadline=$((SECONDS + $1)) seed queue
   for ((seed = first; SECONDS < deadline; seed++)); do
-    echo "== a round with SEED=$seed SOAK_NODE_VERSION=$soak_version"
+    echo "== a round with SEED=$seed"
     queue=()
     add_random_jobs
     if [ "$seed" -eq "$first" ]; then add_fixed_jobs; fi
     check_on_cores "${queue[@]}"
     end_part "SEED=$seed"
     if [ -s "$results/failed" ]; then
-      echo "Replay the files in $findings on Node $soak_version."
+      echo "Replay the files in $findings on Node $(node --version)."
       echo "Make each finding a test of the gate: see harness/dev/docs/testing.md."
       return
     fi

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { nodeVersionHint, SpeedMeter } from './speed.ts';
+import { SpeedMeter } from './speed.ts';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -16,10 +16,4 @@ test('the speed of a longer campaign excludes its warm-up', () => {
   expect(after(5_000, 1_000)).toEqual({ seconds: 10 });
   expect(after(10_000, 1_000)).toEqual({ seconds: 20 });
   expect(after(5_000, 31_000)).toEqual({ seconds: 25, stepsPerSecond: 2_000 });
-});
-
-test('a newer Node is recommended only after a long campaign on an older one', () => {
-  expect(nodeVersionHint({ seconds: 70 }, '20.19.0')).toContain('Node 24; this is Node 20');
-  expect(nodeVersionHint({ seconds: 70 }, '24.1.0')).toBeUndefined();
-  expect(nodeVersionHint({ seconds: 5 }, '20.19.0')).toBeUndefined();
 });

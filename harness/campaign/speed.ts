@@ -32,17 +32,3 @@ export class SpeedMeter {
     return { seconds, stepsPerSecond: warmSteps / warmSeconds };
   }
 }
-
-const LONG_SECONDS = 60;
-const FASTER_NODE = 24;
-
-/** A hint after a long campaign, if another version of Node would have been faster. */
-export function nodeVersionHint(
-  { seconds }: Pick<CampaignSpeed, 'seconds'>,
-  version = process.versions.node,
-): string | undefined {
-  const major = Number.parseInt(version, 10);
-  return seconds < LONG_SECONDS || major >= FASTER_NODE
-    ? undefined
-    : `campaigns are faster on Node ${FASTER_NODE}; this is Node ${major}`;
-}

@@ -1,15 +1,9 @@
-/** # Node's cache of compiled modules, which it has from version 22.8 on */
-import * as nodeModule from 'node:module';
+/** # Node's cache of compiled modules */
+import { enableCompileCache } from 'node:module';
 import { cacheFolder } from '../programs/hosting/cache.ts';
-
-interface CompileCacheApi {
-  enableCompileCache?(folder: string): unknown;
-}
 
 /** Node's variables `NODE_COMPILE_CACHE` and `NODE_DISABLE_COMPILE_CACHE` take precedence. */
 export function useCompileCache(): void {
-  const { enableCompileCache } = nodeModule as CompileCacheApi;
-  if (enableCompileCache === undefined) return;
   // Node's default is a folder that other accounts can create.
   const folder = cacheFolder('compiled');
   if (folder === undefined) return;

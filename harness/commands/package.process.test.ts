@@ -123,7 +123,7 @@ function install(tarball: string, folder: string): readonly string[] {
 
 /**
  * Installs a different fast-check in the user's project than the package has. Its types are patched to differ as those
- * of version 5 do; the real version 5 needs Node 22.
+ * of version 5 do.
  */
 function installOtherFastCheck(folder: string): void {
   cpSync(join(NODE_MODULES, 'fast-check'), folder, { recursive: true, dereference: true });

@@ -1,8 +1,8 @@
 /**
  * # Running a bundle of the command line, with V8's code cache
  *
- * Parsing and compiling would be a third of a short command. Node's own cache is missing in version 20, and lacks the
- * functions that V8 compiles when they are first called. So the code is saved when a command has succeeded.
+ * Parsing and compiling would be a third of a short command. Node's own cache lacks the functions that V8 compiles
+ * when they are first called. So the code is saved when a command has succeeded.
  *
  * A bundle is a function expression; see `harness/dev/build/writeBundles.ts`, which bundles this module too.
  */

@@ -1,25 +1,13 @@
 /**
  * # Importing a user's TypeScript
  *
- * tsx supports more syntax than Node's built-in loader, and behaves the same on all Node versions. But it adds half to
- * the harness's start-up time. So a module that imports no other file of the user's is compiled with esbuild alone.
+ * tsx supports more syntax than Node's built-in loader, and the paths of tsconfig.json. But it adds half to the
+ * harness's start-up time. So a module that imports no other file of the user's is compiled with esbuild alone.
  */
 import { readFileSync, realpathSync } from 'node:fs';
-import * as nodeModule from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
-
-type Resolve = (specifier: string, context: unknown) => { readonly url: string };
-
-/** The replacement for `register` in newer versions of Node. */
-interface SyncHooksApi {
-  registerHooks?(hooks: {
-    resolve?(specifier: string, context: unknown, next: Resolve): ReturnType<Resolve>;
-    load?: ReturnType<typeof loadHookFor>;
-  }): void;
-}
-
-const { registerHooks } = nodeModule as SyncHooksApi;
 
 let isLoaderRegistered = false;
 
@@ -31,34 +19,15 @@ export async function enableTypeScript(): Promise<void> {
   await import('../index.ts');
   const { register } = await import('tsx/esm/api');
   register();
-  if (registerHooks !== undefined) {
-    registerHooks({
-      resolve(specifier, context, next) {
-        const resolved = next(specifier, context);
-        return USER_TYPESCRIPT.test(resolved.url) ? { ...resolved, format: 'module' } : resolved;
-      },
-    });
-    return;
-  }
-  registerAsyncHook(ASYNC_HOOK);
+  registerHooks({
+    resolve(specifier, context, next) {
+      const resolved = next(specifier, context);
+      return USER_TYPESCRIPT.test(resolved.url) ? { ...resolved, format: 'module' } : resolved;
+    },
+  });
 }
 
 const USER_TYPESCRIPT = /^file:(?!.*\/node_modules\/).*\.ts$/;
-
-/** The resolve hook for older versions of Node, which run hooks in a separate thread. */
-const ASYNC_HOOK = `export async function resolve(specifier, context, next) {
-  const found = await next(specifier, context);
-  return ${USER_TYPESCRIPT}.test(found.url) ? { ...found, format: 'module' } : found;
-}`;
-
-const registerAsyncHook = (code: string): void =>
-  nodeModule.register(`data:text/javascript,${encodeURIComponent(code)}`);
-
-/** Makes a load hook that serves `source`. Older Node gets this function as text, so it must capture no variable. */
-const loadHookFor =
-  (moduleUrl: string, source: string) =>
-  (url: string, context: unknown, next: (url: string, context: unknown) => unknown) =>
-    url === moduleUrl ? { format: 'module', source, shortCircuit: true } : next(url, context);
 
 /** Imports that Node can load by itself. */
 const JAVASCRIPT_IMPORT = /^(?:node:|(?:ironfleet|fast-check)(?:\/|$))/;
@@ -69,7 +38,7 @@ const DYNAMIC_IMPORT = /\bimport\(|\bimport\.meta\.resolve\b|[rR]equire\b/;
 /** Compiles one file to JavaScript. Returns `undefined` if it needs tsx, or has an error, which tsx then reports. */
 async function translateAlone(file: string): Promise<string | undefined> {
   // An `import` would first scan the package for its exports.
-  const { build }: typeof import('esbuild') = nodeModule.createRequire(import.meta.url)('esbuild');
+  const { build }: typeof import('esbuild') = createRequire(import.meta.url)('esbuild');
   try {
     const { outputFiles, metafile } = await build({
       entryPoints: [file],
@@ -87,7 +56,7 @@ async function translateAlone(file: string): Promise<string | undefined> {
     for (const { path } of Object.values(metafile.outputs).flatMap(({ imports }) => imports)) {
       if (!JAVASCRIPT_IMPORT.test(path)) return undefined;
       // Throws if the name is only an alias in tsconfig.json.
-      nodeModule.createRequire(file).resolve(path);
+      createRequire(file).resolve(path);
     }
     return outputFiles.map(({ text }) => text).find((code) => !DYNAMIC_IMPORT.test(code));
   } catch {
@@ -114,7 +83,7 @@ const MODEL_IMPORT = /import(\{(?:define(?:System|Messages),?)+\})from"ironfleet
 /** True if the file imports this very copy of the package. */
 function importsThisPackage(file: string): boolean {
   try {
-    const entry = nodeModule.createRequire(file).resolve('ironfleet/harness');
+    const entry = createRequire(file).resolve('ironfleet/harness');
     return entry === fileURLToPath(new URL('../index.js', import.meta.url));
   } catch {
     return false;
@@ -134,37 +103,18 @@ function importModelEntry(source: string): string | undefined {
 
 const translatedFiles = new Set<string>();
 
-const IS_NODE_20 = process.versions.node.startsWith('20.');
-
-/**
- * Evaluates a model as `require` would. A later import gets that module. This spares Node 20 the thread of a hook,
- * through which all later imports would pass, and its slow asynchronous reads.
- */
-function requireModel(file: string, source: string): void {
-  nodeModule.createRequire(file)(fileURLToPath(MODEL_ENTRY));
-  translatedFiles.add(file);
-  process.setSourceMapsEnabled(true);
-  const module = new nodeModule.Module(file);
-  Reflect.get(module, '_compile').call(module, source, file, 'module');
-}
-
-/**
- * Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. It may
- * already evaluate the module, and throw its exception.
- */
+/** Makes this file importable: compiles it alone if possible, and otherwise calls {@link enableTypeScript}. */
 export async function enableTypeScriptFor(path: string): Promise<void> {
   const file = realpathSync(path);
   if (isLoaderRegistered || translatedFiles.has(file)) return;
   const translated = await translateOnce(file);
   if (translated === undefined) return enableTypeScript();
   const model = importsThisPackage(file) ? importModelEntry(translated) : undefined;
-  if (model !== undefined && IS_NODE_20 && !/\bawait\b/.test(translated))
-    return requireModel(file, model);
   // Hooks and source maps slow down module loading.
   await (model === undefined ? import('../index.ts') : import('../models/defineSystem.ts'));
   translatedFiles.add(file);
   process.setSourceMapsEnabled(true);
-  const args = [pathToFileURL(file).href, model ?? translated] as const;
-  if (registerHooks !== undefined) registerHooks({ load: loadHookFor(...args) });
-  else registerAsyncHook(`export const load = (${loadHookFor})(...${JSON.stringify(args)});`);
+  const { href } = pathToFileURL(file);
+  const module = { format: 'module', source: model ?? translated, shortCircuit: true };
+  registerHooks({ load: (url, context, next) => (url === href ? module : next(url, context)) });
 }

@@ -42,7 +42,7 @@ const YOUNG_SHARE = 0.05;
 
 /**
  * Returns the old generation's limit in bytes. V8 reports only the limit of the entire heap, and with a small
- * `--max-old-space-size` the young generation can be the larger part: 192 MiB in Node 24.
+ * `--max-old-space-size` the young generation can be the larger part.
  */
 function oldGenerationLimit(): number {
   const { NODE_OPTIONS = '' } = process.env;

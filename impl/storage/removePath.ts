@@ -1,11 +1,5 @@
-/**
- * # Removing files and folders
- *
- * These replace `rmSync`. On Windows, that of Node 24 before 24.13.1 silently removes nothing, or crashes, if the path
- * has a character outside ASCII (nodejs/node#61067).
- */
-import { lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
-import { join } from 'node:path';
+/** # Removing files and folders */
+import { lstatSync, rmSync, unlinkSync } from 'node:fs';
 
 /** Removes a file or a link, if it exists. */
 export function unlinkIfExists(path: string): void {
@@ -19,15 +13,5 @@ export function unlinkIfExists(path: string): void {
 }
 
 /** Removes a file, a link or a folder with its contents, if it exists. Retries if files are added meanwhile. */
-export function removeTree(path: string, retries = 3): void {
-  try {
-    if (lstatSync(path).isDirectory()) {
-      for (const name of readdirSync(path)) removeTree(join(path, name), 0);
-      rmdirSync(path);
-    } else unlinkSync(path);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOTEMPTY' && retries > 0) removeTree(path, retries - 1);
-    else if (code !== 'ENOENT') throw error;
-  }
-}
+export const removeTree = (path: string): void =>
+  rmSync(path, { recursive: true, force: true, maxRetries: 3 });

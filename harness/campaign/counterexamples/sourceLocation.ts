@@ -59,7 +59,7 @@ export function formatSourceLocations(
 export const formatLocation = ({ source, line }: SourceLine): string =>
   `${source.path}:${line + 1}`;
 
-const quoted = (text: string): string => `(['"\`])${escaped(text)}\\1`;
+const quoted = (text: string): string => `(['"\`])${RegExp.escape(text)}\\1`;
 
 /** Finds the definition of an action in the protocol. */
 export const findAction = (sources: readonly Source[], action: string): SourceLine | undefined =>
@@ -80,12 +80,14 @@ export const findHostAction = (
 
 /** Matches the text in quotes, or as a key: `text(`, `text: (`, `text: async (` or `text: helper(`. */
 const keyOrString = (text: string): RegExp =>
-  new RegExp(`${quoted(text)}|(?:^|[{,])\\s*${escaped(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`);
+  new RegExp(
+    `${quoted(text)}|(?:^|[{,])\\s*${RegExp.escape(text)}(?:: (?:async )?\\w*(?: =>)?)? ?\\(`,
+  );
 
 /** Finds a string literal, such as the name of a clause. In a user's code, the key of a function comes first. */
 function findText(sources: readonly Source[], text: string): SourceLine | undefined {
   const userSources = sources.filter(({ isBuiltIn }) => !isBuiltIn);
-  const key = `(?:^|[{,])\\s*(?:${quoted(text)}|${escaped(text)})`;
+  const key = `(?:^|[{,])\\s*(?:${quoted(text)}|${RegExp.escape(text)})`;
   // Matches `key(`, `key: (`, `key: x =>`, or `key:` at the end of a line. The key may be quoted.
   const keyOfFunction = new RegExp(`${key}(?:\\(|:\\s*(?:$|\\(|\\w+ =>))`);
   return (
@@ -128,7 +130,11 @@ function findLivenessProperty(sources: readonly Source[], awaited: string): Sour
   return parts
     .map((_, index) => parts.slice(0, parts.length - index).join(', '))
     .map((name) =>
-      find(sources, new RegExp(`(?:${quoted(name)}|^\\s*${escaped(name)})\\s*[:(]`), EXAMPLES),
+      find(
+        sources,
+        new RegExp(`(?:${quoted(name)}|^\\s*${RegExp.escape(name)})\\s*[:(]`),
+        EXAMPLES,
+      ),
     )
     .find((found) => found !== undefined);
 }
@@ -145,7 +151,7 @@ export function locateText(text: string, service: string): string | undefined {
 /** Finds an action of a described system: a method, or an object if the action waits. */
 function findHandler(action: string, sources: readonly Source[]): SourceLine | undefined {
   const line = (before: string, after: string) =>
-    new RegExp(`${before}\\s*${escaped(action)}${after}`);
+    new RegExp(`${before}\\s*${RegExp.escape(action)}${after}`);
   // The forms, in order: `name(`, `name: {` or `name: ({` starting a line; `actions: { name` or `on: { name`.
   const folders = /^protocol.(?!framework)|^harness.examples/;
   return (
@@ -156,8 +162,6 @@ function findHandler(action: string, sources: readonly Source[]): SourceLine | u
     ?? find(sources, line('(?:actions|on): \\{', '(?:\\(|: )'), EXAMPLES)
   );
 }
-
-const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
 /** The names of the clauses that failed, the innermost first. */
 export const clausesOf = ({ failed, because }: Violation): readonly string[] => [

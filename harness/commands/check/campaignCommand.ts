@@ -12,7 +12,6 @@ import { openCorpus } from '../../campaign/phases/savedFailures.ts';
 import { runAsync } from '../../campaign/phases/task.ts';
 import { briefReport, formatExploredViolation, report, reportJson } from '../../campaign/report.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
-import { nodeVersionHint } from '../../campaign/speed.ts';
 import { verdictOf } from '../../campaign/verdict.ts';
 import { failureVerdictLine } from '../../campaign/verdictLine.ts';
 import type { System } from '../../models/system.ts';
@@ -70,7 +69,7 @@ export async function campaignCommand(
       : openCorpus(options.corpus, plan.service, plan.request.options, options.corpusSize);
   const queue = await queueFor(nameOrPath, options.queue);
   const outcome = await runPlan(plan, nameOrPath, corpus, queue).finally(() => queue?.close());
-  printNotes(corpus?.writeError, corpus?.overflowWarning, ...hintsFor(system, outcome));
+  printNotes(corpus?.writeError, corpus?.overflowWarning, hintFor(system, outcome));
   printOutcome(outcome, options, printResult);
   const writers = fileWriters(plan, outcome);
   return writeResults(exitCodeFor(outcome), ...writers, () => queue?.requireRedis());
@@ -134,14 +133,11 @@ async function runPlan(
   return { request, result, shown, counterexample };
 }
 
-function hintsFor({ serverCampaign }: System, { request, result }: Outcome) {
+function hintFor({ serverCampaign }: System, { request, result }: Outcome): string | undefined {
   const isGreenAtImpl = request.level === 'impl' && verdictOf(request, result) === 'green';
-  return [
-    isGreenAtImpl && serverCampaign
-      ? `to check sockets and files too, run campaign ${serverCampaign}`
-      : undefined,
-    process.stderr.isTTY ? nodeVersionHint(result) : undefined,
-  ];
+  return isGreenAtImpl && serverCampaign
+    ? `to check sockets and files too, run campaign ${serverCampaign}`
+    : undefined;
 }
 
 function printOutcome(outcome: Outcome, options: CampaignCommandOptions, print: ResultPrinter) {

@@ -67,7 +67,7 @@ describe('a setting that is named like a flag of the command', () => {
   });
 });
 
-test('a module may be any TypeScript, on every version of Node', async () => {
+test('a module may be any TypeScript', async () => {
   write('tsconfig.json', '{ "compilerOptions": { "paths": { "@own/*": ["./*"] } } }');
   write(
     'limit.ts',

@@ -13,20 +13,18 @@ export function isExcerpt(excerpt: readonly string[], text: string, numbersVary 
       .map((line) => (numbersVary ? line.replace(NUMBER, '0') : line).replace(/\s+/g, ' ').trim())
       .filter((line) => line !== '');
   const pattern = normalise(excerpt).map((line) =>
-    GAP.test(line) ? '(?:.*\n)*?' : `${line.split('…').map(escapeRegExp).join('.*')}\n`,
+    GAP.test(line) ? '(?:.*\n)*?' : `${line.split('…').map(RegExp.escape).join('.*')}\n`,
   );
   return new RegExp(`^${pattern.join('')}`, 'm').test(
     `${normalise(text.split('\n')).join('\n')}\n`,
   );
 }
 
-const escapeRegExp = (text: string): string => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
-
 /** Applies one hunk of a diff, whose old lines must occur exactly once. Indentation is ignored. */
 export function applyHunk(hunk: readonly string[], text: string): string {
   const without = (sign: string): readonly string[] =>
     hunk.filter((line) => !line.startsWith(sign)).map((line) => line.slice(1));
-  const oldLines = without('+').map((line) => `^ *${escapeRegExp(line.trim())}$`);
+  const oldLines = without('+').map((line) => `^ *${RegExp.escape(line.trim())}$`);
   const parts = text.split(new RegExp(oldLines.join('\n'), 'm'));
   if (parts.length !== 2) {
     throw new Error(`This hunk matches ${parts.length - 1} times:\n${hunk.join('\n')}`);

@@ -4,8 +4,4 @@
  * These run much code for a few seconds each, and keep all cores busy. By default, V8 then spends more time on
  * optimizing than it gains.
  */
-export const SHORT_RUN_FLAGS = [
-  '--max-inlined-bytecode-size-cumulative=200',
-  // Later versions reject this flag.
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
-];
+export const SHORT_RUN_FLAGS = ['--max-inlined-bytecode-size-cumulative=200'];

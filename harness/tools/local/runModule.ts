@@ -3,7 +3,7 @@
  *
  *     node runModule.js ./poll.ts SERVICE PRIVATE …
  *
- * is equivalent to `node ./poll.ts SERVICE PRIVATE …`, but also works on versions of Node without TypeScript support.
+ * is equivalent to `node ./poll.ts SERVICE PRIVATE …`, but also accepts TypeScript that Node cannot strip.
  */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';

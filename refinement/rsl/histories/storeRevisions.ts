@@ -190,7 +190,7 @@ export class RevisionChecker {
   /** Checks that each change has a separate write. If only one write matches, the change happened during that call. */
   #findWriters(known: readonly NumberedWrite[], timeline: RevisionTimeline): readonly Bounds[] {
     const writes = this.#writes.toSorted((a, b) => a.call.invoked - b.call.invoked);
-    const byEffect = groupBy(writes, ({ effect }) => effect);
+    const byEffect = Map.groupBy(writes, ({ effect }) => effect);
     const counts = new Map<Effect, number>();
     return known.flatMap(({ call, key, effect, revision }) => {
       if (effect === `expired ${key}`) return [];
@@ -228,7 +228,7 @@ export class RevisionChecker {
   /** Checks that an acknowledged write is among the changes, if all its possible revisions were watched. */
   #checkWrites(known: readonly NumberedWrite[], timeline: RevisionTimeline): void {
     const watched = mergeSpans(this.#spans);
-    const byEffect = groupBy(known, ({ effect }) => effect);
+    const byEffect = Map.groupBy(known, ({ effect }) => effect);
     for (const { call, key, effect } of this.#writes) {
       // Without an earlier revision the store may still have had version 1, which counts no changes.
       const earlier = timeline.lowerBoundAt(call.invoked);
@@ -252,7 +252,7 @@ export class RevisionChecker {
   }
 
   #checkUnchanged(known: readonly NumberedWrite[], timeline: RevisionTimeline): void {
-    const byKey = groupBy(known, ({ key }) => key);
+    const byKey = Map.groupBy(known, ({ key }) => key);
     for (const { call, key, since } of this.#unchanged) {
       const changes = byKey.get(key) ?? [];
       const next = changes[countWhile(changes, ({ revision }) => revision <= since)];
@@ -312,7 +312,7 @@ class RevisionTimeline {
 /** Merges adjacent and overlapping spans with the same prefix. */
 function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const sorted = spans.toSorted((a, b) => a.since - b.since);
-  return [...groupBy(sorted, ({ prefix }) => prefix).values()].flatMap((group) => {
+  return [...Map.groupBy(sorted, ({ prefix }) => prefix).values()].flatMap((group) => {
     const all: Span[] = [];
     for (const span of group) {
       const last = all.at(-1);
@@ -356,13 +356,3 @@ function effectOf(
 /** Counts the leading items that satisfy the predicate, by binary search. No later item may satisfy it. */
 const countWhile = <Item>(items: readonly Item[], predicate: (item: Item) => boolean): number =>
   firstIndex(items.length, (index) => !predicate(items[index] as Item));
-
-function groupBy<Item>(items: readonly Item[], nameOf: (item: Item) => string) {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const group = groups.get(nameOf(item));
-    if (group === undefined) groups.set(nameOf(item), [item]);
-    else group.push(item);
-  }
-  return groups;
-}
