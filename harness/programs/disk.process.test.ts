@@ -47,6 +47,17 @@ test.for([
   expect(all.filter((text) => text !== '\0\0\0')).toEqual(expected);
 });
 
+test.for([
+  "await fs.promises.writeFile('f', 'new', { flush: true })",
+  "await fs.promises.appendFile('f', 'new', { flush: true })",
+  "await new Promise((done) => fs.writeFile('f', 'new', { flush: true }, done))",
+  "await new Promise((done) => fs.appendFile('f', 'new', { flush: true }, done))",
+  "fs.writeFileSync('f', Buffer.from('new'), { flush: true })",
+])('the option flush makes the contents durable: %s', (write) => {
+  const source = `if (isFirst) { ${write}; flush('.'); } ${READ}`;
+  expect(distinctOutputs(source, POWER_CUT, 10)).toEqual(['new']);
+});
+
 const OLD = "fs.writeFileSync('f', 'old'); flush('f'); flush('.');";
 const REPLACE = "fs.writeFileSync('g', 'new'); flush('g'); fs.renameSync('g', 'f');";
 

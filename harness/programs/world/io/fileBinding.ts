@@ -47,7 +47,9 @@ function interceptWholeFileCalls(): void {
     const flagAndMode = (args: readonly unknown[]) =>
       [Object(args[optionsIndex]).flag ?? defaultFlag, Object(args[optionsIndex]).mode] as const;
     replace(fs.promises, name, async ({ real }, file: unknown, ...args: unknown[]) => {
-      if (!isPath(file)) return real(file, ...args);
+      // With `flush`, Node opens the file itself. It would ignore the option for an open file.
+      if (!isPath(file) || (name !== 'readFile' && Object(args[optionsIndex]).flush))
+        return real(file, ...args);
       const handle = await fs.promises.open(file, ...flagAndMode(args));
       return (real(handle, ...args) as Promise<unknown>).finally(() => handle.close());
     });
