@@ -29,6 +29,7 @@ class Deployment {
   readonly running = new Map<number, { change; network }>();
   readonly rejections: string[] = [];
   readonly warnings: string[] = [];
+  codeOnEarlierNodes: number[] = [];
   readonly #starts = ALL.map(() => []);
   readonly #disks = ALL.map(() => new SimulatedDisk());
   readonly #versions = new Map<string, number>();
@@ -70,6 +71,7 @@ class Deployment {
         starts.push(`${starts.length}`);
         const change = new CodeChange(replica, network, {
           code,
+          codeOnEarlierNodes: this.codeOnEarlierNodes,
           record,
           absences: new Absences(network, { disk: this.#disks[index], starts }),
           advanceLog: () => this.#advanceLog(replica.constants.me),
@@ -215,6 +217,17 @@ test.each(['kill', 'power'])(
     expect(servers.balances()).toEqual(Array(4).fill(100));
   },
 );
+
+test.each([
+  ['kill', 'equal', HARMLESS, 1000],
+  ['kill', 'other', STRICT, undefined],
+  ['power', 'unknown', STRICT, undefined],
+])('after a stop (%s), a newer Node that gives %s replies', (how, _, code, balance) => {
+  const servers = stoppedUnderLoad(how);
+  servers.codeOnEarlierNodes = [OLD];
+  servers.start(ALL, code);
+  expect(servers.deposit(0)).toBe(balance);
+});
 
 test('after a crash, changed code is ready only with the state of a peer, even without requests', () => {
   const servers = new Deployment();
@@ -439,6 +452,7 @@ class ScriptedServer {
     for (let operation = NEXT; operation < executed; operation++) previous.append(operation, 7, 0);
     this.change = new CodeChange(this.replica, this.network, {
       code,
+      codeOnEarlierNodes: [],
       record: new ExecutionRecord(this.disk, NEXT, 'boot'),
       absences: new Absences(this.network, { disk: this.disk, starts: ['first'] }),
       advanceLog: this.advanceLog,

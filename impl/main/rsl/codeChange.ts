@@ -14,7 +14,8 @@
  *
  * It gets there only with a snapshot, because equal replies do not prove an equal state. For the same reason, a state is
  * *unproven* if changed code has replayed it after a crash, and a snapshot must replace it. The server stops if no member
- * can supply one. While a member is missing, it waits.
+ * can supply one. While a member is missing, it waits. If only Node is newer, equal replies suffice, because stored data
+ * must open even where the earlier Node is gone.
  *
  * With `acceptreplay=` after a crash, each server replays from its own last state, so their results may differ. Each is
  * only a *candidate*, and takes a snapshot from a running server. If none runs, the best candidate begins. A server is
@@ -34,6 +35,7 @@ import { COMPARISON_MESSAGE, type ComparisonMessage } from '../../server/compari
 import { type CodeRecord, type ExecutionRecord, UNBOUNDED } from '../../storage/executionRecord.ts';
 import { UsageError } from '../../support/usageError.ts';
 import type { Absences } from './absences.ts';
+import type { CodeIds } from './codeId.ts';
 
 type Report = Extract<ComparisonMessage, { type: 'codeReport' }>;
 type WaitReport = Extract<ComparisonMessage, { type: 'waitReport' }>;
@@ -72,9 +74,7 @@ interface Peer {
   readonly receivedAt: number;
 }
 
-export interface CodeChangeOptions {
-  /** The id of the running code. */
-  readonly code: number;
+export interface CodeChangeOptions extends CodeIds {
   /** Which code has executed which operations, on disk. Without it, the replica never waits, and only reports. */
   readonly record: ExecutionRecord | undefined;
   readonly absences: Absences | undefined;
@@ -186,8 +186,9 @@ export class CodeChange {
     if (this.#origin.isCandidate) this.#bound = operation + 1;
     this.#status = operation < this.#bound ? STATUS.changed : STATUS.starting;
     const hasReplayed = (replayCheck?.savedAt ?? operation) < operation;
-    if (this.#status === STATUS.changed && hasReplayed && !this.#origin.isCandidate)
-      this.#unprovenAt = operation;
+    const isSameSource = this.#options.codeOnEarlierNodes.includes(this.#origin.code);
+    const isTrusted = this.#origin.isCandidate || isSameSource;
+    if (this.#status === STATUS.changed && hasReplayed && !isTrusted) this.#unprovenAt = operation;
     // No state of a higher version is saved yet: the previous code could not read it, and a refusal advises starting
     // that code.
     const isHigherVersion = () =>
@@ -197,7 +198,8 @@ export class CodeChange {
     policy.mayNeedPreviousCode = () => this.#status === STATUS.changed;
     policy.mayExecute = () =>
       this.hasTakenOver
-      || (this.#status !== STATUS.changed && record.checksums.has(this.#operation));
+      || ((this.#status !== STATUS.changed || isSameSource)
+        && record.checksums.has(this.#operation));
     policy.beforeReplies = (executedOperation, checksum) => {
       const expected = record.checksums.get(executedOperation);
       if (expected === undefined)

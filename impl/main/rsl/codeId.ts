@@ -12,13 +12,32 @@ import type { ServiceClass } from '../../apps/service.ts';
 
 const ID_BYTES = 6;
 
-export function codeIdOf(service: ServiceClass): number {
-  const [major] = process.versions.node.split('.');
+/** The oldest major version of Node on which any release has stored an id. */
+const OLDEST_NODE = 20;
+
+export interface CodeIds {
+  readonly code: number;
+  /** The ids that the same code had on earlier major versions of Node. */
+  readonly codeOnEarlierNodes: readonly number[];
+}
+
+export function codeIdsOf(service: ServiceClass): CodeIds {
   const source = typeof service === 'function' ? service : service.initialize;
   const files = [process.argv[1] ?? '', ...loadedFiles()];
   const hashes = [...new Set(files.flatMap(hashOfFile))].sort();
-  const parts = [major, String(source), service.requestsVersion ?? 1, service.codeVersion, hashes];
-  return createHash('sha256').update(JSON.stringify(parts)).digest().readUIntBE(0, ID_BYTES);
+  const parts = [String(source), service.requestsVersion ?? 1, service.codeVersion, hashes];
+  const idOn = (major: number): number =>
+    createHash('sha256')
+      .update(JSON.stringify([`${major}`, ...parts]))
+      .digest()
+      .readUIntBE(0, ID_BYTES);
+  const major = Number.parseInt(process.versions.node, 10);
+  return {
+    code: idOn(major),
+    codeOnEarlierNodes: Array.from({ length: major - OLDEST_NODE }, (_, i) =>
+      idOn(OLDEST_NODE + i),
+    ),
+  };
 }
 
 function hashOfFile(path: string): readonly string[] {

@@ -35,7 +35,7 @@ function start({ hasData = false, hasChecksums = true, requestsVersion = 1 } = {
   const service = withUndo(bankService({ requestsVersion }));
   const options = hasData && { storage: new MemoryStorage(), replay: { hasChecksums, warn() {} } };
   const [replica] = new RunningReplicas(2, DEFAULT, service, () => ({ ...options })).hosts;
-  const own = { code: 7, requestsVersion, agreedVersion: 1 };
+  const own = { code: 7, codeOnEarlierNodes: [], requestsVersion, agreedVersion: 1 };
   const extension = ownSettings(own, () => {}).createExtension(transport);
   const disk = new SimulatedDisk();
   new ExecutionRecord(disk, 0, 'boot').begin({ code: own.code - 1, from: 0, executed: 5 });

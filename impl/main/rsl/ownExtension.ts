@@ -23,11 +23,10 @@ import { NodeDisk } from '../../storage/nodeDisk.ts';
 import { bootId } from '../../support/bootId.ts';
 import { Absences } from './absences.ts';
 import { CodeChange } from './codeChange.ts';
+import type { CodeIds } from './codeId.ts';
 import { FailurePacer } from './failurePacer.ts';
 
-export interface OwnCode {
-  /** The id of the running code; see `codeId.ts`. */
-  readonly code: number;
+export interface OwnCode extends CodeIds {
   readonly requestsVersion: number;
   /** The version that the server requires from its start. */
   readonly agreedVersion: number;
@@ -47,14 +46,14 @@ function writeVersion(disk: Disk | undefined, version: number): true {
   return true;
 }
 
-/** Returns `undefined` for a built-in service, which has no `code`, and in compatible mode, which has no hellos. */
+/** Returns `undefined` for a built-in service, which has no `ids`, and in compatible mode, which has no hellos. */
 export function ownCode(
   { requestsVersion = 1 }: ServiceClass,
-  code: number | undefined,
+  ids: CodeIds | undefined,
   { data, compatible }: { readonly data?: string; readonly compatible?: boolean },
   isFounder: boolean,
 ): OwnCode | undefined {
-  if (code === undefined || compatible) return undefined;
+  if (ids === undefined || compatible) return undefined;
   const manifest = data === undefined ? undefined : manifestIn(data);
   // A new service has no earlier code to work with.
   const initial = manifest === undefined && isFounder ? requestsVersion : 1;
@@ -62,7 +61,7 @@ export function ownCode(
     (data && manifest ? readVersion(new NodeDisk(data)) : undefined)
     ?? manifest?.requestsVersion
     ?? initial;
-  return { code, requestsVersion, agreedVersion: Math.min(requestsVersion, stored) };
+  return { ...ids, requestsVersion, agreedVersion: Math.min(requestsVersion, stored) };
 }
 
 export const ownSettings = (
@@ -75,7 +74,7 @@ export const ownSettings = (
 
 function ownExtension(
   transport: Transport,
-  { code, requestsVersion: known, agreedVersion }: OwnCode,
+  { requestsVersion: known, agreedVersion, ...ids }: OwnCode,
   warn: (warning: string) => void,
 ): ServerExtension {
   let data: DurableStore | undefined;
@@ -118,7 +117,7 @@ function ownExtension(
           : undefined;
       const absences = data && record && new Absences(transport.servers, data);
       const advanceLog = (): void => undo.send();
-      const options = { code, record, absences, advanceLog, warn, wake };
+      const options = { ...ids, record, absences, advanceLog, warn, wake };
       change = new CodeChange(replica, transport.servers, options);
       pacer = new FailurePacer(replica);
       transport.clients.paceWith(pacer);

@@ -192,8 +192,8 @@ test('a new version rolls out, and back until all servers have it', {
 test('the id of the code covers its modules, but not their location', () => {
   const files = { 'a.mjs': 'export default 1', 'b.cjs': 'exports.fee = 1', 'c.json': '1' };
   const main = `import './a.mjs'; import './b.cjs'; import './c.json' with { type: 'json' };
-    import { codeIdOf } from ${built('../impl/main/rsl/codeId.js')};
-    console.log(codeIdOf(class {}));`;
+    import { codeIdsOf } from ${built('../impl/main/rsl/codeId.js')};
+    console.log(codeIdsOf(class {}).code);`;
   const idWith = (changed?: string) => {
     const folder = mkdtempSync(join(tmpdir(), 'code-id-'));
     onTestFinished(() => removeFolder(folder));

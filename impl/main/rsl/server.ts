@@ -45,7 +45,7 @@ import { withUndo } from '../../server/undoingService.ts';
 import { BUMP_SUFFIX } from '../../store/setup.ts';
 import { RateLimitedLog } from '../../support/rateLimitedLog.ts';
 import { UsageError } from '../../support/usageError.ts';
-import { codeIdOf } from './codeId.ts';
+import { codeIdsOf } from './codeId.ts';
 import { ReplicaComparison } from './comparison.ts';
 import { type OwnCode, ownCode, ownSettings } from './ownExtension.ts';
 import {
@@ -97,7 +97,7 @@ export async function runRslServer(
   const warn = announceStart(`${type}Server`, options, surroundings);
   const given = parseServerOptions(options);
   // Before the first `await`, after which the program may load further modules.
-  const code = isOwnService(serviceClass) ? codeIdOf(serviceClass) : undefined;
+  const ids = isOwnService(serviceClass) ? codeIdsOf(serviceClass) : undefined;
   const parsed = await waitForFiles({ options, ...files }, given, surroundings);
   const storedBudget = storedStateBytes(parsed.data);
   const parameters = parametersOf(
@@ -116,7 +116,7 @@ export async function runRslServer(
   const initial = initialStateOf(limitedClass, service, parsed, { isFounder, extension }, warn);
   const { restored } = initial;
   const longestMessage = longestMessageOf(parameters);
-  const own = ownCode(serviceClass, code, parsed, isFounder);
+  const own = ownCode(serviceClass, ids, parsed, isFounder);
   const replicated = own ? withUndo(initial.serviceClass) : initial.serviceClass;
   return serve(
     {
