@@ -7,8 +7,8 @@ import { formatOutput } from './record.ts';
 import type { ProgramStep, StepOutput } from './worldMessages.ts';
 
 export const CAUSES = [
-  '  Common causes: a native module with its own clock, files or random numbers; Temporal.Now, which',
-  '  reads the real clock; WeakRef, FinalizationRegistry or memory statistics, which depend on the garbage collector; state',
+  '  Common causes: a native module with its own clock, files or random numbers; WeakRef,',
+  '  FinalizationRegistry or memory statistics, which depend on the garbage collector; state',
   '  that outlives a behaviour; a file of the project that is being changed; `args`, `env` or `clients.request` that vary.',
 ];
 

@@ -70,6 +70,7 @@ const PROGRAMS = {
       if (now.isFile()) done(fs.unwatchFile('w/polled'));
     }));
     console.log(await (await fs.openAsBlob('w/below/deep')).text());
+    console.log(await fs.openAsBlobSync('w/below/deep').text());
     fs.watch('w', { persistent: false });
     fs.watch('w').unref();`,
   'channels, waits and the delay of the event loop': `
@@ -195,6 +196,7 @@ const PROGRAMS = {
       const names = [];
       for await (const { name } of await call('opendir', at)) names.push(name);
       console.log(names.sort(), (await call('mkdtemp', at + '/t')).length);
+      for (const stat of [fs.statSync, fs.lstatSync]) await logResult(() => stat(at + '/b/x', { throwIfNoEntry: false }));
       await call('rm', at, { recursive: true });
       console.log(fs.existsSync(at), fs.statSync(at, { throwIfNoEntry: false }));
     }

@@ -99,6 +99,46 @@ test('Intl formats the virtual time', () => {
   expect(simulate(folder, { programs }).lines).toEqual(['a: 2030 2030 1970']);
 });
 
+test('Temporal, UUIDs of version 7 and ZIP entries have the virtual time', () => {
+  const folder = projectWith({
+    'a.js': `import { randomUUIDv7 } from 'node:crypto';
+      import zlib from 'node:zlib';
+      const { Now } = Temporal;
+      setTimeout(() => {
+        for (const name of ['instant', 'zonedDateTimeISO', 'plainDateTimeISO', 'plainDateISO', 'plainTimeISO'])
+          console.log(String(Now[name]('Asia/Tokyo')));
+        console.log(Now.plainTimeISO().hour === new Date().getHours(), Now.zonedDateTimeISO().timeZoneId === Now.timeZoneId());
+        console.log(new Date(parseInt(randomUUIDv7().replace('-', ''), 16)));
+        const archive = new zlib.ZipBuffer(Buffer.concat([...zlib.createZipArchiveSync([])]));
+        console.log(zlib.ZipEntry.createSync('a', Buffer.of(1)).modified, archive.addSync('a', Buffer.of(1)).modified);
+      }, 1200);`,
+  });
+  const programs = { a: { run: 'a.js', exit: 'done' } };
+  const faults = [{ kind: 'jump', program: 'a', at: 10, by: 5_000 }];
+  expect(simulate(folder, { programs }, faults).lines).toEqual([
+    'a: 2030-01-01T00:00:06.2Z',
+    'a: 2030-01-01T09:00:06.2+09:00[Asia/Tokyo]',
+    'a: 2030-01-01T09:00:06.2',
+    'a: 2030-01-01',
+    'a: 09:00:06.2',
+    'a: true true',
+    'a: 2030-01-01T00:00:06.200Z',
+    'a: 2030-01-01T00:00:06.000Z 2030-01-01T00:00:06.000Z',
+  ]);
+});
+
+test('navigator, perf_hooks and sessionStorage show only the simulated process', () => {
+  const folder = projectWith({
+    'a.js': `import { eventLoopUtilization } from 'node:perf_hooks';
+      console.log(navigator.hardwareConcurrency, eventLoopUtilization().idle, sessionStorage.getItem('key'));
+      sessionStorage.setItem('key', 'value');
+      setTimeout(() => console.log(sessionStorage.getItem('key')), 100);`,
+  });
+  const program = { run: 'a.js', exit: 'done' };
+  const { lines } = simulate(folder, { programs: { a: program, b: program } });
+  expect(lines.toSorted()).toEqual(['a: 1 0 null', 'a: value', 'b: 1 0 null', 'b: value']);
+});
+
 test('a program that is killed keeps its files and nothing else; programs and behaviours share nothing', () => {
   const folder = projectWith({
     'state.cjs': 'exports.count = 0;',
@@ -249,6 +289,15 @@ test.for([
     /It uses UDP between sockets of programs/,
   ],
   ['Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);', /wait without a timeout/],
+  ["navigator.locks.request('a', () => {});", /It uses locks.request/],
+  ["(await import('node:ffi')).dlopen('none.so');", /It uses ffi.dlopen/],
+  ["(await import('node:v8')).startHeapProfile();", /It uses v8.startHeapProfile/],
+  [
+    "(await import('node:perf_hooks')).createSlidingWindowHistogram();",
+    /It uses perf_hooks.create/,
+  ],
+  ['performance.timerify(() => {}, { histogram: {} });', /It uses timerify with a histogram/],
+  ['process.addUncaughtExceptionCaptureCallback(() => {});', /It uses process.addUncaught/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],
 ])('the violation names the program and source line: %s', ([source, message]) => {

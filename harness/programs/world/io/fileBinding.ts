@@ -26,12 +26,10 @@ export function simulateFiles(): void {
   }
   simulateCp();
   simulateWatchers();
-  replace(
-    fs,
-    'openAsBlob',
-    async (_, path: fs.PathLike, options?: fs.OpenAsBlobOptions) =>
-      new Blob([fs.readFileSync(path)], { type: options?.type ?? '' }),
-  );
+  const openAsBlob = (_: unknown, path: fs.PathLike, options?: fs.OpenAsBlobOptions): Blob =>
+    new Blob([fs.readFileSync(path)], { type: options?.type ?? '' });
+  replace(fs, 'openAsBlobSync', openAsBlob);
+  replace(fs, 'openAsBlob', async (...args: Parameters<typeof openAsBlob>) => openAsBlob(...args));
   if ('ReadFileJob' in binding) interceptWholeFileCalls();
 }
 

@@ -333,18 +333,16 @@ function stats(inode: Inode, useBigInt: boolean) {
   return useBigInt ? BigInt64Array.from(fields, BigInt) : Float64Array.from(fields);
 }
 
-/** The errors that `throwIfNoEntry: false` suppresses. */
-const NO_ENTRY = ['ENOENT', 'ENOTDIR'];
-
+/** `noEntryCodes` are the errors that `throwIfNoEntry: false` suppresses. */
 const statWith =
-  (lookUp: typeof inodeAt) =>
+  (lookUp: typeof inodeAt, noEntryCodes: readonly string[]) =>
   (path: Path, useBigInt: boolean, _: unknown, mustExist = true) => {
     try {
       const inode = lookUp(path);
       failIfFaulty('stat', path, inode);
       return stats(inode, useBigInt);
     } catch (error) {
-      if (!mustExist && error instanceof Errno && NO_ENTRY.includes(error.code)) return;
+      if (!mustExist && error instanceof Errno && noEntryCodes.includes(error.code)) return;
       throw error;
     }
   };
@@ -424,8 +422,8 @@ export const OPERATIONS = {
   copyFile,
   rename,
   link,
-  stat: statWith(inodeAt),
-  lstat: statWith(entryAt),
+  stat: statWith(inodeAt, ['ENOENT', 'ENOTDIR']),
+  lstat: statWith(entryAt, ['ENOENT']),
   fsync: flushNow,
   fdatasync: flushNow,
   ftruncate: truncate,

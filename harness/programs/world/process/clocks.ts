@@ -6,6 +6,7 @@
  */
 
 import { setTimeout } from 'node:timers';
+import { TEMPORAL_CLOCKS, temporalAt, temporalNowOf } from '../../../simulator/temporalNow.ts';
 import { asSimulator } from '../core/caller.ts';
 import { builtIn, internalBinding, perProgram, replace, running } from '../core/seams.ts';
 import type { Handle, ProgramEvent, SimProgram } from '../core/simProgram.ts';
@@ -18,6 +19,10 @@ interface ListNode {
 
 interface Timer extends ListNode, Handle, NodeTimer {
   readonly _idleTimeout: number;
+}
+
+interface ZipOptions {
+  readonly modified?: Date;
 }
 
 interface Timers {
@@ -39,6 +44,8 @@ export function simulateClocks(): void {
   });
   RealDate.prototype.constructor = Date;
   simulateFormats(now);
+  for (const name of TEMPORAL_CLOCKS)
+    replace(temporalNowOf(globalThis), name, (_, ...args) => temporalAt(name, now(), args));
   replace(performance, 'now', ({ program }) => program.uptime());
   perProgram(performance, 'timeOrigin', (program) => program.now() - Math.floor(program.uptime()));
   replace(process, 'uptime', ({ program }) => program.uptime() / 1_000);
@@ -72,6 +79,19 @@ function simulateFormats(now: () => number): void {
     },
   });
   replace(prototype, 'formatToParts', ({ real }, date: unknown = now()) => real(date));
+}
+
+/** Node stamps a new entry of a ZIP archive with its own copy of `Date.now`, in the format's units of two seconds. */
+export function simulateZipTimes(ZipEntry: object): void {
+  // The public class has copies of the static methods of its base class, which archives call.
+  for (const owner of [ZipEntry, Object.getPrototypeOf(ZipEntry)]) {
+    for (const name of ['create', 'createSync', 'createStream', 'createSymlink']) {
+      replace(owner, name, ({ program, real }, path, data, options?: ZipOptions) => {
+        const modified = options?.modified ?? new Date(Math.floor(program.now() / 2_000) * 2_000);
+        return real(path, data, { ...options, modified });
+      });
+    }
+  }
 }
 
 /** Node keys its timer lists by duration, and no real timer has this one. */

@@ -15,7 +15,7 @@ import { setProbeListener } from '../../../../impl/framework/probes.ts';
 import { OBSERVER } from '../../observe.ts';
 import { HOME } from '../../worldMessages.ts';
 import { switchPatches } from '../core/patches.ts';
-import { errno, perProgram, replace, running } from '../core/seams.ts';
+import { errno, internalBinding, perProgram, replace, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 import { framesOf, withSourcePosition } from '../loading/compile.ts';
 import { PRISMA_VARIABLES } from '../packages/prismaEngine.ts';
@@ -163,12 +163,21 @@ function simulateExit(): void {
   );
 }
 
+interface StorageBinding {
+  readonly Storage: new (key: symbol, path: string) => object;
+  readonly kConstructorKey: symbol;
+}
+
 export function simulateProcess(): void {
   for (const [name, create] of Object.entries(PER_PROGRAM_PROPERTIES))
     perProgram(process, name, create);
   perProgram(globalThis, 'console', () =>
     Object.assign(new Console(process.stdout, process.stderr), { Console }),
   );
+  perProgram(globalThis, 'sessionStorage', () => {
+    const { Storage, kConstructorKey } = internalBinding<StorageBinding>('webstorage');
+    return new Storage(kConstructorKey, ':memory:');
+  });
   replace(process, 'cwd', ({ program }) => program.folder);
   replace(process, 'chdir', ({ program }, folder: string) => {
     program.folder = resolve(folder);

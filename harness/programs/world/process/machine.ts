@@ -6,6 +6,7 @@ import { HOME } from '../../worldMessages.ts';
 import { computeOnce } from '../core/caller.ts';
 import { builtIn, errno, forbidCalls, perProgram, replace, running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
+import { simulateZipTimes } from './clocks.ts';
 
 const GB = 2 ** 30;
 
@@ -53,10 +54,16 @@ function simulateResources(): void {
   stubResults(builtIn('node:v8'), { getHeapStatistics: heap, getHeapSpaceStatistics: [] });
   stubResults(os, { totalmem: 4 * GB, freemem: 2 * GB, loadavg: [0, 0, 0], uptime: 1_000 });
   stubResults(os, { availableParallelism: 1, cpus: [{ model: 'simulated', speed: 1_000, times }] });
-  stubResults(performance, {
-    markResourceTiming: undefined,
-    eventLoopUtilization: { idle: 0, active: 0, utilization: 0 },
-  });
+  perProgram(navigator, 'hardwareConcurrency', () => os.availableParallelism());
+  stubResults(performance, { markResourceTiming: undefined });
+  for (const owner of [performance, builtIn<object>('node:perf_hooks')]) {
+    stubResults(owner, { eventLoopUtilization: { idle: 0, active: 0, utilization: 0 } });
+    replace(owner, 'timerify', ({ program, real }, timed: unknown, options: unknown) =>
+      Object(options).histogram
+        ? program.rejectUnsupported('timerify with a histogram')
+        : real(timed, options),
+    );
+  }
   stubResults(PerformanceObserver.prototype, { observe: undefined });
   // Garbage collection is nondeterministic.
   stubResults(FinalizationRegistry.prototype, { register: undefined });
@@ -104,6 +111,7 @@ function simulateLinux(): void {
     });
   }
   stubResults(os, KERNEL);
+  perProgram(navigator, 'platform', () => `Linux ${os.machine()}`);
   replace(os, 'tmpdir', () => {
     const { TMPDIR, TMP, TEMP } = { ...process.env };
     return (TMPDIR || TMP || TEMP || '/tmp').replace(/(?<=.)\/$/, '');
@@ -196,18 +204,34 @@ const IGNORED_CALLS: Readonly<Record<string, readonly string[]>> = {
   v8: [
     'writeHeapSnapshot',
     'setHeapSnapshotNearHeapLimit',
+    'setHeapProfileNearHeapLimit',
     'setFlagsFromString',
     'takeCoverage',
     'stopCoverage',
   ],
+  util: ['setTraceSigInt'],
   inspector: ['open', 'close', 'waitForDebugger'],
   'inspector/promises': ['open', 'close', 'waitForDebugger'],
 };
 
 /** The functions, by module, that act on the real process or access real files. */
 const FORBIDDEN_CALLS: Readonly<Record<string, readonly string[]>> = {
-  process: ['execve', '_debugProcess', '_debugEnd', '_linkedBinding'],
-  v8: ['getHeapSnapshot', 'queryObjects', 'startCpuProfile'],
+  process: [
+    'execve',
+    '_debugProcess',
+    '_debugEnd',
+    '_linkedBinding',
+    'addUncaughtExceptionCaptureCallback',
+  ],
+  v8: [
+    'getHeapSnapshot',
+    'queryObjects',
+    'startCpuProfile',
+    'startHeapProfile',
+    'getCppHeapStatistics',
+  ],
+  perf_hooks: ['createSlidingWindowHistogram'],
+  ffi: ['dlopen', 'DynamicLibrary'],
   vm: ['measureMemory'],
   crypto: ['setFips', 'setEngine'],
   tls: ['setDefaultCACertificates'],
@@ -226,6 +250,7 @@ export function forbidCallsOf(name: string, exports: object): void {
   guardedModules.add(moduleName);
   forbidCalls(exports, `${moduleName}.`, FORBIDDEN_CALLS[moduleName] ?? []);
   ignoreCalls(exports, `${moduleName}.`, IGNORED_CALLS[moduleName] ?? []);
+  if (moduleName === 'zlib' && 'ZipEntry' in exports) simulateZipTimes(Object(exports.ZipEntry));
   if (moduleName.startsWith('inspector')) {
     const { Session } = builtIn<typeof import('node:inspector')>('node:inspector');
     forbidCalls(Session.prototype, 'inspector.Session.', ['connect', 'connectToMainThread']);

@@ -89,9 +89,13 @@ function simulateRandomness(binding: Jobs): void {
   });
   // These functions cache random bytes for later calls, which may come from another program.
   const randomModule = builtIn<object>('internal/crypto/random');
-  for (const name of ['randomUUID', 'randomUUIDv7']) {
-    replace(randomModule, name, ({ real }) => real({ disableEntropyCache: true }));
-  }
+  const uncached = { disableEntropyCache: true };
+  replace(randomModule, 'randomUUID', ({ real }) => real(uncached));
+  // The first 48 bits are the time, which Node reads with its own copy of `Date.now`.
+  replace(randomModule, 'randomUUIDv7', ({ program, real }) => {
+    const time = program.now().toString(16).padStart(12, '0');
+    return `${time.slice(0, 8)}-${time.slice(8)}${String(real(uncached)).slice(13)}`;
+  });
   replace(randomModule, 'randomInt', ({ program, real }, ...args: unknown[]) => {
     const done = args.find((arg) => typeof arg === 'function');
     const limits = args.filter((arg) => arg !== done && arg !== undefined) as number[];

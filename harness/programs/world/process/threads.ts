@@ -142,6 +142,8 @@ export function simulateThreads(): void {
   const mainThread = { isMainThread: true, parentPort: null, workerData: null, threadId: 0 };
   for (const [name, value] of Object.entries(mainThread)) perProgram(threads, name, () => value);
   forbidCalls(threads, 'worker_threads.', ['Worker']);
+  // These locks belong to the real process, so all programs and behaviours would share them.
+  forbidCalls(Object.getPrototypeOf(navigator.locks), 'locks.', ['request']);
   for (const owner of [threads, globalThis]) {
     replace(owner, 'MessageChannel', ({ program }) => createChannel(program));
     replace(owner, 'BroadcastChannel', ({ program }, name) => createBroadcast(program, `${name}`));
