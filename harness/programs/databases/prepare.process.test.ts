@@ -52,9 +52,10 @@ describe('prepared data', () => {
 drop table t;`,
       'sql/2.sql': "insert into t values (lower('É'));",
       'seed.ts': `import pg from 'pg';
+        import { randomUUIDv7 } from 'node:crypto';
         const client: pg.Client = new pg.Client('postgres://o%22ne:any@db/shop');
         await client.connect();
-        await client.query('insert into t values ($1)', [[crypto.randomUUID(), Math.random(), Date.now()].join()]);
+        await client.query('insert into t values ($1)', [[crypto.randomUUID(), randomUUIDv7(), Math.random(), Date.now(), Temporal.Now.instant()].join()]);
         await client.end();`,
     };
     const command = `psql -X "$DATABASE_URL" -c "insert into t values (current_user)"`;
@@ -75,7 +76,7 @@ drop table t;`,
     );
     expect(rows.map(({ note }) => note)).toEqual([
       'é',
-      expect.stringMatching(/^[\w-]{36},0\.\d+,1893455998\d{3}$/),
+      expect.stringMatching(/^[\w-]{36},01b8dac5[\w-]{28},0\.\d+,1893455998\d{3},2029-12-31T.*Z$/),
       'o"ne',
     ]);
     expect(new Set(rows.map(({ id }) => id)).size).toBe(3);

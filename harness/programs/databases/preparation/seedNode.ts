@@ -42,6 +42,10 @@ function seed(crypto: typeof Crypto, fs: typeof Fs, device: string): void {
   const { randomBytes, randomFillSync, randomInt } = crypto;
   Object.assign(crypto, {
     randomUUID,
+    randomUUIDv7() {
+      const time = Date.now().toString(16).padStart(12, '0');
+      return `${time.slice(0, 8)}-${time.slice(8)}-7${randomUUID().slice(15)}`;
+    },
     randomBytes(size: number, callback?: (error: null, bytes: Buffer) => void) {
       const bytes = overwrite(randomBytes(size));
       return callback ? process.nextTick(callback, null, bytes) : bytes;
