@@ -1,4 +1,4 @@
-import { randomInt } from 'node:crypto';
+import { randomInt, randomUUIDv7 } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { runBatch } from '../campaign/batch.ts';
@@ -32,10 +32,13 @@ test.each([
   ['process.nextTick', () => process.nextTick(() => {}), 'do the work synchronously'],
   ['Date.now', () => void Date.now(), 'read `now`'],
   ['new Date', () => void new Date(), 'read `now`'],
+  ['Temporal.Now.instant', () => void Temporal.Now.instant(), 'read `now`'],
+  ['Temporal.Now.plainDateISO', () => void Temporal.Now.plainDateISO('UTC'), 'read `now`'],
   ['performance.now', () => void performance.now(), 'read `now`'],
   ['process.hrtime.bigint', () => void process.hrtime.bigint(), 'read `now`'],
   ['Math.random', () => void Math.random(), 'use `choose` instead'],
   ['crypto.randomUUID', () => void crypto.randomUUID(), 'use `choose` instead'],
+  ['crypto.randomUUIDv7', () => void randomUUIDv7(), 'use `choose` instead'],
   ['crypto.randomInt', () => void randomInt(9), 'use `choose` instead'],
   ['fetch', () => void fetch('http://127.0.0.1'), '`send` a message'],
 ])('a handler that calls %s fails with a hint', (name, call, hint) => {
@@ -48,6 +51,13 @@ test.each([
     const { actions } = withoutOutsideCalls({ initial: () => ({}), actions: { act } });
     expect(() => actions.act({})).toThrow(`it must not call \`${name}\`: ${hint}`);
   }
+});
+
+test('a handler may compute with Temporal values, but a state may not hold one', () => {
+  const day = (days) => Temporal.PlainDate.from('2030-01-01').add({ days });
+  systemWithAction(({ state }) => void day(state.n)).check({ runs: 1 });
+  const storing = systemWithAction(({ state, update }) => update({ n: day(state.n) }));
+  expect(() => storing.check({ runs: 1 })).toThrow(/class PlainDate/);
 });
 
 test('a handler must not create promises, and their rejections are ignored', async () => {

@@ -10,6 +10,7 @@ import { deserialize, serialize } from 'node:v8';
 import { asDeployed } from '../services/apps/userClass/classCampaign.ts';
 import { LONG_STEP_MS, OPPOSITE } from '../services/apps/userClass/environment.ts';
 import { type Sequence, transcriptOrViolation } from '../services/apps/userClass/transcript.ts';
+import { TEMPORAL_CLOCKS, temporalAt, temporalNowOf } from '../simulator/temporalNow.ts';
 import { importSystem } from './module.ts';
 
 /** 400 days and 5 hours, which change each part of a date. Backwards, so that the compiler's cache does not expire. */
@@ -33,6 +34,11 @@ function shiftClock(): void {
     construct: (target, args, type) =>
       Reflect.construct(target, args.length === 0 ? [shifted()] : args, type),
   });
+  for (const name of TEMPORAL_CLOCKS) {
+    Reflect.set(temporalNowOf(globalThis), name, (...args: unknown[]) =>
+      temporalAt(name, shifted(), args),
+    );
+  }
   // Without an argument, these format the current time.
   const { prototype } = Intl.DateTimeFormat;
   const { formatToParts } = prototype;

@@ -41,6 +41,7 @@ describe('plain data', () => {
     ['a function', () => 0],
     ['a symbol', Symbol('x')],
     ['a class instance', new Date(0)],
+    ['a Temporal value', new Temporal.Instant(0n)],
     ['a list that contains a class instance', [new Date(0)]],
   ])('does not include %s', (_, value) => {
     expect(() => toJson(value)).toThrow(TypeError);

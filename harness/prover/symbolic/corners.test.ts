@@ -131,6 +131,8 @@ test.each(
   Object.is(a % 2, 0) → built-in
   Math.random() → random
   new Date() → class
+  Temporal.Now.instant() → class
+  const t = new Temporal.Instant(0n) ¦ t.epochMilliseconds → class
   [10, 9, a].sort() → sorting
   [undefined, a].sort(() => 0) → sorting
   [a, b].sort((v, w) => v > w) → another type

@@ -16,6 +16,7 @@ import promisedTimers from 'node:timers/promises';
 import { promiseHooks } from 'node:v8';
 import type { CallObserver } from '../../../impl/framework/runningHost.ts';
 import { HandlerError } from '../../../protocol/framework/described/handlerArguments.ts';
+import { TEMPORAL_CLOCKS, temporalNowOf } from '../temporalNow.ts';
 
 const TIMER_HINT = 'set a timer with `set`, and add its handler to `timers`';
 const SYNC_HINT = 'do the work synchronously, or set a timer with `set`';
@@ -29,6 +30,7 @@ const DEFERRING = ['nextTick', 'setImmediate'];
 /** The arguments that select the default locale, as strings. The second is an empty list. */
 const DEFAULT_LOCALES = ['undefined', '', 'default'];
 const RANDOM = ['randomUUID', 'getRandomValues'];
+const NODE_RANDOM = ['randomUUIDv7', 'randomInt', 'randomBytes', 'randomFillSync'];
 
 let globals = globalThis;
 
@@ -53,12 +55,13 @@ const forbiddenFunctions = (): readonly (readonly [
   [globals, '', ['fetch'], NETWORK_HINT],
   [globals.Date, 'Date.', ['now'], CLOCK_HINT],
   [globals, 'new ', ['Date'], CLOCK_HINT],
+  [temporalNowOf(globals), 'Temporal.Now.', TEMPORAL_CLOCKS, CLOCK_HINT],
   [globals.performance, 'performance.', ['now'], CLOCK_HINT],
   [globals.process.hrtime, 'process.hrtime.', ['bigint'], CLOCK_HINT],
   [globals.process, 'process.', ['hrtime', 'uptime'], CLOCK_HINT],
   [globals.Math, 'Math.', ['random'], RANDOM_HINT],
   [globals.crypto, 'crypto.', RANDOM, RANDOM_HINT],
-  [crypto, 'crypto.', [...RANDOM, 'randomInt', 'randomBytes', 'randomFillSync'], RANDOM_HINT],
+  [crypto, 'crypto.', [...RANDOM, ...NODE_RANDOM], RANDOM_HINT],
 ];
 
 /** These use the default locale unless they are given one. They are patched only for {@link simulateOutsideCalls}. */
@@ -67,7 +70,15 @@ const localeFunctions = (): ReturnType<typeof forbiddenFunctions> => [
   [Date.prototype, '', ['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'], LOCALE_HINT],
   [Number.prototype, '', ['toLocaleString'], LOCALE_HINT],
   [BigInt.prototype, '', ['toLocaleString'], LOCALE_HINT],
-  [Intl, 'Intl.', ['Collator', 'NumberFormat', 'DateTimeFormat', 'ListFormat'], LOCALE_HINT],
+  [
+    Intl,
+    'Intl.',
+    ['Collator', 'NumberFormat', 'DateTimeFormat', 'ListFormat', 'DurationFormat'],
+    LOCALE_HINT,
+  ],
+  ...Object.values(Object.getOwnPropertyDescriptors(globalThis.Temporal ?? {}))
+    .flatMap(({ value }): object => value.prototype ?? [])
+    .map((prototype) => [prototype, '', ['toLocaleString'], LOCALE_HINT] as const),
 ];
 
 export interface OutsideCall {

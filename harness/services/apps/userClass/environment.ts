@@ -6,6 +6,7 @@
  */
 import { Random } from '../../../simulator/random.ts';
 import type { OutsideCall } from '../../../simulator/supervision/outsideCalls.ts';
+import { TEMPORAL_CLOCKS, temporalAt } from '../../../simulator/temporalNow.ts';
 import { currentSource } from './source.ts';
 
 export interface Conditions {
@@ -175,6 +176,8 @@ function clockResult({ callee, args, invoke }: OutsideCall, dateMs: number, elap
     // Without `new`, Date ignores its argument and returns a string.
     return typeof date === 'string' ? String(new Date(now)) : date;
   }
+  const temporalClock = TEMPORAL_CLOCKS.find((name) => callee === `Temporal.Now.${name}`);
+  if (temporalClock) return temporalAt(temporalClock, now, args);
   const uptimeMs = INITIAL_UPTIME_MS + elapsedMs;
   if (callee === 'performance.now') return uptimeMs;
   if (callee === 'process.uptime') return uptimeMs / 1_000;
@@ -191,8 +194,11 @@ function randomResult({ callee, args, invoke }: OutsideCall, fraction: (index?: 
   if (callee === 'crypto.randomInt')
     return second === undefined ? below(first) : first + below(second - first);
   if (typeof real === 'number') return fraction();
-  if (typeof real === 'string')
-    return 'xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'.replace(/x/g, () => below(16).toString(16));
+  if (typeof real === 'string') {
+    const version = callee === 'crypto.randomUUIDv7' ? 7 : 4;
+    const uuid = `xxxxxxxx-xxxx-${version}xxx-8xxx-xxxxxxxxxxxx`;
+    return uuid.replace(/x/g, () => below(16).toString(16));
+  }
   const view = ArrayBuffer.isView(real) ? real : new Uint8Array(real as ArrayBuffer);
   const unit = 'BYTES_PER_ELEMENT' in view ? Number(view.BYTES_PER_ELEMENT) : 1;
   const offset = callee === 'crypto.randomFillSync' ? first * unit : 0;
