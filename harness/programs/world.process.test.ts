@@ -127,6 +127,16 @@ test('Temporal, UUIDs of version 7 and ZIP entries have the virtual time', () =>
   ]);
 });
 
+test('a timed function runs, but records no real durations', () => {
+  const folder = projectWith({
+    'a.js': `import { createHistogram, timerify } from 'node:perf_hooks';
+      const histogram = createHistogram();
+      console.log(timerify(() => 7, { histogram })(), histogram.count);`,
+  });
+  const programs = { a: { run: 'a.js', exit: 'done' } };
+  expect(simulate(folder, { programs }).lines).toEqual(['a: 7 0']);
+});
+
 test('navigator, perf_hooks and sessionStorage show only the simulated process', () => {
   const folder = projectWith({
     'a.js': `import { eventLoopUtilization } from 'node:perf_hooks';
@@ -296,7 +306,6 @@ test.for([
     "(await import('node:perf_hooks')).createSlidingWindowHistogram();",
     /It uses perf_hooks.create/,
   ],
-  ['performance.timerify(() => {}, { histogram: {} });', /It uses timerify with a histogram/],
   ['process.addUncaughtExceptionCaptureCallback(() => {});', /It uses process.addUncaught/],
   ['const a = 1;\nconst = 2;', /SyntaxError: .*a.js:2/],
   ["import 'no-such-package';", /Cannot find package 'no-such-package'/],

@@ -58,11 +58,8 @@ function simulateResources(): void {
   stubResults(performance, { markResourceTiming: undefined });
   for (const owner of [performance, builtIn<object>('node:perf_hooks')]) {
     stubResults(owner, { eventLoopUtilization: { idle: 0, active: 0, utilization: 0 } });
-    replace(owner, 'timerify', ({ program, real }, timed: unknown, options: unknown) =>
-      Object(options).histogram
-        ? program.rejectUnsupported('timerify with a histogram')
-        : real(timed, options),
-    );
+    // A histogram would get real durations, so it stays empty.
+    replace(owner, 'timerify', ({ real }, timed: unknown) => real(timed));
   }
   stubResults(PerformanceObserver.prototype, { observe: undefined });
   // Garbage collection is nondeterministic.
