@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { UsageError } from '../../../impl/support/usageError.ts';
 
 /** The tested version. Another may need more effort for the same proof. */
-const VERSION = '5.2.0';
+const VERSION = '5.5.0';
 
 const INSTALL = `npm install --save-dev --save-exact z3-solver@${VERSION}`;
 
