@@ -26,8 +26,8 @@ function buildCommit(commit: string, folder: string): void {
   const { status } = spawnSync('git', ['archive', '-o', archive, '--', commit], { cwd: ROOT });
   if (status !== 0) throw new UsageError(`${commit} is neither a commit nor a built clone`);
   execFileSync('tar', ['-xf', archive], { cwd: folder });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  execFileSync('npm', ['run', 'build'], { cwd: folder });
+  // This builds too.
+  execFileSync('npm', ['ci', '--workspaces=false', '--no-audit', '--no-fund'], { cwd: folder });
 }
 
 /** Returns the root folder of the baseline's build. */
