@@ -50,9 +50,9 @@ const OVERHEAD = 1.2;
 /** For each ordered pair of servers: heartbeats, and the acknowledgements of one call. */
 const IDLE_BYTES_PER_MS = 3;
 const BYTES_PER_CALL = 100;
-/** For each server: the handshakes and hellos of a client that connects, and of a server that starts. */
+/** For each server: the post-quantum handshakes and the hellos of a client that connects, and of a server that starts. */
 const BYTES_PER_CONNECT = 10_000;
-const BYTES_PER_START = 40_000;
+const BYTES_PER_START = 50_000;
 
 /** The data that competes with a call for the links. */
 export interface Load {

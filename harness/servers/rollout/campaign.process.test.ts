@@ -50,7 +50,7 @@ const BUGS = {
   ],
   'a snapshot forgets the switch to the undo': [
     'rolling',
-    [CLAUSES.noEffect, DIVERGED, CLAUSES.exit, CLAUSES.noRejection],
+    [CLAUSES.noEffect, CLAUSES.staysTrue, DIVERGED, CLAUSES.exit, CLAUSES.noRejection],
     ['impl/server/undoingService.ts', 'return withFirst(SWITCH_BYTES, rest)', 'return rest'],
   ],
   'a client whose calls throw is not paced': [
