@@ -305,7 +305,7 @@ const MEBIBYTE = 2 ** 20;
  */
 const DEFAULT_MESSAGE_LIMIT = 512 * MEBIBYTE;
 
-/** Servers of the previous release accept no longer message. */
+/** The previous release has the same limit, so its servers would reject a longer message. */
 const MAX_MESSAGE_LIMIT = 4095 * MEBIBYTE;
 
 /** Allowance for state that the budget does not count: a store's change log, users and larger reply cache. */
