@@ -70,7 +70,7 @@ export interface SessionRequest {
   asked: number[];
   /** The request's node in the queue. */
   entry: ListNode<this> | undefined;
-  /** The sequence number. `undefined` while the request is queued. */
+  /** Its number in the session, from which `seqnos.ts` derives its sequence number. `undefined` while it is queued. */
   number: number | undefined;
   sentAt: number;
   /** How many requests were in flight when it was admitted, itself included. */
@@ -84,7 +84,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export class RequestWindow {
   readonly #limits: WindowLimits;
   readonly #waiting = new WaitingRequests<SessionRequest>();
-  /** Indexed by sequence number, from the oldest in flight. Settled requests leave `undefined`. */
+  /** Indexed by number, from the oldest in flight. Settled requests leave `undefined`. */
   readonly #numbered = new NumberedQueue<SessionRequest | undefined>(0);
   #inFlight = 0;
   #bytesInFlight = 0;
@@ -119,12 +119,12 @@ export class RequestWindow {
     return this.#bytesInFlight;
   }
 
-  /** The lowest sequence number that may be in flight. */
+  /** The lowest number that may be in flight. */
   get oldest(): number {
     return this.#numbered.first;
   }
 
-  /** The next sequence number to assign. */
+  /** The next number to assign. */
   get next(): number {
     return this.#numbered.next;
   }
@@ -172,7 +172,7 @@ export class RequestWindow {
   }
 
   /**
-   * Assigns sequence numbers to the queued requests that fit in the window. Returns true if there were any. `mayRead`
+   * Assigns numbers to the queued requests that fit in the window. Returns true if there were any. `mayRead`
    * allows reads to bypass the log.
    */
   admit(mayRead: boolean, now = 0): boolean {
