@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import {
   mkdirSync,
   readdirSync,
@@ -7,7 +8,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { usageErrorText } from '../../impl/server/errorLines.ts';
 import { projectWith, simulate } from '../dev/testing/programs.ts';
 import { Deployment } from './deployment.ts';
@@ -207,6 +208,139 @@ test('hooks of module.register and --loader resolve and load the imports of one 
     'c: /ROWS default',
     'd: /ROWS data',
   ]);
+});
+
+describe('hooks of module.registerHooks', () => {
+  const files = {
+    'agent.cjs': `const Module = require('node:module');
+      const { pathToFileURL } = require('node:url');
+      const virtual = {
+        'virtual:esm': { format: 'module', source: 'export default "an ES module"' },
+        'virtual:cjs': { format: 'commonjs', source: 'module.exports = "CommonJS"' },
+      };
+      module.exports = Module.registerHooks({
+        resolve(id, context, next) {
+          if (id in virtual) return { url: id, shortCircuit: true };
+          if (id === 'alias') return { url: pathToFileURL(__dirname + '/db.cjs').href, shortCircuit: true };
+          if (id === 'mode') return next(context.conditions.includes('require') ? './db.cjs' : './db.js', context);
+          return next(id, context);
+        },
+        load(url, context, next) {
+          if (url in virtual) return { ...virtual[url], shortCircuit: true };
+          if (url.endsWith('.txt')) return { format: 'commonjs', source: 'module.exports = "text"', shortCircuit: true };
+          const loaded = next(url, context);
+          return url.includes('/db.') ? { ...loaded, source: String(loaded.source).replace('rows', 'ROWS') } : loaded;
+        },
+      });`,
+    'db.cjs': "exports.query = () => require('./prefix.cjs') + 'rows';",
+    'db.js':
+      "import prefix from './prefix.cjs'; export const query = () => prefix + 'rows of ESM';",
+    'db.json': '{ "table": "rows" }',
+    'prefix.cjs': "module.exports = '/';",
+    'outer.js': "export { query } from 'mode';",
+    'not code.txt': 'no JavaScript!',
+    'other syntax.cjs': 'EXPORT 7',
+  };
+  const AGENT = "const hooks = require('./agent.cjs');";
+
+  test.for([
+    ['change a required file', 'cjs', `${AGENT} print(require('./db.cjs').query())`, '/ROWS'],
+    [
+      'leave one instance of it',
+      'cjs',
+      `${AGENT} print(require('alias') === require('./db.cjs'), require.resolve('alias') in require.cache)`,
+      'true true',
+    ],
+    [
+      'supply modules',
+      'cjs',
+      `${AGENT} print(require('virtual:cjs'), require('virtual:esm').default, require('./not code.txt'))`,
+      'CommonJS an ES module text',
+    ],
+    [
+      'see JSON and built-in modules',
+      'cjs',
+      `${AGENT} print(require('./db.json').table, require('path').posix.sep, require.resolve('fs'))`,
+      'ROWS / fs',
+    ],
+    [
+      'see the imports of a required ES module',
+      'cjs',
+      `${AGENT} print(require('./outer.js').query(), require('mode').query())`,
+      '/ROWS of ESM /ROWS',
+    ],
+    [
+      'run in reverse order, and before a patched `_compile`',
+      'cjs',
+      `${AGENT} const Module = require('node:module'), { _compile } = Module.prototype;
+        Module.registerHooks({ load: (url, context, next) => {
+          const loaded = next(url);
+          return { ...loaded, source: String(loaded.source).replace('ROWS', 'ROWS 2') };
+        } });
+        Module.prototype._compile = function (code, file) { _compile.call(this, code.replace('S 2', 'S 2 3'), file); };
+        print(require('./db.cjs').query())`,
+      '/ROWS 2 3',
+    ],
+    [
+      'pass on a file that only a patched `_compile` can read',
+      'cjs',
+      `${AGENT} const { prototype } = require('node:module'), { _compile } = prototype;
+        prototype._compile = function (code, file) { _compile.call(this, code.replace('EXPORT', 'module.exports ='), file); };
+        print(require('./other syntax.cjs'))`,
+      '7',
+    ],
+    [
+      'end with deregister',
+      'cjs',
+      `${AGENT} hooks.deregister(); print(require('./db.cjs').query())`,
+      '/rows',
+    ],
+    [
+      'see import()',
+      'js',
+      `import './agent.cjs';
+        print((await import('./outer.js')).query(), (await import('alias')).query(), (await import('virtual:esm')).default)`,
+      '/ROWS of ESM /ROWS an ES module',
+    ],
+    [
+      'miss the static imports beside them',
+      'js',
+      "import './agent.cjs'; import { query } from './db.js'; print(query())",
+      '/rows of ESM',
+    ],
+  ] as const)('%s, as in Node', ([, extension, code, expected]) => {
+    const run = `main.${extension}`;
+    const folder = projectWith({ ...files, [run]: code.replace('print', 'console.log') });
+    expect(execFileSync(process.execPath, [run], { cwd: folder, encoding: 'utf8' }).trim()).toBe(
+      expected,
+    );
+    expect(output(folder, { a: { run } })).toEqual([`a: ${expected}`]);
+  });
+
+  test('apply to one program, also to its TypeScript and beside asynchronous hooks', () => {
+    const folder = projectWith({
+      ...files,
+      'async.js': `export async function load(url, context, next) {
+          const loaded = await next(url);
+          return url.endsWith('db.js') ? { ...loaded, source: String(loaded.source).replace('ESM', 'both') } : loaded;
+        }`,
+      'a.js': "import { query } from './db.js'; console.log(query());",
+      'loose/package.json': '{}',
+      'loose/b.ts': "import '../agent.cjs'; import { query } from 'alias'; console.log(query());",
+    });
+    const programs = {
+      both: { run: 'a.js', execArgv: ['-r', './agent.cjs', '--loader', './async.js'] },
+      loose: { run: 'loose/b.ts' },
+      plain: { run: 'a.js' },
+      preloaded: { run: 'a.js', execArgv: ['--import', './agent.cjs'] },
+    };
+    expect(output(folder, programs).toSorted()).toEqual([
+      'both: /ROWS of both',
+      'loose: /ROWS',
+      'plain: /rows of ESM',
+      'preloaded: /ROWS of ESM',
+    ]);
+  });
 });
 
 test('a supervisor does not restart a program whose --import fails', () => {

@@ -139,7 +139,7 @@ export interface ProgramModules {
   readonly descriptions: Map<string, AnyProgramsDescription>;
   /** Set before the main module loads, if the world is instrumented. */
   readonly listener: ProbeListener | undefined;
-  /** Set by the first call of `module.register`. */
+  /** Set by the first call of `module.register` or `module.registerHooks`. */
   readonly hooks: HookResults | undefined;
   /** Implements `import()`, which must resolve to a V8 module object. */
   dynamicImport(specifier: string, parent: string): Promise<unknown>;
@@ -152,7 +152,7 @@ export interface ProgramRequire {
   resolve(specifier: string): string;
 }
 
-/** The results of a program's `module.register` hooks. */
+/** The results of a program's module hooks. */
 export interface HookResults {
   /** The sources that hooks have returned, by id. */
   readonly sources: ReadonlyMap<string, string>;

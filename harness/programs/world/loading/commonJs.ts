@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { computeOnce } from '../core/caller.ts';
 import { builtIn } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
+import type { ModuleHooks, SyncHooks } from './moduleHooks.ts';
 
 export type Exports = Record<string, unknown>;
 
@@ -59,6 +60,9 @@ export interface ModuleClass {
 export interface Loader {
   resolve(specifier: string, parent: string): string;
   register(specifier: string, parent: string, data: unknown): void;
+  registerHooks(hooks: SyncHooks): unknown;
+  /** The program's hooks, if any of them see `require`. */
+  requireHooks(): ModuleHooks | undefined;
   /** Loads a resolved file and returns its exports, as `require` does. */
   require(file: string, parent: Parent): unknown;
   /** Runs a module's code: the contents of `file`, or `source` if a hook has transformed them. */
@@ -88,7 +92,7 @@ function processWideOverrides(program: SimProgram, loader: Loader): object {
       // The loader resolves from a file, so a folder gets a file name appended.
       loader.register(`${specifier}`, parent.replace(/[/\\]$/, '$&index.js'), copy);
     },
-    registerHooks: () => program.rejectUnsupported('module.registerHooks'),
+    registerHooks: loader.registerHooks,
     runMain: () => program.rejectUnsupported('module.runMain'),
     enableCompileCache: () => ({ status: NodeModule.constants.compileCacheStatus.DISABLED }),
     flushCompileCache() {},
@@ -158,7 +162,7 @@ export function createModuleClass(program: SimProgram, loader: Loader): ModuleCl
     '.js'(module: CommonJsModule, file: string): void {
       // Only a patched `_compile` needs the source text.
       if (module._compile === _compile) loader.run(module, file);
-      else module._compile(readSource(file), file);
+      else module._compile(program.modules.hooks?.sources.get(file) ?? readSource(file), file);
     },
     '.json'(module: CommonJsModule, file: string): void {
       module.exports = JSON.parse(readSource(file));
@@ -175,8 +179,12 @@ export function createModuleClass(program: SimProgram, loader: Loader): ModuleCl
     _extensions,
     _resolveFilename: createResolver(program, loader),
     _load(specifier: string, parent: Parent, isMain?: boolean): unknown {
-      const file = Module._resolveFilename(specifier, parent, isMain);
-      return loader.require(NodeModule.isBuiltin(file) ? loader.resolve(file, '/') : file, parent);
+      const resolveId = (each: string): string => {
+        const file = Module._resolveFilename(each, parent, isMain);
+        return NodeModule.isBuiltin(file) ? loader.resolve(file, '/') : file;
+      };
+      const linked = loader.requireHooks()?.linkRequired(specifier, parent?.filename, resolveId);
+      return loader.require(linked ?? resolveId(specifier), parent);
     },
   });
 }

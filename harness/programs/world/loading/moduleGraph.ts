@@ -10,7 +10,7 @@ import { running } from '../core/seams.ts';
 import type { SimProgram } from '../core/simProgram.ts';
 import { type CompiledModule, compile, resolveModule } from './compile.ts';
 import { INSTALLED } from './coverage.ts';
-import { HARNESS } from './importHooks.ts';
+import { HARNESS } from './moduleHooks.ts';
 import { isTypeScript } from './pathAliases.ts';
 
 /** Marks the file of a package that programs share. */
@@ -60,6 +60,16 @@ export function compileCached(
   return computeOnce(source === undefined ? file : `${file} ${source}`, () =>
     compile(file, { dynamicImport, hookedSource: source, cacheFolder }),
   );
+}
+
+/** Returns `undefined` unless the file is valid code. A hook may still translate it; otherwise it throws when it runs. */
+export function compileIfValid(file: string): CompiledModule | undefined {
+  try {
+    return isCode(file) ? compileCached(file) : undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
 }
 
 export function importsOf(file: string): readonly string[] {
