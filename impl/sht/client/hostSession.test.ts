@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { HOST_NAMES, RunningShtHosts } from '../../../harness/dev/testing/sht/runningShtHosts.ts';
 import { VirtualTimers } from '../../../harness/simulator/clients/virtualTimers.ts';
+import type { NetworkListener } from '../../client/network.ts';
+import { SignalExchange } from '../../client/signalExchange.ts';
 import type { Hello } from '../../network/wire/hello.ts';
+import { decodeSignal, encodeSignal } from '../../network/wire/signals.ts';
 import { type Content, KEY_INF, KEY_ZERO, type Message, marshal, parse } from '../messages.ts';
 import { REPORT_MISSING } from '../parameters.ts';
 import { HostSession } from './hostSession.ts';
@@ -93,6 +96,45 @@ describe('a client whose identity was used before', () => {
     previous.close();
     expect(await request(connect(), 0, getRequest(2n))).toEqual({ type: 'silence' });
   });
+});
+
+test('resends a long request that the host has dropped after a sign of life', () => {
+  const timers = new VirtualTimers();
+  const [sent, pings] = [[], []];
+  let listener: NetworkListener;
+  const signals = new SignalExchange(timers, {
+    write: (ping) => pings.push(decodeSignal(ping).value),
+    isWaiting: () => listener.isWaitingFor?.(0) === true,
+    onSilent() {},
+  });
+  const receive = (signal) => {
+    signals.onReceived();
+    signals.onSignal(signal);
+  };
+  const network = {
+    send(_, message) {
+      signals.onSent(message.length);
+      return sent.push(message) > 0;
+    },
+    holdsData: () => signals.holdsData,
+    helloOf: () => ({ takesAsks: true }),
+    renew() {},
+  };
+  const connect = (each) => {
+    listener = each;
+    return network;
+  };
+  const hosts = new ShtHosts(HOST_NAMES, connect, timers, SETTINGS);
+  listener.connected(0);
+  expect(listener.isWaitingFor(0)).toBe(false);
+  void requestFromHost(hosts, 0, setRequest(1n, new Uint8Array(20_000)), 60_000);
+  timers.pass(1);
+  receive(encodeSignal('busy'));
+  timers.pass(600);
+  expect([sent.length, pings.length]).toEqual([1, 1]);
+  receive(encodeSignal('pong', pings[0]));
+  timers.pass(800);
+  expect(sent).toEqual([sent[0], sent[0]]);
 });
 
 /** Returns a session whose host is played by the test. By default the host looks like an original one. */

@@ -157,6 +157,11 @@ export class HostSession {
     return this.#queue.inFlight > 0 || this.#queue.waiting > 0;
   }
 
+  /** True if an answer of the host is outstanding. */
+  get isWaiting(): boolean {
+    return this.#queue.inFlight > 0 || this.#stage === 'numbers';
+  }
+
   /** The time at which the latest new answer arrived. */
   get answeredAt(): number {
     return this.#answeredAt;
@@ -392,13 +397,9 @@ export class HostSession {
     if (wasIdle && queue.inFlight > 0) this.#restartRetryTimer();
   }
 
-  get #isWaiting(): boolean {
-    return this.#queue.inFlight > 0 || this.#stage === 'numbers';
-  }
-
   /** Resets the back-off to its initial delay. */
   #restartRetryTimer(): void {
-    this.#backoff.restart(this.#isWaiting, this.#timers.now());
+    this.#backoff.restart(this.isWaiting, this.#timers.now());
     if (this.#acks.hasGap) this.#retrySoon();
     else this.#alarm.set(this.#backoff.retryAt);
   }
@@ -435,7 +436,7 @@ export class HostSession {
   }
 
   #retry(now: number): void {
-    const isSilent = this.#backoff.onTimeout(this.#isWaiting, now);
+    const isSilent = this.#backoff.onTimeout(this.isWaiting, now);
     if (!this.#connected) return;
     this.counters.retries++;
     if (isSilent) {

@@ -50,6 +50,7 @@ export class ShtHosts {
       onHello: (host) => this.sessions[host]?.onHello(),
       failed: () => this.#firstConnections.notifyChange(),
       disconnected: (host, isReplaced) => this.sessions[host]?.disconnected(isReplaced),
+      isWaitingFor: (host) => this.sessions[host]?.isWaiting === true,
       drained: (host) => this.sessions[host]?.drained(),
       received: (host, message) => this.sessions[host]?.received(message),
     });
