@@ -24,6 +24,9 @@ const RECONNECT_PACKETS = 12;
 /** After this line, a server only finishes its pending commands. Other checks judge whether it had a reason. */
 const STOPPING = 'ERROR - The server stops';
 
+/** A server that prints this belongs to a new service, such as a restored one, which it does not lead yet. */
+const AWAITS_ADMISSION = 'The data folder of this server is new';
+
 const SILENT_KINDS: readonly FaultKind[] = ['halfOpen', 'powerCut', 'cut', 'partition'];
 
 const { isServer, leaderLine } = SERVER_ROLES;
@@ -54,6 +57,7 @@ export class Disruptions {
   readonly #hasLeader: boolean;
   readonly #reconnectMs: number;
   #serviceStruckUntil = 0;
+  #hasElected = false;
   #now = 0;
 
   constructor(members: number, hasLeader: boolean, latency: number) {
@@ -120,6 +124,12 @@ export class Disruptions {
     const isStopping = output.type === 'line' && output.text.startsWith(STOPPING);
     if (output.type === 'exit' || isStopping) this.#unready.add(server);
     if (output.type === 'line' && output.text === leaderLine) this.#onElection(server);
+    if (
+      output.type === 'line'
+      && output.text.startsWith(AWAITS_ADMISSION)
+      && server === this.leader
+    )
+      this.leader = undefined;
     if (output.type === 'line' && READY.test(output.text)) this.#onReady(server);
     if (output.type !== 'observed' || output.name !== READINESS) return;
     if (output.value === true) this.#onReady(server);
@@ -128,7 +138,8 @@ export class Disruptions {
   }
 
   #onElection(server: string): void {
-    if (this.leader !== undefined) this.electedAt = this.#now;
+    if (this.#hasElected) this.electedAt = this.#now;
+    this.#hasElected = true;
     this.leader = server;
   }
 

@@ -55,6 +55,8 @@ function verdictOn(events, call = {}) {
 const REFUSED = /^a call succeeds/;
 const STRUCK = /^a fault has struck/;
 const AT_SERVER3 = { client: 'redis1', text: 'set 1 at server3' };
+const awaitsAdmission = (program) =>
+  line(program, 4_000, 'The data folder of this server is new, so it waits for server2 to connect');
 const pause = (program) => fault('pause', program, 4_900, 500);
 
 describe('a call that fails', () => {
@@ -70,6 +72,11 @@ describe('a call that fails', () => {
     [
       'a former leader is down',
       [fault('crash', 'server1', 100, 0), line('server2', 900, LEADER_LINE)],
+    ],
+    ['a new follower awaits its admission', [awaitsAdmission('server3')]],
+    [
+      'a restored service has elected its leader',
+      [awaitsAdmission('server1'), line('server1', 4_100, LEADER_LINE)],
     ],
     ["its library's connection is half open", [fault('halfOpen', 'server1', 100, 0)]],
     ['another Redis port is paused', [pause('server2')], AT_SERVER3],
@@ -103,6 +110,7 @@ describe('a call that fails', () => {
       [line('server3', 4_000, 'ERROR - The server stops: x')],
       AT_SERVER3,
     ],
+    ['the former leader awaits its admission to a restored service', [awaitsAdmission('server1')]],
     ['the leader is not ready again', [fault('crash', 'server1', 100, 0)]],
     [
       'a fault has left the leader unready',
@@ -142,6 +150,15 @@ describe('a call that succeeds', () => {
     const earlier = { op: 'library', action: { type: 'removeUser', name } };
     const call = { client: 'alice1', request: { op: 'library' }, earlier, end, tookMs: 3_200 };
     expect(verdictOn([], call)).toMatch(verdict);
+  });
+
+  test.for([
+    ['sht', { longRecordBytes: 400 }, 3_000, /a small limit may stall/],
+    ['sht', { longRecordBytes: 400 }, 6_000, /^a call takes/],
+    ['sht', { logs: 2 }, 3_000, /^a call takes/],
+    ['store', { longRecordBytes: 400 }, 3_000, /^a call takes/],
+  ])('in %s with the limits %o takes %d ms', ([service, limits, tookMs, verdict]) => {
+    expect(verdictOn([], { service, limits, end, tookMs })).toMatch(verdict);
   });
 
   test('may take longer for a while after an election, but not without a bound', () => {

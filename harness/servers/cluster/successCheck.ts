@@ -88,6 +88,8 @@ export class SuccessCheck {
   readonly #isStore: boolean;
   /** True if hosts of the hash table remember so few clients that a new one displaces the others. */
   readonly #forgetsClients: boolean;
+  /** True if a server may stall, or drop a request that has overtaken a long one in its log, as the hash table does. */
+  readonly #mayStall: boolean;
   readonly #promptMs: number;
   /** By client, and then by number. */
   readonly #pending = new Map<string, Map<number, PendingCall>>();
@@ -102,6 +104,7 @@ export class SuccessCheck {
     this.#waived = waived;
     this.#isStore = type === 'IronRSLStore';
     this.#forgetsClients = option.startsWith('peers=');
+    this.#mayStall = 'flushBytes' in limits || (type === 'IronSHT' && 'longRecordBytes' in limits);
     const factor = Object.keys(limits).length > 0 ? SMALL_LIMITS_FACTOR : 1;
     this.#promptMs = factor * (PROMPT_MS + PROMPT_DELAYS * scenario.latency);
   }
@@ -189,7 +192,7 @@ export class SuccessCheck {
   /** Returns whether the tight bound applies, and counts the call for the waiver that could lift it. */
   #mustBePrompt({ request, route }: PendingCall): boolean {
     const hasLongValue = isLong(request.value) || isLong(route.call.reply);
-    if (hasLongValue || 'flushBytes' in this.#limits || this.routes.mayDrop(route))
+    if (hasLongValue || this.#mayStall || this.routes.mayDrop(route))
       return !this.#waived.count(SERVER_WAIVERS.slowData, true);
     if (request.op === 'library' && this.#removedUsers.has(userOf(route.call.client)))
       return !this.#waived.count(SERVER_WAIVERS.removedUser, true);
