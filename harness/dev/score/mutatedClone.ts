@@ -142,7 +142,8 @@ export class MutatedClone {
     writeFileSync(this.#reachedFile, '');
     chmodSync(this.#reachedFile, 0o666);
     rmSync(this.#temporary, { recursive: true, force: true, maxRetries: 5 });
-    mkdirSync(this.#temporary);
+    // A process that has not died yet may have created it again.
+    mkdirSync(this.#temporary, { recursive: true });
     chmodSync(this.#temporary, 0o1777);
   }
 
