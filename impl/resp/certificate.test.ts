@@ -65,6 +65,14 @@ test('chains, comments, Windows line endings and a key before its certificate ar
     for (const pem of [text, text.replaceAll('\n', '\r\n')]) expect(read(pem, pem).cert).toBe(pem);
 });
 
+test('only the key file must be free of encrypted keys', () => {
+  for (const type of ['pkcs8', 'pkcs1'])
+    expect(read(encrypted(type) + CERT, KEY)).toEqual({
+      cert: expect.stringContaining(CERT),
+      key: KEY,
+    });
+});
+
 test('changed files are used or reported once, after they were stable for an interval', async () => {
   for (const file of Object.values(files)) copyFileSync(original, file);
   const [events, timer] = [[], { unref: () => timer }];
