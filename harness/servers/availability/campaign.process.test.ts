@@ -59,6 +59,12 @@ const goalsMetIn = (behaviour): string[] => {
   return Object.keys(GOALS).filter((name) => sometimes[GOALS[name].text]);
 };
 
+test('the first start of five distant servers stays within its bytes', () => {
+  const behaviour = scenarioOf([], { servers: 5, megabits: 16 }, 25);
+  const { violation } = behavioursOf(availabilityPrograms(), behaviour).run({ seed: 1033933959 });
+  expect(violation?.message).toBeUndefined();
+});
+
 test('the store stays available through routine operation', () => {
   const episodes = [RESTART, BURST, deadConnection('client'), FOLLOWERS, GIVE_UP];
   expect(goalsMetIn(scenarioOf(episodes, { isScaled: true }))).toEqual(

@@ -50,9 +50,11 @@ const OVERHEAD = 1.2;
 /** For each ordered pair of servers: heartbeats, and the acknowledgements of one call. */
 const IDLE_BYTES_PER_MS = 3;
 const BYTES_PER_CALL = 100;
-/** For each server: the post-quantum handshakes and the hellos of a client that connects, and of a server that starts. */
+/** For each server: the post-quantum handshakes of a client, and of a starting server with its Redis port's clients. */
 const BYTES_PER_CONNECT = 10_000;
-const BYTES_PER_START = 50_000;
+const BYTES_PER_START = 40_000;
+/** For each ordered pair of servers: a starting server repeats its hellos as it learns of each peer's data. */
+const HELLO_BYTES_PER_START = 6_000;
 
 /** The data that competes with a call for the links. */
 export interface Load {
@@ -109,7 +111,7 @@ export class Requirements {
   }
 
   get startBytes(): number {
-    return BYTES_PER_START * this.servers;
+    return BYTES_PER_START * this.servers + HELLO_BYTES_PER_START * this.servers ** 2;
   }
 
   idleBytes(durationMs: number): number {
