@@ -32,8 +32,12 @@ const LINKED = ['node_modules', '.git'];
  */
 const ON_REACHED = 'Array.onMutantReached';
 
-/** The source of a module that every process loads first. It appends the id of each reached mutant to a file. */
+/**
+ * The source of a module that every process loads first. It appends the id of each reached mutant to a file. It leaves
+ * the cache of modules, or a user's service would count it as changed code.
+ */
 const recorderFor = (file: string): string => `
+  delete require.cache[__filename];
   const { openSync, writeSync } = require('node:fs');
   const descriptor = openSync(${JSON.stringify(file)}, 'a');
   const reached = new Set();
