@@ -10,7 +10,6 @@
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { HookResults } from '../core/simProgram.ts';
-import type { Exports } from './commonJs.ts';
 import type { CompiledModule } from './compile.ts';
 
 interface ResolveResult {
@@ -45,7 +44,7 @@ export interface HookedLoader {
   /** The specifiers of a module's `import` statements. */
   importsOf(id: string): readonly string[];
   hasRun(id: string): boolean;
-  import(id: string): Promise<Exports>;
+  import(id: string): Promise<Record<string, unknown>>;
   rejectUnsupported(feature: string): never;
 }
 
