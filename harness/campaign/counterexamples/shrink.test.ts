@@ -190,3 +190,14 @@ test('simplify keeps only the necessary differences, and minimises numbers', () 
     mistake: undefined,
   });
 });
+
+test('simplify takes a field that only one side has, whatever its name', () => {
+  const needs = ({ roles }) => roles.constructor === 2;
+  const config = { roles: { constructor: 2, toString: 3 } };
+  const { roles } = simplify(config, { roles: { valueOf: 1 } }, needs);
+  expect(Object.entries(roles).sort()).toEqual([
+    ['constructor', 2],
+    ['toString', undefined],
+    ['valueOf', 1],
+  ]);
+});

@@ -540,6 +540,10 @@ type Fields = Readonly<Record<string, unknown>>;
 const isRecord = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/** A role or a setting may be named like an inherited property, such as `constructor`. */
+const fieldOf = (record: Fields, name: string): unknown =>
+  Object.hasOwn(record, name) ? record[name] : undefined;
+
 /**
  * Resets as much of a configuration to the defaults as `accepts` allows: first all of it, then field by field. A number
  * that must exceed its default is minimised by binary search.
@@ -557,7 +561,9 @@ export function simplify(
     let simple = value;
     for (const name of new Set([...Object.keys(defaults), ...Object.keys(value)])) {
       const withField = (content: unknown): Fields => ({ ...simple, [name]: content });
-      const content = simplify(simple[name], defaults[name], (other) => accepts(withField(other)));
+      const content = simplify(fieldOf(simple, name), fieldOf(defaults, name), (other) =>
+        accepts(withField(other)),
+      );
       simple = withField(content);
     }
     return simple;
