@@ -48,7 +48,8 @@ async function vacuousLines(liveness: SubjectLiveness, session: Session): Promis
 }
 
 /** The assumptions that no proof needs. A theorem may repeat one of another theorem, so that its own can hold together. */
-async function needlessAssumptions(liveness: SubjectLiveness, session: Session): Promise<string[]> {
+async function needlessAssumptions(subject: LayeredSubject): Promise<string[]> {
+  const liveness = subject.liveness as SubjectLiveness;
   const all = Object.entries(liveness.theorems).flatMap(([sentence, theorem]) =>
     Object.keys(theorem.assumes).map((dropped) => ({ sentence, theorem, dropped })),
   );
@@ -59,7 +60,10 @@ async function needlessAssumptions(liveness: SubjectLiveness, session: Session):
     const { [dropped]: _, ...assumes } = theorem.assumes;
     const weaker = { ...liveness, theorems: { [sentence]: { ...theorem, assumes } } };
     try {
-      if (await session.provesAll(derivationOf(weaker))) continue;
+      const derivation = derivationOf(weaker);
+      // A session frees its terms. Those of all weaker theorems together would exceed the limit.
+      if (await withSession(subject, solver, (each) => each.provesAll(derivation), EFFORT))
+        continue;
     } catch (error) {
       if (!(error instanceof MalformedProof)) throw error;
     }
@@ -68,13 +72,12 @@ async function needlessAssumptions(liveness: SubjectLiveness, session: Session):
   return [...needless];
 }
 
-function findingsOf(subject: LayeredSubject) {
+async function findingsOf(subject: LayeredSubject) {
   const liveness = subject.liveness as SubjectLiveness;
-  const find = async (session: Session) => ({
-    vacuous: await vacuousLines(liveness, session),
-    needless: await needlessAssumptions(liveness, session),
-  });
-  return withSession(subject, solver, find, EFFORT);
+  return {
+    vacuous: await withSession(subject, solver, (each) => vacuousLines(liveness, each), EFFORT),
+    needless: await needlessAssumptions(subject),
+  };
 }
 
 describe.each(Object.entries({ lock: lockSubjects, rsl: rslSubjects, sht: shtSubjects }))(
