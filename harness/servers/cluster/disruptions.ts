@@ -24,8 +24,9 @@ const RECONNECT_PACKETS = 12;
 /** After this line, a server only finishes its pending commands. Other checks judge whether it had a reason. */
 const STOPPING = 'ERROR - The server stops';
 
-/** A server that prints this belongs to a new service, such as a restored one, which it does not lead yet. */
+/** Between these lines, a server with a new data folder listens, but does not serve. */
 const AWAITS_ADMISSION = 'The data folder of this server is new';
+const ADMITTED = 'Enough other servers know the data of this one';
 
 const SILENT_KINDS: readonly FaultKind[] = ['halfOpen', 'powerCut', 'cut', 'partition'];
 
@@ -124,17 +125,19 @@ export class Disruptions {
     const isStopping = output.type === 'line' && output.text.startsWith(STOPPING);
     if (output.type === 'exit' || isStopping) this.#unready.add(server);
     if (output.type === 'line' && output.text === leaderLine) this.#onElection(server);
-    if (
-      output.type === 'line'
-      && output.text.startsWith(AWAITS_ADMISSION)
-      && server === this.leader
-    )
-      this.leader = undefined;
+    if (output.type === 'line' && output.text.includes(AWAITS_ADMISSION)) this.#onNewFolder(server);
+    if (output.type === 'line' && output.text.includes(ADMITTED)) this.#onReady(server);
     if (output.type === 'line' && READY.test(output.text)) this.#onReady(server);
     if (output.type !== 'observed' || output.name !== READINESS) return;
     if (output.value === true) this.#onReady(server);
     // A server that stops being ready counts as struck only if some machine is, since nothing else excuses it.
     else if (this.#isAnyStruck()) this.#unready.add(server);
+  }
+
+  #onNewFolder(server: string): void {
+    this.#unready.add(server);
+    // It belongs to another service now, such as a restored one.
+    if (server === this.leader) this.leader = undefined;
   }
 
   #onElection(server: string): void {

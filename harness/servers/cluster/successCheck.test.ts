@@ -57,6 +57,8 @@ const STRUCK = /^a fault has struck/;
 const AT_SERVER3 = { client: 'redis1', text: 'set 1 at server3' };
 const awaitsAdmission = (program) =>
   line(program, 4_000, 'The data folder of this server is new, so it waits for server2 to connect');
+const admitted = (program) =>
+  line(program, 4_050, 'Enough other servers know the data of this one now');
 const pause = (program) => fault('pause', program, 4_900, 500);
 
 describe('a call that fails', () => {
@@ -73,10 +75,15 @@ describe('a call that fails', () => {
       'a former leader is down',
       [fault('crash', 'server1', 100, 0), line('server2', 900, LEADER_LINE)],
     ],
+    [
+      'its Redis port has been admitted',
+      [awaitsAdmission('server3'), admitted('server3')],
+      AT_SERVER3,
+    ],
     ['a new follower awaits its admission', [awaitsAdmission('server3')]],
     [
       'a restored service has elected its leader',
-      [awaitsAdmission('server1'), line('server1', 4_100, LEADER_LINE)],
+      [awaitsAdmission('server1'), admitted('server1'), line('server1', 4_100, LEADER_LINE)],
     ],
     ["its library's connection is half open", [fault('halfOpen', 'server1', 100, 0)]],
     ['another Redis port is paused', [pause('server2')], AT_SERVER3],
@@ -111,6 +118,11 @@ describe('a call that fails', () => {
       AT_SERVER3,
     ],
     ['the former leader awaits its admission to a restored service', [awaitsAdmission('server1')]],
+    [
+      'a host of the hash table awaits its admission',
+      [awaitsAdmission('server3')],
+      { service: 'sht' },
+    ],
     ['the leader is not ready again', [fault('crash', 'server1', 100, 0)]],
     [
       'a fault has left the leader unready',
