@@ -61,6 +61,7 @@ import { goalsOf } from './goals.ts';
 import { histories } from './histories.ts';
 import { mayDelayExpiry } from './limits.ts';
 import { CALM_FROM_MS, pauseBound } from './pauseCheck.ts';
+import { withPlainLines } from './plainLines.ts';
 import { RejectionCheck } from './rejectionCheck.ts';
 import type { ServerScenario } from './scenario.ts';
 import type { ScriptRequest } from './scripts/script.ts';
@@ -121,7 +122,8 @@ export class ServerChecker extends ProgramChecker {
     this.goals = new GoalTracker(goalsOf(served, scenario.setup));
   }
 
-  override checkStep(step: ProgramStep): void {
+  override checkStep(printed: ProgramStep): void {
+    const step = withPlainLines(printed);
     const { fault, action, program, output } = step;
     if (fault) this.#faults.push(fault);
     if (fault?.after) this.goals.evaluate(`judge sees a fault after ${fault.after.name}`);
