@@ -1,5 +1,6 @@
 import {
   cpSync,
+  existsSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -102,7 +103,9 @@ const DAMAGES = {
     writeFileSync(path, bytes);
   },
   'is deleted': (path) => rmSync(path),
-  'comes from another server': (path, _, other) => cpSync(other, path),
+  'comes from another server': (path, _, other) => {
+    if (existsSync(other)) cpSync(other, path);
+  },
 } satisfies Record<string, (path: string, position: number, other: string) => void>;
 
 describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
@@ -128,33 +131,31 @@ describe.each(FIXTURES)('the data of $name in $format', (fixture) => {
   });
 
   test.each(Object.entries(DAMAGES))('is rejected or fully recovered if a file %s', (_, damage) => {
-    const outcomes = { rejected: 0, intact: 0 };
+    let rejected = 0;
     const path = join(folder, 'data');
-    const cases = fc.tuple(
-      fc.constantFrom(...SERVERS),
-      fc.nat(),
-      fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
+    const files = SERVERS.flatMap((server) =>
+      new NodeDisk(filesOf(fixture.directory, server).data)
+        .list()
+        .map((name) => ({ server, name })),
     );
-    fc.assert(
-      fc.property(cases, ([server, file, position]) => {
-        rmSync(path, { recursive: true, force: true });
-        cpSync(filesOf(fixture.directory, server).data, path, { recursive: true });
-        const names = new NodeDisk(path).list();
-        const damaged = names[file % names.length] ?? '';
-        const other = filesOf(fixture.directory, (server % SERVERS.length) + 1).data;
-        if (!new NodeDisk(other).list().includes(damaged)) return;
-        damage(join(path, damaged), position, join(other, damaged));
-        try {
-          expect(stateReadOnly(fixture, server, path)).toEqual(expectedState(fixture, server));
-          outcomes.intact++;
-        } catch (error) {
-          if (!(error instanceof UsageError)) throw error;
-          outcomes.rejected++;
-        }
-      }),
-      { numRuns: 20 },
-    );
-    expect(outcomes.rejected).toBeGreaterThan(0);
+    const thousandths = fc.sample(fc.noBias(fc.nat(999)), files.length);
+    for (const [index, { server, name }] of files.entries()) {
+      rmSync(path, { recursive: true, force: true });
+      cpSync(filesOf(fixture.directory, server).data, path, { recursive: true });
+      const other = filesOf(fixture.directory, (server % SERVERS.length) + 1).data;
+      const position = (thousandths[index] ?? 0) / 1_000;
+      damage(join(path, name), position, join(other, name));
+      try {
+        expect(
+          stateReadOnly(fixture, server, path),
+          `${name} of server ${server}, at ${position}`,
+        ).toEqual(expectedState(fixture, server));
+      } catch (error) {
+        if (!(error instanceof UsageError)) throw error;
+        rejected++;
+      }
+    }
+    expect(rejected).toBeGreaterThan(0);
   });
 
   test('is rejected by another server', () => {
