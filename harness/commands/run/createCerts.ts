@@ -21,7 +21,7 @@ It writes NAME.TYPE.service.txt, which everyone may read, and for each server
 NAME.TYPE.server<n>.private.txt, which only that server should ever see.
 
 IronLock, IronRSLCounter, IronRSLKV and IronSHT get RSA keys, which the original's servers need. All
-other types get Ed25519 keys, with which clients connect several times as fast.
+other types get Ed25519 keys, with which clients connect faster.
 
 A service with users serves only clients with a key. Each user's is in NAME.TYPE.<user>.private.txt,
 and may read and write everything; in a store, \`ironfleet users\` changes that. With clients=, the
