@@ -48,7 +48,7 @@ const CALM_KEYS = 4;
 
 export async function main(script: ScriptConfig, shell: Shell): Promise<void> {
   await awaitDeployment(script);
-  // A new store of the last release needs a moment before it accepts all requests; see `operator.ts`.
+  // A new store of 0.7.0 rejects most requests until all its servers have connected; see `operator.ts`.
   if (script.setup.earlier !== undefined) await new Suspension(shell.name).waitUntilResumed();
   const client = new ScriptedClient(script, shell, CLIENTS[shell.name] ?? 'library');
   process.on('SIGHUP', () => client.readDirectory());
