@@ -7,7 +7,6 @@
  */
 
 import { toJson } from '../../../impl/framework/json.ts';
-import { encode } from '../../../impl/framework/messageBytes.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
 import { forEveryChoice } from '../../../protocol/framework/described/choices.ts';
@@ -24,6 +23,7 @@ import type { SimWorld } from '../../simulator/world.ts';
 import type { ActionChoice, SimPacket } from '../../simulator/worldEvent.ts';
 import type { AnyDescription } from '../description.ts';
 import type { ClientsProgress } from '../retryingClient.ts';
+import { wireFormatOf } from '../wireFormat.ts';
 import {
   formatStep,
   hasChoices,
@@ -310,7 +310,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #send(packet: Packet<unknown>): void {
     const { src, dst, msg } = packet;
     const world = this.#world;
-    const payload = world.level === 'impl' ? encode(this.#system.messages, msg as never) : msg;
+    const payload = world.level === 'impl' ? wireFormatOf(this.#system).encode(msg as never) : msg;
     this.#sent.push(world.send(src, dst, payload as Payload));
     this.#record({ host: -1, action: '', packet: undefined, sends: [packet] });
   }

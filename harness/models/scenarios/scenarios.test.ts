@@ -1,6 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import type { World } from '../../../impl/framework/runningHost.ts';
+import type { MessageOf } from '../../../spec/framework/support/messages.ts';
 import { runBatch } from '../../campaign/batch.ts';
 import { rerun } from '../../campaign/counterexamples/rerun.ts';
 import { OTHERS_ARE_UP, rebooting } from '../../dev/testing/checkers/rebooting.ts';
@@ -12,7 +14,7 @@ import lease from '../../examples/lease.ts';
 import paxosCommit from '../../examples/paxosCommit.ts';
 import ring from '../../examples/ring.ts';
 import { explore } from '../../explorer/engine/breadthFirst.ts';
-import { defineSystem } from '../defineSystem.ts';
+import { defineMessages, defineSystem } from '../defineSystem.ts';
 import { campaignAt, type System } from '../system.ts';
 import { parseScenario } from './syntax.ts';
 
@@ -242,5 +244,79 @@ describe('a saved counterexample', () => {
     const text = system.scenarios?.save({ config, level, schedule, module: './system.ts' }) ?? '';
     expect(system.scenarios?.replay(text, {}).outcome.violation?.clause).toBe(refusal?.clause);
     expect(refusal).toBeDefined();
+  });
+});
+
+describe('an implementation with its own wire format and optional fields', () => {
+  const messages = defineMessages({
+    put: { id: 'number', note: { optional: 'string' } },
+    done: { id: 'number', note: { optional: 'string' } },
+  });
+  type Message = MessageOf<typeof messages>;
+  const encode = (message: Message) => Buffer.from(JSON.stringify(message));
+  const decode = (bytes: Uint8Array): Message => JSON.parse(Buffer.from(bytes).toString());
+  const echo = (limit: number, format = { encode, decode }) =>
+    defineSystem({
+      name: 'echo',
+      hosts: 1,
+      messages,
+      initial: () => ({ latest: 0 }),
+      on: {
+        put({ message: { id, note }, from, send, update }) {
+          update({ latest: id });
+          send(from, { type: 'done', id, note });
+        },
+      },
+      invariants: { 'ids stay small': ({ hosts }) => hosts[0].state.latest < limit },
+      clients: {
+        sends: ['put'],
+        request: ({ id, choose }) => ({ type: 'put', id, note: choose([undefined, 'x']) }),
+        answers: (message, { id }) => message.type === 'done' && message.id === id,
+        machine: {
+          initial: 0,
+          handle: (state, { id, note }) => ({ state, reply: { type: 'done', id, note } }),
+        },
+      },
+      implementation: {
+        create: () => ({
+          latest: 0,
+          receive(from: string, bytes: Uint8Array, world: World): undefined {
+            const { id, note } = decode(bytes);
+            this.latest = id;
+            world.send(from, encode({ type: 'done', id, note }));
+          },
+        }),
+        state: ({ latest }) => ({ latest }),
+        ...format,
+      },
+    });
+  const from = lines(
+    'client1 sends put(id 1) to a',
+    'reach a sent done(note nothing) to client1',
+    'client1 sends put(note "x") to a',
+    'reach a sent done(id 2, note "x") to client1',
+  );
+
+  test('follows a scenario, and continues it', () => {
+    const system = echo(Number.POSITIVE_INFINITY);
+    system.replay(`${from}heal`);
+    system.check({ seed: 1, runs: 5, steps: 30, from });
+  });
+
+  test('has counterexamples that can be saved', () => {
+    const system = echo(4);
+    const options = { steps: 100, settings: { from } };
+    const { failure } = runBatch(campaignAt(system), { seed: 1, runs: 20, options });
+    const { config, schedule = { events: [] } } = failure ?? {};
+    const text = system.scenarios?.save({ config, level: 'impl', schedule, module: './echo.ts' });
+    expect(() => system.replay(text ?? '')).toThrow('ids stay small');
+  });
+
+  test('names a request that the format cannot carry', () => {
+    const forgetful = {
+      encode: (message: Message) => encode({ ...message, note: undefined }),
+      decode,
+    };
+    expect(() => echo(4, forgetful).replay(from)).toThrow(/:3: client1.*format cannot carry/s);
   });
 });
