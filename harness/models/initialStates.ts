@@ -147,23 +147,24 @@ export class InitialStates {
     throw new RangeError(`${show(chosen)} is not an initial state of ${this.#system.name}`);
   }
 
-  /** Completes choices that are given as texts with first options. Returns `undefined` if that is no initial state. */
-  matching(
-    texts: Readonly<Record<string, readonly string[]>>,
-    textOf: (value: SettingValue) => string,
+  /**
+   * Completes the wanted choices with first options. `indexIn` finds one among the options, or returns -1. Returns
+   * `undefined` if that is no initial state.
+   */
+  matching<Wanted>(
+    wanted: Readonly<Record<string, readonly Wanted[]>>,
+    indexIn: (options: readonly SettingValue[], choice: Wanted) => number,
   ): InitialChoices | undefined {
-    const starts = this.#starts((options, name, choice) =>
-      Math.max(
-        0,
-        options
-          .map(toSettingValue)
-          .map(textOf)
-          .indexOf(entryOf(texts, name)?.[choice] as string),
-      ),
-    );
+    const starts = this.#starts((options, name, choice) => {
+      const each = entryOf(wanted, name)?.[choice];
+      return each === undefined ? 0 : Math.max(0, indexIn(options.map(toSettingValue), each));
+    });
     const chosen = byHost(starts, 'values');
-    const isMatch = Object.entries(texts).every(([name, wanted]) =>
-      wanted.every((text, choice) => entryOf(chosen, name)?.map(textOf)[choice] === text),
+    const isMatch = Object.entries(wanted).every(([name, choices]) =>
+      choices.every(
+        (each, choice) =>
+          indexIn(entryOf(chosen, name)?.slice(choice, choice + 1) ?? [], each) === 0,
+      ),
     );
     return isMatch && this.#isAllowed(starts) ? chosen : undefined;
   }

@@ -60,7 +60,10 @@ export class TestCampaign {
     const { level, strict, allowDeadlock, from: source, ...own } = options;
     const from = source && pathOrText(source);
     const campaignOptions = from ? { ...own, settings: { ...own.settings, from } } : own;
-    this.service = campaignAt(system, level);
+    this.service = campaignAt(
+      system,
+      level ?? system.scenarios?.levelOf(campaignOptions.settings ?? {}),
+    );
     this.request = requestFor(this.service, campaignOptions, { seed, runs, strict, allowDeadlock });
     this.#system = system;
     this.#exploration = exploration;

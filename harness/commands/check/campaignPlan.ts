@@ -87,7 +87,10 @@ function chosenCampaign(system: System, options: CampaignCommandOptions): AnyCam
   const implied = system.campaigns.find(({ level, settings }) =>
     Object.keys(options).some((name) => settings[name]?.defaultLevel === level),
   );
-  return campaignOf(system, options.level ?? implied?.level);
+  return campaignOf(
+    system,
+    options.level ?? implied?.level ?? system.scenarios?.levelOf({ ...options }),
+  );
 }
 
 /** If a setting's option has the value `LIST`, as in `--wrong list`, returns that setting's possible values. */

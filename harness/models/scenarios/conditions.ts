@@ -1,7 +1,7 @@
 /**
  * # The conditions of `expect` and `reach`, and the names in a scenario
  *
- * Names are checked before the first step. A misspelled one would make `not` and `impossible` hold vacuously.
+ * Names are checked before the first step.
  */
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
@@ -10,12 +10,13 @@ import type { Packet } from '../../../spec/framework/environment.ts';
 import { callUserFunction } from '../checkedFunctions.ts';
 import type { AnyDescription } from '../description.ts';
 import { BlockedError } from './follower.ts';
+import type { FieldPattern } from './lineReader.ts';
+import { hasFields } from './literals.ts';
 import {
   type Command,
   type Condition,
   formatFields,
   formatStep,
-  hasFields,
   matches,
   packetStep,
   type StepPattern,
@@ -76,8 +77,10 @@ export function requireKnownNames(
   clients: readonly string[],
 ): void {
   const hosts = snapshot.hosts.map(({ name }) => name);
-  const requireFields = (fields: object, known: object): void => {
-    for (const name of Object.keys(fields)) requireKnown('field', name, Object.keys(known));
+  const requireFields = (fields: readonly FieldPattern[], known: object): void => {
+    for (const { name, path } of fields)
+      if (!Object.hasOwn(known, name))
+        requireKnown('field', path[0]?.source ?? name, Object.keys(known));
   };
   const requireStep = ({ who, verb, name, fields, peer }: StepPattern, senders = clients): void => {
     if (verb === 'sends') requireKnown('sender', who, senders);
@@ -93,6 +96,7 @@ export function requireKnownNames(
   };
   if ('step' in command) requireStep(command.step);
   for (const host of 'hosts' in command ? command.hosts : []) requireKnown('host', host, hosts);
+  for (const host of 'without' in command ? command.without : []) requireKnown('host', host, hosts);
   for (const condition of 'conditions' in command ? command.conditions : []) {
     if ('sent' in condition) requireStep(condition.sent, [...hosts, ...clients]);
     if ('goal' in condition) requireKnown('goal', condition.goal, Object.keys(sometimes));

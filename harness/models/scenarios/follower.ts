@@ -46,7 +46,7 @@ interface Move extends ActionChoice {
 
 const MAX_LISTED_STEPS = 30;
 /** How many request `id`s a client may skip. A scenario saved from a shrunk counterexample has such gaps. */
-const MAX_SKIPPED_IDS = 1_000;
+export const MAX_SKIPPED_IDS = 1_000;
 const MAX_IDLE_STEPS = 1_000;
 const MAX_DELIVERIES = 10_000;
 
@@ -125,12 +125,15 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #matching(pattern: StepPattern): readonly PossibleStep[] {
     const host = this.#world.names.indexOf(pattern.who);
     if (pattern.clock !== undefined && host >= 0) this.setClock(host, pattern.clock);
-    const size = (step: ScenarioStep) => Object.keys(step.fields).length + step.chose.length;
+    const isWhole = pattern.peer !== undefined || pattern.chose.length > 0;
+    const size = (step: ScenarioStep | StepPattern) =>
+      Object.keys(step.fields).length + step.chose.length;
     for (const steps of this.#stepsOf(pattern.who, pattern)) {
       const all = steps.filter((step) => matches(step, pattern));
-      // An optional field, or a further choice, must not make a complete pattern ambiguous.
-      const complete = all.filter((step) => size(step) === size(pattern));
-      const found = distinct(complete.length > 0 && pattern.peer !== undefined ? complete : all);
+      // An optional field, a further choice or a value that reads alike must not make a complete pattern ambiguous.
+      const exact = all.filter((step) => isWhole && formatStep(step) === pattern.source);
+      const complete = all.filter((step) => pattern.peer && size(step) === size(pattern));
+      const found = distinct([exact, complete].find(({ length }) => length > 0) ?? all);
       if (this.#world.level === 'impl' && found.length > 0)
         return distinct(found.map((step) => ({ ...step, chose: [] })));
       if (found.length > 0) return found;
@@ -241,7 +244,6 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
 
   /** A client repeats its latest request, or makes a new one once that has been answered. */
   *#requestsOf(src: string, maxSkipped: number): Iterable<readonly PossibleStep[]> {
-    const { clients } = this.#system;
     const latestId = this.#ids.get(src) ?? 0;
     const { latest = {}, open = {} } = this.ghost.calls ?? {};
     const sending = (id: number, requests: readonly unknown[]): readonly PossibleStep[] =>
@@ -254,17 +256,12 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
           },
         })),
       );
-    const requestsWith = (id: number): readonly PossibleStep[] =>
-      src in open
-        ? []
-        : sending(
-            id,
-            forEveryChoice((choose) => clients?.request({ id, choose }), throwTooMany),
-          );
-    yield requestsWith(latestId + 1);
+    const newRequests = (id: number) =>
+      sending(id, src in open ? [] : requestsWith(this.#system, id));
+    yield newRequests(latestId + 1);
     yield sending(latestId, src in latest ? [latest[src]] : []);
     for (let skipped = 1; skipped <= maxSkipped; skipped++)
-      yield requestsWith(latestId + 1 + skipped);
+      yield newRequests(latestId + 1 + skipped);
   }
 
   #movesOf(host: number, action: Action<unknown, unknown>, packet?: Packet<unknown>): Move[] {
@@ -356,6 +353,11 @@ function distinct<Step extends ScenarioStep>(steps: readonly Step[]): readonly S
 const blocked = (text: string, steps: readonly ScenarioStep[]): BlockedError =>
   new BlockedError([text, ...firstItems(steps.map(formatStep), MAX_LISTED_STEPS)].join('\n    '));
 
-const throwTooMany = (): never => {
-  throw new UsageError('`clients.request` has too many combinations of choices for a scenario');
-};
+/** The requests that a client can make with this `id`. */
+export const requestsWith = ({ clients }: AnyDescription, id: number): readonly unknown[] =>
+  forEveryChoice(
+    (choose) => clients?.request({ id, choose }),
+    () => {
+      throw new UsageError('`clients.request` has too many combinations of choices for a scenario');
+    },
+  );

@@ -42,6 +42,8 @@ export interface ScenarioRun {
   readonly outcome: BehaviourOutcome;
   /** The line that could not be followed, or that violates a check, and why. */
   readonly problem: string | undefined;
+  /** True if the simulator, or the explorer on its way to a waypoint, has found a violation. */
+  readonly isViolated: boolean;
   readonly taken: readonly TakenStep[];
   readonly time: number;
   readonly clocks: readonly number[];
@@ -52,6 +54,8 @@ const MAX_WAYPOINT_STATES = 500_000;
 
 /** Marks a state that meets the waypoint. It is posed as a violated invariant, so that the explorer stops there. */
 const REACHED = { failed: 'the waypoint is not reached' };
+
+class ExploredViolation extends BlockedError {}
 
 export const instanceOf = (
   system: AnyDescription,
@@ -70,7 +74,8 @@ export function runScenario(
   const instance = instanceOf(system, config);
   let location = 'The initial state:';
   let problem: string | undefined;
-  let end = (): Omit<ScenarioRun, 'outcome' | 'problem'> => ({
+  let isViolated = false;
+  let end = (): Omit<ScenarioRun, 'outcome' | 'problem' | 'isViolated'> => ({
     taken: [],
     time: 0,
     clocks: [],
@@ -97,6 +102,7 @@ export function runScenario(
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       problem = `${location}\n  ${error.message}`;
+      isViolated = error instanceof ExploredViolation;
       if (!(error instanceof BlockedError)) throw new UsageError(problem);
     }
   };
@@ -105,7 +111,7 @@ export function runScenario(
   if (outcome.undecidedAction !== undefined)
     throw new UsageError(`${location}\n  ${formatUndecided(outcome.undecidedAction)}`);
   if (outcome.violation) problem = `${location}\n${outcome.violation.message}`;
-  return { outcome, problem, ...end() };
+  return { outcome, problem, isViolated: isViolated || outcome.violation !== undefined, ...end() };
 }
 
 class Interpreter<Payload, P extends SimPacket<Payload>> {
@@ -172,9 +178,6 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
         `\`heal\` needs ${lastClient} as a new client, so use the others before it`,
       );
     const { names } = this.#world;
-    const unknown = without.find((name) => !names.includes(name));
-    if (unknown !== undefined)
-      throw new UsageError(`there is no host ${unknown}; there are ${names.join(', ')}`);
     const silent = without.map((name) => names.indexOf(name));
     // Whether a condition holds is known only when the hosts die, which may be later.
     const isConditional = typeof this.#system.faults?.staysDown === 'function';
@@ -229,7 +232,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
     }
     // Only the explorer checks the packets in flight in every state.
     if (counterexample.violation !== REACHED)
-      throw new BlockedError(
+      throw new ExploredViolation(
         `The explorer found a violation on the way:\n${explain(counterexample.violation, '  ')}`,
       );
   }

@@ -9,6 +9,7 @@ import type { HealPlan } from '../../simulator/faults/plan.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
 import type { AnyDescription } from '../description.ts';
 import { decodePacket } from './follower.ts';
+import { showAll } from './literals.ts';
 import { instanceOf, runScenario, type ScenarioConfig } from './runScenario.ts';
 import {
   formatFields,
@@ -17,7 +18,6 @@ import {
   hostStep,
   packetStep,
   parseScenario,
-  showAll,
 } from './syntax.ts';
 
 /** The behaviour that is saved. `module` is the description's path, relative to the scenario. */

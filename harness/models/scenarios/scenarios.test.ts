@@ -137,8 +137,10 @@ describe('a scenario as a test', () => {
     [started('impossible a receives cpy'), 'there is no message "cpy"'],
     [started('expect not a(valeu 1)'), 'there is no field "valeu"'],
     [started('expect not "a goal"'), 'there is no goal "a goal"'],
+    [started('expect not a(status = "ready")'), 'This does not hold'],
+    [started('expect not a sent copy(value "B")'), 'is never "B"'],
     [started('c start'), 'there is no host "c"'],
-    [started('a receives read(id'), /:3:.*`\)` is missing/s],
+    [started('a receives read(id 1'), /:3:.*`\)` is missing/s],
     [started('client3 sends read to a', 'heal'), '`heal` needs client3 as a new client'],
     [started('heal', 'a start'), '`heal` must be last'],
     [started('hosts: 2'), 'the header must precede the steps'],
@@ -187,6 +189,34 @@ describe('a scenario as a start', () => {
     const actions = counterexample?.behaviour.steps.map(({ action }) => action);
     expect(actions?.slice(0, 3)).toEqual(['start', 'start', 'restart']);
     expect(actions).toHaveLength(23);
+  });
+
+  test('shows the explorer a violation that it meets', async () => {
+    const system = rebooting({ exploreWhile: () => false });
+    const from = lines('a boot', 'b boot', 'a restarts', 'b restarts');
+    const { counterexample } = explore(await modelFrom(system, { from }));
+    const actions = counterexample?.behaviour.steps.map(({ action }) => action);
+    expect(actions).toEqual(['boot', 'boot', 'restart', 'restart']);
+    const reaching = `${STALE_REPLY}reach b(boot 9)`;
+    const found = explore(
+      await modelFrom(diskless, { from: reaching, ...careless }),
+    ).counterexample;
+    expect(found?.behaviour.steps).toHaveLength(23);
+  });
+
+  test('sets the level of a check, unless the options do', () => {
+    const { implementation } = rebooting().description;
+    const forgetful = rebooting({
+      faults: { mayCrash: OTHERS_ARE_UP, restarts: 2 },
+      implementation: { ...implementation, create: (context) => implementation?.create(context) },
+    } as never);
+    const options = {
+      seed: 1,
+      runs: 5,
+      from: lines('level: protocol', 'a boot', 'b boot', 'a restarts'),
+    };
+    forgetful.check(options);
+    expect(() => forgetful.check({ ...options, level: 'impl' })).toThrow('B5');
   });
 
   test('must end within `exploreWhile`', async () => {

@@ -17,6 +17,8 @@ import {
 } from '../../campaign/generation/settings.ts';
 import { formatStepTable } from '../../campaign/report.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
+import type { DescribedOptions } from '../../explorer/described/describedModel.ts';
+import { startingAfter } from '../../explorer/described/leadIn.ts';
 import { displayNamesIn, displayViolation, withDisplayNames } from '../../record/displayNames.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
@@ -26,9 +28,11 @@ import { InitialStates } from '../initialStates.ts';
 import { configurationOf, fixedHostCount, hostNames, sizesOf } from '../roles.ts';
 import { MAX_HOSTS } from '../validateDescription.ts';
 import { requireKnown } from './conditions.ts';
+import { requireRefutable } from './denials.ts';
+import { indexIn } from './literals.ts';
 import { runScenario, type ScenarioConfig, type ScenarioRun } from './runScenario.ts';
 import { type SavedBehaviour, scenarioText } from './saveScenario.ts';
-import { parseScenario, type Scenario, textOf } from './syntax.ts';
+import { parseScenario, type Scenario } from './syntax.ts';
 
 const MAX_FILE_BYTES = 16 * 1024 * 1024;
 
@@ -59,11 +63,14 @@ export interface ScenarioResult extends ScenarioRun {
 
 export class Scenarios {
   readonly #system: AnyDescription;
+  readonly #file: string;
   /** The runs that behaviours start with, by scenario, configuration and level. */
   readonly #starts = new Map<string, ScenarioRun>();
 
-  constructor(system: AnyDescription) {
+  /** `file` is the module that has the description. */
+  constructor(system: AnyDescription, file: string) {
     this.#system = system;
+    this.#file = file;
   }
 
   /** False if the description has a setting of its own with the option's name. */
@@ -84,7 +91,7 @@ export class Scenarios {
     const level = options.level ?? scenario.level ?? (implementation ? 'impl' : 'protocol');
     if (level !== 'protocol' && !(level === 'impl' && implementation))
       throw new UsageError(`${name} cannot be run at the level "${level}"`);
-    const run = requireDecided(runScenario(this.#system, scenario, config, level));
+    const run = requireDecided(this.#run(scenario, config, level));
     const { record, seen } = run.outcome;
     const subject = level === 'impl' ? 'implementation' : 'protocol';
     const lines = [
@@ -102,6 +109,11 @@ export class Scenarios {
 
   save(behaviour: SavedBehaviour): string {
     return scenarioText(this.#system, behaviour);
+  }
+
+  /** The level in the header of the scenario that `from` names, if any. */
+  levelOf(settings: CampaignSettings): Level | undefined {
+    return this.#scenarioIn(settings)?.level;
   }
 
   /** Adds the size and the settings of the scenario that `from` names, if any. */
@@ -122,10 +134,16 @@ export class Scenarios {
     if (scenario === undefined) return undefined;
     const config = this.#configOf(scenario, { hosts, settings });
     let run = this.#start(scenario, config, 'protocol');
-    if (run.problem && !run.outcome.violation && this.#system.implementation)
+    if (
+      run.problem
+      && !run.isViolated
+      && this.#system.implementation
+      && scenario.level !== 'protocol'
+    )
       run = this.#start(scenario, config, 'impl');
-    if (run.problem !== undefined) throw new UsageError(run.problem);
-    return { ...run, initial: config.initial ?? {}, sentence: formatStart(scenario) };
+    if (run.problem !== undefined && !run.isViolated) throw new UsageError(run.problem);
+    const options = run.problem ? endingInViolation(run) : startingAfter(run.taken);
+    return { ...run, options, initial: config.initial ?? {}, sentence: formatStart(scenario) };
   }
 
   /** Adds the option `from` to a campaign. */
@@ -181,8 +199,20 @@ export class Scenarios {
   #start(scenario: Scenario, config: ScenarioConfig, level: Level): ScenarioRun {
     const lines = scenario.lines.filter(({ command }) => command.kind !== 'heal');
     const key = JSON.stringify([lines, config, level]);
-    const run = this.#starts.get(key) ?? runScenario(this.#system, { lines }, config, level);
+    const run = this.#starts.get(key) ?? this.#run({ lines }, config, level);
     this.#starts.set(key, run);
+    return run;
+  }
+
+  #run(scenario: Pick<Scenario, 'lines'>, config: ScenarioConfig, level: Level): ScenarioRun {
+    const run = runScenario(this.#system, scenario, config, level);
+    if (run.problem === undefined)
+      requireRefutable(scenario.lines, {
+        system: this.#system,
+        file: this.#file,
+        config,
+        taken: run.taken,
+      });
     return run;
   }
 
@@ -199,16 +229,17 @@ export class Scenarios {
     const fail = (problem: string): never => {
       throw new UsageError(`${scenario.name}: ${problem}`);
     };
-    const { hosts = fixedHosts ?? sizesOf(system)[0], settings: named = {} } = scenario;
+    const { hosts = fixedHosts ?? sizesOf(system)[0], settings: named = [] } = scenario;
     if ((fixedHosts ?? hosts) !== hosts) fail(`it has ${hosts} hosts, not ${fixedHosts}`);
     if (hosts <= fixedHostCount(system) || hosts > MAX_HOSTS)
       fail(`${system.name} cannot have ${hosts} hosts`);
     const values = settingValuesOf(system);
-    const unknown = Object.keys(named).find((name) => !Object.hasOwn(values, name));
-    if (unknown !== undefined) fail(`${system.name} has no setting "${unknown}"`);
+    const unknown = named.find(({ name }) => !Object.hasOwn(values, name));
+    if (unknown !== undefined) fail(`${system.name} has no setting "${unknown.name}"`);
     const entries = Object.entries(values).map(([name, all]: [string, readonly SettingValue[]]) => {
-      const text = overrides[name] === undefined ? named[name] : textOf(overrides[name]);
-      const value = all.find((each) => text === undefined || textOf(each) === text);
+      const literal = named.find((setting) => setting.name === name)?.value;
+      const wanted = overrides[name] ?? all[literal ? indexIn(all, literal) : 0];
+      const value = all.find((each) => String(each) === String(wanted));
       return [name, value ?? fail(`${name} must be one of ${all.join(', ')}`)];
     });
     const settings = Object.fromEntries(entries);
@@ -217,11 +248,33 @@ export class Scenarios {
       configurationOf(system, hostNames(system, hosts), settings),
     );
     const initial =
-      states.matching(scenario.initial ?? {}, textOf)
+      states.matching(scenario.initial ?? {}, indexIn)
       ?? fail('`initial:` must list the choices of an initial state');
     return { hosts, settings, ...(Object.keys(initial).length > 0 && { initial }) };
   }
 }
+
+/**
+ * The model starts before the violating step, and the search finds that step among its first. If the model lacks it,
+ * the search must not go on and pass.
+ */
+const endingInViolation = ({
+  taken,
+  problem,
+}: ScenarioRun): Pick<DescribedOptions, 'startsAfter' | 'constraint'> => ({
+  constraint: () => true,
+  startsAfter(model, initial) {
+    const leadIn = startingAfter(taken).startsAfter?.(model, initial) ?? { initial, steps: [] };
+    const last = leadIn.steps.at(-1)?.state ?? initial;
+    let violation = model.checkState(last);
+    model.successors(last, (_, next) => {
+      violation ??= model.checkStep() ?? model.checkState(next);
+    });
+    if (violation === undefined)
+      throw new UsageError(`the explorer cannot repeat the violation of ${problem}`);
+    return leadIn;
+  },
+});
 
 const UNDECIDED = 'The linearizability check stayed undecided. Use fewer concurrent requests.';
 

@@ -2,15 +2,15 @@
  * # The text of a scenario
  *
  * A header of `key: value` lines is followed by one step or command a line. A step is a pattern: it names as many fields
- * and choices as it takes to tell it from the other possible steps. Values are compared as text, in the notation of
- * reports, so no parser of values is needed.
+ * and choices as it takes to tell it from the other possible steps.
  */
 
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import { show } from '../../../spec/framework/difference.ts';
 import type { ViewedStep } from '../../explorer/engine/hostsView.ts';
+import { type FieldPattern, LineReader, type Literal } from './lineReader.ts';
+import { hasFields, hostName, showAll, standsFor } from './literals.ts';
 
 /** A step of a host or client. `name` is that of an action or a message type, and `peer` the packet's other end. */
 export interface ScenarioStep {
@@ -24,10 +24,11 @@ export interface ScenarioStep {
   readonly clock?: number | undefined;
 }
 
-/** The fields and choices are texts, in the form that {@link textOf} returns. */
-export interface StepPattern extends ScenarioStep {
-  readonly fields: Readonly<Record<string, string>>;
-  readonly chose: readonly string[];
+export interface StepPattern extends Omit<ScenarioStep, 'fields' | 'chose'> {
+  readonly fields: readonly FieldPattern[];
+  readonly chose: readonly Literal[];
+  /** As it was written, without the clock reading. */
+  readonly source: string;
 }
 
 /** A goal of `sometimes`, fields of a host's state, or a packet that a host has sent. */
@@ -60,9 +61,9 @@ export interface ScenarioHeader {
   system?: string;
   level?: 'impl' | 'protocol';
   hosts?: number;
-  settings?: Readonly<Record<string, string>>;
+  settings?: readonly FieldPattern[];
   /** The values that each host chooses in `initial`. */
-  initial?: Readonly<Record<string, readonly string[]>>;
+  initial?: Readonly<Record<string, readonly Literal[]>>;
 }
 
 export interface Scenario extends Readonly<ScenarioHeader> {
@@ -70,43 +71,26 @@ export interface Scenario extends Readonly<ScenarioHeader> {
   readonly lines: readonly ScenarioLine[];
 }
 
-type Tokens = readonly string[];
-
-const TOKEN = /"(?:[^"\\]|\\.)*"|#.*|[^\s"#,:()[\]{}⟨⟩]+|[^\s:]/g;
 const KEYWORDS =
-  /^(?:impossible|expect|reach|deliver|wait|heal|not|restarts|receives|sends|sent|choosing|at|[A-Z])$/;
-
-const tokenize = (text: string): Tokens =>
-  (text.match(TOKEN) ?? []).filter((token) => !token.startsWith('#'));
-
-const unquote = (token: string): string => (token.startsWith('"') ? JSON.parse(token) : token);
-
-/** Reports show the host `a` as `A`. */
-const hostName = (token: string): string =>
-  /^[A-Z]$/.test(token) ? token.toLowerCase() : unquote(token);
-
-const join = (tokens: Tokens): string => tokens.map(unquote).join(' ');
-
-export const showAll = (value: unknown): string => show(value, Number.POSITIVE_INFINITY);
-
-/** The form in which values are compared. It ignores spaces, colons and quotation marks. */
-export const textOf = (value: unknown): string => join(tokenize(showAll(value)));
+  /^(?:impossible|expect|reach|deliver|wait|heal|not|restarts|receives|sends|sent|sets|choosing|chooses|at|[A-Z])$/;
 
 /** Throws a UsageError that names the line. */
 export function parseScenario(name: string, text: string): Scenario {
   const header: ScenarioHeader = {};
   const lines: ScenarioLine[] = [];
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
-    const tokens = tokenize(line);
-    if (tokens.length === 0) continue;
+    const reader = new LineReader(line);
+    if (reader.isAtEnd) continue;
     const location = `${name}:${index + 1}: ${line.trim()}`;
     try {
-      const [, key, value = ''] = /^\s*(\w+):\s*(.*?)\s*$/.exec(line) ?? [];
+      const key = reader.take(/^\w+:/)?.slice(0, -1);
       if (lines.at(-1)?.command.kind === 'heal') throw new SyntaxError('`heal` must be last');
-      if (key === undefined) lines.push({ location, command: parseCommand(tokens) });
+      if (key === undefined) lines.push({ location, command: parseCommand(reader) });
       else if (lines.length > 0) throw new SyntaxError('the header must precede the steps');
       else if (Object.hasOwn(header, key)) throw new SyntaxError(`the header has \`${key}\` twice`);
-      else Object.assign(header, parseHeader(key, value));
+      else Object.assign(header, parseHeader(key, reader));
+      if (!reader.isAtEnd)
+        reader.fail(FORMS[key ?? lines.at(-1)?.command.kind ?? ''] ?? 'it ends before that');
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       throw new UsageError(`${location}\n  ${error.message}`);
@@ -116,147 +100,134 @@ export function parseScenario(name: string, text: string): Scenario {
   return { ...header, name, lines };
 }
 
-function parseHeader(key: string, value: string): ScenarioHeader {
-  const tokens = tokenize(value);
+function parseHeader(key: string, reader: LineReader): ScenarioHeader {
   switch (key) {
     case 'system':
       // A path may contain `#1`, so here a comment needs a space after its mark, too.
-      return {
-        system: value.startsWith('"') ? unquote(tokens[0] ?? '') : value.replace(/\s+#\s.*/, ''),
-      };
+      return { system: reader.quoted() ?? reader.take(/^.*?(?=\s#\s|$)/) ?? '' };
     case 'hosts':
-      return { hosts: parseNumber(tokens) };
+      return { hosts: parseNumber(reader) };
     case 'settings':
-      return { settings: parseFields(tokens) };
+      return { settings: reader.fields() };
     case 'level': {
-      const level = join(tokens);
+      const level = reader.name();
       if (level === 'impl' || level === 'protocol') return { level };
       throw new SyntaxError('the level must be impl or protocol');
     }
     case 'initial': {
-      const hosts = splitAtCommas(tokens).map(parseTerm);
-      const entries = hosts.map(({ name, inner }) => [name, splitAtCommas(inner).map(join)]);
-      return { initial: Object.fromEntries(entries) };
+      const hosts = reader.list(() => [
+        parseHost(reader),
+        reader.list(() => reader.value(), reader.take(/^\(/)),
+      ]);
+      return { initial: Object.fromEntries(hosts) };
     }
     default:
       throw new SyntaxError('the header has system, level, hosts, settings and initial');
   }
 }
 
-function parseCommand(tokens: Tokens): Command {
-  const [kind, ...rest] = tokens;
+function parseCommand(reader: LineReader): Command {
+  const kind = reader.keyword('impossible', 'expect', 'reach', 'deliver', 'wait', 'heal') ?? 'step';
+  const hosts = () => reader.list(() => parseHosts(reader)).flat();
   switch (kind) {
-    case 'impossible':
-      return { kind, step: parseStep(rest) };
     case 'expect':
     case 'reach':
-      if (rest.length === 0) throw new SyntaxError(`\`${kind}\` needs a condition`);
-      return { kind, conditions: splitAtCommas(rest).map(parseCondition) };
+      if (reader.isAtEndOfItem) throw new SyntaxError(`\`${kind}\` needs a condition`);
+      return { kind, conditions: reader.list(() => parseConditions(reader)).flat() };
     case 'deliver':
-      return { kind, hosts: rest.filter((token) => token !== ',').map(hostName) };
+      return { kind, hosts: hosts() };
     case 'wait':
-      return { kind, ms: parseNumber(rest) };
-    case 'heal': {
-      const end = rest.includes('without') ? rest.indexOf('without') : rest.length;
-      const [seed = '0', word = 'at', ...clocks] = rest.slice(0, end);
-      const without = rest
-        .slice(end + 1)
-        .filter((token) => token !== ',')
-        .map(unquote);
-      if (word !== 'at' || (end < rest.length && without.length === 0))
-        throw new SyntaxError(
-          'write `heal`, `heal SEED` or `heal SEED at CLOCK, …`, and then `without HOST, …` if any stay down',
-        );
+      return { kind, ms: parseNumber(reader) };
+    case 'heal':
       return {
         kind,
-        seed: parseNumber([seed]),
-        clocks: splitAtCommas(clocks).map(parseClock),
-        without,
+        seed: /^\d/.test(reader.rest) ? parseNumber(reader) : 0,
+        clocks: reader.keyword('at') ? reader.list(() => parseClock(reader)) : [],
+        without: reader.take(/^without\s+(?=[^\s#])/) ? hosts() : [],
       };
-    }
     default:
-      return { kind: 'step', step: parseStep(tokens) };
+      return { kind, step: parseStep(reader) };
   }
 }
 
 const STEP_FORMS =
   'a step is `a ACTION`, `a receives TYPE(FIELD VALUE) from b`, `client1 sends TYPE to a` or `a restarts`';
+const CONDITION_FORMS =
+  'a condition is `"GOAL"`, `a(FIELD VALUE)` or `a sent TYPE to b`, and commas separate them';
 
-function parseStep(all: Tokens): StepPattern {
-  const hasClock = all.at(-2) === 'at';
-  const clock = hasClock ? parseClock(all.slice(-1)) : undefined;
-  const [who, verb, ...tail] = hasClock ? all.slice(0, -2) : all;
-  if (who === undefined || verb === undefined) throw new SyntaxError(STEP_FORMS);
-  const step = { who: hostName(who), name: '', fields: {}, clock };
-  if (verb === 'restarts') return { ...step, verb, chose: parseChoices(tail) };
-  if (verb !== 'receives' && verb !== 'sends')
-    return { ...step, verb: 'takes', name: unquote(verb), chose: parseChoices(tail) };
-  const { name, inner, rest } = parseTerm(tail);
-  const [word, peer] = rest;
-  const hasPeer = word === (verb === 'sends' ? 'to' : 'from') && peer !== undefined;
-  return {
-    ...step,
-    verb,
-    name,
-    fields: parseFields(inner),
-    peer: hasPeer ? hostName(peer) : undefined,
-    chose: parseChoices(hasPeer ? rest.slice(2) : rest),
-  };
+/** What to write, by the kind of a line. */
+const FORMS: Readonly<Record<string, string>> = {
+  step: STEP_FORMS,
+  impossible: STEP_FORMS,
+  expect: CONDITION_FORMS,
+  reach: CONDITION_FORMS,
+  heal: 'write `heal`, `heal SEED` or `heal SEED at CLOCK, …`, and then `without HOST, …` if any stay down',
+};
+
+function parseStep(reader: LineReader): StepPattern {
+  const start = reader.rest;
+  const who = parseHost(reader);
+  const verb = reader.keyword('restarts', 'receives', 'sends') ?? 'takes';
+  const subject =
+    verb === 'receives' || verb === 'sends'
+      ? parseMessage(reader)
+      : { name: verb === 'takes' ? reader.name(STEP_FORMS) : '', fields: [] };
+  const hasPeer =
+    verb === 'sends' ? reader.keyword('to') : verb === 'receives' && reader.keyword('from');
+  const peer = hasPeer ? parseHost(reader) : undefined;
+  const hasChoices =
+    (verb === 'takes' || verb === 'receives') && reader.take(/^,?\s*choos(?:ing|es)\b/);
+  const chose = hasChoices ? reader.list(() => reader.value()) : [];
+  const source = reader.since(start);
+  const clock = reader.keyword('at') && parseClock(reader);
+  return { who, verb, ...subject, peer, chose, source, clock };
 }
 
-function parseChoices([word, ...values]: Tokens): readonly string[] {
-  if (word === undefined) return [];
-  if (word === 'choosing') return splitAtCommas(values).map(join);
-  throw new SyntaxError(`unexpected \`${word}\`; ${STEP_FORMS}`);
+/** Parses `vote`, `vote(term 1)` or `{type: "vote", term: 1}`. */
+function parseMessage(reader: LineReader): Pick<StepPattern, 'name' | 'fields'> {
+  if (!reader.take(/^\{/))
+    return { name: reader.name(STEP_FORMS), fields: reader.take(/^\(/) ? reader.fields('(') : [] };
+  const fields = reader.fields('{');
+  const type = fields.find(({ name }) => name === 'type')?.value;
+  if (type === undefined || !('text' in type)) throw new SyntaxError('a message needs its `type`');
+  return { name: type.text, fields: fields.filter(({ value }) => value !== type) };
 }
 
-function parseCondition(all: Tokens): Condition {
-  const isNegated = all[0] === 'not';
-  const tokens = isNegated ? all.slice(1) : all;
-  if (tokens[1] === 'sent') return { isNegated, sent: parseStep(tokens.with(1, 'sends')) };
-  const { name, inner, rest } = parseTerm(tokens);
-  if (tokens.length === 1) return { isNegated, goal: name };
-  if (rest.length === 0 && inner.length > 0)
-    return { isNegated, host: hostName(tokens[0] ?? ''), fields: parseFields(inner) };
-  throw new SyntaxError('a condition is `"GOAL"`, `a(FIELD VALUE)` or `a sent TYPE to b`');
-}
-
-/** Parses `name` or `name(inner)`, and returns the tokens after it too. */
-function parseTerm([name, ...tail]: Tokens): { name: string; inner: Tokens; rest: Tokens } {
-  if (name === undefined) throw new SyntaxError('a name is missing');
-  if (tail[0] !== '(') return { name: unquote(name), inner: [], rest: tail };
-  const end = tail.indexOf(')');
-  if (end < 0) throw new SyntaxError('`)` is missing');
-  return { name: unquote(name), inner: tail.slice(1, end), rest: tail.slice(end + 1) };
-}
-
-const parseFields = (tokens: Tokens): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    splitAtCommas(tokens).map(([name = '', ...value]) => {
-      if (value.length > 0) return [unquote(name), join(value)];
-      throw new SyntaxError(`\`${name}\` needs a value, such as \`${name} 1\``);
-    }),
-  );
-
-/** Ignores the commas within brackets. */
-function splitAtCommas(tokens: Tokens): readonly Tokens[] {
-  const parts: string[][] = tokens.length === 0 ? [] : [[]];
-  let depth = 0;
-  for (const token of tokens) {
-    depth += Number('([{⟨'.includes(token)) - Number(')]}⟩'.includes(token));
-    if (token === ',' && depth === 0) parts.push([]);
-    else parts.at(-1)?.push(token);
+/** `a sent vote to b c` is one condition for each receiver. */
+function parseConditions(reader: LineReader): readonly Condition[] {
+  const isNegated = reader.keyword('not') !== undefined;
+  const start = reader.rest;
+  const goal = reader.name(CONDITION_FORMS);
+  if (reader.isAtEndOfItem) return [{ isNegated, goal }];
+  reader.rest = start;
+  const who = parseHost(reader);
+  if (reader.keyword('sent', 'sends')) {
+    const sent = { who, verb: 'sends', ...parseMessage(reader), chose: [], source: '' } as const;
+    const peers = reader.keyword('to') ? parseHosts(reader) : [undefined];
+    return peers.map((peer) => ({ isNegated, sent: { ...sent, peer } }));
   }
-  return parts;
+  const fields = reader.fields(
+    reader.keyword('sets') ?? reader.take(/^[({]/) ?? reader.fail(CONDITION_FORMS),
+  );
+  if (fields.length === 0) throw new SyntaxError(CONDITION_FORMS);
+  return [{ isNegated, host: who, fields }];
 }
 
-function parseNumber(tokens: Tokens, form = /^\d+$/): number {
-  const text = tokens.join(' ');
-  if (form.test(text) && Number.isSafeInteger(Number(text))) return Number(text);
-  throw new SyntaxError(`expected a whole number, not "${text}"`);
+const parseHost = (reader: LineReader): string =>
+  reader.quoted() ?? hostName(reader.name('a host is missing'));
+
+function parseHosts(reader: LineReader): readonly string[] {
+  const first = parseHost(reader);
+  return reader.isAtEndOfItem ? [first] : [first, ...parseHosts(reader)];
 }
 
-const parseClock = (tokens: Tokens): number => parseNumber(tokens, /^-?\d+$/);
+function parseNumber(reader: LineReader, form = /^\d+(?:_\d+)*(?=[\s,#]|$)/): number {
+  const number = Number(reader.take(form)?.replaceAll('_', ''));
+  return Number.isSafeInteger(number) ? number : reader.fail('write a whole number, such as 100');
+}
+
+const parseClock = (reader: LineReader): number =>
+  parseNumber(reader, /^-?\d+(?:_\d+)*(?=[\s,#]|$)/);
 
 /** Quotes a name that would be read as something else. */
 export const formatName = (name: string): string =>
@@ -280,13 +251,11 @@ export function formatStep({ who, verb, name, fields, peer, chose, clock }: Scen
 }
 
 /** The pattern that names all fields and choices of a step. */
-export const patternOf = (step: ScenarioStep): StepPattern => parseStep(tokenize(formatStep(step)));
-
-export const hasFields = (values: ScenarioStep['fields'], fields: StepPattern['fields']): boolean =>
-  Object.entries(fields).every(([name, text]) => textOf(values[name]) === text);
+export const patternOf = (step: ScenarioStep): StepPattern =>
+  parseStep(new LineReader(formatStep(step)));
 
 export const hasChoices = (chose: readonly unknown[], pattern: StepPattern): boolean =>
-  pattern.chose.every((text, index) => index < chose.length && textOf(chose[index]) === text);
+  pattern.chose.every((literal, index) => index < chose.length && standsFor(literal, chose[index]));
 
 export const matches = (step: ScenarioStep, pattern: StepPattern): boolean =>
   step.who === pattern.who

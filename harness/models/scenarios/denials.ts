@@ -1,0 +1,345 @@
+/**
+ * # Denials that cannot fail
+ *
+ * A *denial* is a line with `not` or `impossible`. One that could never match would pass whatever the system does, so
+ * it is an error. Each of its values must be like an *example*. The message table yields the examples of messages.
+ * States and choices have no declared types, so theirs come from the scenario and from a few random behaviours.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { UsageError } from '../../../impl/support/usageError.ts';
+import {
+  type HandlerHostState,
+  hostContextOf,
+} from '../../../protocol/framework/described/handlerRunner.ts';
+import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
+import { show } from '../../../spec/framework/difference.ts';
+import { kindOf } from '../../../spec/framework/kind.ts';
+import {
+  fieldKind,
+  type NamedField,
+  namedFields,
+} from '../../../spec/framework/support/fieldKind.ts';
+import type { Field } from '../../../spec/framework/support/messages.ts';
+import type { TakenStep } from '../../explorer/described/leadIn.ts';
+import { NO_FAULTS } from '../../simulator/faults/faults.ts';
+import { Simulation } from '../../simulator/simulation.ts';
+import type { AnyDescription } from '../description.ts';
+import { configurationOf, hostNames, programOf } from '../roles.ts';
+import { requireKnown } from './conditions.ts';
+import { MAX_SKIPPED_IDS, requestsWith } from './follower.ts';
+import type { FieldPattern, Literal } from './lineReader.ts';
+import { entriesOf, hasFields, hostName, itemsFor, partOf, readAs, standsFor } from './literals.ts';
+import { instanceOf, type ScenarioConfig } from './runScenario.ts';
+import type { ScenarioLine, StepPattern } from './syntax.ts';
+
+/** A scenario that has passed. `file` is the description's module. */
+interface PassedRun {
+  readonly system: AnyDescription;
+  readonly file: string;
+  readonly config: ScenarioConfig;
+  readonly taken: readonly TakenStep[];
+}
+
+/** Whether a text may occur where these strings do. */
+type Admits = (text: string, examples: readonly unknown[]) => boolean;
+
+const SAMPLED_BEHAVIOURS = 8;
+const SAMPLED_STEPS = 200;
+const SAMPLED_FAULTS = { ...NO_FAULTS, latency: 20, loss: 0.1, partition: 0.02, restart: 0.02 };
+const MAX_LISTED_EXAMPLES = 5;
+
+/** The example of a message's field of the kind `string`. */
+const ANY_STRING = 'any string';
+/** The `max` of the collections among the examples of messages. */
+const MAX_SIZES = new WeakMap<object, number | undefined>();
+
+/** Throws a UsageError that names the first denial that could never match. */
+export function requireRefutable(lines: readonly ScenarioLine[], run: PassedRun): void {
+  const checker = new DenialChecker(run);
+  for (const { location, command } of lines) {
+    try {
+      if (command.kind === 'impossible') checker.checkStep(command.step);
+      for (const condition of 'conditions' in command ? command.conditions : []) {
+        if (condition.isNegated && 'sent' in condition) checker.checkMessage(condition.sent);
+        if (condition.isNegated && 'host' in condition) checker.checkState(condition);
+      }
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      throw new UsageError(`${location}\n  This could never fail: ${error.message}`);
+    }
+  }
+}
+
+class DenialChecker {
+  readonly #run: PassedRun;
+  readonly #hosts: readonly string[];
+  #steps: readonly Partial<TakenStep>[] | undefined;
+  #words: ReadonlySet<string> | undefined;
+
+  constructor(run: PassedRun) {
+    this.#run = run;
+    this.#hosts = hostNames(run.system, run.config.hosts);
+  }
+
+  checkStep(step: StepPattern): void {
+    const { who, verb, name, chose } = step;
+    const { actions, timers, on = {}, collects = [], durable } = this.#programOf(who);
+    if (verb === 'restarts' && !durable)
+      throw new UsageError(`${who} has no \`durable\`, so it never restarts`);
+    if (verb === 'takes')
+      requireKnown(`action of ${who}`, name, Object.keys({ ...actions, ...timers }));
+    if (verb === 'receives')
+      requireKnown(`handler of ${who} for`, name, [...Object.keys(on), ...collects.map(String)]);
+    if (verb === 'receives' || verb === 'sends') this.checkMessage(step);
+    for (const [index, literal] of chose.entries()) {
+      const steps = this.#stepsLike(who).filter(
+        ({ action = '' }) => handlerOfAction(action) === name,
+      );
+      const examples = steps.flatMap(({ chose: made = [] }) => made.slice(index, index + 1));
+      if (steps.length > 0 && examples.length === 0)
+        throw new UsageError(`${name} makes no choice ${index + 1}; leave it out`);
+      requireLike(literal, examples, `choice ${index + 1}`, this.#isPlausible);
+    }
+  }
+
+  checkMessage({ who, verb, name, fields, peer }: StepPattern): void {
+    const { system } = this.#run;
+    const examples = recordExamples(namedFields(system.messages[name]));
+    const isDisplayName = (text: string) =>
+      this.#hosts.includes(hostName(text)) && !this.#isKnown(text);
+    requireFields(
+      fields,
+      examples,
+      (text, all) => all.includes(ANY_STRING) && !isDisplayName(text),
+    );
+    const [src, dst] = verb === 'sends' ? [who, peer] : [peer, who];
+    if (src === undefined || this.#hosts.includes(src)) return;
+    if (dst !== undefined) requireKnown('host', dst, this.#hosts);
+    for (let id = 1; id <= MAX_SKIPPED_IDS + this.#run.taken.length + 1; id++)
+      if (
+        requestsWith(system, id)
+          .map(Object)
+          .some((msg) => msg.type === name && hasFields(msg, fields))
+      )
+        return;
+    throw new UsageError(
+      `\`clients.request\` generates no such request, but only ones like ${listOf(requestsWith(system, 1))}`,
+    );
+  }
+
+  checkState({
+    host,
+    fields,
+  }: {
+    readonly host: string;
+    readonly fields: readonly FieldPattern[];
+  }): void {
+    const states = this.#stepsLike(host).map(({ state }) => (state as HandlerHostState).state);
+    requireFields(fields, states, this.#isPlausible);
+  }
+
+  #programOf(me: string) {
+    const { system, config } = this.#run;
+    return programOf(
+      system,
+      hostContextOf(configurationOf(system, this.#hosts, config.settings), me),
+    );
+  }
+
+  /** The initial states and the steps of the hosts that have the same role as this one. */
+  #stepsLike(me: string): readonly Partial<TakenStep>[] {
+    this.#steps ??= [...this.#run.taken, ...sampleSteps(this.#run)];
+    const isAlike = this.#hosts.map((name) => this.#programOf(name) === this.#programOf(me));
+    return this.#steps.filter(({ host = -1 }) => isAlike[host]);
+  }
+
+  /** Strings that all stand in the description are an enumeration. Its other members stand there too. */
+  readonly #isPlausible: Admits = (text, examples) => {
+    const strings = examples.filter((each) => typeof each === 'string' && each !== '') as string[];
+    return (
+      this.#isKnown(text) || strings.length === 0 || !strings.every((each) => this.#isKnown(each))
+    );
+  };
+
+  /** True for a host or a client, and for a string or an identifier in the description's module or message table. */
+  #isKnown(text: string): boolean {
+    const { system, file, config } = this.#run;
+    this.#words ??= wordsIn(
+      JSON.stringify([
+        '',
+        this.#hosts,
+        instanceOf(system, config).clients,
+        system.messages,
+        system.settings,
+      ]) + (existsSync(file) ? readFileSync(file, 'utf8') : ''),
+    );
+    return this.#words.has(text);
+  }
+}
+
+/** A comment is one word, so that its own words do not count. */
+const wordsIn = (source: string): ReadonlySet<string> =>
+  new Set(
+    source
+      .matchAll(/\/\/.*|\/\*[\s\S]*?\*\/|(["'`])((?:\\.|[^\\\n])*?)\1|\b[a-z_]\w*/gi)
+      .map(([word, , quoted]) => quoted ?? word),
+  );
+
+function sampleSteps({ system, config }: PassedRun): readonly Partial<TakenStep>[] {
+  const steps: Partial<TakenStep>[] = [];
+  const behaviours = instanceOf(system, config).behaviours('protocol');
+  for (let seed = 0; seed < SAMPLED_BEHAVIOURS; seed++) {
+    behaviours.drive?.((world) => {
+      steps.push(...world.names.map((_, host) => ({ host, state: world.stateOf(host) })));
+      world.coverage = { step: ({ host, action, step }) => steps.push({ host, action, ...step }) };
+      // A behaviour that is cut short skips its liveness check, which would take much longer.
+      const plan = { seed, steps: 2 * SAMPLED_STEPS, faults: SAMPLED_FAULTS };
+      new Simulation(world, plan, undefined, (count) => count >= SAMPLED_STEPS).run();
+    });
+  }
+  return steps;
+}
+
+/** Values that have, between them, each member of each enumeration in a field. */
+function examplesOf(field: Field): readonly unknown[] {
+  const kind = fieldKind(field);
+  const limited = (collection: object) => {
+    MAX_SIZES.set(collection, 'max' in kind ? kind.max : undefined);
+    return collection;
+  };
+  switch (kind.kind) {
+    case 'word':
+      return kind.words;
+    case 'list':
+      return examplesOf(kind.of).map((item) => limited([item]));
+    case 'set':
+      return examplesOf(kind.of).map((item) => limited(new Set([item])));
+    case 'map':
+      return examplesOf(kind.of).flatMap((item) =>
+        examplesOf(kind.key).map((key) => limited(new Map([[key, item]]))),
+      );
+    case 'record':
+      return recordExamples(kind.fields);
+    default:
+      return [
+        { number: 1, boolean: true, string: ANY_STRING, bytes: Uint8Array.of(0, 255) }[kind.kind],
+      ];
+  }
+}
+
+function recordExamples(fields: readonly NamedField[]): readonly object[] {
+  const first = Object.fromEntries(fields.map(({ name, field }) => [name, examplesOf(field)[0]]));
+  return fields.flatMap(({ name, field, isOptional }) =>
+    [...examplesOf(field), ...(isOptional ? [undefined] : [])].map((value) => ({
+      ...first,
+      [name]: value,
+    })),
+  );
+}
+
+function requireFields(
+  fields: readonly FieldPattern[],
+  records: readonly object[],
+  admits: Admits,
+): void {
+  for (const { name, path, value } of fields) {
+    const examples = Object.hasOwn(records[0] ?? {}, name)
+      ? records.map((record) => Reflect.get(record, name))
+      : path.reduce<readonly unknown[]>(
+          (parents, key) => examplesAt(parents, key, `\`${name}\``, admits),
+          records,
+        );
+    requireLike(value, examples, `\`${name}\``, admits);
+  }
+}
+
+/** The examples of a part of these values. */
+function examplesAt(
+  parents: readonly unknown[],
+  key: Literal,
+  name: string,
+  admits: Admits,
+): readonly unknown[] {
+  const present = withoutNothing(parents);
+  const lists = present.flatMap((each) =>
+    kindOf(each) === 'set' ? [] : [itemsFor('list', each) ?? []],
+  );
+  if (standsFor(key, 'length') && present.some((each) => itemsFor('list', each))) return [0];
+  if (/^\d+$/.test(key.source) && present.some(Array.isArray)) return [undefined, ...lists.flat()];
+  const tables = present.filter(entriesOf).map((each) => entriesOf(each) ?? []);
+  if (tables.length === 0 && present.length > 0)
+    throw new UsageError(`${name} has no part ${key.source}, in values like ${listOf(present)}`);
+  const keys = tables.flat().map(([each]) => each);
+  const isRecord = present.some((each) => kindOf(each) === 'record');
+  const names = new Set(keys);
+  const isFixed = isRecord && names.size > 0 && tables.every(({ length }) => length === names.size);
+  requireLike(key, keys, `a key in ${name}`, isFixed ? () => false : admits);
+  if (isFixed) return parents.map((each) => partOf(each, key));
+  return [
+    undefined,
+    ...(isRecord
+      ? present.map((each) => partOf(each, key))
+      : tables.flat().map(([, part]) => part)),
+  ];
+}
+
+/** Throws a UsageError unless the literal can stand for a value of the same type as an example. */
+function requireLike(
+  literal: Literal,
+  all: readonly unknown[],
+  name: string,
+  admits: Admits,
+): void {
+  const examples = [...new Set(all)];
+  const fail = (problem: string): never => {
+    throw new UsageError(`${name} ${problem}`);
+  };
+  if (literal.kind !== 'prefix' && examples.some((each) => standsFor(literal, each))) return;
+  if (literal.kind === 'prefix' || ('text' in literal && /(?:…|\.\.\.)$/.test(literal.text)))
+    fail('is cut off; write the whole value, or name a part, as in `log[0].term 1`');
+  const alike = examples.filter((each) => hasTypeOf(literal, each));
+  const isAdmitted =
+    !('text' in literal)
+    || alike.some((each) => typeof each !== 'string')
+    || admits(literal.text, alike);
+  if (withoutNothing(examples).length > 0 && (alike.length === 0 || !isAdmitted))
+    fail(
+      `is never ${literal.source}, but a value like ${listOf(examples)}. Correct it, or expect what does hold.`,
+    );
+  if (literal.kind === 'word' && !/^[\p{L}\p{N}_.+-]+$|^\d+ bytes?\b/u.test(literal.text))
+    fail(
+      `is compared with the text "${literal.text}". If you mean that, put it in quotation marks.`,
+    );
+  if ('text' in literal) return;
+  const size = 'items' in literal ? literal.items.length : literal.entries.length;
+  const max = MAX_SIZES.get(alike[0] as object) ?? size;
+  if (size > max) fail(`has at most ${max} elements`);
+  if ('items' in literal) {
+    const items = alike.flatMap((each) => itemsFor(literal.kind, each) ?? []);
+    for (const item of literal.items) requireLike(item, items, `an element of ${name}`, admits);
+    return;
+  }
+  for (const [key, part] of literal.entries)
+    requireLike(part, examplesAt(alike, key, name, admits), `${key.source} in ${name}`, admits);
+  const missing = Object.keys(alike[0] ?? {}).find(
+    (key) =>
+      alike.every(
+        (each) => kindOf(each) === 'record' && Reflect.get(Object(each), key) !== undefined,
+      ) && !literal.entries.some(([each]) => standsFor(each, key)),
+  );
+  if (missing !== undefined)
+    fail(`always has \`${missing}\`. Write all its fields, or name one, as in \`vote.term 1\`.`);
+}
+
+function hasTypeOf(literal: Literal, example: unknown): boolean {
+  if ('entries' in literal) return entriesOf(example) !== undefined;
+  if ('items' in literal) return itemsFor(literal.kind, example) !== undefined;
+  if (typeof example !== 'string') return readAs(literal.text, example) !== undefined;
+  return !/^(?:nothing|undefined|null|true|false)$/.test(literal.source);
+}
+
+const withoutNothing = (values: readonly unknown[]): readonly unknown[] =>
+  [...new Set(values)].filter((value) => value !== undefined && value !== null);
+
+const listOf = (examples: readonly unknown[]): string =>
+  [...new Set(examples.map((each) => show(each, 60)))].slice(0, MAX_LISTED_EXAMPLES).join(', ');
