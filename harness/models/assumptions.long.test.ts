@@ -1,4 +1,5 @@
 // @module-tag deep
+
 import { describe, expect, test } from 'vitest';
 import { runBatch } from '../campaign/batch.ts';
 import chain from '../examples/chain.ts';
@@ -10,10 +11,10 @@ import { DescribedModel } from '../explorer/described/describedModel.ts';
 import { explore } from '../explorer/engine/breadthFirst.ts';
 import { exploreInstance, hasCounterexample } from '../explorer/exploreInstance.ts';
 import { firstStates } from '../explorer/firstStates.ts';
+import { DescribedProtocol } from './compile/describedProtocol.ts';
 import { defineSystem } from './defineSystem.ts';
-import { DescribedProtocol } from './describedProtocol.ts';
+import { smallSystemOf } from './explore/smallSystem.ts';
 import { campaignAt } from './system.ts';
-import { validateDescription } from './validateDescription.ts';
 
 const exploreSystem = async (system, settings = {}, options = {}) =>
   exploreInstance((await system.exploration()).instances(settings)[0], options);
@@ -134,10 +135,10 @@ describe('pair invariants', () => {
     }
   });
 
-  test('campaigns check them, and induction is not offered', () => {
+  test('campaigns check them, and induction is not offered', async () => {
     const system = threeMessages('lossy', { packetInvariants: {}, pairInvariants: PAIRS });
     expect(campaignAt(system, 'protocol').remarks({}).join()).toContain('pairInvariants');
-    expect(system.induction).toBeUndefined();
+    await expect(system.induction()).rejects.toThrow('`ghost`');
     expect(() => system.check({ seed: 1, runs: 1 })).toThrow('✗ distinct');
   });
 });
@@ -367,9 +368,10 @@ describe('quorums', () => {
 
   test('the explorer finds the same states when its cache is cleared repeatedly', () => {
     const names = ['manager1', 'acceptor1', 'acceptor2', 'acceptor3', 'leader'];
-    const description = validateDescription(paxosCommit.description);
     const count = (maxRemembered) => {
-      const small = new DescribedProtocol(description, names, { wrong: 'none' }).smallSystem();
+      const small = smallSystemOf(
+        new DescribedProtocol(paxosCommit.compiled, names, { wrong: 'none' }),
+      );
       return explore(new DescribedModel(small.refinement, { ...small, maxRemembered }))
         .distinctStates;
     };

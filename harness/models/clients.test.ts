@@ -6,8 +6,9 @@ import { endPoint, RecordedHosts } from '../dev/testing/hosts/recordedHosts.ts';
 import { testFolder } from '../dev/testing/testFolder.ts';
 import { checkTracesOf } from '../traces/checkTraces.ts';
 import { describeReport, reportJson } from '../traces/report.ts';
+import { compile } from './compile/compile.ts';
 import { defineSystem } from './defineSystem.ts';
-import { serverDefinitionOf, traceOf } from './serving.ts';
+import { serverDefinitionOf, traceOf } from './serve/serving.ts';
 import { campaignAt } from './system.ts';
 
 const folder = testFolder();
@@ -83,13 +84,13 @@ test('the verdict on traces names replies that were not checked', () => {
     const hosts = new RecordedHosts(folder, {
       serviceType: 'Counter',
       parameters: {},
-      createHost: (me, all) => serverDefinitionOf(description).createHost(me, all, {}),
+      createHost: (me, all) => serverDefinitionOf(compile(description)).createHost(me, all, {}),
     });
     for (const id of ids)
       hosts.post(endPoint('f'), hosts.ids[0], encode(description.messages, { type: 'add', id }));
     hosts.settle();
     hosts.close();
-    return checkTracesOf({ Counter: traceOf(description) }, hosts.paths);
+    return checkTracesOf({ Counter: traceOf(compile(description)) }, hosts.paths);
   };
   const retransmitted = describeReport(checkRequests(1, 1));
   expect(retransmitted).toContain('LEGAL');

@@ -5,14 +5,15 @@ import { election, Voter } from '../dev/testing/checkers/election.ts';
 import { NO_FAULTS } from '../simulator/faults/faults.ts';
 import { emptyMachineGoals, PACKET_KEPT } from '../simulator/hosts/machine.ts';
 import { namesOf } from '../simulator/names.ts';
-import { SystemInstance } from './instance.ts';
-import { storesOf } from './stores.ts';
+import { compile } from './compile/compile.ts';
+import { storesOf } from './serve/stores.ts';
+import { SystemInstance } from './simulate/instance.ts';
 
 const FAULTS = { ...NO_FAULTS, loss: 0.1, latency: 20, restart: 0.3 };
 
 const behavioursWith = (create?: Parameters<typeof election>[0]) => {
   const { description } = election(create);
-  return behavioursOf(new SystemInstance(description, namesOf(3), {}).hosts());
+  return behavioursOf(new SystemInstance(compile(description), namesOf(3), {}).hosts());
 };
 
 test('hosts remember their votes after a power cut', () => {
@@ -55,7 +56,7 @@ describe('a violation is reported for', () => {
 
   test('a record that is written after the packets of its step were sent', () => {
     const { description } = election();
-    const service = new SystemInstance(description, namesOf(3), {}).hosts();
+    const service = new SystemInstance(compile(description), namesOf(3), {}).hosts();
     const behaviours = behavioursOf({
       ...service,
       createDurable(me, flow, storage) {

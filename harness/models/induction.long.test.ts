@@ -44,6 +44,6 @@ test('a handler that reads the clock of the process is a counterexample', async 
   expect(JSON.stringify(counterexamples)).toContain('it must not call `Date.now`');
 });
 
-test('a system without packet invariants has no induction check', () => {
-  expect(ring.induction).toBeUndefined();
+test('a system without packet invariants has no induction check', async () => {
+  await expect(ring.induction()).rejects.toThrow('has no `packetInvariants`');
 });

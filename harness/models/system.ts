@@ -15,9 +15,10 @@ import type { AnyInduction } from '../induction/model.ts';
 import type { Level } from '../simulator/simulatedLevel.ts';
 import type { StoredService } from '../traces/data/storedService.ts';
 import type { TracedService } from '../traces/tracedService.ts';
-import type { ClientWorkload } from './clientsProgram.ts';
+import type { CompiledSystem } from './compile/compiledSystem.ts';
 import type { Scenarios } from './scenarios/scenarios.ts';
-import type { ServerDefinition } from './serving.ts';
+import type { ClientWorkload } from './serve/clientsProgram.ts';
+import type { ServerDefinition } from './serve/serving.ts';
 
 /**
  * Generates a client's next request. `id` is unique among the requests of that client. `ironfleet campaign` and
@@ -57,6 +58,8 @@ export interface System {
   readonly serverCampaign?: string;
   /** @internal A user's replicated service, whose campaign runs the class without hosts. */
   readonly userClass?: UserClass;
+  /** @internal The compiled form of a description. */
+  readonly compiled?: CompiledSystem;
   /** @internal Only descriptions have scenarios. */
   readonly scenarios?: Scenarios;
   /** Loads the model for the explorer. */

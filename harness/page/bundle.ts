@@ -80,7 +80,7 @@ export async function bundleOf(path: string): Promise<Bundle> {
     stdin: {
       contents: `import system from ${JSON.stringify(entry)};
 import { start } from ${JSON.stringify(join(BROWSER, 'main.js'))};
-globalThis.${SCRIPT_RESULT} = start((system.default ?? system).description);`,
+globalThis.${SCRIPT_RESULT} = start((system.default ?? system).compiled);`,
       resolveDir: folder,
     },
     absWorkingDir: folder,

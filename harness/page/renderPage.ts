@@ -1,7 +1,8 @@
 /** # The HTML of a description's page */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AnyDescription } from '../models/description.ts';
+import type { CompiledSystem } from '../models/compile/compiledSystem.ts';
 import { html, type Markup, verbatim } from '../reports/report/markup.ts';
 import { contentSecurityPolicy, embedJson, ROOT } from '../reports/report/page.ts';
 import type { Bundle } from './bundle.ts';
@@ -31,7 +32,7 @@ interface Rendered {
   readonly links: Markup;
 }
 
-export function renderPage({ name, about }: AnyDescription, { script, modules }: Bundle): string {
+export function renderPage({ name, about }: CompiledSystem, { script, modules }: Bundle): string {
   const chapters = modules
     .map(({ path, text }) => ({ path, outline: new Outline(text) }))
     .map((module): Chapter => ({ ...module, sections: sectionsOf(module.outline) }))

@@ -1,7 +1,8 @@
 /** # Tests that a page's script behaves like the description does in Node */
+
 import { createContext, runInContext } from 'node:vm';
 import { UsageError } from '../../impl/support/usageError.ts';
-import type { AnyDescription } from '../models/description.ts';
+import type { CompiledSystem } from '../models/compile/compiledSystem.ts';
 import { SCRIPT_RESULT } from './bundle.ts';
 import { describedSystem } from './stepper/describedSystem.ts';
 import { sampleSteps } from './stepper/sampleSteps.ts';
@@ -16,14 +17,14 @@ const ADVICE =
 /** Throws a UsageError if the script fails without Node, or if a sample of its steps differs from the description's. */
 export async function testScript(
   script: string,
-  description: AnyDescription,
+  system: CompiledSystem,
   path: string,
 ): Promise<void> {
   const actual = await sampleOf(script).catch((error: unknown) => {
     const { message = error } = Object(error);
     throw new UsageError(`${path} does not run in a browser: ${message}\n${ADVICE}`);
   });
-  const expected = sampleSteps(describedSystem(description, []));
+  const expected = sampleSteps(describedSystem(system, []));
   const index = expected.findIndex((line, each) => line !== actual[each]);
   if (index < 0) return;
   throw new UsageError(

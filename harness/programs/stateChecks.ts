@@ -7,9 +7,9 @@ import { isInstance } from '../../spec/framework/realms.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import type { Violation } from '../../spec/framework/verdict.ts';
 import { observationClause } from '../campaign/counterexamples/sourceLocation.ts';
-import { callUserFunction } from '../models/checkedFunctions.ts';
-import { checkedTable } from '../models/pureFunctions.ts';
-import type { PurityCheck } from '../models/purityCheck.ts';
+import { callUserFunction } from '../models/compile/checkedFunctions.ts';
+import { checkedTable } from '../models/compile/pureFunctions.ts';
+import type { PurityCheck } from '../models/compile/purityCheck.ts';
 import type { AnyProgramsDescription } from './description.ts';
 import type { Observation, ProgramChecker } from './programChecker.ts';
 

@@ -1,4 +1,5 @@
 // @module-tag deep
+
 import { afterAll, describe, expect, test } from 'vitest';
 import { runBatch } from '../campaign/batch.ts';
 import ring from '../examples/inductiveRing.ts';
@@ -8,6 +9,7 @@ import hashTable from '../examples/provedHashTable.ts';
 import multiPaxos from '../examples/provedMultiPaxos.ts';
 import paxos from '../examples/provedPaxos.ts';
 import twoPhase from '../examples/twoPhase.ts';
+import { compile } from '../models/compile/compile.ts';
 import { campaignAt } from '../models/system.ts';
 import { proveSubject } from './proof/induction.ts';
 import { openSolver } from './smt/solver.ts';
@@ -29,7 +31,7 @@ for (const [system, hosts] of [
 ]) {
   const { name, description } = system;
   const proveWith = (wrong) =>
-    proveSubject(() => describedSubject(description, hosts, { wrong }), { solver });
+    proveSubject(() => describedSubject(compile(description), hosts, { wrong }), { solver });
 
   describe(name, SLOW, () => {
     test('is proved, and takes all of its actions', async () => {

@@ -1,7 +1,7 @@
 /** # The proof of a system: a built-in service for any number of hosts, or a description in its configurations */
 
 import { UsageError } from '../../impl/support/usageError.ts';
-import { LIVENESS_PARTS } from '../models/description.ts';
+import { livenessPartsOf } from '../models/compile/compiledSystem.ts';
 import type { System } from '../models/system.ts';
 import { formatGaps, type Gap, gapsJson, isNotGreen } from '../traces/gaps.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
@@ -71,16 +71,15 @@ export async function proofOf(
 }
 
 /** The properties that the description and the selection name, and that no proof of a description covers. */
-function gapsOf({ description }: Claim, { property }: ProofSelection): readonly Gap[] {
-  const { clients } = description;
+function gapsOf({ compiled }: Claim, { property }: ProofSelection): readonly Gap[] {
+  const { clients } = compiled;
   // Linearizability is a safety property, so `safety` does not waive it.
   const waiver = `pass --property ${clients ? 'invariants' : 'safety'} here`;
   const linearizability = {
     text: "the linearizability of the clients' history was not proved",
     remedy: `Check it with \`ironfleet campaign\`, and ${waiver}`,
   };
-  const parts = LIVENESS_PARTS.filter((part) => Object.keys(description[part] ?? {}).length > 0);
-  const liveness = parts.map((part) => ({
+  const liveness = livenessPartsOf(compiled).map((part) => ({
     text: `\`${part}\` was not proved`,
     remedy: `Check it with \`ironfleet explore\` or a campaign, and ${waiver}`,
   }));

@@ -32,7 +32,7 @@ const RETRY_MS = 200;
 
 type ReplyPredicate = (reply: Uint8Array, request: Uint8Array) => boolean;
 
-interface ServerClientOptions
+export interface ServerClientOptions
   extends Pick<ConnectionOptions, 'connectTimeout' | 'signal' | 'log' | 'key'> {
   /** Servers that would misread these messages reject the client. */
   readonly messages?: TableLayout | undefined;

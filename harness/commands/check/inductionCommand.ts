@@ -60,8 +60,7 @@ export async function inductionCommand(
   const { name, induction } = await loadSystem(nameOrPath, { hostsOnly: true });
   if (induction === undefined) {
     throw new UsageError(
-      `${name} has no \`packetInvariants\`, or has ghost state or \`pairInvariants\`, which \`induction\` does not support; `
-        + `use \`prove\`, or try all states of a few hosts: ${formatCommand('explore', nameOrPath)}`,
+      `\`induction\` needs lock, rsl, sht or a description from defineSystem; test ${name} with ${formatCommand('campaign', nameOrPath)}`,
     );
   }
   // Reading the signal starts hang detection, so a function that never returns is noticed from here on.

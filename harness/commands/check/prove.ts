@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { type Command, Option } from 'commander';
 import type { SettingDefinitions } from '../../campaign/generation/settings.ts';
+import { settingOptionsOf } from '../../models/compile/settings.ts';
 import { campaignAt, type System } from '../../models/system.ts';
 import { wholeNumber } from '../keyValueArguments.ts';
 import { VERBOSE_OPTION } from '../output/brief.ts';
@@ -39,18 +40,12 @@ The exit code is 0 for a proof; 1 for a counterexample, or for NOT GREEN: the pr
 is undecided, or leaves out \`eventually\` or the linearizability of \`clients\`; and 2
 for wrong usage. After PARTIAL, 0 means that those parts hold.`;
 
-/** The options that a system adds. Only the lock and systems from `defineSystem`, with a `description`, add any. */
+/** The options that a system adds. Only the lock and systems from `defineSystem` add any. */
 function settingsOf(system: System): SettingDefinitions {
-  const hasSettings = system.exploration && ('description' in system || system.name === 'lock');
-  if (!hasSettings) return {};
+  // A proof covers all behaviours, so the options that restrict a campaign do not apply.
+  if (system.compiled) return settingOptionsOf(system.compiled);
+  if (!system.exploration || system.name !== 'lock') return {};
   const { settings } = campaignAt(system, 'protocol');
-  if ('description' in system) {
-    // A proof covers all behaviours, so the options that restrict a campaign do not apply.
-    const own = Object(system.description).settings ?? {};
-    return Object.fromEntries(
-      Object.entries(settings).filter(([name]) => Object.hasOwn(own, name)),
-    );
-  }
   // The lock's proof plants no bug and covers all faults, so `--wrong` and `--faults` do not apply.
   const { wrong: _wrong, faults: _faults, ...modes } = settings;
   return { ...modes, ...(system.hasOriginal && COMPATIBLE_SETTING) };

@@ -3,7 +3,6 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, parse } from 'node:path';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import type { AnyDescription } from '../../models/description.ts';
 import { isModule } from '../../models/system.ts';
 import { bundleOf } from '../../page/bundle.ts';
 import { GENERATOR, renderPage } from '../../page/renderPage.ts';
@@ -21,15 +20,14 @@ export async function pageCommand(path: string, options: PageOptions): Promise<v
       `${path} is not a module; give the file of a description, such as ./ring.ts`,
     );
   writing(out, () => requireReplaceable(out));
-  const system = await loadSystem(path);
-  if (system.scenarios === undefined)
+  const { compiled } = await loadSystem(path);
+  if (compiled === undefined)
     throw new UsageError(
       `${path} has no page, because its default export is not from defineSystem`,
     );
-  const description: AnyDescription = Object(system).description;
   const bundle = await bundleOf(path);
-  await testScript(bundle.script, description, path);
-  const page = renderPage(description, bundle);
+  await testScript(bundle.script, compiled, path);
+  const page = renderPage(compiled, bundle);
   writing(out, () => {
     makeFolder(dirname(out));
     writeFileSync(out, page);

@@ -34,7 +34,7 @@ export function register(program: Command): void {
   };
   addKeyValueArguments(command, positionals, async ([path = '', ...args]) => {
     const { loadSystem } = await import('../../registry/load.ts');
-    const { runClients } = await import('../../models/clientsProgram.ts');
+    const { runClients } = await import('../../models/serve/clientsProgram.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     const { UsageError } = await import('../../../impl/support/usageError.ts');
     const { name, serving, clients = serving?.clients, traces = {} } = await loadSystem(path);

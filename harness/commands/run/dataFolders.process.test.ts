@@ -20,7 +20,7 @@ import { CLI, freePorts, killServers, ServerProcess } from '../../dev/testing/se
 import { type ServiceType, TestService } from '../../dev/testing/servers/testService.ts';
 import { until } from '../../dev/testing/servers/transports.ts';
 import { testFolder } from '../../dev/testing/testFolder.ts';
-import { runServer } from '../../models/server.ts';
+import { runServer } from '../../models/serve/server.ts';
 
 const directory = testFolder();
 let services = 0;

@@ -41,8 +41,8 @@ export function register(program: Command): void {
   };
   addKeyValueArguments(command, positionals, async ([path = '', ...args]) => {
     const { loadSystem } = await import('../../registry/load.ts');
-    const { EndlessWatch } = await import('../../models/endlessWatch.ts');
-    const { runServer } = await import('../../models/server.ts');
+    const { EndlessWatch } = await import('../../models/serve/endlessWatch.ts');
+    const { runServer } = await import('../../models/serve/server.ts');
     const { serveInProcess } = await import('../../../impl/server/serverProcess.ts');
     const { UsageError } = await import('../../../impl/support/usageError.ts');
     const { name, serving } = await loadSystem(path);

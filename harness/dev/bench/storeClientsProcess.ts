@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreClient } from '../../../impl/store/client/storeClient.ts';
 import { ChangesForgottenError, type WatchOptions } from '../../../impl/store/client/storeWatch.ts';
 import viewstamped from '../../examples/viewstamped.ts';
-import { SystemClient } from '../../models/systemClient.ts';
+import { SystemClient } from '../../models/serve/systemClient.ts';
 import type { BenchClient, ClientTarget } from './benchClient.ts';
 import { connectToEtcd } from './etcdClient.ts';
 import { summarise } from './stats.ts';

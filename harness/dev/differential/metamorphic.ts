@@ -12,8 +12,8 @@
 import { runBatch } from '../../campaign/batch.ts';
 import type { ExploredInstance } from '../../explorer/exploration.ts';
 import { exploreInstance } from '../../explorer/exploreInstance.ts';
+import { LIVENESS_PARTS } from '../../models/compile/compiledSystem.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
-import { LIVENESS_PARTS } from '../../models/description.ts';
 import { campaignAt } from '../../models/system.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
 import { Random } from '../../simulator/random.ts';

@@ -10,6 +10,7 @@
  *
  * A folder whose name ends in a version has the data, the traces or the corpus of that release.
  */
+
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
@@ -31,9 +32,9 @@ import type { Surroundings } from '../../../impl/server/serve.ts';
 import type { ServerArguments } from '../../../impl/server/serverArguments.ts';
 import type { ShtHost } from '../../../impl/sht/host.ts';
 import { StoreService } from '../../../impl/store/machine/store.ts';
-import type { AnyDescription } from '../../models/description.ts';
-import { runServer } from '../../models/server.ts';
-import { recoverHost } from '../../models/stores.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import { runServer } from '../../models/serve/server.ts';
+import { recoverHost } from '../../models/serve/stores.ts';
 import { storedLockHost } from '../../services/lock/stores.ts';
 import { storedReplica } from '../../services/rsl/stores.ts';
 import { storedTableHost } from '../../services/sht/stores.ts';
@@ -167,7 +168,7 @@ export const STORED_SERVICES = {
         throw new Error('the election system has no implementation');
       return runServer(election.serving, [serviceFile, privateKeyFile, ...options], environment);
     },
-    recover: (store) => recoverHost(election.description as AnyDescription, store),
+    recover: (store) => recoverHost(election.compiled as CompiledSystem, store),
     durableState: ({ state: { votes: _, ...durable } }) => toJson(durable),
   }),
 };

@@ -3,12 +3,13 @@
  *
  * Names are checked before the first step.
  */
+
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
 import type { AnySnapshot } from '../../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { callUserFunction } from '../checkedFunctions.ts';
-import type { AnyDescription } from '../description.ts';
+import { callUserFunction } from '../compile/checkedFunctions.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
 import { BlockedError } from './follower.ts';
 import type { FieldPattern } from './lineReader.ts';
 import { hasFields } from './literals.ts';
@@ -31,13 +32,13 @@ export interface Observed {
 const stateOf = ({ hosts }: AnySnapshot, host: string) =>
   hosts.find(({ name }) => name === host)?.state ?? {};
 
-export function holds(system: AnyDescription, condition: Condition, observed: Observed): boolean {
+export function holds(system: CompiledSystem, condition: Condition, observed: Observed): boolean {
   const { snapshot, packets } = observed;
   const isTrue = (): boolean => {
     if ('host' in condition) return hasFields(stateOf(snapshot, condition.host), condition.fields);
     if ('sent' in condition)
       return packets.some((packet) => matches(packetStep('sends', packet), condition.sent));
-    const isMet = system.sometimes?.[condition.goal];
+    const isMet = system.sometimes[condition.goal];
     return callUserFunction(condition.goal, () => isMet?.(snapshot as never) === true);
   };
   return isTrue() !== condition.isNegated;
@@ -45,7 +46,7 @@ export function holds(system: AnyDescription, condition: Condition, observed: Ob
 
 /** Throws a BlockedError that shows what the first false condition refers to. */
 export function requireAll(
-  system: AnyDescription,
+  system: CompiledSystem,
   conditions: readonly Condition[],
   observed: Observed,
 ): void {
@@ -71,7 +72,7 @@ export function requireKnown(kind: string, name: string, known: readonly string[
 
 /** Throws a UsageError if a command has a name that the description does not. */
 export function requireKnownNames(
-  { messages, actions, timers, sometimes = {} }: AnyDescription,
+  { messages, actions, timers, sometimes }: CompiledSystem,
   command: Command,
   snapshot: AnySnapshot,
   clients: readonly string[],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../simulator/random.ts';
+import { forgedMessage } from '../compile/forgedMessage.ts';
 import { defineMessages, defineSystem } from '../defineSystem.ts';
-import { forgedMessage } from '../forgedMessage.ts';
 import { formatStep, packetStep } from './syntax.ts';
 
 const messages = defineMessages({

@@ -23,8 +23,8 @@ import type { Field } from '../../../spec/framework/support/messages.ts';
 import type { TakenStep } from '../../explorer/described/leadIn.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { Simulation } from '../../simulator/simulation.ts';
-import type { AnyDescription } from '../description.ts';
-import { configurationOf, hostNames, programOf } from '../roles.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import { configurationOf, hostNames, programOf } from '../compile/roles.ts';
 import { requireKnown } from './conditions.ts';
 import { MAX_SKIPPED_IDS, requestsWith } from './follower.ts';
 import type { FieldPattern, Literal } from './lineReader.ts';
@@ -34,7 +34,7 @@ import type { ScenarioLine, StepPattern } from './syntax.ts';
 
 /** A scenario that has passed. `file` is the description's module. */
 interface PassedRun {
-  readonly system: AnyDescription;
+  readonly system: CompiledSystem;
   readonly file: string;
   readonly config: ScenarioConfig;
   readonly taken: readonly TakenStep[];
@@ -83,13 +83,13 @@ class DenialChecker {
 
   checkStep(step: StepPattern): void {
     const { who, verb, name, chose } = step;
-    const { actions, timers, on = {}, collects = [], durable } = this.#programOf(who);
+    const { actions, timers, on, collects, durable } = this.#programOf(who);
     if (verb === 'restarts' && !durable)
       throw new UsageError(`${who} has no \`durable\`, so it never restarts`);
     if (verb === 'takes')
       requireKnown(`action of ${who}`, name, Object.keys({ ...actions, ...timers }));
     if (verb === 'receives')
-      requireKnown(`handler of ${who} for`, name, [...Object.keys(on), ...collects.map(String)]);
+      requireKnown(`handler of ${who} for`, name, [...Object.keys(on), ...collects]);
     if (verb === 'receives' || verb === 'sends') this.checkMessage(step);
     for (const [index, literal] of chose.entries()) {
       const steps = this.#stepsLike(who).filter(

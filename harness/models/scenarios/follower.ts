@@ -21,9 +21,8 @@ import { earliestWait } from '../../explorer/simulatedPath.ts';
 import { ClockConstraints } from '../../simulator/faults/clocks.ts';
 import type { SimWorld } from '../../simulator/world.ts';
 import type { ActionChoice, SimPacket } from '../../simulator/worldEvent.ts';
-import type { AnyDescription } from '../description.ts';
-import type { ClientsProgress } from '../retryingClient.ts';
-import { wireFormatOf } from '../wireFormat.ts';
+import type { ClientsProgress } from '../compile/clients.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
 import {
   formatStep,
   hasChoices,
@@ -54,7 +53,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   /** The steps so far, for the explorer. */
   readonly taken: TakenStep[] = [];
   readonly #world: SimWorld<Payload, P>;
-  readonly #system: AnyDescription;
+  readonly #system: CompiledSystem;
   /** The `id` of each client's latest request. */
   readonly #ids: Map<string, number>;
   readonly #sent: P[] = [];
@@ -63,7 +62,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   readonly #offsets: number[];
   readonly #constraints: readonly (ClockConstraints | undefined)[];
 
-  constructor(world: SimWorld<Payload, P>, system: AnyDescription, clients: readonly string[]) {
+  constructor(world: SimWorld<Payload, P>, system: CompiledSystem, clients: readonly string[]) {
     this.#world = world;
     this.#system = system;
     this.#ids = new Map(clients.map((name) => [name, 0]));
@@ -307,7 +306,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #send(packet: Packet<unknown>): void {
     const { src, dst, msg } = packet;
     const world = this.#world;
-    const payload = world.level === 'impl' ? wireFormatOf(this.#system).encode(msg as never) : msg;
+    const payload = world.level === 'impl' ? this.#system.codec.encode(msg as never) : msg;
     this.#sent.push(world.send(src, dst, payload as Payload));
     this.#record({ host: -1, action: '', packet: undefined, sends: [packet] });
   }
@@ -354,7 +353,7 @@ const blocked = (text: string, steps: readonly ScenarioStep[]): BlockedError =>
   new BlockedError([text, ...firstItems(steps.map(formatStep), MAX_LISTED_STEPS)].join('\n    '));
 
 /** The requests that a client can make with this `id`. */
-export const requestsWith = ({ clients }: AnyDescription, id: number): readonly unknown[] =>
+export const requestsWith = ({ clients }: CompiledSystem, id: number): readonly unknown[] =>
   forEveryChoice(
     (choose) => clients?.request({ id, choose }),
     () => {

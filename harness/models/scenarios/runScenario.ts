@@ -23,11 +23,11 @@ import type { Level } from '../../simulator/simulatedLevel.ts';
 import { Simulation } from '../../simulator/simulation.ts';
 import type { SimWorld } from '../../simulator/world.ts';
 import type { SimPacket } from '../../simulator/worldEvent.ts';
-import type { AnyDescription } from '../description.ts';
-import type { InitialChoices } from '../initialStates.ts';
-import { SystemInstance } from '../instance.ts';
-import type { ClientsProgress } from '../retryingClient.ts';
-import { hostNames } from '../roles.ts';
+import type { ClientsProgress } from '../compile/clients.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import type { InitialChoices } from '../compile/initialStates.ts';
+import { smallSystemOf } from '../explore/smallSystem.ts';
+import { SystemInstance } from '../simulate/instance.ts';
 import { holds, requireAll, requireKnownNames } from './conditions.ts';
 import { BlockedError, ScenarioFollower } from './follower.ts';
 import { type Command, type Condition, hostStep, patternOf, type Scenario } from './syntax.ts';
@@ -58,15 +58,14 @@ const REACHED = { failed: 'the waypoint is not reached' };
 class ExploredViolation extends BlockedError {}
 
 export const instanceOf = (
-  system: AnyDescription,
+  system: CompiledSystem,
   { hosts, settings, initial = {} }: ScenarioConfig,
   progress?: ClientsProgress,
-): SystemInstance =>
-  new SystemInstance(system, hostNames(system, hosts), settings, { initial, progress });
+): SystemInstance => new SystemInstance(system, hosts, settings, { initial, progress });
 
 /** Throws a UsageError if the scenario has an unknown name. */
 export function runScenario(
-  system: AnyDescription,
+  system: CompiledSystem,
   { lines }: Pick<Scenario, 'lines'>,
   config: ScenarioConfig,
   level: Level,
@@ -117,13 +116,13 @@ export function runScenario(
 class Interpreter<Payload, P extends SimPacket<Payload>> {
   readonly #world: SimWorld<Payload, P>;
   readonly #follower: ScenarioFollower<Payload, P>;
-  readonly #system: AnyDescription;
+  readonly #system: CompiledSystem;
   readonly #config: ScenarioConfig;
 
   constructor(
     world: SimWorld<Payload, P>,
     follower: ScenarioFollower<Payload, P>,
-    system: AnyDescription,
+    system: CompiledSystem,
     config: ScenarioConfig,
   ) {
     this.#world = world;
@@ -192,7 +191,7 @@ class Interpreter<Payload, P extends SimPacket<Payload>> {
   /** Takes a shortest path to a state in which the conditions hold, or to a violation if that is nearer. */
   #reach(conditions: readonly Condition[]): void {
     const follower = this.#follower;
-    const small = instanceOf(this.#system, this.#config, follower.clients).smallSystem();
+    const small = smallSystemOf(instanceOf(this.#system, this.#config, follower.clients));
     const { constraint: _, ...options } = small;
     const model = new DescribedModel(small.refinement, {
       ...options,

@@ -7,7 +7,7 @@ import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import { replaySchedule, type Schedule } from '../../campaign/behaviour/schedule.ts';
 import type { HealPlan } from '../../simulator/faults/plan.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
-import type { AnyDescription } from '../description.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
 import { decodePacket } from './follower.ts';
 import { showAll } from './literals.ts';
 import { instanceOf, runScenario, type ScenarioConfig } from './runScenario.ts';
@@ -32,7 +32,7 @@ export interface SavedBehaviour {
  * Returns the text of a scenario that ends as the schedule does. It has clock readings only if it needs them. Throws a
  * UsageError if no scenario repeats the behaviour.
  */
-export function scenarioText(system: AnyDescription, saved: SavedBehaviour): string {
+export function scenarioText(system: CompiledSystem, saved: SavedBehaviour): string {
   const config = saved.config as ScenarioConfig;
   let reason = '';
   for (const hasClocks of [false, true]) {
@@ -52,7 +52,7 @@ export function scenarioText(system: AnyDescription, saved: SavedBehaviour): str
   throw new UsageError(`no scenario repeats this behaviour, so keep its failure file. ${reason}`);
 }
 
-function headerOf(system: AnyDescription, { config, level, module }: SavedBehaviour): string[] {
+function headerOf(system: CompiledSystem, { config, level, module }: SavedBehaviour): string[] {
   const { hosts, settings, initial = {} } = config as ScenarioConfig;
   const choices = Object.entries(initial).map(
     ([host, values]) => `${formatName(host)}(${values.map(showAll).join(', ')})`,
@@ -67,7 +67,7 @@ function headerOf(system: AnyDescription, { config, level, module }: SavedBehavi
 }
 
 function stepsOf(
-  system: AnyDescription,
+  system: CompiledSystem,
   { config, level, schedule }: SavedBehaviour,
   hasClocks: boolean,
 ): { readonly steps: readonly string[]; readonly violation: BehaviourOutcome['violation'] } {

@@ -5,6 +5,7 @@
  * like a setting, so it reaches every thread. A campaign's configuration then holds the scenario's events, so that a
  * failure file does not need the scenario.
  */
+
 import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { readTextFile } from '../../../impl/support/userFile.ts';
@@ -22,11 +23,11 @@ import { startingAfter } from '../../explorer/described/leadIn.ts';
 import { displayNamesIn, displayViolation, withDisplayNames } from '../../record/displayNames.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
-import { type AnyDescription, settingValuesOf } from '../description.ts';
-import { formatFailureModel } from '../failureModel.ts';
-import { InitialStates } from '../initialStates.ts';
-import { configurationOf, fixedHostCount, hostNames, sizesOf } from '../roles.ts';
-import { MAX_HOSTS } from '../validateDescription.ts';
+import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import { formatFailureModel } from '../compile/failureModel.ts';
+import { InitialStates } from '../compile/initialStates.ts';
+import { configurationOf, fixedHostCount } from '../compile/roles.ts';
+import { MAX_HOSTS } from '../validate/numbers.ts';
 import { requireKnown } from './conditions.ts';
 import { requireRefutable } from './denials.ts';
 import { indexIn } from './literals.ts';
@@ -62,20 +63,20 @@ export interface ScenarioResult extends ScenarioRun {
 }
 
 export class Scenarios {
-  readonly #system: AnyDescription;
+  readonly #system: CompiledSystem;
   readonly #file: string;
   /** The runs that behaviours start with, by scenario, configuration and level. */
   readonly #starts = new Map<string, ScenarioRun>();
 
   /** `file` is the module that has the description. */
-  constructor(system: AnyDescription, file: string) {
+  constructor(system: CompiledSystem, file: string) {
     this.#system = system;
     this.#file = file;
   }
 
   /** False if the description has a setting of its own with the option's name. */
   get hasOption(): boolean {
-    return !('from' in settingValuesOf(this.#system));
+    return !('from' in this.#system.settings);
   }
 
   /** Runs a scenario as a test. Throws a UsageError if it is invalid. */
@@ -86,7 +87,7 @@ export class Scenarios {
     const scenario = readScenario(source);
     const { implementation, name } = this.#system;
     for (const setting of Object.keys(options.settings ?? {}))
-      requireKnown('setting', setting, Object.keys(settingValuesOf(this.#system)));
+      requireKnown('setting', setting, Object.keys(this.#system.settings));
     const config = this.#configOf(scenario, options);
     const level = options.level ?? scenario.level ?? (implementation ? 'impl' : 'protocol');
     if (level !== 'protocol' && !(level === 'impl' && implementation))
@@ -229,11 +230,11 @@ export class Scenarios {
     const fail = (problem: string): never => {
       throw new UsageError(`${scenario.name}: ${problem}`);
     };
-    const { hosts = fixedHosts ?? sizesOf(system)[0], settings: named = [] } = scenario;
+    const { hosts = fixedHosts ?? system.sizes[0], settings: named = [] } = scenario;
     if ((fixedHosts ?? hosts) !== hosts) fail(`it has ${hosts} hosts, not ${fixedHosts}`);
     if (hosts <= fixedHostCount(system) || hosts > MAX_HOSTS)
       fail(`${system.name} cannot have ${hosts} hosts`);
-    const values = settingValuesOf(system);
+    const values = system.settings;
     const unknown = named.find(({ name }) => !Object.hasOwn(values, name));
     if (unknown !== undefined) fail(`${system.name} has no setting "${unknown.name}"`);
     const entries = Object.entries(values).map(([name, all]: [string, readonly SettingValue[]]) => {
@@ -243,10 +244,7 @@ export class Scenarios {
       return [name, value ?? fail(`${name} must be one of ${all.join(', ')}`)];
     });
     const settings = Object.fromEntries(entries);
-    const states = new InitialStates(
-      system,
-      configurationOf(system, hostNames(system, hosts), settings),
-    );
+    const states = new InitialStates(system, configurationOf(system, hosts, settings));
     const initial =
       states.matching(scenario.initial ?? {}, indexIn)
       ?? fail('`initial:` must list the choices of an initial state');

@@ -1,6 +1,11 @@
 /** # Browser shim for `ironfleet/harness`: only descriptions, no campaigns or commands */
+import { compile } from '../../models/compile/compile.ts';
+
 export { decode, encode } from '../../../impl/framework/messageBytes.ts';
 
-export const defineSystem = <Description>(description: Description) => ({ description });
+export const defineSystem = (description: Parameters<typeof compile>[0]) => ({
+  description,
+  compiled: compile(description),
+});
 
 export const defineMessages = <Messages>(messages: Messages): Messages => messages;

@@ -4,14 +4,14 @@ import lease from '../../examples/lease.ts';
 import raft from '../../examples/raft.ts';
 import { DescribedModel } from '../../explorer/described/describedModel.ts';
 import { explore } from '../../explorer/engine/breadthFirst.ts';
+import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
-import { DescribedProtocol } from '../../models/describedProtocol.ts';
-import { validateDescription } from '../../models/validateDescription.ts';
+import { smallSystemOf } from '../../models/explore/smallSystem.ts';
 import { describedSystem } from './describedSystem.ts';
 import { Stepper } from './stepper.ts';
 
-const stepperOf = ({ description }, rule?: string, settings = {}) =>
-  new Stepper(describedSystem(description, []), rule, settings);
+const stepperOf = ({ compiled }, rule?: string, settings = {}) =>
+  new Stepper(describedSystem(compiled, []), rule, settings);
 
 function take(stepper: Stepper, who: string, label: string): void {
   const choice = stepper
@@ -43,9 +43,8 @@ const sequence = (network: 'in order' | 'reliable') =>
 
 test.each([raft, lease, chain])("the stepper of $name reaches the explorer's states", (system) => {
   const { model } = stepperOf(system).instance;
-  const description = validateDescription(system.description);
   const { hosts } = model.hosts.protocol;
-  const small = new DescribedProtocol(description, hosts, { wrong: 'none' }).smallSystem();
+  const small = smallSystemOf(new DescribedProtocol(system.compiled, hosts, { wrong: 'none' }));
   const explored = new DescribedModel(small.refinement, { ...small, keepsOrder: true });
   const count = (each) => explore(each, { maxDepth: 4 }).distinctStates;
   expect(count({ ...model, isSame: () => true })).toBe(count(explored));

@@ -1,4 +1,5 @@
 /** # A description in the interactive stepper */
+
 import { nextTick, TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import type { HandlerHostState } from '../../../protocol/framework/described/handlerRunner.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
@@ -14,10 +15,10 @@ import {
 import type { DescribedMove } from '../../explorer/described/describedMoves.ts';
 import type { ViewedStep } from '../../explorer/engine/hostsView.ts';
 import { CLIENT_SENDS } from '../../explorer/hosts/hostSteps.ts';
-import { DescribedProtocol } from '../../models/describedProtocol.ts';
-import { type AnyDescription, settingValuesOf } from '../../models/description.ts';
-import { hostNames, sizesOf } from '../../models/roles.ts';
-import { validateDescription } from '../../models/validateDescription.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
+import { hostNames } from '../../models/compile/roles.ts';
+import { type DescribedSmallSystem, smallSystemOf } from '../../models/explore/smallSystem.ts';
 import { displayNames } from '../../record/displayNames.ts';
 import type { HostLine, SteppableModel, SteppedInstance, SteppedSystem } from './steppedSystem.ts';
 
@@ -28,21 +29,18 @@ const MAX_VALUE_LENGTH = 400;
 
 /** `names` replaces the default host names. */
 export function describedSystem(
-  original: AnyDescription,
+  system: CompiledSystem,
   sources: readonly Source[],
   names?: readonly string[],
 ): SteppedSystem {
-  const description = validateDescription(original);
-  const table = settingValuesOf(description);
-  const { wrong = [], ...others } = table;
-  const explanations = description.settings?.['wrong'];
-  const selectable = Object.entries({ [HOST_COUNT]: sizesOf(description), ...others });
+  const { wrong = [], ...others } = system.settings;
+  const selectable = Object.entries({ [HOST_COUNT]: system.sizes, ...others });
   return {
-    name: description.name,
+    name: system.name,
     mutations: wrong
       .slice(1)
       .map(String)
-      .map((name) => [name, Array.isArray(explanations) ? name : explanations[name]]),
+      .map((name) => [name, system.explanations['wrong']?.[name] ?? name]),
     settings: Object.fromEntries(
       selectable
         .filter(([, values]) => values.length > 1)
@@ -50,28 +48,26 @@ export function describedSystem(
     ),
     instance(rule, selected) {
       const texts: typeof selected = { ...selected, wrong: rule };
-      const settings = Object.entries(table).map(([name, values]) => [
+      const settings = Object.entries(system.settings).map(([name, values]) => [
         name,
         values.find((value) => String(value) === texts[name]) ?? values[0],
       ]);
-      const count = Number(selected[HOST_COUNT] ?? sizesOf(description)[0]);
-      const hosts = names ?? hostNames(description, count);
-      return instanceOf(description, hosts, Object.fromEntries(settings));
+      const count = Number(selected[HOST_COUNT] ?? system.sizes[0]);
+      const hosts = names ?? hostNames(system, count);
+      return instanceOf(system, hosts, Object.fromEntries(settings));
     },
     specificationLabel: '',
     sources,
   };
 }
 
-type SmallSystem = ReturnType<DescribedProtocol['smallSystem']>;
-
 function instanceOf(
-  description: AnyDescription,
+  system: CompiledSystem,
   hosts: readonly string[],
   settings: Readonly<Record<string, SettingValue>>,
 ): SteppedInstance<DescribedState, DescribedMove> {
-  const protocol = new DescribedProtocol(description, hosts, settings);
-  const small = protocol.smallSystem(false, { ignores: true });
+  const protocol = new DescribedProtocol(system, hosts, settings);
+  const small = smallSystemOf(protocol, false, { ignores: true });
   // The reader delivers each packet, also one that its host only collects.
   const options = { ...small, collects: [], checksOrder: false, keepsOrder: true };
   const model = new DescribedModel(small.refinement, options);
@@ -83,7 +79,7 @@ function instanceOf(
     small.hasTicks && nextTick(model.wholeOf(state).states).isUrgent;
   return {
     model: withRetries(model, small, isWithinTick),
-    clients: protocol.clients.slice(0, -1),
+    clients: protocol.firstClients,
     initialNames: small.initials.map(({ chosen }) =>
       Object.entries(chosen)
         .map(([host, values]) => `${host}: ${values.join(', ')}`)
@@ -95,14 +91,14 @@ function instanceOf(
     lostBy: ({ action, packet }) => (action === LOSES ? packet?.value : undefined),
     isWithinTick,
     formatHost: (host) => formatHost(host as HandlerHostState, small),
-    formatAction: (step) => formatAction(step, description, model),
+    formatAction: (step) => formatAction(step, system, model),
   };
 }
 
 /** The explorer's network keeps a request for ever. Here the reader may lose it, so a client may send it again. */
 function withRetries(
   model: DescribedModel,
-  { clients, showSpec = show }: SmallSystem,
+  { clients, showSpec = show }: DescribedSmallSystem,
   isWithinTick: (state: DescribedState) => boolean,
 ): SteppableModel<DescribedState, DescribedMove> {
   return {
@@ -126,7 +122,10 @@ function withRetries(
   };
 }
 
-function formatHost(host: HandlerHostState, { simulated }: SmallSystem): readonly HostLine[] {
+function formatHost(
+  host: HandlerHostState,
+  { simulated }: DescribedSmallSystem,
+): readonly HostLine[] {
   const { state, timers, collected } = host;
   const clock = simulated?.timesOf?.(host).clock;
   const timerTexts = Object.entries(timers).map(([name, { at, runs }]) =>
@@ -147,7 +146,7 @@ function formatHost(host: HandlerHostState, { simulated }: SmallSystem): readonl
 
 function formatAction(
   { action, choice, chose = [], sends: [sent] }: ViewedStep,
-  { timers = {} }: AnyDescription,
+  { timers }: CompiledSystem,
   { hosts }: DescribedModel,
 ): string {
   if (action === TICK)

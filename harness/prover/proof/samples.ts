@@ -1,7 +1,7 @@
 /** # Random behaviours, and the types that their states and packets have */
 
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
-import { forgedMessage } from '../../models/forgedMessage.ts';
+import { forgedMessage } from '../../models/compile/forgedMessage.ts';
 import { Random } from '../../simulator/random.ts';
 import { FOREIGN_STRING } from '../smt/script.ts';
 import { and, type Bool } from '../smt/terms.ts';

@@ -1,7 +1,7 @@
 /** # Counterexamples to induction, for a description with further clauses as invariants */
 
 import { type AnySnapshot, snapshotOf } from '../../../refinement/framework/viewRefinement.ts';
-import type { AnyConfiguration } from '../../models/roles.ts';
+import type { AnyConfiguration } from '../../models/compile/roles.ts';
 import { type Goal, type Hypothesis, necessary, type Obligation } from '../proof/obligations.ts';
 import { negationOf, type Queries } from '../proof/queries.ts';
 import { and, type Bool, cached, implies, or } from '../smt/terms.ts';

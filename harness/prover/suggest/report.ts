@@ -24,7 +24,7 @@ export async function proveOrSuggest(
   }
   const solver = await openProofSolver(options);
   try {
-    const suggestion = await suggest(claim.description, claim.configurations, {
+    const suggestion = await suggest(claim.compiled, claim.configurations, {
       solver,
       effort: options.effort,
       onProgress: (note) => onProgress?.(undefined, `suggesting invariants: ${note}`),

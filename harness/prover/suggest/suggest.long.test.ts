@@ -1,10 +1,12 @@
 // @module-tag deep
+
 import { afterAll, expect, test } from 'vitest';
 import inductiveRing from '../../examples/inductiveRing.ts';
 import ring from '../../examples/ring.ts';
 import twoPhase from '../../examples/twoPhase.ts';
+import { compile as compileSystem } from '../../models/compile/compile.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
-import type { AnyDescription } from '../../models/description.ts';
+import type { AnyDescription } from '../../models/describe/description.ts';
 import { openSolver } from '../smt/solver.ts';
 import { compile } from './source.ts';
 import { suggest } from './suggest.ts';
@@ -13,7 +15,10 @@ const solver = await openSolver();
 afterAll(() => solver.close());
 
 const suggestFor = (description: object, hosts: number, effort = 1) =>
-  suggest(description as AnyDescription, [{ hosts, settings: {} }], { solver, effort });
+  suggest(compileSystem(description as AnyDescription), [{ hosts, settings: {} }], {
+    solver,
+    effort,
+  });
 const failure = (text: string) => ({
   message: expect.stringContaining(text),
   hint: expect.any(String),

@@ -1,7 +1,7 @@
 /**
  * # Suggested invariants
  *
- * Nothing in this folder is trusted. Its result is source text, which is compiled, added to the description, and proved
+ * Nothing in this folder is trusted. Its result is source text, which is compiled, added to the system, and proved
  * like invariants that were written by hand.
  */
 
@@ -9,9 +9,8 @@ import { setImmediate } from 'node:timers/promises';
 import { plural } from '../../../impl/support/counts.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
 import { keyOfState, newPackets } from '../../induction/systemState.ts';
-import type { AnyDescription } from '../../models/description.ts';
-import { configurationOf, sizesOf } from '../../models/roles.ts';
-import { validateDescription } from '../../models/validateDescription.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import { configurationOf } from '../../models/compile/roles.ts';
 import { Random } from '../../simulator/random.ts';
 import { establishTypes, proveSubject, withTerms } from '../proof/induction.ts';
 import type { Undecided } from '../proof/outcome.ts';
@@ -56,14 +55,14 @@ const QUERY_EFFORT = 0.25;
 const MAX_CONFIGURATIONS = 16;
 const BY_HAND = 'Write an invariant that excludes the counterexample, then try --suggest again.';
 
-function sampled(description: AnyDescription, { hosts, settings }: Selected, behaviours?: number) {
-  const subject = describedSubject(description, hosts, settings);
-  const configuration = configurationOf(validateDescription(description), subject.hosts, settings);
+function sampled(system: CompiledSystem, { hosts, settings }: Selected, behaviours?: number) {
+  const subject = describedSubject(system, hosts, settings);
+  const configuration = configurationOf(system, subject.hosts, settings);
   return { subject, configuration, samples: sampleSteps(subject, behaviours) };
 }
 type Sampled = ReturnType<typeof sampled>;
 
-function topologyOf(system: AnyDescription, runs: readonly Sampled[]): Topology {
+function topologyOf(system: CompiledSystem, runs: readonly Sampled[]): Topology {
   const routes = new Map<string, { from: number; to: number; size: number }[]>();
   for (const {
     configuration: { hosts, roles },
@@ -169,17 +168,16 @@ function explain(
 }
 
 async function findSource(
-  description: AnyDescription,
+  system: CompiledSystem,
   selected: readonly Selected[],
   { solver, effort = 1, onProgress }: SuggestOptions,
 ): Promise<Suggestion> {
-  const system = validateDescription(description);
   const deadline = performance.now() + Math.max(1, effort) * MAX_SEARCH_MS;
   const queries = new Queries(solver, effort);
   const runs = [];
   for (const each of selected) {
     onProgress?.(`sampling behaviours of ${plural(each.hosts, 'host')}`);
-    const run = sampled(description, each, BEHAVIOURS);
+    const run = sampled(system, each, BEHAVIOURS);
     const hypothesis =
       violationIn(run) ?? (await establishTypes(run.subject, run.samples, queries));
     if ('message' in hypothesis) return hypothesis;
@@ -187,10 +185,10 @@ async function findSource(
   }
   // A larger system refutes clauses that hold only because there are few hosts.
   const last = selected.at(-1) as Selected;
-  const larger = sizesOf(system)
+  const larger = system.sizes
     .filter((size) => size > last.hosts && size <= 2 * last.hosts)
     .slice(0, 1)
-    .map((hosts) => sampled(description, { ...last, hosts }));
+    .map((hosts) => sampled(system, { ...last, hosts }));
   const all = [...runs, ...larger.filter((run) => violationIn(run) === undefined)];
   const templates = templatesOf(system, runs, topologyOf(system, all));
   const pool = new Pool(templates);
@@ -228,18 +226,18 @@ async function findSource(
 }
 
 /** The description's own entries come last, so none can be replaced. */
-function withSource(description: AnyDescription, source: string): AnyDescription {
-  const added = compile<AnyDescription>(`{${source}}`);
+function withSource(system: CompiledSystem, source: string): CompiledSystem {
+  const added = compile<CompiledSystem>(`{${source}}`);
   const tables = TABLES.filter((name) => added[name]).map((name) => [
     name,
-    { ...added[name], ...description[name] },
+    { ...added[name], ...system[name] },
   ]);
-  return { ...description, ...Object.fromEntries(tables) };
+  return { ...system, ...Object.fromEntries(tables) };
 }
 
 /** Looks for invariants with which all `selected` configurations can be proved. Those with few hosts come first. */
 export async function suggest(
-  description: AnyDescription,
+  system: CompiledSystem,
   selected: readonly Selected[],
   options: SuggestOptions,
 ): Promise<Suggestion> {
@@ -248,9 +246,9 @@ export async function suggest(
       message: `The search covers at most ${MAX_CONFIGURATIONS} configurations.`,
       hint: 'Fix --hosts or some settings.',
     };
-  const found = await withTerms(() => findSource(description, selected, options));
+  const found = await withTerms(() => findSource(system, selected, options));
   if (!('source' in found)) return { message: found.message, hint: found.hint };
-  const extended = withSource(description, found.source);
+  const extended = withSource(system, found.source);
   for (const { hosts, settings } of selected) {
     const outcome = await proveSubject(() => describedSubject(extended, hosts, settings), {
       ...options,

@@ -1,8 +1,8 @@
 /** # Templates: what an invariant may be about, such as any two hosts, or a packet with its sender and receiver */
 
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
-import type { AnyDescription } from '../../models/description.ts';
-import type { AnyConfiguration } from '../../models/roles.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import type { AnyConfiguration } from '../../models/compile/roles.ts';
 import type { SystemTypes } from '../proof/samples.ts';
 import { constant, type Type } from '../symbolic/types.ts';
 import {
@@ -68,7 +68,7 @@ export interface Topology {
 }
 
 function groupsOf(
-  { counts }: AnyDescription,
+  { counts }: CompiledSystem,
   typed: readonly TypedConfiguration[],
 ): readonly Group[] {
   return Object.keys(counts ?? { host: 0 }).map((role) => {
@@ -206,7 +206,7 @@ const membersOf = (grammar: Grammar, roots: readonly Operand[]): readonly Variab
     });
 
 /** The types of the packets that hosts send, by the type of their message. */
-const packetsOf = (system: AnyDescription, typed: readonly TypedConfiguration[]) =>
+const packetsOf = (system: CompiledSystem, typed: readonly TypedConfiguration[]) =>
   Object.keys(system.messages)
     .map((type) => ({ type, packets: typed.flatMap(({ types }) => types.packets.get(type) ?? []) }))
     .filter(({ packets }) => packets.length > 0);
@@ -220,7 +220,7 @@ const packetRoots = (packets: readonly Type[], prefix = ''): readonly Operand[] 
 
 const forMessage = (
   template: Template,
-  { strangers, clients }: AnyDescription,
+  { strangers, clients }: CompiledSystem,
   type: string,
 ): Template => ({
   ...template,
@@ -233,7 +233,7 @@ const forMessage = (
 
 /** The hosts that any invariant may name: the only one of a role, or the first. */
 const fixedHosts = (
-  { counts }: AnyDescription,
+  { counts }: CompiledSystem,
   groups: readonly Group[],
   hasLeader: boolean,
 ): readonly Operand[] =>
@@ -264,7 +264,7 @@ function pairTemplates(
 }
 
 export function templatesOf(
-  system: AnyDescription,
+  system: CompiledSystem,
   typed: readonly TypedConfiguration[],
   { isRing, hasLeader, pairs }: Topology,
 ): readonly Template[] {

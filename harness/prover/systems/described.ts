@@ -1,16 +1,12 @@
 /** # A described system as the subject of a proof */
 
-import {
-  type HandlerProtocol,
-  handlerProtocol,
-} from '../../../protocol/framework/described/handlerProtocol.ts';
+import type { HandlerProtocol } from '../../../protocol/framework/described/handlerProtocol.ts';
 import {
   formatThrown,
   type HandlerHostState,
-  hostContextOf,
 } from '../../../protocol/framework/described/handlerRunner.ts';
-import type { SettingValue, TimedAction } from '../../../protocol/framework/described/handlers.ts';
-import { actionOfHandler, entryOf } from '../../../protocol/framework/described/names.ts';
+import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
 import { formatChannels } from '../../../protocol/framework/described/network.ts';
 import { QUORUM_ORDER } from '../../../protocol/framework/described/quorum.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
@@ -25,17 +21,11 @@ import {
 import { INITIAL_TIME } from '../../../refinement/framework/worldTime.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { channelsIn } from '../../models/describedProtocol.ts';
-import type { AnyDescription, AnyHostProgram } from '../../models/description.ts';
-import { formatFailureModel, withFailureModel } from '../../models/failureModel.ts';
-import { type InitialState, InitialStates } from '../../models/initialStates.ts';
-import {
-  type AnyConfiguration,
-  configurationOf,
-  hostNames,
-  programOf,
-} from '../../models/roles.ts';
-import { validateDescription } from '../../models/validateDescription.ts';
+import { type CompiledSystem, hasChecks } from '../../models/compile/compiledSystem.ts';
+import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
+import { formatFailureModel, withFailureModel } from '../../models/compile/failureModel.ts';
+import type { InitialState } from '../../models/compile/initialStates.ts';
+import { type AnyConfiguration, programsOf } from '../../models/compile/roles.ts';
 import { reject } from '../symbolic/context.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { NON_INTEGER } from '../symbolic/values.ts';
@@ -56,80 +46,47 @@ import {
 import { type InitialChoicesByHost, SymbolicDescription } from './symbolicDescription.ts';
 import { hasMemory } from './symbolicSpec.ts';
 
-const DESCRIPTION_PARTS: PartTable<AnyDescription> = {
-  ...covered('hosts', 'roles', 'counts', 'settings', 'messages', 'network'),
-  ...covered('strangers', 'clients'),
+/** A proof lets clients send more than `request` does. Its verdict says that it leaves out `machine`. */
+const PARTS: PartTable<CompiledSystem> = {
+  ...covered('sizes', 'roles', 'counts', 'settings', 'messages', 'network'),
+  ...covered('strangers', 'clients', 'externalTypes'),
   ...covered('initial', 'initially', 'actions', 'timers', 'on', 'collects', 'durable', 'faults'),
   ...covered('ghost', 'spec', 'invariants', 'packetInvariants', 'pairInvariants'),
-  ...irrelevant('name', 'about', 'onlyIfAsked', 'impossible', 'sometimes', 'exploreWhile'),
-  ...irrelevant('eventually', 'eventuallyAlways', 'leadsTo', 'within', 'implementation'),
+  ...irrelevant('name', 'about', 'explanations', 'onlyIfAsked', 'constrainsPackets'),
+  ...irrelevant('impossible', 'sometimes', 'exploreWhile'),
+  ...irrelevant('eventually', 'eventuallyAlways', 'leadsTo', 'within'),
+  ...irrelevant('implementation', 'codec', 'exact', 'inexact'),
   clocks: 'Model a timeout as an action that may happen at any time.',
 };
-/** A proof lets clients send more than `request` does. Its verdict says that it leaves out `machine`. */
-const CLIENTS_PARTS: PartTable<AnyDescription['clients']> = {
-  ...covered('sends', 'count', 'request'),
-  ...irrelevant('answers', 'machine'),
-};
-const SPEC_PARTS: PartTable<AnyDescription['spec']> = {
+const SPEC_PARTS: PartTable<CompiledSystem['spec']> = {
   ...covered('view', 'initial', 'next', 'packets', 'invariants'),
   ...irrelevant('show'),
 };
-const GHOST_PARTS: PartTable<AnyDescription['ghost']> = covered('initial', 'changed', 'sent');
-const ACTION_PARTS: PartTable<Extract<TimedAction<never, never, never>, { after: number }>> = {
-  ...covered('do'),
-  ...irrelevant('after'),
-};
-
-const programsOf = (system: AnyDescription): readonly AnyHostProgram[] =>
-  Object.values(system.roles ?? { system });
+const GHOST_PARTS: PartTable<CompiledSystem['ghost']> = covered('initial', 'changed', 'sent');
 
 /** Whether a proof can use `pairInvariants`. */
 export const allowsPairs = (
-  { strangers, clients, collects = [] }: AnyDescription,
+  { strangers, clients, collects }: CompiledSystem,
   isLossy: boolean,
 ): boolean => isLossy || !(strangers || clients || collects.length > 0);
 
-/** The types of the messages that hosts accept from clients or strangers. */
-function externalTypesOf({ strangers, clients, messages }: AnyDescription): readonly string[] {
-  const types = Object.keys(messages);
-  if (strangers) return types;
-  return clients ? types.filter((type) => clients.sends?.includes(type) ?? true) : [];
-}
-
-function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
-  requireListed('a description', system, DESCRIPTION_PARTS);
+function requireUnderstood(system: CompiledSystem, isLossy: boolean): void {
+  requireListed('a description', system, PARTS);
   requireListed('a `spec`', system.spec, SPEC_PARTS);
   requireListed('a `ghost`', system.ghost, GHOST_PARTS);
-  requireListed('`clients`', system.clients, CLIENTS_PARTS);
-  for (const program of programsOf(system)) {
-    for (const action of Object.values(program.actions ?? {}))
-      requireListed('an action', action, ACTION_PARTS);
-    // A role also runs an inherited handler, if another role lists its name.
-    for (const part of ['actions', 'on'] as const) {
-      const listed = Object.keys(program[part] ?? {});
-      const inherited = Object.keys(system[part] ?? {}).find(
-        (name) => entryOf<unknown>(program[part], name) !== undefined && !listed.includes(name),
-      );
-      if (inherited !== undefined)
-        reject(
-          `the inherited handler \`${inherited}\``,
-          'List it in a plain object, or rename it.',
-        );
-    }
-  }
-  const { strangers, collects = [], pairInvariants, spec } = system;
+  const { strangers, collects, pairInvariants, spec } = system;
   if (strangers && collects.length > 0)
     reject(
       '`collects` together with `strangers`',
       'Keep the senders in a Set of the state, after checking `from`.',
     );
-  const collected = externalTypesOf(system).find((type) => collects.includes(type));
+  const collected = system.externalTypes.find((type) => collects.includes(type));
   if (collected !== undefined)
     reject(
       `collecting \`${collected}\`, which clients may send`,
       'List only the messages of clients in `clients.sends`, and give those handlers.',
     );
-  if (pairInvariants && !allowsPairs(system, isLossy)) {
+  if (hasChecks(pairInvariants) && !allowsPairs(system, isLossy)) {
     reject(
       '`pairInvariants` with `collects`, `clients` or `strangers` on a network that is not lossy',
       'Keep received messages in the state, and make clients and strangers a role.',
@@ -144,7 +101,7 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
     spec?.packets,
     spec?.invariants,
   ];
-  if (!checks.some((each) => typeof each === 'function' || Object.keys(each ?? {}).length > 0)) {
+  if (!checks.some(hasChecks)) {
     const campaign = system.clients ? ' Only `ironfleet campaign` checks `clients.machine`.' : '';
     reject(
       'a description without anything to prove',
@@ -153,17 +110,9 @@ function requireUnderstood(system: AnyDescription, isLossy: boolean): void {
   }
 }
 
-function transitionsOf(
-  system: AnyDescription,
-  configuration: AnyConfiguration,
-): readonly Transition[] {
-  return configuration.hosts.flatMap((me, host) => {
-    const {
-      actions,
-      timers,
-      on = {},
-      durable,
-    } = programOf(system, hostContextOf(configuration, me));
+function transitionsOf(described: DescribedProtocol): readonly Transition[] {
+  return described.configuration.hosts.flatMap((me, host) => {
+    const { actions, timers, on, durable } = described.programOf(me);
     return [
       ...Object.keys({ ...actions, ...timers }).map((name) => ({
         host,
@@ -178,7 +127,7 @@ function transitionsOf(
 /** The refinement that campaigns check, without the history of clients, and with `STABLE_VIEW` if it is needed. */
 function provedRefinement(
   protocol: HandlerProtocol,
-  { clients: _, ...system }: AnyDescription,
+  { clients: _, ...system }: CompiledSystem,
   configuration: AnyConfiguration,
 ): ViewRefinement {
   const refinement = viewRefinement(protocol, system as Requirements, configuration);
@@ -195,22 +144,17 @@ function provedRefinement(
 }
 
 function concreteSystem(
-  system: AnyDescription,
-  configuration: AnyConfiguration,
+  described: DescribedProtocol,
   initials: readonly InitialState[],
   choicesByHost: InitialChoicesByHost,
 ): ConcreteSystem {
-  const protocol = handlerProtocol(system.name, system, configuration, {
-    timed: false,
-    consumes: true,
-    senders: system.strangers || system.clients !== undefined || [],
-    accepts: externalTypesOf(system),
-  });
+  const { original: system, configuration } = described;
+  const protocol = described.handlers({ timed: false, consumes: true });
   const refinement = provedRefinement(protocol, system, configuration);
   const remembers = hasMemory(system.spec);
   const { failureModel } = withFailureModel(protocol, system, configuration);
   const timers = Object.fromEntries(
-    Object.keys(system.timers ?? {}).map((name) => [name, { at: 0, runs: 0 }]),
+    Object.keys(system.timers).map((name) => [name, { at: 0, runs: 0 }]),
   );
   const named = (states: readonly HandlerHostState[]) =>
     states.map(({ me, state }) => ({ name: me, state }));
@@ -222,7 +166,7 @@ function concreteSystem(
     embed({ hosts, ghost, view, packets }) {
       const states = configuration.hosts.map((me, host) => {
         const collected = packets.filter(
-          ({ dst, msg }) => dst === me && system.collects?.includes(msg.type),
+          ({ dst, msg }) => dst === me && system.collects.includes(msg.type),
         );
         return {
           me,
@@ -233,7 +177,7 @@ function concreteSystem(
         };
       });
       const known = {
-        snapshot: snapshotOf(configuration, named(states), 0, deepFreeze(ghost)),
+        snapshot: described.snapshot(states, 0, deepFreeze(ghost)),
         world: INITIAL_TIME,
       };
       if (remembers) return { refinement, states, ghost: { ...known, view: deepFreeze(view) } };
@@ -263,7 +207,7 @@ function concreteSystem(
 }
 
 /** The functions of a description that run in the checks of its protocol. */
-export const codeOf = (system: AnyDescription): readonly unknown[] => [
+export const codeOf = (system: CompiledSystem): readonly unknown[] => [
   ...programsOf(system).flatMap(({ initial, actions, timers, on, durable }) => [
     initial,
     actions,
@@ -287,7 +231,7 @@ export const codeOf = (system: AnyDescription): readonly unknown[] => [
 ];
 
 const fixedFieldsOf = (
-  system: AnyDescription,
+  system: CompiledSystem,
   configuration: AnyConfiguration,
 ): Subject['fixedFields'] =>
   [
@@ -305,21 +249,19 @@ const fixedFieldsOf = (
 const UNLIMITED_RESTARTS = 'A proof also holds for more restarts.';
 
 export function describedSubject(
-  description: AnyDescription,
+  system: CompiledSystem,
   size: number,
   settings: Readonly<Record<string, SettingValue>>,
 ): Subject {
-  const system = validateDescription(description);
-  const configuration = configurationOf(system, hostNames(system, size), settings);
+  const described = new DescribedProtocol(system, size, settings, { isServed: true });
+  const { configuration, channels } = described;
   const { hosts, roles = { hosts } } = configuration;
-  const { messages, strangers, clients, collects = [], timers = {}, durable } = system;
-  const channels = channelsIn(system, configuration);
+  const { messages, strangers, clients, externalTypes, collects, timers, durable } = system;
   requireUnderstood(system, channels === undefined);
   const externalSender = strangers ? 'stranger' : clients && 'client';
-  if (externalSender === 'client') requireIntegerRequests(system);
-  const externalTypes = externalTypesOf(system);
-  const transitions = transitionsOf(system, configuration);
-  const initials = new InitialStates(system, configuration).all();
+  if (clients && !strangers) requireIntegerRequests(clients);
+  const transitions = transitionsOf(described);
+  const initials = described.initialStates.all();
   const choicesByHost = hosts.map((_, host) => [
     ...new Set(initials.map(({ choices }) => choices[host] ?? [])),
   ]);
@@ -328,7 +270,7 @@ export function describedSubject(
     scope: [
       channels ? formatChannels(channels) : LOSSY_SCOPE,
       formatFailureModel(system) ?? restartScope(durable !== undefined),
-      ...(system.faults?.restarts ? [UNLIMITED_RESTARTS] : []),
+      ...(system.faults.restarts ? [UNLIMITED_RESTARTS] : []),
       ...(durable && initials.length > 1 ? ['A restart may choose anew in `initial`.'] : []),
       ...(Object.keys(timers).length > 0 ? ['Timers may fire at any time.'] : []),
       ...(collects.length > 0 ? [QUORUM_ORDER] : []),
@@ -343,11 +285,11 @@ export function describedSubject(
       union([{ kind: 'integer' }, ...(strangers ? [constant(NON_INTEGER)] : [])]),
     ),
     channels,
-    collects: collects.map(String),
+    collects,
     transitions: withExternalPackets(transitions, hosts, externalTypes),
     code: codeOf(system),
     fixedFields: fixedFieldsOf(system, configuration),
-    concrete: concreteSystem(system, configuration, initials, choicesByHost),
+    concrete: concreteSystem(described, initials, choicesByHost),
     symbolic: new SymbolicDescription(system, configuration, choicesByHost),
   };
 }

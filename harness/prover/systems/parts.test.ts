@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { CLIENTS, counter, ZERO } from '../../dev/testing/prover/counter.ts';
+import { compile } from '../../models/compile/compile.ts';
 import { realSteps } from '../proof/concrete.ts';
 import { RecordValue } from '../symbolic/values.ts';
 import { describedSubject } from './described.ts';
@@ -8,9 +9,7 @@ import { Turn } from './turn.ts';
 const holds = () => true;
 
 test.each([
-  ['a description with `lemmas`', { lemmas: { holds } }],
   ['a description with `clocks`', { clocks: {} }],
-  ['`clients` with `guarantees`', { clients: { ...CLIENTS, guarantees: holds } }],
   ['collecting `value`, which clients may send', { clients: CLIENTS, collects: ['value'] }],
   [
     '`clients` or `strangers` on',
@@ -22,26 +21,11 @@ test.each([
   ],
   ['without anything to prove', { clients: CLIENTS, invariants: {} }],
   ['two invariants are called "safe"', { spec: { view: holds, invariants: { safe: holds } } }],
-  ['a `spec` with `guarantees`', { spec: { view: holds, guarantees: { holds } } }],
-  ['`received`', { ghost: { initial: holds, received: holds } }],
-  [
-    'an action with `precondition`',
-    { actions: { go: { after: 1, do() {}, precondition: holds } } },
-  ],
   ['`collects` together with `strangers`', { collects: ['value'], strangers: true }],
   ['not lossy', { collects: ['value'], network: 'reliable', pairInvariants: { holds } }],
   ['without anything to prove', { invariants: {} }],
 ])('a description is rejected: %s', (message, parts) => {
-  expect(() => describedSubject(counter(parts as never), 1, {})).toThrow(message);
-});
-
-test.each(['actions', 'on'])('a role that inherits one of its `%s` is rejected', (part) => {
-  const handlers = { value() {} };
-  const role = (table: object) => ({ initial: () => ZERO, [part]: table });
-  const roles = () => ({ base: role(handlers), derived: role(Object.create(handlers)) });
-  const { initial, actions, ...common } = counter({});
-  const description = { ...common, hosts: { base: 1, derived: 1 }, roles };
-  expect(() => describedSubject(description as never, 2, {})).toThrow('inherited handler `value`');
+  expect(() => describedSubject(compile(counter(parts as never)), 1, {})).toThrow(message);
 });
 
 test('the symbolic arguments of `initial` and of handlers have the fields of the real ones', () => {
@@ -53,7 +37,7 @@ test('the symbolic arguments of `initial` and of handlers have the fields of the
     initial: (start) => record('start', start) ?? ZERO,
     actions: { tick: (argument) => record('turn', argument) },
   });
-  realSteps(describedSubject(description, 1, {}), {
+  realSteps(describedSubject(compile(description), 1, {}), {
     state: { hosts: [{ ...ZERO }], ghost: undefined, packets: [] },
     transition: { host: 0, action: 'tick' },
     packet: undefined,

@@ -14,9 +14,8 @@ import { durableFields } from '../../../protocol/framework/described/handlers.ts
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf, withLive } from '../../../refinement/framework/viewRefinement.ts';
-import type { AnyDescription } from '../../models/description.ts';
-import { crashConditionsOf } from '../../models/failureModel.ts';
-import { type AnyConfiguration, programOf } from '../../models/roles.ts';
+import { type CompiledSystem, hasChecks } from '../../models/compile/compiledSystem.ts';
+import { type AnyConfiguration, programOf } from '../../models/compile/roles.ts';
 import { and, type Bool, not } from '../smt/terms.ts';
 import { context, execute, recovering, reject } from '../symbolic/context.ts';
 import { branch, split, stored, throws } from '../symbolic/control.ts';
@@ -42,7 +41,7 @@ import { Turn } from './turn.ts';
 
 const BLOCKED_HINT = 'Or return at once after `defer`, and if `quorum` gives an empty list.';
 
-const evaluateAll = (checks: object = {}, ...args: readonly unknown[]): readonly Condition[] =>
+const evaluateAll = (checks: object, ...args: readonly unknown[]): readonly Condition[] =>
   Object.entries(checks).map(([name, holds]) =>
     condition(name, () => strictEquals(interpret(holds, ...args), true)),
   );
@@ -52,13 +51,13 @@ export type InitialChoicesByHost = readonly (readonly ChoiceIndices[])[];
 
 export class SymbolicDescription implements SymbolicSystem {
   readonly pairInvariants?: NonNullable<SymbolicSystem['pairInvariants']>;
-  readonly #system: AnyDescription;
+  readonly #system: CompiledSystem;
   readonly #configuration: AnyConfiguration;
   readonly #initialChoices: InitialChoicesByHost;
   readonly #spec: SymbolicSpec;
 
   constructor(
-    system: AnyDescription,
+    system: CompiledSystem,
     configuration: AnyConfiguration,
     initialChoices: InitialChoicesByHost,
   ) {
@@ -66,7 +65,7 @@ export class SymbolicDescription implements SymbolicSystem {
     this.#system = system;
     this.#configuration = configuration;
     this.#spec = new SymbolicSpec(system.spec, (state) => this.#snapshot(state));
-    if (system.pairInvariants)
+    if (hasChecks(system.pairInvariants))
       this.pairInvariants = (first, second, state) =>
         evaluateAll(system.pairInvariants, first, second, this.#snapshot(state));
   }
@@ -142,10 +141,10 @@ export class SymbolicDescription implements SymbolicSystem {
     const snapshot = this.#snapshot(state);
     const run = (callee: unknown, ...args: readonly unknown[]) =>
       callee && recovering(() => execute(() => interpret(callee, ...args)), undefined);
-    for (const goal of Object.values({ ...sometimes })) run(goal, snapshot);
+    for (const goal of Object.values(sometimes)) run(goal, snapshot);
     const live = this.#snapshot(state, true);
     for (const goal of Object.values({ ...eventually, ...eventuallyAlways })) run(goal, live, live);
-    for (const { when, later } of Object.values({ ...leadsTo })) {
+    for (const { when, later } of Object.values(leadsTo)) {
       run(when, live);
       run(later, live, NO_VALUE);
     }
@@ -162,13 +161,13 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   #turn(host: number): Turn {
-    const { messages, collects = [], strangers, clients } = this.#system;
+    const { messages, collects, strangers, clients } = this.#system;
     const constants = this.#constantsOf(host);
     return new Turn({
       constants,
       messages: messageTypes(messages, { kind: 'integer' }),
-      timers: Object.keys(programOf(this.#system, constants).timers ?? {}),
-      collects: collects.map(String),
+      timers: Object.keys(programOf(this.#system, constants).timers),
+      collects,
       hasExternalSenders: Boolean(strangers || clients),
     });
   }
@@ -190,7 +189,7 @@ export class SymbolicDescription implements SymbolicSystem {
   #mayCrash(host: number, state: SymbolicState): Bool {
     const named = { name: this.#configuration.hosts[host], state: state.hosts[host] };
     let isAllowed: Bool = true;
-    for (const holds of Object.values(crashConditionsOf(this.#system))) {
+    for (const holds of Object.values(this.#system.faults.mayCrash)) {
       const evaluate = () => interpret(holds, named, this.#snapshot(state));
       const result = branch(isAllowed, evaluate, () => false);
       isAllowed = strictEquals(result, true);
@@ -220,8 +219,8 @@ export class SymbolicDescription implements SymbolicSystem {
   #handle(transition: Transition, before: RecordValue, turn: Turn, input: SymbolicInput) {
     const { actions, timers, on } = programOf(this.#system, this.#constantsOf(transition.host));
     const name = handlerOfAction(transition.action);
-    const handler = transition.type === undefined ? { ...actions, ...timers }[name] : on?.[name];
-    const run = typeof handler === 'object' && handler === actions?.[name] ? handler.do : handler;
+    const handler = transition.type === undefined ? { ...actions, ...timers }[name] : on[name];
+    const run = typeof handler === 'object' && handler === actions[name] ? handler.do : handler;
     const result = interpret(run, turn.handlerArgument(before, input));
     throws('returning a value from a handler', not(strictEquals(result, undefined)));
     return turn.state;

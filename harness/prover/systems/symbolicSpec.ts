@@ -1,7 +1,8 @@
 /** # The `spec` of a description on symbolic states: its view, and a condition for each clause of its relations */
+
 import type { AnyNode } from 'acorn';
-import type { AnyDescription } from '../../models/description.ts';
-import type { AnyConfiguration } from '../../models/roles.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import type { AnyConfiguration } from '../../models/compile/roles.ts';
 import { and, type Bool, not, or } from '../smt/terms.ts';
 import { context, type Execution, execute } from '../symbolic/context.ts';
 import { asBool, stored, under } from '../symbolic/control.ts';
@@ -31,7 +32,7 @@ const PREVIOUS_VIEW = new Opaque(
 );
 
 /** Whether `spec.view` uses the previous view. Its `length` would not count a default value or a rest parameter. */
-export function hasMemory(spec: AnyDescription['spec']): boolean {
+export function hasMemory(spec: CompiledSystem['spec']): boolean {
   const node = spec && reflect().closureOf(spec.view)?.node;
   if (node === undefined) return false;
   const names = node.params
@@ -42,14 +43,14 @@ export function hasMemory(spec: AnyDescription['spec']): boolean {
 }
 
 export class SymbolicSpec {
-  readonly #spec: AnyDescription['spec'];
+  readonly #spec: CompiledSystem['spec'];
   readonly #hasMemory: boolean;
   readonly #snapshotOf: (state: SymbolicState) => Value;
   readonly #views = new WeakMap<SymbolicState, Execution<Value>>();
   /** For each relation that is a function, whether some call may throw. If so, it checks something without a `return`. */
   readonly #mayThrow = new Map<object, boolean>();
 
-  constructor(spec: AnyDescription['spec'], snapshotOf: (state: SymbolicState) => Value) {
+  constructor(spec: CompiledSystem['spec'], snapshotOf: (state: SymbolicState) => Value) {
     this.#spec = spec;
     this.#hasMemory = hasMemory(spec);
     this.#snapshotOf = snapshotOf;

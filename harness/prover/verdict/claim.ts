@@ -6,11 +6,15 @@ import type { SettingValue } from '../../../protocol/framework/described/handler
 import { actionOfHandler } from '../../../protocol/framework/described/names.ts';
 import type { CampaignOptions } from '../../campaign/generation/settings.ts';
 import { combinations, countCombinations, nameWith } from '../../explorer/combinations.ts';
-import { defineSystem, resolveSettings, variedSettings } from '../../models/defineSystem.ts';
-import { type AnyDescription, LIVENESS_PARTS, settingValuesOf } from '../../models/description.ts';
-import { sizesOf } from '../../models/roles.ts';
+import {
+  type CompiledSystem,
+  hasChecks,
+  livenessPartsOf,
+} from '../../models/compile/compiledSystem.ts';
+import { resolveSettings, variedSettings } from '../../models/compile/settings.ts';
 import { campaignAt, type System } from '../../models/system.ts';
-import { checkNumbers, validateDescription } from '../../models/validateDescription.ts';
+import { systemOf } from '../../models/systemOf.ts';
+import { checkNumbers } from '../../models/validate/numbers.ts';
 import { describedSubject } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
 
@@ -47,7 +51,7 @@ export interface Configuration {
 
 export interface Claim {
   readonly system: System;
-  readonly description: AnyDescription;
+  readonly compiled: CompiledSystem;
   /** Fewest hosts first, so that counterexamples are small. */
   readonly configurations: readonly Configuration[];
   readonly notProved: readonly string[];
@@ -61,11 +65,10 @@ const MAX_CONFIGURATIONS = 1_000;
 
 /** Throws a UsageError if the prover cannot read this kind of system, or if the selection is invalid. */
 export function claimOf(system: System, selection: ProofSelection): Claim {
-  const { name, campaigns, description, exploration } = Object(system);
+  const { name, campaigns, compiled, exploration } = Object(system);
   if (!Array.isArray(campaigns))
     throw new UsageError('prove needs a system: pass it what defineSystem returns');
-  if (description !== undefined && exploration !== undefined)
-    return describedClaim(system, description, selection);
+  if (compiled !== undefined) return describedClaim(system, compiled, selection);
   const commands = exploration
     ? '`ironfleet campaign` and `ironfleet explore`'
     : '`ironfleet campaign`';
@@ -76,14 +79,13 @@ export function claimOf(system: System, selection: ProofSelection): Claim {
 
 function describedClaim(
   system: System,
-  original: AnyDescription,
+  compiled: CompiledSystem,
   selection: ProofSelection,
 ): Claim {
-  const description = validateDescription(original);
-  const values = settingValuesOf(description);
+  const values = compiled.settings;
   const fixed = fixedSettings(system, selection, Object.keys(values));
-  const sizes = selectedSizes(system, selection.hosts ?? sizesOf(description));
-  const varied = Object.entries(variedSettings(description)).filter(
+  const sizes = selectedSizes(system, selection.hosts ?? compiled.sizes);
+  const varied = Object.entries(variedSettings(compiled)).filter(
     ([name]) => !Object.hasOwn(fixed, name),
   );
   const count = sizes.length * countCombinations(varied);
@@ -95,29 +97,30 @@ function describedClaim(
   const narrowed = Object.entries(values).filter(
     ([name, { length }]) => length > 1 && !varied.some(([other]) => other === name),
   );
-  const { actions = {}, timers = {} } = description;
+  const { actions, timers, clients, sometimes, implementation } = compiled;
   // A liveness violation would end the search, and says nothing about the claim.
-  const { eventually, eventuallyAlways, leadsTo, within, ...withoutLiveness } = original;
+  const { within: _, ...others } = compiled;
+  const withoutLiveness = { ...others, eventually: {}, eventuallyAlways: {}, leadsTo: {} };
   return {
     system,
-    description: original,
+    compiled,
     configurations: sizes.flatMap((hosts) =>
       combinations(varied, count).map((chosen) => {
-        const settings = resolveSettings(description, { ...fixed, ...chosen });
+        const settings = resolveSettings(compiled, { ...fixed, ...chosen });
         return {
           name: nameWith(plural(hosts, 'host'), settings),
           hosts,
           settings,
           campaignOptions: { hosts, settings },
-          subject: () => describedSubject(original, hosts, settings),
+          subject: () => describedSubject(compiled, hosts, settings),
         };
       }),
     ),
     notProved: [
-      ...(description.clients ? ['linearizability and progress of `clients`'] : []),
-      ...([...LIVENESS_PARTS, 'sometimes', 'implementation'] as const).flatMap((part) =>
-        description[part] === undefined ? [] : `\`${part}\``,
-      ),
+      ...(clients ? ['linearizability and progress of `clients`'] : []),
+      ...livenessPartsOf(compiled).map((part) => `\`${part}\``),
+      ...(hasChecks(sometimes) ? ['`sometimes`'] : []),
+      ...(implementation ? ['`implementation`'] : []),
       'other numbers of hosts',
       ...narrowed.map(([name]) => `other values of ${name}`),
     ],
@@ -125,7 +128,7 @@ function describedClaim(
       ...Object.keys(timers),
       ...Object.keys(actions).filter((name) => typeof actions[name] === 'object'),
     ].map(actionOfHandler),
-    searchedSystem: () => defineSystem(withoutLiveness as never),
+    searchedSystem: () => systemOf(withoutLiveness).system,
   };
 }
 

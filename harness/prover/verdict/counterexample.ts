@@ -70,7 +70,7 @@ export function explainCounterexample(
 ): ExplainedCounterexample {
   const { state, step, violation } = counterexample;
   const title = `${claim.system.name}, ${configuration.name}`;
-  const { strangers } = claim.description;
+  const { strangers } = claim.compiled;
   const record = recordOf(
     claim.system.name,
     hosts,

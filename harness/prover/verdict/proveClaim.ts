@@ -1,7 +1,6 @@
 /** # Proves the configurations of a claim */
 
-import { restrictsCrashes } from '../../models/failureModel.ts';
-import { validateDescription } from '../../models/validateDescription.ts';
+import { restrictsCrashes } from '../../models/compile/failureModel.ts';
 import { proveSubject, withTerms } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
 import { CapturedData } from '../symbolic/captures.ts';
@@ -94,7 +93,7 @@ async function proveConfiguration(
   });
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
   if (outcome.verdict === 'proved') {
-    const isUnknown = restrictsCrashes(claim.description) && !first.hasRestarted;
+    const isUnknown = restrictsCrashes(claim.compiled) && !first.hasRestarted;
     const isVacuous = isUnknown && !(await search(CRASH_SEARCH)).hasRestarted;
     return isVacuous ? { ...result, outcome: NO_CRASH } : result;
   }
@@ -131,9 +130,7 @@ export async function proveClaim(
   onProgress?: OnProgress,
 ): Promise<ClaimResult> {
   // Records the captured data before any search runs the code. If that fails, each proof tries again by itself.
-  const data = await withTerms(
-    async () => new CapturedData(codeOf(validateDescription(claim.description))),
-  );
+  const data = await withTerms(async () => new CapturedData(codeOf(claim.compiled)));
   const captured = data instanceof CapturedData ? data : undefined;
   const tasks = claim.configurations.map((configuration) => ({
     name: configuration.name,

@@ -101,7 +101,7 @@ export async function searchReachable(
         signal: timeLimit(MAX_CAMPAIGN_SECONDS),
       });
   const found = shortest ?? batch?.failure;
-  const { description } = Object(system);
+  const { compiled } = system;
   // Only a violation of safety refutes the proof.
   const failure = found?.refusal.boundary === 'liveness' ? undefined : found;
   return {
@@ -113,7 +113,7 @@ export async function searchReachable(
       failure === undefined ? violation && `${violation.verdict}\n${violation.report}` : undefined,
     // The explorer forges no messages, and each of its clients makes one request.
     isExhaustive:
-      isExhaustive && description !== undefined && !description.strangers && !description.clients,
+      isExhaustive && compiled !== undefined && !compiled.strangers && !compiled.clients,
   };
 }
 

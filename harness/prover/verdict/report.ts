@@ -3,8 +3,8 @@
 import { relative } from 'node:path';
 import { plural } from '../../../impl/support/counts.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
-import type { AnyDescription } from '../../models/description.ts';
-import { formatFailureModel } from '../../models/failureModel.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import { formatFailureModel } from '../../models/compile/failureModel.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
 import { counterexampleJson } from './counterexample.ts';
@@ -14,7 +14,7 @@ export const trustInProver = (solver: string): string =>
   `${solver} and the prover's interpreter are correct`;
 
 function assumptionsOf({ claim, solver, results }: ClaimResult): readonly string[] {
-  const { clients, strangers } = claim.description;
+  const { clients, strangers } = claim.compiled;
   const bits = results.flatMap(({ outcome }) =>
     outcome.verdict === 'proved' ? outcome.counterBits : [],
   );
@@ -64,7 +64,7 @@ export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief =
     outcome.verdict === 'undecided'
       ? formatUndecided(`${claim.system.name}, ${configuration.name}`, outcome)
       : counterexample?.text,
-    ...[formatFailureModel(claim.description) ?? []].flat(),
+    ...[formatFailureModel(claim.compiled) ?? []].flat(),
     ...(untried > 0 ? [`Not tried: ${plural(untried, 'more configuration')}.`] : []),
   ].join('\n');
 }
@@ -119,13 +119,13 @@ function formatProved(
       merge(({ notChecked }) => notChecked),
     ),
     `Not proved: ${claim.notProved.join(', ')}.`,
-    ...formatLeftToCampaigns(claim.description),
+    ...formatLeftToCampaigns(claim.compiled),
     '',
     `PROVED: ${claim.system.name}, ${extent}.`,
   ];
 }
 
-function formatLeftToCampaigns({ clients, implementation }: AnyDescription): readonly string[] {
+function formatLeftToCampaigns({ clients, implementation }: CompiledSystem): readonly string[] {
   const parts = [
     ...(clients ? ["that the clients' history is linearizable"] : []),
     ...(implementation ? ['that the implementation refines this protocol'] : []),

@@ -13,8 +13,8 @@ import type { CallModel } from '../../../refinement/framework/linearizability.ts
 import type { Application } from '../../../spec/apps/application.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
-import type { ClientWorkload } from '../../models/clientsProgram.ts';
-import { machineCalls } from '../../models/machineCalls.ts';
+import type { ClientWorkload } from '../../models/serve/clientsProgram.ts';
+import { machineCalls } from '../../models/serve/machineCalls.ts';
 import type { RequestGenerator, System } from '../../models/system.ts';
 import { blameDeviation, ClassAsSpecification, withFailures } from './classAsSpecification.ts';
 import { replicaStores } from './stores.ts';

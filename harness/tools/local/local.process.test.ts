@@ -10,7 +10,7 @@ import tickets from '../../dev/testing/checkers/tickets.ts';
 import { CLI, ironfleet } from '../../dev/testing/serverProcess.ts';
 import { until } from '../../dev/testing/servers/transports.ts';
 import { testFolder } from '../../dev/testing/testFolder.ts';
-import { SystemClient } from '../../models/systemClient.ts';
+import { SystemClient } from '../../models/serve/systemClient.ts';
 
 const home = testFolder();
 const commands = new Set<ChildProcess>();

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../../impl/support/shellQuote.ts';
 import { closest } from '../../../impl/support/spelling.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import type { CrashRules } from '../../models/failureModel.ts';
+import type { CrashRules } from '../../models/compile/failureModel.ts';
 import { isModule } from '../../models/system.ts';
 import type { Random } from '../../simulator/random.ts';
 

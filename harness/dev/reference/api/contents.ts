@@ -134,7 +134,7 @@ export interface SectionPlan {
   readonly without?: string;
 }
 
-const SYSTEM = 'harness/models/description';
+const SYSTEM = 'harness/models/describe/description';
 const HANDLERS = 'protocol/framework/described/handlers';
 const PROGRAM = 'harness/programs/programDescription';
 const REQUESTS = 'harness/programs/races/requests';

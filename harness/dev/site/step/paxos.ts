@@ -2,7 +2,7 @@
 
 import example from '../../../examples/paxos.ts';
 import paxosSource from '../../../examples/paxos.ts?raw';
-import type { AnyDescription } from '../../../models/description.ts';
+import type { CompiledSystem } from '../../../models/compile/compiledSystem.ts';
 import { describedSystem } from '../../../page/stepper/describedSystem.ts';
 import {
   type HostLine,
@@ -43,7 +43,7 @@ function formatHost(host: unknown): readonly HostLine[] {
 }
 
 const sources = [sourceText('harness/examples/paxos.ts', paxosSource)];
-const described = describedSystem(example.description as unknown as AnyDescription, sources, HOSTS);
+const described = describedSystem(example.compiled as CompiledSystem, sources, HOSTS);
 
 /** The stepper of `ironfleet page`, with sentences instead of fields. */
 export const paxos: SteppedSystem = {

@@ -4,7 +4,7 @@
  */
 import type { RunningHost, World } from '../../../../impl/framework/runningHost.ts';
 import { defineSystem } from '../../../models/defineSystem.ts';
-import type { AnyDescription } from '../../../models/description.ts';
+import type { AnyDescription } from '../../../models/describe/description.ts';
 
 interface State {
   readonly boots: number;

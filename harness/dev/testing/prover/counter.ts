@@ -1,8 +1,7 @@
 /** # A tiny system to which tests of the prover add one feature each */
 
-import type { AnyDescription, SystemDescription } from '../../../models/description.ts';
-import { sizesOf } from '../../../models/roles.ts';
-import { validateDescription } from '../../../models/validateDescription.ts';
+import { compile } from '../../../models/compile/compile.ts';
+import type { AnyDescription, SystemDescription } from '../../../models/describe/description.ts';
 import { proveSubject } from '../../../prover/proof/induction.ts';
 import type { Outcome } from '../../../prover/proof/outcome.ts';
 import type { Solver } from '../../../prover/smt/solver.ts';
@@ -70,6 +69,6 @@ export function counter(parts: Parts): AnyDescription {
 }
 
 export function proveDescription(description: AnyDescription, solver: Solver): Promise<Outcome> {
-  const [size] = sizesOf(validateDescription(description));
-  return proveSubject(() => describedSubject(description, size, {}), { solver });
+  const system = compile(description);
+  return proveSubject(() => describedSubject(system, system.sizes[0], {}), { solver });
 }

@@ -10,7 +10,7 @@
  */
 import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
 import { defineSystem } from '../../../models/defineSystem.ts';
-import type { AnyDescription } from '../../../models/description.ts';
+import type { AnyDescription } from '../../../models/describe/description.ts';
 import { CORRESPONDS, FORGE, NO_EXCEPTION, REFINES } from '../../../prover/systems/subject.ts';
 import { always, CLIENTS, counter, type Parts, SAFE, ZERO } from './counter.ts';
 

@@ -1,0 +1,62 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from '../../dev/testing/pages.ts';
+import { CLI } from '../../dev/testing/serverProcess.ts';
+import { testFolder } from '../../dev/testing/testFolder.ts';
+
+/** No host sends `reset`, and the worker never observes `charged`. */
+const model = (parts: string) => `import { defineSystem } from 'ironfleet/harness';
+  export default defineSystem({ name: 'counter', hosts: [1, 2], settings: { step: [1, 2] },
+    messages: { reset: {}, ping: {} }, initial: () => ({ count: 0 }),
+    actions: { add: { after: 100, do: ({ state, settings, me, send, update }) => {
+      update({ count: (state.count + settings.step) % 4 });
+      send(me, { type: 'ping' });
+    } } },
+    on: { ping() {}, reset: ({ update }) => update({ count: 0 }) },
+    invariants: { small: ({ hosts }) => hosts[0].state.count < 4 }, ${parts} });`;
+
+const programs = (parts: string) => `import { definePrograms } from 'ironfleet/harness';
+  export default definePrograms({ name: 'jobs', duration: 500, within: 500, programs: { worker: './worker.js' },
+    spec: { initial: 0, next: { claimed: (count) => count + 1, charged: (count) => count } }, ${parts} });`;
+
+const folder = testFolder();
+mkdirSync(join(folder, 'node_modules'));
+symlinkSync(ROOT, join(folder, 'node_modules/ironfleet'));
+const FILES = {
+  'package.json': '{ "type": "module" }',
+  'start.scenario': 'A add\n',
+  'worker.js':
+    "import { observe } from 'ironfleet/observe'; setInterval(() => observe('claimed'), 50);",
+};
+for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text);
+
+function campaign(source: string, options: string) {
+  writeFileSync(join(folder, 'description.js'), source);
+  const args = `campaign ./description.js --seed 1 --runs 10 --jobs 1 ${options}`.split(' ');
+  return spawnSync(process.execPath, [CLI, ...args], { cwd: folder, encoding: 'utf8' });
+}
+
+const HINT = 'If your options rule it out, list it under `impossible`, or pass --no-strict.';
+
+test.each(['--hosts 1', '--step 2', '--faults none', '--from start.scenario'])(
+  '%s does not excuse a handler',
+  (options) => {
+    const { status, stdout } = campaign(model(''), options);
+    expect(stdout).toContain('this never happened:\n  a host takes reset\n');
+    expect(stdout).toContain(HINT);
+    expect(status).toBe(1);
+    expect(campaign(model("impossible: () => ['reset']"), options).status).toBe(0);
+  },
+);
+
+test('--faults does not excuse an observation', () => {
+  const { status, stdout } = campaign(programs(''), '--faults none');
+  expect(stdout).toContain('this never happened:\n  charged is observed\n');
+  expect(stdout).toContain(HINT);
+  expect(status).toBe(1);
+  const excused = programs("impossible: ({ faults }) => (faults.length > 0 ? [] : ['charged'])");
+  expect(campaign(excused, '--faults none').status).toBe(0);
+  expect(campaign(excused, '--faults pause').stdout).toContain('charged is observed');
+});
