@@ -101,6 +101,7 @@ describe('a denial', () => {
     ['expect not primary sent copy(mode nothing)', 'is never nothing'],
     ['expect not primary sent copy(owner null)', 'is never null'],
     ['expect not primary sent copy(data 3 bytes 00)', 'is never 3 bytes 00'],
+    ['expect not primary sent copy(owner 3 bytes 00)', 'put it in quotation marks'],
     ['expect not primary sent copy(last {sure: true})', 'always has `term`'],
     ['expect not primary sent copy(log [{term: 1, kind: put}])', 'is never put'],
     ['expect not primary sent copy(log [nothing, nothing, nothing])', 'at most 2 elements'],

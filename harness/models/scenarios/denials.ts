@@ -50,6 +50,9 @@ const MAX_LISTED_EXAMPLES = 5;
 
 /** The example of a message's field of the kind `string`. */
 const ANY_STRING = 'any string';
+const BYTES = Uint8Array.of(0, 255);
+/** Other text without quotation marks is more likely a mistake, such as `1 and term 2`. */
+const SIMPLE_WORD = /^[\p{L}\p{N}_.+-]+$/u;
 /** The `max` of the collections among the examples of messages. */
 const MAX_SIZES = new WeakMap<object, number | undefined>();
 
@@ -221,9 +224,7 @@ function examplesOf(field: Field): readonly unknown[] {
     case 'record':
       return recordExamples(kind.fields);
     default:
-      return [
-        { number: 1, boolean: true, string: ANY_STRING, bytes: Uint8Array.of(0, 255) }[kind.kind],
-      ];
+      return [{ number: 1, boolean: true, string: ANY_STRING, bytes: BYTES }[kind.kind]];
   }
 }
 
@@ -261,11 +262,9 @@ function examplesAt(
   admits: Admits,
 ): readonly unknown[] {
   const present = withoutNothing(parents);
-  const lists = present.flatMap((each) =>
-    kindOf(each) === 'set' ? [] : [itemsFor('list', each) ?? []],
-  );
-  if (standsFor(key, 'length') && present.some((each) => itemsFor('list', each))) return [0];
-  if (/^\d+$/.test(key.source) && present.some(Array.isArray)) return [undefined, ...lists.flat()];
+  const lists = present.filter(Array.isArray);
+  if (lists.length > 0 && standsFor(key, 'length')) return [0];
+  if (lists.length > 0 && /^\d+$/.test(key.source)) return [undefined, ...lists.flat()];
   const tables = present.filter(entriesOf).map((each) => entriesOf(each) ?? []);
   if (tables.length === 0 && present.length > 0)
     throw new UsageError(`${name} has no part ${key.source}, in values like ${listOf(present)}`);
@@ -306,7 +305,7 @@ function requireLike(
     fail(
       `is never ${literal.source}, but a value like ${listOf(examples)}. Correct it, or expect what does hold.`,
     );
-  if (literal.kind === 'word' && !/^[\p{L}\p{N}_.+-]+$|^\d+ bytes?\b/u.test(literal.text))
+  if (literal.kind === 'word' && !SIMPLE_WORD.test(literal.text) && !readAs(literal.text, BYTES))
     fail(
       `is compared with the text "${literal.text}". If you mean that, put it in quotation marks.`,
     );

@@ -164,6 +164,7 @@ describe('other spellings', () => {
     [['B', 'b'], 'b', 'c'],
     [['nothing', 'undefined'], undefined, null],
     [['0x00FF', '2 bytes 00ff'], Uint8Array.of(0, 255), Uint8Array.of(0)],
+    [['0x00FF', '2 bytes 00ff', '"\\u0000ÿ"'], '\0ÿ', '\0'],
     [['Set {2, 1}', '[2, 1]', 'Set(2) { 1, 2 }'], new Set([1, 2]), new Set([1])],
     [
       ['[1, 2]', '[1,2,]'],

@@ -84,7 +84,8 @@ function isTextOf(text: string, value: unknown): boolean {
 const isWordFor = (text: string, value: unknown): boolean =>
   text === showAll(value).trimEnd()
   || (value === undefined && text === 'undefined')
-  || (typeof value === 'string' && (hostName(text) === value || text === `0x${toHex(value)}`));
+  || (typeof value === 'string'
+    && (hostName(text) === value || text.toLowerCase() === `0x${toHex(value)}`));
 
 export const hostName = (word: string): string =>
   /^[A-Z]$/.test(word) ? word.toLowerCase() : word;

@@ -204,6 +204,20 @@ describe('a scenario as a start', () => {
     expect(found?.behaviour.steps).toHaveLength(23);
   });
 
+  test('does not let the explorer pass a violation that its ticks miss', async () => {
+    const system = defineSystem({
+      name: 'punctual',
+      clocks: { drift: 0 },
+      hosts: 1,
+      messages: {},
+      initial: () => ({ isDone: false }),
+      actions: { finish: ({ now, update }) => update({ isDone: now === 50 }) },
+      invariants: { 'it is never done': ({ hosts }) => !hosts[0].state.isDone },
+    });
+    const model = await modelFrom(system, { from: lines('a finish at 50') });
+    expect(() => explore(model)).toThrow(/cannot repeat the violation.*it is never done/s);
+  });
+
   test('sets the level of a check, unless the options do', () => {
     const { implementation } = rebooting().description;
     const forgetful = rebooting({

@@ -269,7 +269,9 @@ const endingInViolation = ({
       violation ??= model.checkStep() ?? model.checkState(next);
     });
     if (violation === undefined)
-      throw new UsageError(`the explorer cannot repeat the violation of ${problem}`);
+      throw new UsageError(
+        `the explorer cannot repeat the violation of ${problem?.replaceAll('\n', '\n  ')}`,
+      );
     return leadIn;
   },
 });
