@@ -7,6 +7,7 @@
 import type { CallObserver } from '../../../impl/framework/runningHost.ts';
 import { showCount } from '../../../impl/support/counts.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
+import { forEveryChoice } from '../../../protocol/framework/described/choices.ts';
 import {
   type TickOptions,
   timesOf,
@@ -38,6 +39,7 @@ import {
   viewRefinement,
 } from '../../../refinement/framework/viewRefinement.ts';
 import { HostViolation } from '../../../refinement/framework/violation.ts';
+import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import { showView } from './checkedFunctions.ts';
 import type { ClientsProgress } from './clients.ts';
 import { type CompiledSystem, type HostProgram, handlersOf } from './compiledSystem.ts';
@@ -154,7 +156,7 @@ export class DescribedProtocol {
       ...options,
       senders: this.senders,
       accepts: this.system.externalTypes,
-      tooMany: options.ignores ? this.#throwTooManyToCompare : this.throwTooMany,
+      tooMany: options.ignores ? this.#throwTooManyToCompare : this.#throwTooMany,
     });
   }
 
@@ -181,6 +183,14 @@ export class DescribedProtocol {
       .map(actionOfHandler);
   }
 
+  /** The requests that a client can make with this `id`. */
+  requestsWith(id: number): readonly AnyMessage[] {
+    const { clients } = this.system;
+    return clients
+      ? forEveryChoice((choose) => clients.request({ id, choose }), this.#throwTooMany)
+      : [];
+  }
+
   programOf(me: string): HostProgram {
     return programOf(this.system, hostContextOf(this.configuration, me));
   }
@@ -199,7 +209,7 @@ export class DescribedProtocol {
     `${this.system.name} has ${showCount(combinations)} combinations of choices in one step, and all of them would be `
     + 'tried: pass fewer options to `choose`, for example through a setting';
 
-  readonly throwTooMany = (combinations: number): never => {
+  readonly #throwTooMany = (combinations: number): never => {
     throw new UsageError(this.#formatTooMany(combinations));
   };
 

@@ -3,7 +3,6 @@
 import { fromJson } from '../../../impl/framework/json.ts';
 import { showCount } from '../../../impl/support/counts.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import { forEveryChoice } from '../../../protocol/framework/described/choices.ts';
 import {
   atTimeZero,
   type TickOptions,
@@ -140,12 +139,7 @@ function clientStepsOf(
         // A client whose latest request is not the scenario's has made its one request, and has been answered.
         if (open === undefined && !equal(calls?.latest[src], earlier && fromJson(earlier)))
           return [];
-        const requests = open
-          ? [open]
-          : forEveryChoice(
-              (choose) => clients.request({ id: id + 1, choose }),
-              protocol.throwTooMany,
-            );
+        const requests = open ? [open] : protocol.requestsWith(id + 1);
         return configuration.hosts.flatMap((dst) =>
           requests.filter((msg) => serves(dst, msg)).map((msg) => ({ src, dst, msg })),
         );

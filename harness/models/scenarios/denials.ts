@@ -7,10 +7,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { UsageError } from '../../../impl/support/usageError.ts';
-import {
-  type HandlerHostState,
-  hostContextOf,
-} from '../../../protocol/framework/described/handlerRunner.ts';
+import type { HandlerHostState } from '../../../protocol/framework/described/handlerRunner.ts';
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { kindOf } from '../../../spec/framework/kind.ts';
@@ -19,26 +16,17 @@ import {
   type NamedField,
   namedFields,
 } from '../../../spec/framework/support/fieldKind.ts';
-import type { Field } from '../../../spec/framework/support/messages.ts';
+import type { AnyMessage, Field } from '../../../spec/framework/support/messages.ts';
 import type { TakenStep } from '../../explorer/described/leadIn.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { Simulation } from '../../simulator/simulation.ts';
-import type { CompiledSystem } from '../compile/compiledSystem.ts';
-import { configurationOf, hostNames, programOf } from '../compile/roles.ts';
+import { receivedTypesOf } from '../compile/compiledSystem.ts';
+import type { SystemInstance } from '../simulate/instance.ts';
 import { requireKnown } from './conditions.ts';
-import { MAX_SKIPPED_IDS, requestsWith } from './follower.ts';
+import { MAX_SKIPPED_IDS } from './follower.ts';
 import type { FieldPattern, Literal } from './lineReader.ts';
 import { entriesOf, hasFields, hostName, itemsFor, partOf, readAs, standsFor } from './literals.ts';
-import { instanceOf, type ScenarioConfig } from './runScenario.ts';
 import type { ScenarioLine, StepPattern } from './syntax.ts';
-
-/** A scenario that has passed. `file` is the description's module. */
-interface PassedRun {
-  readonly system: CompiledSystem;
-  readonly file: string;
-  readonly config: ScenarioConfig;
-  readonly taken: readonly TakenStep[];
-}
 
 /** Whether a text may occur where these strings do. */
 type Admits = (text: string, examples: readonly unknown[]) => boolean;
@@ -56,44 +44,47 @@ const SIMPLE_WORD = /^[\p{L}\p{N}_.+-]+$/u;
 /** The `max` of the collections among the examples of messages. */
 const MAX_SIZES = new WeakMap<object, number | undefined>();
 
-/** Throws a UsageError that names the first denial that could never match. */
-export function requireRefutable(lines: readonly ScenarioLine[], run: PassedRun): void {
-  const checker = new DenialChecker(run);
-  for (const { location, command } of lines) {
+export class DenialChecker {
+  readonly #instance: SystemInstance;
+  readonly #hosts: readonly string[];
+  readonly #file: string;
+  readonly #taken: readonly TakenStep[];
+  #steps: readonly Partial<TakenStep>[] | undefined;
+  #words: ReadonlySet<string> | undefined;
+
+  /** `file` is the description's module, and `taken` has the steps of the scenario. */
+  constructor(instance: SystemInstance, file: string, taken: readonly TakenStep[]) {
+    this.#instance = instance;
+    this.#hosts = instance.configuration.hosts;
+    this.#file = file;
+    this.#taken = taken;
+  }
+
+  /** Throws a UsageError if the line has a denial that could never match. */
+  check({ location, command }: ScenarioLine): void {
     try {
-      if (command.kind === 'impossible') checker.checkStep(command.step);
+      if (command.kind === 'impossible') this.#checkStep(command.step);
       for (const condition of 'conditions' in command ? command.conditions : []) {
-        if (condition.isNegated && 'sent' in condition) checker.checkMessage(condition.sent);
-        if (condition.isNegated && 'host' in condition) checker.checkState(condition);
+        if (!condition.isNegated || 'goal' in condition) continue;
+        if ('sent' in condition) this.#checkMessage(condition.sent);
+        else requireFields(condition.fields, this.#statesLike(condition.host), this.#isPlausible);
       }
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       throw new UsageError(`${location}\n  This could never fail: ${error.message}`);
     }
   }
-}
 
-class DenialChecker {
-  readonly #run: PassedRun;
-  readonly #hosts: readonly string[];
-  #steps: readonly Partial<TakenStep>[] | undefined;
-  #words: ReadonlySet<string> | undefined;
-
-  constructor(run: PassedRun) {
-    this.#run = run;
-    this.#hosts = hostNames(run.system, run.config.hosts);
-  }
-
-  checkStep(step: StepPattern): void {
+  #checkStep(step: StepPattern): void {
     const { who, verb, name, chose } = step;
-    const { actions, timers, on, collects, durable } = this.#programOf(who);
+    const program = this.#instance.programOf(who);
+    const { actions, timers, durable } = program;
     if (verb === 'restarts' && !durable)
       throw new UsageError(`${who} has no \`durable\`, so it never restarts`);
     if (verb === 'takes')
       requireKnown(`action of ${who}`, name, Object.keys({ ...actions, ...timers }));
-    if (verb === 'receives')
-      requireKnown(`handler of ${who} for`, name, [...Object.keys(on), ...collects]);
-    if (verb === 'receives' || verb === 'sends') this.checkMessage(step);
+    if (verb === 'receives') requireKnown(`handler of ${who} for`, name, receivedTypesOf(program));
+    if (verb === 'receives' || verb === 'sends') this.#checkMessage(step);
     for (const [index, literal] of chose.entries()) {
       const steps = this.#stepsLike(who).filter(
         ({ action = '' }) => handlerOfAction(action) === name,
@@ -105,9 +96,9 @@ class DenialChecker {
     }
   }
 
-  checkMessage({ who, verb, name, fields, peer }: StepPattern): void {
-    const { system } = this.#run;
-    const examples = recordExamples(namedFields(system.messages[name]));
+  #checkMessage({ who, verb, name, fields, peer }: StepPattern): void {
+    const instance = this.#instance;
+    const examples = recordExamples(namedFields(instance.system.messages[name]));
     const isDisplayName = (text: string) =>
       this.#hosts.includes(hostName(text)) && !this.#isKnown(text);
     requireFields(
@@ -118,41 +109,24 @@ class DenialChecker {
     const [src, dst] = verb === 'sends' ? [who, peer] : [peer, who];
     if (src === undefined || this.#hosts.includes(src)) return;
     if (dst !== undefined) requireKnown('host', dst, this.#hosts);
-    for (let id = 1; id <= MAX_SKIPPED_IDS + this.#run.taken.length + 1; id++)
-      if (
-        requestsWith(system, id)
-          .map(Object)
-          .some((msg) => msg.type === name && hasFields(msg, fields))
-      )
-        return;
+    const isNamed = (request: AnyMessage) => request.type === name && hasFields(request, fields);
+    for (let id = 1; id <= MAX_SKIPPED_IDS + this.#taken.length + 1; id++)
+      if (instance.requestsWith(id).some(isNamed)) return;
+    const requests = listOf(instance.requestsWith(1));
     throw new UsageError(
-      `\`clients.request\` generates no such request, but only ones like ${listOf(requestsWith(system, 1))}`,
+      `\`clients.request\` generates no such request, but ones like ${requests}`,
     );
   }
 
-  checkState({
-    host,
-    fields,
-  }: {
-    readonly host: string;
-    readonly fields: readonly FieldPattern[];
-  }): void {
-    const states = this.#stepsLike(host).map(({ state }) => (state as HandlerHostState).state);
-    requireFields(fields, states, this.#isPlausible);
-  }
-
-  #programOf(me: string) {
-    const { system, config } = this.#run;
-    return programOf(
-      system,
-      hostContextOf(configurationOf(system, this.#hosts, config.settings), me),
-    );
+  #statesLike(host: string): readonly object[] {
+    return this.#stepsLike(host).map(({ state }) => (state as HandlerHostState).state);
   }
 
   /** The initial states and the steps of the hosts that have the same role as this one. */
   #stepsLike(me: string): readonly Partial<TakenStep>[] {
-    this.#steps ??= [...this.#run.taken, ...sampleSteps(this.#run)];
-    const isAlike = this.#hosts.map((name) => this.#programOf(name) === this.#programOf(me));
+    const instance = this.#instance;
+    this.#steps ??= [...this.#taken, ...sampleSteps(instance)];
+    const isAlike = this.#hosts.map((name) => instance.programOf(name) === instance.programOf(me));
     return this.#steps.filter(({ host = -1 }) => isAlike[host]);
   }
 
@@ -166,15 +140,10 @@ class DenialChecker {
 
   /** True for a host or a client, and for a string or an identifier in the description's module or message table. */
   #isKnown(text: string): boolean {
-    const { system, file, config } = this.#run;
+    const { system, clients } = this.#instance;
     this.#words ??= wordsIn(
-      JSON.stringify([
-        '',
-        this.#hosts,
-        instanceOf(system, config).clients,
-        system.messages,
-        system.settings,
-      ]) + (existsSync(file) ? readFileSync(file, 'utf8') : ''),
+      JSON.stringify(['', this.#hosts, clients, system.messages, system.settings])
+        + (existsSync(this.#file) ? readFileSync(this.#file, 'utf8') : ''),
     );
     return this.#words.has(text);
   }
@@ -188,9 +157,9 @@ const wordsIn = (source: string): ReadonlySet<string> =>
       .map(([word, , quoted]) => quoted ?? word),
   );
 
-function sampleSteps({ system, config }: PassedRun): readonly Partial<TakenStep>[] {
+function sampleSteps(instance: SystemInstance): readonly Partial<TakenStep>[] {
   const steps: Partial<TakenStep>[] = [];
-  const behaviours = instanceOf(system, config).behaviours('protocol');
+  const behaviours = instance.behaviours('protocol');
   for (let seed = 0; seed < SAMPLED_BEHAVIOURS; seed++) {
     behaviours.drive?.((world) => {
       steps.push(...world.names.map((_, host) => ({ host, state: world.stateOf(host) })));

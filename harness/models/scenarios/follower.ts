@@ -9,7 +9,6 @@
 import { toJson } from '../../../impl/framework/json.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
-import { forEveryChoice } from '../../../protocol/framework/described/choices.ts';
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
@@ -22,7 +21,7 @@ import { ClockConstraints } from '../../simulator/faults/clocks.ts';
 import type { SimWorld } from '../../simulator/world.ts';
 import type { ActionChoice, SimPacket } from '../../simulator/worldEvent.ts';
 import type { ClientsProgress } from '../compile/clients.ts';
-import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import type { DescribedProtocol } from '../compile/describedProtocol.ts';
 import {
   formatStep,
   hasChoices,
@@ -53,7 +52,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   /** The steps so far, for the explorer. */
   readonly taken: TakenStep[] = [];
   readonly #world: SimWorld<Payload, P>;
-  readonly #system: CompiledSystem;
+  readonly #described: DescribedProtocol;
   /** The `id` of each client's latest request. */
   readonly #ids: Map<string, number>;
   readonly #sent: P[] = [];
@@ -62,10 +61,10 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   readonly #offsets: number[];
   readonly #constraints: readonly (ClockConstraints | undefined)[];
 
-  constructor(world: SimWorld<Payload, P>, system: CompiledSystem, clients: readonly string[]) {
+  constructor(world: SimWorld<Payload, P>, described: DescribedProtocol) {
     this.#world = world;
-    this.#system = system;
-    this.#ids = new Map(clients.map((name) => [name, 0]));
+    this.#described = described;
+    this.#ids = new Map(described.clients.map((name) => [name, 0]));
     this.#offsets = world.names.map(() => 0);
     this.#constraints = world.names.map(() => world.clocks && new ClockConstraints(world.clocks));
     world.coverage = {
@@ -256,7 +255,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
         })),
       );
     const newRequests = (id: number) =>
-      sending(id, src in open ? [] : requestsWith(this.#system, id));
+      sending(id, src in open ? [] : this.#described.requestsWith(id));
     yield newRequests(latestId + 1);
     yield sending(latestId, src in latest ? [latest[src]] : []);
     for (let skipped = 1; skipped <= maxSkipped; skipped++)
@@ -306,7 +305,8 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   #send(packet: Packet<unknown>): void {
     const { src, dst, msg } = packet;
     const world = this.#world;
-    const payload = world.level === 'impl' ? this.#system.codec.encode(msg as never) : msg;
+    const payload =
+      world.level === 'impl' ? this.#described.system.codec.encode(msg as never) : msg;
     this.#sent.push(world.send(src, dst, payload as Payload));
     this.#record({ host: -1, action: '', packet: undefined, sends: [packet] });
   }
@@ -351,12 +351,3 @@ function distinct<Step extends ScenarioStep>(steps: readonly Step[]): readonly S
 
 const blocked = (text: string, steps: readonly ScenarioStep[]): BlockedError =>
   new BlockedError([text, ...firstItems(steps.map(formatStep), MAX_LISTED_STEPS)].join('\n    '));
-
-/** The requests that a client can make with this `id`. */
-export const requestsWith = ({ clients }: CompiledSystem, id: number): readonly unknown[] =>
-  forEveryChoice(
-    (choose) => clients?.request({ id, choose }),
-    () => {
-      throw new UsageError('`clients.request` has too many combinations of choices for a scenario');
-    },
-  );

@@ -81,7 +81,7 @@ export function runScenario(
     clients: {},
   });
   const driver: Driver = (world) => {
-    const follower = new ScenarioFollower(world, system, instance.clients);
+    const follower = new ScenarioFollower(world, instance);
     const interpreter = new Interpreter(world, follower, system, config);
     end = () => {
       const { taken, clocks, clients } = follower;

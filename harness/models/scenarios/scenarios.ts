@@ -29,9 +29,9 @@ import { InitialStates } from '../compile/initialStates.ts';
 import { configurationOf, fixedHostCount } from '../compile/roles.ts';
 import { MAX_HOSTS } from '../validate/numbers.ts';
 import { requireKnown } from './conditions.ts';
-import { requireRefutable } from './denials.ts';
+import { DenialChecker } from './denials.ts';
 import { indexIn } from './literals.ts';
-import { runScenario, type ScenarioConfig, type ScenarioRun } from './runScenario.ts';
+import { instanceOf, runScenario, type ScenarioConfig, type ScenarioRun } from './runScenario.ts';
 import { type SavedBehaviour, scenarioText } from './saveScenario.ts';
 import { parseScenario, type Scenario } from './syntax.ts';
 
@@ -207,13 +207,9 @@ export class Scenarios {
 
   #run(scenario: Pick<Scenario, 'lines'>, config: ScenarioConfig, level: Level): ScenarioRun {
     const run = runScenario(this.#system, scenario, config, level);
-    if (run.problem === undefined)
-      requireRefutable(scenario.lines, {
-        system: this.#system,
-        file: this.#file,
-        config,
-        taken: run.taken,
-      });
+    if (run.problem !== undefined) return run;
+    const checker = new DenialChecker(instanceOf(this.#system, config), this.#file, run.taken);
+    for (const line of scenario.lines) checker.check(line);
     return run;
   }
 
