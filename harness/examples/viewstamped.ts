@@ -12,7 +12,7 @@
  *     npx ironfleet campaign harness/examples/viewstamped.ts                     random behaviours
  *     npx ironfleet campaign harness/examples/viewstamped.ts --wrong truncate    with a wrong rule
  */
-import { defineMessages, defineSystem, type MessageOf } from 'ironfleet/harness';
+import { concat, defineMessages, defineSystem, isPrefix, type MessageOf } from 'ironfleet/harness';
 
 const entries = {
   list: { client: 'string', id: 'number', key: 'string', value: { optional: 'string' } },
@@ -80,7 +80,7 @@ function prepare({ view, log, commit, stable }: State, start: number, end: numbe
   return { type: 'prepare', view, start, entries: log.slice(start, end), commit, stable };
 }
 
-export const valueAfter = (log: readonly Entry[], key: string) =>
+const valueAfter = (log: readonly Entry[], key: string) =>
   log.findLast((entry) => entry.key === key && entry.value !== undefined)?.value;
 
 /** The reply to an entry has the value that the entries before it have last written to its key. */
@@ -152,7 +152,7 @@ export default defineSystem({
       const index = log.findLastIndex(({ client }) => client === from);
       const last = log[index];
       if (last === undefined || request.id > last.id)
-        update({ log: [...log, { client: from, ...request }] });
+        update({ log: concat(log, [{ client: from, ...request }]) });
       else if (request.id === last.id && index < commit)
         send(from, replyTo(last, log.slice(0, index)));
     },
@@ -171,7 +171,7 @@ export default defineSystem({
       const added = hasGap ? [] : message.entries.slice(state.log.length - start);
       const length = state.log.length + added.length;
       update({
-        log: added.length === 0 ? state.log : [...state.log, ...added],
+        log: added.length === 0 ? state.log : concat(state.log, added),
         commit: Math.max(state.commit, Math.min(message.commit, length)),
         stable: Math.max(state.stable, message.stable),
       });
@@ -234,7 +234,7 @@ export default defineSystem({
       set('suspect', VIEW_TIMEOUT);
       const agrees = message.entries.every((entry, i) => isSame(entry, state.log[start + i]));
       const keeps = agrees && !isComplete && wrong !== 'truncate';
-      const log = keeps ? state.log : [...state.log.slice(0, start), ...message.entries];
+      const log = keeps ? state.log : concat(state.log.slice(0, start), message.entries);
       const commit = Math.max(state.commit, Math.min(message.commit, end));
       update({ log, commit, lastNormal: isComplete ? view : state.lastNormal });
       if (!isComplete && commit > state.commit) send(from, { type: 'getState', view, commit });
@@ -248,8 +248,7 @@ export default defineSystem({
       return state.log.slice(0, state.commit);
     },
     next: {
-      'a committed entry stays': (before, after) =>
-        before.every((entry, i) => isSame(entry, after[i])),
+      'a committed entry stays': (before, after) => isPrefix(before, after),
     },
     show: (log) => log.map(({ client, id }) => `${client}.${id}`).join(' ') || 'nothing',
   },

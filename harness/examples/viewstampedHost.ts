@@ -14,14 +14,13 @@
  */
 import { deepStrictEqual } from 'node:assert';
 import type { Place, RunningHost, World } from 'ironfleet/harness';
-import { decode, defineSystem, encode } from 'ironfleet/harness';
+import { concat, decode, defineSystem, encode, isPrefix } from 'ironfleet/harness';
 import viewstamped, {
   type Entry,
   type Message,
   messages,
   type State,
   type Vote,
-  valueAfter,
 } from './viewstamped.ts';
 
 type Of<Type> = Extract<Message, { type: Type }>;
@@ -319,15 +318,24 @@ export class Replica implements RunningHost, HostState {
   }
 }
 
-/** The snapshot that stands for these entries, according to the description. */
+/** The logs whose snapshots have been computed, by their last entries. */
+const computed = new WeakMap<Entry, { log: readonly Entry[]; snapshot: Snapshot }>();
+
+/** The snapshot that stands for these entries, according to the description. It extends an earlier one if it can. */
 function snapshotOf(log: readonly Entry[]): Snapshot {
-  const writes = log.flatMap(({ key, value }) => (value === undefined ? [] : [[key, value]]));
-  const latest = new Map(log.map((entry, index) => [entry.client, { entry, index }]));
-  const sessions = [...latest].map(([client, { entry, index }]) => [
-    client,
-    { id: entry.id, value: valueAfter(log.slice(0, index), entry.key) },
-  ]);
-  return { values: Object.fromEntries(writes), sessions: Object.fromEntries(sessions) };
+  const known = log.findLast((entry) => computed.has(entry));
+  const earlier = known && computed.get(known);
+  const base = earlier && isPrefix(earlier.log, log) ? earlier : undefined;
+  const values = new Map(Object.entries(base?.snapshot.values ?? {}));
+  const sessions = new Map(Object.entries(base?.snapshot.sessions ?? {}));
+  for (const { client, id, key, value } of log.slice(base?.log.length ?? 0)) {
+    sessions.set(client, { id, value: values.get(key) });
+    if (value !== undefined) values.set(key, value);
+  }
+  const snapshot = { values: Object.fromEntries(values), sessions: Object.fromEntries(sessions) };
+  const last = log.at(-1);
+  if (last) computed.set(last, { log, snapshot });
+  return snapshot;
 }
 
 /** The snapshots that have been checked, with their positions. */
@@ -338,7 +346,7 @@ function toModel({ snapshot, tail, ...shared }: HostState, before: State): State
   const discarded = before.log.slice(0, shared.stable);
   if (checked.get(snapshot) !== shared.stable) deepStrictEqual(snapshot, snapshotOf(discarded));
   checked.set(snapshot, shared.stable);
-  return { ...shared, log: [...discarded, ...tail] };
+  return { ...shared, log: concat(discarded, tail) };
 }
 
 export default defineSystem({

@@ -1,20 +1,11 @@
 import { expect, test } from 'vitest';
-import { encode } from '../../impl/framework/messageBytes.ts';
 import { runBatch } from '../campaign/batch.ts';
 import { exploreDescription } from '../dev/testing/checkers/exploreDescription.ts';
-import { endPoint, RecordedHosts } from '../dev/testing/hosts/recordedHosts.ts';
-import { testFolder } from '../dev/testing/testFolder.ts';
-import { checkTracesOf } from '../traces/checkTraces.ts';
-import { describeReport, reportJson } from '../traces/report.ts';
-import { compile } from './compile/compile.ts';
 import { defineSystem } from './defineSystem.ts';
-import { serverDefinitionOf, traceOf } from './serve/serving.ts';
 import { campaignAt } from './system.ts';
 
-const folder = testFolder();
-
 /** A counter that executes each request once. `duplicateReply` is its reply to a duplicate. */
-const counter = (duplicateReply, clients = {}) => ({
+const counter = (duplicateReply) => ({
   name: 'counter',
   hosts: 1,
   messages: { add: { id: 'number' }, ok: { id: 'number', n: 'number' } },
@@ -35,7 +26,6 @@ const counter = (duplicateReply, clients = {}) => ({
       initial: 0,
       handle: (n, { id }) => ({ state: n + 1, reply: { type: 'ok', id, n: n + 1 } }),
     },
-    ...clients,
   },
 });
 
@@ -70,38 +60,4 @@ test('a campaign counts the histories that have too many possible orders to deci
   // The order of different entries is never read, so every order stays possible.
   expect(countUndecided((v) => v)).toBeGreaterThan(0);
   expect(countUndecided(() => 0)).toBe(0);
-});
-
-test('the verdict on traces names replies that were not checked', () => {
-  const description = {
-    ...counter((last) => last.n),
-    hosts: 3,
-    initial: () => ({}),
-    on: { add() {} },
-    implementation: { create: () => ({ receive() {} }), state: () => ({}) },
-  };
-  const checkRequests = (...ids) => {
-    const hosts = new RecordedHosts(folder, {
-      serviceType: 'Counter',
-      parameters: {},
-      createHost: (me, all) => serverDefinitionOf(compile(description)).createHost(me, all, {}),
-    });
-    for (const id of ids)
-      hosts.post(endPoint('f'), hosts.ids[0], encode(description.messages, { type: 'add', id }));
-    hosts.settle();
-    hosts.close();
-    return checkTracesOf({ Counter: traceOf(compile(description)) }, hosts.paths);
-  };
-  const retransmitted = describeReport(checkRequests(1, 1));
-  expect(retransmitted).toContain('LEGAL');
-  expect(retransmitted).not.toContain('NOT GREEN');
-  const abandoned = checkRequests(1, 2);
-  expect(describeReport(abandoned)).toContain('NOT GREEN: not checked: some replies to clients');
-  expect(describeReport(abandoned)).not.toContain('LEGAL');
-  expect(describeReport(abandoned, { strict: false })).toMatch(/^LEGAL.*\nNote: not checked/s);
-  expect(JSON.parse(reportJson(abandoned))).toMatchObject({
-    verdict: 'incomplete',
-    notGreen: true,
-  });
-  expect(JSON.parse(reportJson(abandoned)).unchecked).toContain('some replies to clients');
 });

@@ -6,6 +6,9 @@
  * order, deterministically. It follows a host until that host waits for a packet, then moves to the next. So it keeps
  * only one step per trace in memory, plus a fingerprint of every packet sent.
  *
+ * Clients have no traces, but usually wait for a reply before their next request. So a step that receives such a request
+ * is postponed, as long as another host can take a step.
+ *
  * A host may have kept running after it stopped recording. Steps that depend on its unrecorded sends are omitted; the
  * remaining steps are still a behaviour of the system.
  */
@@ -40,13 +43,16 @@ export class CausalOrder {
     this.#heads = sources.map(() => undefined);
   }
 
-  /** Returns a step whose received packets have all been sent, or `undefined` if there is none now. */
-  next(): TraceStep | undefined {
+  /**
+   * Returns a step whose received packets have all been sent, or `undefined` if there is none now. Prefers one that is
+   * not early.
+   */
+  next(isEarly?: (step: TraceStep) => boolean): TraceStep | undefined {
     // Stop after a full round over the sources in which no new step was read.
     for (let blockedHosts = 0; blockedHosts < this.#sources.length; blockedHosts++) {
       const waiting = this.#heads[this.#host];
       const head = waiting ?? this.#packets.head(this.#sources[this.#host]?.next());
-      if (head !== undefined && this.#packets.isReady(head)) {
+      if (head !== undefined && this.#packets.isReady(head) && !isEarly?.(head.step)) {
         this.#heads[this.#host] = undefined;
         this.#packets.send(head.step);
         return head.step;
@@ -55,7 +61,7 @@ export class CausalOrder {
       if (head !== waiting) blockedHosts = -1;
       this.#host = (this.#host + 1) % this.#sources.length;
     }
-    return undefined;
+    return isEarly && this.next();
   }
 
   /**

@@ -20,6 +20,7 @@ import { isOfClass } from '../simulator/isOfClass.ts';
 import { CausalOrder, PayloadCache, type StepSource } from './causalOrder.ts';
 import type { ReceivedBytes } from './followRestart.ts';
 import { TraceReader, type TraceStep, TraceViolation } from './reader.ts';
+import type { TraceLine } from './replies/tracedCall.ts';
 import { ShapeError, type TraceChecker, type TracedService } from './tracedService.ts';
 import { assembleTraceSet } from './traceSet.ts';
 
@@ -75,9 +76,7 @@ export interface CheckedTrace {
 }
 
 /** A violation and the trace line that caused it. */
-export interface LocatedViolation {
-  readonly path: string;
-  readonly line: number;
+export interface LocatedViolation extends TraceLine {
   readonly cause: BoundaryViolation | TraceViolation;
 }
 
@@ -187,7 +186,7 @@ export class TraceCheck {
   #sent = 0;
   #violation: LocatedViolation | undefined;
   /** The line that is being checked. */
-  #location: { readonly path: string; readonly line: number };
+  #location: TraceLine;
 
   /** `traces` has one entry per host, in the header's order. */
   constructor(
@@ -224,11 +223,19 @@ export class TraceCheck {
   step(): boolean {
     return this.#attempt((checker) => {
       if (this.#notStarted.size > 0) this.#checkInitialStates(checker);
-      const step = this.#order.next();
+      const step = this.#order.next(checker.replies && this.#isEarly);
       if (step !== undefined) this.#checkStep(checker, step);
       return step !== undefined;
     });
   }
+
+  readonly #isEarly = ({ io }: TraceStep): boolean =>
+    io.some(
+      (each) =>
+        each.op === 'R'
+        && typeof each.src === 'string'
+        && this.#checker?.replies?.isEarly(each.src, this.#bytes.of(each.bytes)),
+    );
 
   /** Call when all traces are complete. Reports a violation if a step received a packet that was never sent. */
   end(): void {
@@ -266,7 +273,7 @@ export class TraceCheck {
     const sent = this.#sent;
     const checked = boundariesIn(this.#checker?.seen, restarts);
     const counts = { steps, specSteps, received, sent, checked, actions };
-    const unchecked = this.#checker?.unchecked?.();
+    const unchecked = this.#checker?.replies?.unchecked;
     const record = this.#record(violation);
     return {
       service,
@@ -302,7 +309,7 @@ export class TraceCheck {
       return action(this.#checker);
     } catch (thrown) {
       const error = this.#service.blame?.(thrown, this.steps) ?? thrown;
-      const { path, line } = this.#location;
+      const { path, line } = this.#checker?.replies?.refusedAt ?? this.#location;
       if (isOfClass(error, BoundaryViolation)) this.#violation = { path, line, cause: error };
       else if (error instanceof TraceViolation)
         this.#violation = { path: error.path, line: error.line, cause: error };
@@ -334,6 +341,7 @@ export class TraceCheck {
     if (checker.undecided !== undefined) return;
     const { host, action, io, state, took } = recorded;
     this.#location = { path: this.#traces[host]?.path ?? '', line: recorded.line };
+    if (checker.replies) checker.replies.line = this.#location;
     const received: ReceivedBytes[] = [];
     for (const operation of io) {
       if (operation.op === 'S') this.#sent++;

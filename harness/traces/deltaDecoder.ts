@@ -5,9 +5,10 @@
  * be decoded in order.
  */
 import { applyDelta, type Delta } from '../../impl/framework/delta.ts';
-import { fromJson } from '../../impl/framework/json.ts';
+import { fromJson, toJson } from '../../impl/framework/json.ts';
 import { PlainState } from '../../impl/framework/plainState.ts';
 import { PREFIX_BYTES, RecentPayloads } from '../../impl/trace/payloads.ts';
+import { sharingLists } from '../../spec/framework/sharedList.ts';
 
 /** If `again` is set, `bytes` is only a prefix, and the rest is that of the previous payload of `again` bytes. */
 interface EncodedPayload {
@@ -25,6 +26,9 @@ interface EncodedState {
 /** Returns the value of a described system's recorded state. Headers, restarts and older steps have it as JSON. */
 export const plainValueOf = (state: unknown): unknown =>
   state instanceof PlainState ? state.value : fromJson(state);
+
+/** Returns a recorded state without its shared lists, which are frozen and cannot be cloned. */
+export const plainCopyOf = (state: unknown): unknown => fromJson(toJson(state));
 
 export class DeltaDecoder {
   #payloads = new RecentPayloads<string>();
@@ -59,6 +63,7 @@ export class DeltaDecoder {
 
   #apply(delta: Delta): PlainState {
     const before = this.#state instanceof PlainState ? this.#state.value : undefined;
-    return new PlainState(Object.keys(delta).length === 0 ? before : applyDelta(before, delta));
+    if (Object.keys(delta).length === 0) return new PlainState(before);
+    return new PlainState(sharingLists(() => applyDelta(before, delta)));
   }
 }

@@ -22,6 +22,7 @@ import {
   RecordBuilder,
 } from '../record/recordBuilder.ts';
 import { isOfClass } from '../simulator/isOfClass.ts';
+import { ReplyViolation } from './replies/replyCheck.ts';
 
 /** Only this many of the latest steps are kept. */
 const MAX_STEPS = 10_000;
@@ -111,10 +112,17 @@ export class TraceRecorder<Impl, State, Message, Ghost, Spec> {
         ? violation.after
         : expectedStateAfter(protocol, violatingStep);
     }
+    // A wrong reply may be found only some steps later.
+    const blamedStep =
+      violation && this.#builder.steps.findLast(({ number }) => number === violation.place.step);
     const header = { system, level: 'impl', source: 'trace' } as const;
     const record = this.#builder.finish(
       header,
-      violation && draftViolation(violation, violatingStep),
+      violation
+        && draftViolation(
+          violation,
+          isOfClass(violation, ReplyViolation) ? blamedStep : violatingStep,
+        ),
     );
     return withDependencies(record, this.#refinement.protocol);
   }

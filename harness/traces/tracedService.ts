@@ -7,6 +7,7 @@
 import { firstIssue } from '../../impl/support/firstIssue.ts';
 import type { TracedMembers } from '../../impl/trace/traceFormat.ts';
 import type { Schema, z } from '../../impl/zod.ts';
+import type { ClientSpec } from '../../refinement/framework/clientCalls.ts';
 import type { ObservedStep } from '../../refinement/framework/hostStep.ts';
 import { Monitor, type MonitorStats, type Refinement } from '../../refinement/framework/monitor.ts';
 import {
@@ -16,10 +17,13 @@ import {
 } from '../../refinement/framework/violation.ts';
 import { show } from '../../spec/framework/difference.ts';
 import type { EndPoint } from '../../spec/framework/environment.ts';
+import { sharingLists } from '../../spec/framework/sharedList.ts';
+import type { AnyMessage } from '../../spec/framework/support/messages.ts';
 import type { BehaviourRecord } from '../record/record.ts';
 import { isOfClass } from '../simulator/isOfClass.ts';
 import type { AnyProtocolChange, ProtocolChange } from '../simulator/mutation/protocolChanges.ts';
 import { followRestart, type ReceivedBytes } from './followRestart.ts';
+import { ReplyCheck } from './replies/replyCheck.ts';
 import { TraceRecorder } from './traceRecorder.ts';
 
 /** A recorded state or parameter does not match its schema. */
@@ -40,8 +44,8 @@ export interface TraceChecker {
   restart(host: number, received: readonly ReceivedBytes[], state: unknown): void;
   /** Called after the last step. */
   end(): void;
-  /** Describes what the checks have given up on so far, if anything. */
-  unchecked?(): string | undefined;
+  /** The check of the replies to clients, if they have a sequential specification. */
+  readonly replies?: ReplyCheck | undefined;
   /** Set once B1 has given up its search in a step. No later event is checked then. */
   readonly undecided?: StepLocation | undefined;
   /** Returns the behaviour record, including the violation if any; `undefined` if recording is off. */
@@ -79,7 +83,9 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
     hosts: readonly EndPoint[],
     parameters: Parameters,
     members?: TracedMembers,
-  ) => Refinement<Impl, State, Message, Ghost, Spec>,
+  ) => Refinement<Impl, State, Message, Ghost, Spec> & {
+    readonly clients?: ClientSpec | undefined;
+  },
   calledBy: TracedService['calledBy'] = 'name',
   showSpec: (spec: Spec) => string = show,
 ): TracedService => ({
@@ -98,23 +104,40 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
   checker(hosts, parameters, isRecorded = false, members) {
     const parsedParameters = validate('parameters', schemas.parameters, parameters);
     const refinement = createRefinement(hosts, parsedParameters, members);
-    const monitor = new Monitor(refinement, SAMPLE_EVERY);
+    const { clients, read, protocol, tolerance } = refinement;
+    const replies = clients && new ReplyCheck(clients, (bytes) => read(bytes) as AnyMessage);
+    const act: typeof refinement.act = (ghost, systemStep) => {
+      const { host, action, before, packet, step } = systemStep;
+      if (packet && tolerance?.hasEffect(before, step.state)) replies?.handled(packet);
+      const place = { host: protocol.hosts[host] as string, step: monitor.seen.steps, action };
+      for (const sent of step.sends) replies?.sent(sent, place);
+      return refinement.act(ghost, systemStep);
+    };
+    const monitor: Monitor<Impl, State, Message, Ghost, Spec> = new Monitor(
+      replies ? { ...refinement, act } : refinement,
+      SAMPLE_EVERY,
+    );
     const stateOf = (state: unknown): Impl => validate('state', schemas.state, state);
     const recorder = isRecorded ? new TraceRecorder(refinement, monitor, showSpec) : undefined;
     let undecided: StepLocation | undefined;
     return {
       seen: monitor.seen,
+      replies,
       get undecided() {
         return undecided;
       },
       start: (host, state) => monitor.observeStart(host, stateOf(state)),
       stranger: (src, dst, bytes) => {
+        replies?.received(src, bytes);
         const check = (): void => monitor.observeStranger(src, dst, bytes);
         if (recorder === undefined) check();
         else recorder.stranger(src, dst, bytes, check);
       },
       step: (observed, state) => {
-        const check = (): unknown => monitor.observe(observed, stateOf(state));
+        const check = (): void => {
+          sharingLists(() => monitor.observe(observed, stateOf(state)));
+          replies?.check();
+        };
         try {
           if (recorder === undefined) check();
           else recorder.step(observed, check);
@@ -128,10 +151,14 @@ export const tracedService = <Impl, Parameters, State, Message, Ghost, Spec>(
         if (refinement.protocol.restart === undefined) {
           throw new ShapeError('servers with these parameters cannot restart');
         }
-        followRestart(monitor, refinement, host, received, stateOf(state), recorder);
+        sharingLists(() =>
+          followRestart(monitor, refinement, host, received, stateOf(state), recorder),
+        );
       },
-      end: () => monitor.checkAll(),
-      unchecked: () => refinement.unchecked?.(monitor.ghost),
+      end() {
+        replies?.check(true);
+        monitor.checkAll();
+      },
       record: (violation) => recorder?.finish(refinement.protocol.name, violation),
     };
   },

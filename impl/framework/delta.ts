@@ -15,6 +15,8 @@
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
+import { concat, freezeShared } from '../../spec/framework/sharedList.ts';
+import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
 import { KeyMatcher } from './keyMatcher.ts';
 import {
@@ -244,18 +246,28 @@ export function applyDelta(before: unknown, delta: Delta, preserveInput = true):
 function applyToList(before: List, delta: Delta, preserveInput: boolean): List {
   const { edits, in: nested } = delta;
   if (edits === undefined && nested === undefined) throw invalidDeltaError(before, delta);
-  const after = preserveInput || Object.isFrozen(before) ? before.slice() : (before as unknown[]);
-  for (const [index, itemDelta] of nested ?? [])
-    after[Number(index)] = applyDelta(after[Number(index)], itemDelta, preserveInput);
+  const isCopied = preserveInput || Object.isFrozen(before);
+  // Only the items from `start` on are copied. A shared list keeps sharing the others.
+  let start = isCopied ? before.length : 0;
+  for (const [index] of [...(nested ?? []), ...(edits ?? [])])
+    start = Math.min(start, Number(index));
+  const after = isCopied ? [...before.slice(start)] : (before as unknown[]);
+  for (const [index, itemDelta] of nested ?? []) {
+    const offset = Number(index) - start;
+    after[offset] = applyDelta(after[offset], itemDelta, preserveInput);
+  }
   for (const [from, drop, add] of edits ?? []) {
-    if (from + drop > after.length) {
-      throw new UnreadableError(`needs a list of ${from + drop} items, and finds ${after.length}`);
-    }
-    const rest = after.splice(from);
+    const length = start + after.length;
+    if (from + drop > length)
+      throw new UnreadableError(`needs a list of ${from + drop} items, and finds ${length}`);
+    const rest = after.splice(from - start);
     for (const item of add) after.push(fromJson(item));
     for (const item of rest.slice(drop)) after.push(item);
   }
-  return after;
+  if (!isCopied) return after;
+  const list = concat(before.slice(0, start), after);
+  freezeShared(list, deepFreeze);
+  return list;
 }
 
 function applyToRecord(before: PlainRecord, delta: Delta, preserveInput: boolean): PlainRecord {

@@ -14,7 +14,7 @@ import type { Action, Step } from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf, stepOf } from '../../protocol/framework/steps.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
-import { fingerprint } from '../../spec/framework/support/fingerprint.ts';
+import { fingerprintKey } from '../../spec/framework/support/fingerprint.ts';
 import { type HeldPackets, isBalanced, type SendAccount } from './heldPackets.ts';
 import type { DecodedIo, Tolerance } from './hostStep.ts';
 
@@ -90,11 +90,6 @@ function insert<Item extends Batch<unknown, unknown>>(open: Item[], batch: Item)
     else high = middle;
   }
   open.splice(low, 0, batch);
-}
-
-function keyOf(value: unknown): string {
-  const { hi, lo } = fingerprint(value);
-  return `${hi} ${lo}`;
 }
 
 /** The state that the host has reached. */
@@ -193,7 +188,7 @@ export class BatchSearch<State, Message> {
     packets: readonly Packet<Message>[],
     budget: Budget,
   ): Generator<Batch<State, Message>> {
-    const keys = packets.map(({ src, msg }) => keyOf([src, msg]));
+    const keys = packets.map(({ src, msg }) => fingerprintKey([src, msg]));
     const numbers = new Map(keys.map((key, index) => [key, index]));
     /** Equal packets have the same number. */
     const contents = new Map(
@@ -245,7 +240,13 @@ export class BatchSearch<State, Message> {
     const guaranteed = sends.filter((packet) => this.#tolerance.guaranteesOf(packet));
     const isPending = deferred.at(-1) === this.#observed.packet;
     const extra = account.extra.map((packet) => this.#observed.sends.indexOf(packet));
-    return [keyOf([state, guaranteed]), received, extra, account.hasRepeats, isPending].join(';');
+    return [
+      fingerprintKey([state, guaranteed]),
+      received,
+      extra,
+      account.hasRepeats,
+      isPending,
+    ].join(';');
   }
 
   /** Skips a step that changes nothing, not even a timer, and explains no send. */

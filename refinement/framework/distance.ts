@@ -3,7 +3,7 @@
  *
  * A heuristic for searches: about the number of changes that would turn one value into another.
  */
-import { equal } from '../../spec/framework/equal.ts';
+import { commonPrefixLength, equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
 
 /** A wrong item of a list counts for more than a missing one, because lists mostly grow at the end. */
@@ -38,7 +38,8 @@ const elementsOf = (set: ReadonlySet<unknown>): Entries => new Map(set.entries()
 
 function listDistance(from: readonly unknown[], to: readonly unknown[]): number {
   let sum = Math.abs(from.length - to.length);
-  for (let index = Math.min(from.length, to.length) - 1; index >= 0; index--)
+  const end = Math.min(from.length, to.length);
+  for (let index = commonPrefixLength(from, to); index < end; index++)
     if (!equal(from[index], to[index])) sum += WRONG_ITEM;
   return sum;
 }

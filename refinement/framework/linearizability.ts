@@ -37,7 +37,7 @@ import {
   type ViolationCause,
   writersFor,
 } from './linearizing/formatCalls.ts';
-import { hasGreedyOrder } from './linearizing/greedySearch.ts';
+import { greedyOrder } from './linearizing/greedySearch.ts';
 import type { PrintableMachine, SequentialMachine } from './linearizing/machine.ts';
 import { findOrder, type SearchLimits } from './linearizing/search.ts';
 import {
@@ -475,7 +475,7 @@ export class CallHistory<Request = Bytes> {
       if (orderViolation === undefined) return 'linearizable';
       return violationFor(earliestViolation(partition, model, directCheck, orderViolation));
     }
-    if (options.startsGreedily && !isLast && hasGreedyOrder(new Timeline(partition), model))
+    if (options.startsGreedily && !isLast && greedyOrder(new Timeline(partition), model).order)
       return 'linearizable';
     // 1. Search depth first. The verdict is `order` (found), `none` (there is none) or `unsure` (a limit was reached).
     // `anonymise` maps interchangeable unanswered calls to one operation, so that the search does not try each.

@@ -121,8 +121,6 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
    * clients see.
    */
   readonly promised?: readonly string[];
-  /** Describes what the checks have given up on so far, if anything. */
-  unchecked?(ghost: Ghost): string | undefined;
 }
 
 /** A refinement as the monitor of a behaviour uses it. */

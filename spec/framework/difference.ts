@@ -5,7 +5,7 @@
  * used only after a comparison has failed.
  */
 import { type Bytes, isBytes } from './bytes.ts';
-import { equal, unmatchedElements, unmatchedEntries } from './equal.ts';
+import { commonPrefixLength, equal, unmatchedElements, unmatchedEntries } from './equal.ts';
 import { classOf, kindOf } from './kind.ts';
 import type { Log } from './log.ts';
 import type { OrderedMap } from './orderedMap.ts';
@@ -103,12 +103,8 @@ function diffSequences(
   actual: readonly unknown[],
   path: string,
 ): Difference | undefined {
-  const common = Math.min(expected.length, actual.length);
-  for (let index = 0; index < common; index++) {
-    const diff = difference(expected[index], actual[index], `${path}[${index}]`);
-    if (diff) return diff;
-  }
-  // One sequence is longer. Report its next item, or the lengths if that item is `undefined`.
+  const common = commonPrefixLength(expected, actual);
+  // If one sequence only has a further item that is `undefined`, report the lengths.
   return (
     difference(expected[common], actual[common], `${path}[${common}]`)
     ?? difference(expected.length, actual.length, `${path}.length`)

@@ -12,6 +12,7 @@ import { InsertionOrderMap } from './insertionOrderMap.ts';
 import { kindOf, MAX_DEPTH, notDataError, tooDeepError } from './kind.ts';
 import type { Log } from './log.ts';
 import type { OrderedMap } from './orderedMap.ts';
+import { LONG_LIST, sharedPrefixLength } from './sharedList.ts';
 
 /**
  * Whether two values have the same contents.
@@ -53,12 +54,32 @@ type AnyMap = ReadonlyMap<unknown, unknown>;
 type AnySet = ReadonlySet<unknown>;
 
 function equalItems(depth: number, a: readonly unknown[], b: readonly unknown[]): boolean {
-  if (a.length !== b.length) return false;
-  for (let index = 0; index < a.length; index++) {
-    if (!equalWithin(depth, a[index], b[index])) return false;
-  }
-  return true;
+  return a.length === b.length && commonPrefixLength(a, b, depth) === a.length;
 }
+
+/** Returns how many equal items two lists have at their start. */
+export function commonPrefixLength(
+  a: readonly unknown[],
+  b: readonly unknown[],
+  depth = MAX_DEPTH,
+): number {
+  const length = Math.min(a.length, b.length);
+  const shared = length < LONG_LIST ? undefined : sharedPrefixLength(a, b, equal);
+  if (shared !== undefined) return shared;
+  let index = 0;
+  while (index < length && equalWithin(depth, a[index], b[index])) index++;
+  return index;
+}
+
+/**
+ * Whether `list` begins with items that equal those of `prefix`. It skips the items that lists from {@link concat}
+ * share.
+ *
+ * @example
+ * const isAppendOnly = isPrefix(['a', 'b'], ['a', 'b', 'c']);
+ */
+export const isPrefix = <Item>(prefix: readonly Item[], list: readonly Item[]): boolean =>
+  commonPrefixLength(prefix, list) === prefix.length;
 
 function equalRecords(depth: number, a: PlainRecord, b: PlainRecord): boolean {
   // These loops are faster than `Object.keys`, and records have no inherited keys.

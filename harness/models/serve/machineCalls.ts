@@ -7,14 +7,14 @@
 
 import type { ClientSpec } from '../../../refinement/framework/clientCalls.ts';
 import { type CallModel, ImpossibleReply } from '../../../refinement/framework/linearizability.ts';
-import { ILLEGAL, NO_STATE } from '../../../refinement/framework/linearizing/machine.ts';
+import { BLACK_BOX, ILLEGAL } from '../../../refinement/framework/linearizing/machine.ts';
 import { sweep } from '../../../refinement/framework/linearizing/sweep.ts';
 import { Timeline } from '../../../refinement/framework/linearizing/timeline.ts';
 import type { Bytes } from '../../../spec/framework/bytes.ts';
 import { show } from '../../../spec/framework/difference.ts';
 import { equal } from '../../../spec/framework/equal.ts';
 import { deepFreeze } from '../../../spec/framework/support/deepFreeze.ts';
-import { fingerprint } from '../../../spec/framework/support/fingerprint.ts';
+import { fingerprintKey } from '../../../spec/framework/support/fingerprint.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import { Interner } from '../../simulator/interner.ts';
 import { callUserFunction } from '../compile/checkedFunctions.ts';
@@ -32,14 +32,14 @@ export function machineCalls(
   forDisplay = (message: AnyMessage | undefined, _meaning: 'request' | 'reply'): unknown => message,
 ): CallModel {
   const { machine } = clients;
-  const states = new Interner<unknown>(keyOf);
-  const operations = new Interner<Operation>(keyOf);
+  const states = new Interner<unknown>(fingerprintKey);
+  const operations = new Interner<Operation>(fingerprintKey);
   const numberOf = (request: AnyMessage, reply: AnyMessage | undefined): number =>
     operations.idOf({ request, reply });
   const model: CallModel = {
+    ...BLACK_BOX,
     service,
     initial: states.idOf(machine.initial),
-    others: [],
     read(bytes, replyBytes) {
       const request = read(bytes);
       const reply = replyBytes === undefined ? undefined : read(replyBytes);
@@ -66,13 +66,7 @@ export function machineCalls(
       const clause = 'the history is linearizable';
       return { clause, row: timeline.rowOfReply(result.place), rows: [] };
     },
-    // The machine is a black box, so every order is tried.
-    observes: () => false,
-    enables: () => true,
-    wants: () => NO_STATE,
-    gives: () => NO_STATE,
     forget: (op) => numberOf(operations.at(op).request, undefined),
-    anonymous: (op) => op,
     showRequest: (op) => show(forDisplay(operations.at(op).request, 'request')),
     showReply: (op) => show(forDisplay(operations.at(op).reply, 'reply')),
     showState: (state) => show(states.at(state)),
@@ -83,9 +77,3 @@ export function machineCalls(
 /** Limits of the search for a linearization. Beyond them, the history is undecided. */
 const LIMITS = { configurations: 100_000, looks: 200_000_000 };
 const QUICK_LIMITS = { configurations: 2_000 };
-
-/** Equal values have the same key. */
-function keyOf(value: unknown): string {
-  const { hi, lo } = fingerprint(value);
-  return `${hi} ${lo}`;
-}

@@ -21,8 +21,7 @@ import type { ClientSpec } from '../../../refinement/framework/clientCalls.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Messages } from '../../../spec/framework/support/messages.ts';
-import { plainValueOf } from '../../traces/deltaDecoder.ts';
-import { SharedLists } from '../../traces/sharedLists.ts';
+import { plainCopyOf, plainValueOf } from '../../traces/deltaDecoder.ts';
 import { type TracedService, tracedService } from '../../traces/tracedService.ts';
 import { showView } from '../compile/checkedFunctions.ts';
 import { isAnswer, randomRequest } from '../compile/clients.ts';
@@ -129,13 +128,13 @@ export const traceOf = (system: CompiledSystem): TracedService =>
     (hosts, settings) => {
       const instance = serverInstance(system, hosts, settings);
       const refinement = instance.hostRefinement();
-      const { compare, tolerance } = hostComparison(instance, (state: unknown) => ({ state }));
-      // `toModel` could mutate a recorded state.
-      if (system.implementation?.toModel) return { ...refinement, compare, tolerance };
-      const lists = new SharedLists();
-      const compareShared: typeof compare = (recorded, expected, known, before) =>
-        compare(lists.share(expected.me, expected.state, recorded), expected, known, before);
-      return { ...refinement, compare: compareShared, tolerance };
+      return {
+        ...refinement,
+        ...hostComparison(instance, (state: unknown) => ({ state }), plainCopyOf),
+        // Traces have their own check of replies, which can wait for concurrent calls.
+        begin: () => ({ ...refinement.begin(), calls: undefined }),
+        clients: system.clients,
+      };
     },
     'endPoint',
     (view) => showView(system.spec, view),

@@ -83,7 +83,6 @@ const REFINEMENT_PARTS: PartTable<LockSystem> = {
   pairInvariants: UNCOVERED,
   restartInvariants: UNCOVERED,
   sampledInvariants: UNCOVERED,
-  unchecked: UNCOVERED,
 };
 const PROTOCOL_PARTS: PartTable<LockSystem['protocol']> = {
   ...covered('hosts', 'actions', 'init', 'restart'),

@@ -9,13 +9,27 @@ import { ILLEGAL, type SequentialMachine } from './machine.ts';
 import type { Timeline, UnansweredKind } from './timeline.ts';
 import { UnlinearizedCalls } from './unlinearizedCalls.ts';
 
-/** The search gives up after this many steps of the machine for each call that it has passed. */
-const STEPS_PER_CALL = 40;
+/** The search gives up after this many steps of the machine, and some more for each call that it has passed. */
 const MIN_STEPS = 2_000;
+const STEPS_PER_CALL = 40;
 
-/** True if an order is found. */
-export const hasGreedyOrder = (timeline: Timeline, machine: SequentialMachine): boolean =>
-  new GreedySearch(timeline, machine).run();
+/** Stands for the choices other than the best one. They are listed only if that has failed. */
+const OTHERS = Number.POSITIVE_INFINITY;
+
+export interface GreedyResult {
+  /** The linearization, if one was found: call indices, or `~kind` for an unanswered call. */
+  readonly order: readonly number[] | undefined;
+  /** The farthest timeline position that the search reached. */
+  readonly farthest: number;
+}
+
+/** Searches for an order that has all calls whose replies come before the position `until`. */
+export const greedyOrder = (
+  timeline: Timeline,
+  machine: SequentialMachine,
+  until = timeline.events.length,
+  stepsPerCall = STEPS_PER_CALL,
+): GreedyResult => new GreedySearch(timeline, machine).run(until, stepsPerCall);
 
 class GreedySearch {
   readonly #timeline: Timeline;
@@ -31,21 +45,26 @@ class GreedySearch {
     this.#remaining = new UnlinearizedCalls(timeline);
   }
 
-  run(): boolean {
+  run(until: number, stepsPerCall: number): GreedyResult {
     const remaining = this.#remaining;
     const choices = this.#choices;
     let state = this.#machine.initial;
+    let choice: number | undefined;
+    let farthest = 0;
     for (;;) {
       const limit = this.#takeReads(state);
-      if (limit === remaining.end) return true;
-      if (this.#steps > MIN_STEPS + STEPS_PER_CALL * remaining.taken) return false;
-      this.#listChoices(state, limit);
-      if (choices.length === 0) return false;
+      farthest = Math.max(farthest, limit);
+      if (limit >= until) return { order: remaining.trail, farthest };
+      if (this.#steps > MIN_STEPS + stepsPerCall * remaining.taken) break;
+      if (choice === OTHERS) this.#listOthers(state, limit);
+      else this.#listBest(state, limit);
+      if (choices.length === 0) break;
       state = choices.pop() as number;
-      const choice = choices.pop() as number;
+      choice = choices.pop() as number;
       remaining.undo(choices.pop() as number);
-      remaining.take(choice);
+      if (choice !== OTHERS) remaining.take(choice);
     }
+    return { order: undefined, farthest };
   }
 
   /** Linearizes every legal read-only call. Returns the position of the first reply that remains. */
@@ -62,8 +81,16 @@ class GreedySearch {
     return position;
   }
 
-  /** Prefers the call with the earliest reply, then other answered calls, then unanswered ones that make it legal. */
-  #listChoices(state: number, limit: number): void {
+  /** The best choice is the call with the earliest reply. */
+  #listBest(state: number, limit: number): void {
+    const { events, ops } = this.#timeline;
+    const first = ~(events[limit] as number);
+    this.#add(OTHERS, state);
+    this.#add(first, this.#step(state, ops[first] as number));
+  }
+
+  /** Prefers other answered calls to unanswered ones that make the best choice legal. */
+  #listOthers(state: number, limit: number): void {
     const { events, ops, unanswered } = this.#timeline;
     const remaining = this.#remaining;
     const first = ~(events[limit] as number);
@@ -78,7 +105,6 @@ class GreedySearch {
       const call = events[position] as number;
       if (call !== first) this.#add(call, this.#step(state, ops[call] as number));
     }
-    this.#add(first, afterGoal);
   }
 
   #add(choice: number, after: number): void {

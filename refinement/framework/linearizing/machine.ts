@@ -66,6 +66,17 @@ export interface SequentialMachine {
   showState?(state: number): string;
 }
 
+/** The answers of a machine of which only `step` is known. With these, a search tries every order. */
+export const BLACK_BOX: Omit<SequentialMachine, 'initial' | 'step'> = {
+  others: [],
+  observes: () => false,
+  enables: () => true,
+  wants: () => NO_STATE,
+  gives: () => NO_STATE,
+  forget: (op) => op,
+  anonymous: (op) => op,
+};
+
 /**
  * True if each operation is read-only or *overwrites*, that is, produces the same state from any state. An append does
  * not overwrite, nor does an unanswered compare-and-set, because their results depend on earlier calls.
