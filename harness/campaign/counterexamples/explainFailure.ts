@@ -105,7 +105,7 @@ export function explainFailure(
 }
 
 /** Keeps the last steps. For a liveness violation it also keeps the first, which explain the lack of progress. */
-function shorten(
+export function shorten(
   rows: readonly TranscriptStep[],
   record: BehaviourRecord,
 ): readonly TranscriptLine[] {

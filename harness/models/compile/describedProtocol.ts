@@ -89,6 +89,8 @@ export class DescribedProtocol {
   /** The requests that clients have made in a scenario. */
   readonly progress: ClientsProgress;
   readonly purity: PurityCheck | undefined;
+  /** Those, and the client that audits an implementation. */
+  readonly allClients: readonly string[];
   /** The senders other than hosts whose messages are accepted, or `true` for all. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
 
@@ -118,9 +120,10 @@ export class DescribedProtocol {
       { length: clients ? clients.count + 1 : 0 },
       (_, index) => `client${index + 1}`,
     );
-    const auditing = clients && system.implementation ? [AUDITING_CLIENT] : [];
+    this.allClients =
+      clients && system.implementation ? [...this.clients, AUDITING_CLIENT] : this.clients;
     const isOpen = system.strangers || (isServed && clients !== undefined);
-    this.senders = isOpen || [...this.clients, ...auditing];
+    this.senders = isOpen || this.allClients;
   }
 
   /** The clients that make requests before the network heals. */

@@ -8,6 +8,7 @@ import { UsageError } from '../../../impl/support/usageError.ts';
 import { IDLE } from '../../../protocol/framework/action.ts';
 import type { AnySnapshot } from '../../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
+import type { Level } from '../../simulator/simulatedLevel.ts';
 import { callUserFunction } from '../compile/checkedFunctions.ts';
 import type { CompiledSystem } from '../compile/compiledSystem.ts';
 import { BlockedError } from './follower.ts';
@@ -70,12 +71,13 @@ export function requireKnown(kind: string, name: string, known: readonly string[
     throw new UsageError(`there is no ${kind} "${name}"; there are: ${known.join(', ') || 'none'}`);
 }
 
-/** Throws a UsageError if a command has a name that the description does not. */
+/** Throws a UsageError if a command has a name that the description does not. An implementation may take its own actions. */
 export function requireKnownNames(
   { messages, actions, timers, sometimes }: CompiledSystem,
   command: Command,
   snapshot: AnySnapshot,
   clients: readonly string[],
+  level: Level,
 ): void {
   const hosts = snapshot.hosts.map(({ name }) => name);
   const requireFields = (fields: readonly FieldPattern[], known: object): void => {
@@ -88,7 +90,8 @@ export function requireKnownNames(
     else requireKnown('host', who, hosts);
     if (verb === 'restarts') return;
     if (verb === 'takes') {
-      if (name !== IDLE) requireKnown('action', name, Object.keys({ ...actions, ...timers }));
+      const mayBeOwn = name === IDLE || (level === 'impl' && command.kind === 'step');
+      if (!mayBeOwn) requireKnown('action', name, Object.keys({ ...actions, ...timers }));
       return;
     }
     requireKnown('message', name, Object.keys(messages));

@@ -10,7 +10,7 @@ import { toJson } from '../../../impl/framework/json.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { type Action, IDLE } from '../../../protocol/framework/action.ts';
 import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
-import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
+import { actionOfHandler, handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { choicesOf, guardOf, stepOf } from '../../../protocol/framework/steps.ts';
 import type { ViewGhost } from '../../../refinement/framework/viewRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
@@ -64,7 +64,7 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   constructor(world: SimWorld<Payload, P>, described: DescribedProtocol) {
     this.#world = world;
     this.#described = described;
-    this.#ids = new Map(described.clients.map((name) => [name, 0]));
+    this.#ids = new Map(described.allClients.map((name) => [name, 0]));
     this.#offsets = world.names.map(() => 0);
     this.#constraints = world.names.map(() => world.clocks && new ClockConstraints(world.clocks));
     world.coverage = {
@@ -106,9 +106,13 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   /** Throws a BlockedError unless exactly one possible step matches. */
   take(pattern: StepPattern): void {
     const found = this.#matching(pattern);
-    if (pattern.verb === 'takes' && pattern.name === IDLE && !this.#actionNamed(IDLE)) {
-      const host = this.#world.names.indexOf(pattern.who);
-      if (this.#world.level === 'impl') this.#wakeFor(host, IDLE, true);
+    const { who, verb, name, clock } = pattern;
+    // Such a step is idle, or the implementation's own action or timer.
+    if (verb === 'takes' && !this.#actionNamed(name)) {
+      const action = name === IDLE ? IDLE : actionOfHandler(name);
+      const isDue = name === IDLE || clock !== undefined;
+      if (this.#world.level === 'impl')
+        this.#wakeFor(this.#world.names.indexOf(who), action, isDue);
       return;
     }
     if (found.length > 1) throw blocked('This step is ambiguous. It matches:', found);
@@ -211,15 +215,17 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   }
 
   #deliveriesOf(simPacket: P): readonly PossibleStep[] {
-    const { names, protocol, inFlight } = this.#world;
+    const { names, protocol, inFlight, level } = this.#world;
     if (inFlight?.mayArrive(simPacket) === false) return [];
     const host = names.indexOf(simPacket.dst);
     const packet = decodePacket(this.#world, simPacket);
     const moves = protocol.actions
       .filter(({ takes }) => takes === 'packet')
       .flatMap((action) => this.#movesOf(host, action, packet));
-    // On a lossy network, receiving without effect is no step of the protocol. On others, the host defers the packet.
-    const isIgnored = moves.length === 0 && inFlight?.covers(simPacket) !== true;
+    // On a lossy network, receiving without effect is no step of the protocol. On others, the host defers the packet,
+    // which an implementation cannot do.
+    const isIgnored =
+      moves.length === 0 && (level === 'impl' || inFlight?.covers(simPacket) !== true);
     return (isIgnored ? [undefined] : moves).map((move) => ({
       ...packetStep('receives', packet, move?.chose),
       take: () => {
@@ -291,7 +297,10 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
         `The implementation takes ${handlerOfAction(world.lastAction)} first. Add that step, or use the level protocol.`,
       );
     }
-    throw new BlockedError('The description allows this step, but the implementation stays idle.');
+    const verdict = this.#actionNamed(handlerOfAction(action))
+      ? 'allows this step, but'
+      : 'has no such action, and';
+    throw new BlockedError(`The description ${verdict} the implementation stays idle.`);
   }
 
   #step(host: number, packet: P | undefined, move: ActionChoice | undefined): void {

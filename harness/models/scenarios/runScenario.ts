@@ -95,7 +95,9 @@ export function runScenario(
     };
     try {
       const { snapshot } = follower.ghost;
-      forEachLine((command) => requireKnownNames(system, command, snapshot, instance.clients));
+      forEachLine((command) =>
+        requireKnownNames(system, command, snapshot, instance.allClients, level),
+      );
       forEachLine((command) => interpreter.run(command));
       world.checkAll();
     } catch (error) {

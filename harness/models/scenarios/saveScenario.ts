@@ -84,7 +84,7 @@ function stepsOf(
       event(event) {
         clock = hasClocks && event.type === 'step' ? event.clock : undefined;
         if (event.type !== 'send') return;
-        if (!instance.clients.includes(event.packet.src))
+        if (!instance.allClients.includes(event.packet.src))
           throw new UsageError(
             'a scenario cannot have the messages of strangers, so keep the failure file',
           );
@@ -109,7 +109,12 @@ function stepsOf(
     const onHeal = ({ seed, clocks, silent }: HealPlan): void => {
       world.listener = undefined;
       waitUntil(schedule.healsAt ?? 0);
-      const dead = silent.flatMap((host) => world.names[host] ?? []);
+      // A plan may propose hosts that `faults.staysDown` keeps up. Only a condition is evaluated later.
+      const down: number[] = [];
+      const mayDie =
+        typeof system.faults.staysDown === 'function' ? undefined : world.expect()?.mayDie;
+      for (const host of silent) if (mayDie?.([...down, host]) !== false) down.push(host);
+      const dead = down.flatMap((host) => world.names[host] ?? []);
       const without = dead.length > 0 ? ` without ${dead.join(', ')}` : '';
       steps.push(`heal ${seed}${hasClocks ? ` at ${clocks.join(', ')}` : ''}${without}`);
     };

@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import { readTextFile } from '../../../impl/support/userFile.ts';
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
+import { shorten } from '../../campaign/counterexamples/explainFailure.ts';
 import {
   type CampaignOptions,
   type CampaignSettings,
@@ -21,6 +22,7 @@ import type { AnyCampaignService } from '../../campaign/services.ts';
 import type { DescribedOptions } from '../../explorer/described/describedModel.ts';
 import { startingAfter } from '../../explorer/described/leadIn.ts';
 import { displayNamesIn, displayViolation, withDisplayNames } from '../../record/displayNames.ts';
+import type { BehaviourRecord } from '../../record/record.ts';
 import { transcriptOf } from '../../record/transcript.ts';
 import type { Level } from '../../simulator/simulatedLevel.ts';
 import type { CompiledSystem } from '../compile/compiledSystem.ts';
@@ -96,9 +98,7 @@ export class Scenarios {
     const { record, seen } = run.outcome;
     const subject = level === 'impl' ? 'implementation' : 'protocol';
     const lines = [
-      ...(record?.steps.length
-        ? [formatStepTable(transcriptOf(withDisplayNames(record))), '']
-        : []),
+      ...(record?.steps.length ? [formatSteps(withDisplayNames(record)), ''] : []),
       record && run.outcome.violation && run.problem
         ? displayViolation(run.problem, displayNamesIn(record))
         : (run.problem
@@ -271,6 +271,14 @@ const endingInViolation = ({
     return leadIn;
   },
 });
+
+/** `heal` may add many thousands of steps, and the table's layout takes quadratic time. */
+const MAX_LISTED_STEPS = 200;
+
+function formatSteps(record: BehaviourRecord): string {
+  const rows = transcriptOf(record);
+  return formatStepTable(rows.length > MAX_LISTED_STEPS ? shorten(rows, record) : rows);
+}
 
 const UNDECIDED = 'The linearizability check stayed undecided. Use fewer concurrent requests.';
 

@@ -20,7 +20,7 @@ interface TableForm {
 }
 
 /** A value of the form `other` may have several types, or is checked elsewhere. */
-type Form =
+export type Form =
   | keyof typeof SIMPLE_FORMS
   | ObjectForm
   | TableForm

@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest';
+import { encode } from '../../../impl/framework/messageBytes.ts';
+import { samplesOf } from '../../campaign/generation/runs.ts';
+import viewstampedHost from '../../examples/viewstampedHost.ts';
+import { defineSystem } from '../defineSystem.ts';
+import { campaignAt } from '../system.ts';
+
+test('the steps of a livelock after `heal` are folded', () => {
+  const { scenarios } = defineSystem({
+    name: 'busy',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ isOdd: false }),
+    actions: { flip: ({ state, update }) => update({ isOdd: !state.isOdd }) },
+    eventually: { never: () => false },
+  });
+  const { text } = scenarios.replay('a flip\nheal', {});
+  expect(text).toContain('no time passes');
+  expect(text.split('\n').length).toBeLessThan(100);
+});
+
+test('an implementation receives a packet that its description defers', () => {
+  const messages = { ping: {} };
+  const system = defineSystem({
+    name: 'deaf',
+    hosts: 2,
+    network: 'in order',
+    messages,
+    initial: () => ({}),
+    actions: { call: ({ next, send }) => send(next, { type: 'ping' }) },
+    on: { ping: ({ defer }) => defer() },
+    invariants: { holds: () => true },
+    implementation: {
+      create: ({ next }) => ({
+        receive() {},
+        act(world) {
+          world.send(next, encode(messages, { type: 'ping' }));
+          return 'call';
+        },
+      }),
+      state: () => ({}),
+    },
+  });
+  const scenario = 'a call\nb receives ping';
+  system.replay(scenario);
+  expect(() => system.replay(scenario, { level: 'protocol' })).toThrow('not possible');
+});
+
+test("a saved behaviour has the implementation's own actions, and the client that audits it", () => {
+  const campaign = campaignAt(viewstampedHost);
+  const [{ config, plan }] = samplesOf(campaign.shapes({ steps: 20 }), { seed: 1, numRuns: 1 });
+  const { schedule } = campaign.behaviours(config).run(plan, { schedule: true });
+  const text = viewstampedHost.scenarios.save({ config, schedule, level: 'impl', module: 'a.ts' });
+  expect(text).toMatch(/^\w batch/m);
+  expect(text).toContain('client0 sends request');
+});
+
+test('an action that neither the description nor the implementation has is an error', () => {
+  expect(() => viewstampedHost.replay('\na bath')).toThrow(/The implementation takes \w+ first/);
+  expect(() => viewstampedHost.replay('\nimpossible a bath')).toThrow('there is no action "bath"');
+});
+
+test('a saved behaviour lets only those hosts die that may stay down', () => {
+  const idle = { initial: () => ({}) };
+  const system = defineSystem({
+    name: 'stalled',
+    hosts: { primary: 1, backup: 1 },
+    messages: {},
+    roles: (role) => ({ primary: role(idle), backup: role(idle) }),
+    faults: { staysDown: { backup: 1 } },
+    eventually: { never: () => false },
+  });
+  const saved = (silent: number) =>
+    system.scenarios.save({
+      config: { hosts: 2, settings: {} },
+      schedule: { events: [], thenFair: { seed: 1, clocks: [0, 0], silent: [silent] } },
+      level: 'protocol',
+      module: 'a.ts',
+    });
+  expect(saved(0)).toMatch(/^heal 1$/m);
+  expect(saved(1)).toMatch(/^heal 1 without backup$/m);
+});
