@@ -26,6 +26,8 @@ add_random_jobs() {
   for service in lock rsl sht; do queue+=("node dist/harness/dev/cvc5/main.js $service --seed $seed"); done
   queue+=(
     "node dist/harness/dev/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
+    "node dist/harness/dev/differential/main.js --tools --seed $((seed % 1000000 * 400)) --count 400"
+    "node dist/harness/dev/differential/main.js --examples --seed $((seed % 1000000 * 100)) --count 100"
     "node dist/harness/dev/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
     "node dist/harness/dev/differential/main.js --collections --seed $((seed % 1000000 * 200)) --count 200"
     "node dist/harness/dev/differential/main.js --variants --seed $((seed % 1000000 * 300)) --count 300"

@@ -12,7 +12,8 @@ import type { Solver } from '../../prover/smt/solver.ts';
 import { CORRESPONDS, REFINES } from '../../prover/systems/subject.ts';
 import { Random } from '../../simulator/random.ts';
 import { proveDescription } from '../testing/prover/counter.ts';
-import { type CheckerComparison, load } from './compare.ts';
+import { load } from './compare.ts';
+import type { CheckerComparison } from './disagreement.ts';
 import { type Feature, generate } from './generate.ts';
 import type { Untyped } from './naiveHost.ts';
 

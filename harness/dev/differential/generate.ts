@@ -7,9 +7,14 @@
  *
  * A generated host's state has a number `n` from 0 to 2, a flag `f`, and `left`, which limits its spontaneous sends. It
  * may also have a Set `s`, a Map `m` and a record `r`. The main messages are `p` and `q`. `h` is a handler's argument.
+ *
+ * `generate` keeps to the features that the naive search knows. `generateWhole` uses every part of a description.
  */
 import { Random } from '../../simulator/random.ts';
+import { type GeneratedField, randomField } from './generateFields.ts';
 import { livenessParts } from './generateLiveness.ts';
+import { REGISTER_FIELDS, type Register, randomRegister } from './generateRegister.ts';
+import type { HostOptions } from './interpretedHost.ts';
 
 /** The probability that a description uses each feature. */
 const FEATURES = {
@@ -49,10 +54,43 @@ const FEATURES = {
   request: 0.05,
 };
 
-export type Feature = keyof typeof FEATURES;
+/** The probability of each feature that only `generateWhole` uses. */
+const FURTHER_FEATURES = {
+  /** All safety properties hold by construction, unless the setting `wrong` breaks a rule. */
+  safe: 0.6,
+  wrong: 0.4,
+  /** Handlers read settings, and `network`, `clocks` and `durable` are functions. */
+  settings: 0.35,
+  /** `hosts` lists several numbers. */
+  sizes: 0.25,
+  /** `q` and the state have a field `d` of a random kind. */
+  payload: 0.5,
+  /** Clients read and write a register at the first host. */
+  register: 0.4,
+  ghost: 0.3,
+  pairInvariant: 0.2,
+  failureModel: 0.6,
+  /** `about`, `sometimes`, `impossible`, `spec.show` and `clocks.tick`. */
+  annotations: 0.4,
+  /** `within` is short, and `fuel` prevents livelocks. Otherwise a liveness check may take thousands of steps. */
+  briefLiveness: 0.97,
+  implementation: 0.65,
+  ownState: 0.4,
+  ownFormat: 0.4,
+  /** The implementation leaves its description, which B1 must refuse. */
+  hostBug: 0.08,
+};
+
+export type Feature = keyof typeof FEATURES | keyof typeof FURTHER_FEATURES;
+
+/** The features with which a description may violate its safety properties. */
+const UNSAFE: readonly Feature[] = ['throws', 'sortsHosts', 'clients'];
+
+/** Real hosts have no wall clock, and one that throws stops. */
+const UNIMPLEMENTED: readonly Feature[] = ['wallClock', 'throws'];
 
 export interface GeneratedDescription {
-  /** The body of a function that gets `observe`, an invariant that is always true, and returns the description. */
+  /** The body of a function that returns the description. Its parameters are in `compile.ts`. */
   readonly source: string;
   readonly features: ReadonlySet<Feature>;
 }
@@ -63,8 +101,7 @@ export function generate(
   needed: readonly Feature[] = [],
 ): GeneratedDescription {
   const random = new Random(seed);
-  const names = Object.keys(FEATURES) as Feature[];
-  const features = new Set(names.filter((name) => random.happens(FEATURES[name])));
+  const features = new Set(drawFeatures(FEATURES, random));
   for (const name of without) features.delete(name);
   for (const name of needed) features.add(name);
   if (features.has('watchdog')) features.add('timers').add('eventually');
@@ -75,16 +112,40 @@ export function generate(
   }
   if (features.has('silent')) {
     for (const name of ['quorum', 'defer', 'clients', 'strangers'] as const) features.delete(name);
+    for (const name of ['payload', 'register', 'pairInvariant'] as const) features.delete(name);
   }
+  if (features.has('safe')) for (const name of UNSAFE) features.delete(name);
+  if (features.has('register')) features.delete('clients');
+  if (!features.has('restarts')) features.delete('failureModel');
+  if (features.has('implementation')) for (const name of UNIMPLEMENTED) features.delete(name);
+  else for (const name of ['ownState', 'ownFormat', 'hostBug'] as const) features.delete(name);
   const writer = new DescriptionWriter(random, features, new Random(~seed));
   return { source: writer.description(), features };
 }
+
+/** An impure description has no verdict on which tools could agree. */
+export function generateWhole(
+  seed: number,
+  without: readonly Feature[] = [],
+  needed: readonly Feature[] = [],
+): GeneratedDescription {
+  const further = drawFeatures(FURTHER_FEATURES, new Random(seed + 2 ** 30));
+  const kept = further.filter((name) => !without.includes(name));
+  return generate(seed, [...without, 'moduleState'], [...kept, ...needed]);
+}
+
+const drawFeatures = (table: Partial<Record<Feature, number>>, random: Random): Feature[] =>
+  Object.entries(table).flatMap(([name, rate]) => (random.happens(rate) ? [name as Feature] : []));
+
+/** Hosts set `bad` only under the wrong rule. */
+const WRONG_RULE = "if (h.settings.wrong === 'careless') h.update({ bad: true });";
 
 const NETWORKS = ["'lossy'", "'lossy'", "'reliable'", "'in order'", "['reliable', 'in order']"];
 const DELAYS = [30, 50, 100, 150, 400];
 const TIMERS = ['t', 'u'];
 const SUBMIT =
   "(h) => { if (h.state.left < 0) return; h.update({ left: -1 }); h.send(h.hosts.at(-1), { type: 'p', v: 1 }); }";
+const USE_FUEL = 'if (h.state.fuel === 0) return; h.update({ fuel: h.state.fuel - 1 });';
 const EXPIRE = '(h) => { h.update({ f: true }); }';
 
 /** The type of the message that a handler receives; the empty string for actions and timers. */
@@ -98,24 +159,37 @@ class DescriptionWriter {
   readonly #hosts: number;
   /** The delays of the actions with `after`; roles must agree on them. */
   readonly #delays: readonly number[];
+  readonly #payload: GeneratedField | undefined;
+  readonly #register: Register | undefined;
 
   constructor(random: Random, features: ReadonlySet<Feature>, livenessRandom: Random) {
     this.#random = random;
     this.#livenessRandom = livenessRandom;
     this.#features = features;
-    this.#network = random.pick(NETWORKS);
+    // A real host loses packets when it crashes, and when its description defers them.
+    const losesPackets =
+      features.has('implementation')
+      && (['restarts', 'defer', 'request'] as const).some((name) => features.has(name));
+    this.#network = random.pick(
+      NETWORKS.filter((name) => !(losesPackets && name.includes('reliable'))),
+    );
     this.#hosts = random.pick(features.has('roles') ? [2, 2, 2, 3] : [1, 2, 2, 2, 2, 3]);
     this.#delays = Array.from({ length: 3 }, () => random.pick(DELAYS));
+    this.#payload = features.has('payload') ? randomField(random) : undefined;
+    this.#register = features.has('register') ? randomRegister(random) : undefined;
   }
 
   description(): string {
     const has = this.#has;
     const roles = () =>
       `roles: (role) => ({\nx: role({\n${this.#program()}\n}),\ny: role({\n${this.#program()}\n}),\n})`;
+    const counts = (first: number) => (has('sizes') ? `[${first}, ${first + 1}]` : first);
     const parts = [
       "name: 'generated'",
-      `hosts: ${has('roles') ? `{ x: 1, y: ${this.#hosts - 1} }` : this.#hosts}`,
-      `network: ${this.#network}`,
+      has('annotations') && "about: 'a random system'",
+      `hosts: ${has('roles') ? `{ x: 1, y: ${counts(this.#hosts - 1)} }` : counts(this.#hosts)}`,
+      ...this.#settings(),
+      `network: ${this.#computed(this.#network)}`,
       `messages: { ${has('silent') ? '' : this.#messages()} }`,
       has('clocks') && this.#clocks(),
       has('roles') ? roles() : this.#program(),
@@ -123,13 +197,53 @@ class DescriptionWriter {
         && this.#maybe(0.4, 'initially: ({ hosts }) => hosts[0].state.n >= hosts.at(-1).state.n'),
       has('strangers') && 'strangers: true',
       has('clients') && CLIENTS,
+      this.#register?.clients,
+      has('ghost') && GHOST,
       ...this.#properties(),
     ];
     const moduleState = has('moduleState') ? 'const seen = new Set();\n' : '';
-    return `${moduleState}return {\n${join(parts, ',\n')},\n};`;
+    const description = `{\n${join(parts, ',\n')},\n}`;
+    return `${moduleState}return ${has('implementation') ? this.#implemented(description) : description};`;
+  }
+
+  #implemented(description: string): string {
+    const random = this.#random;
+    const options: HostOptions = {
+      hasOwnState: this.#has('ownState'),
+      format: this.#has('ownFormat') ? 'own' : random.pick(['table', 'table', 'own parser']),
+      namesSteps: random.happens(0.3),
+      exact: random.pick([undefined, undefined, 'list', 'record']),
+      hasBug: this.#has('hostBug'),
+    };
+    return `implemented(${description}, ${JSON.stringify(options)})`;
+  }
+
+  #settings(): readonly Piece[] {
+    const has = this.#has;
+    const wrong = () =>
+      this.#pick("['none', 'careless']", "{ none: 'the right rule', careless: 'a wrong rule' }");
+    const settings = join([
+      has('wrong') && `wrong: ${wrong()}`,
+      has('settings') && "limit: [2, 1], eager: [false, true], mode: ['plain', 'two words']",
+    ]);
+    return [
+      settings !== '' && `settings: { ${settings} }`,
+      has('wrong') && "onlyIfAsked: ['wrong']",
+    ];
+  }
+
+  /** Returns a part that may also be a function of the configuration. */
+  #computed(value: string): string {
+    return this.#has('settings') ? `() => (${value})` : value;
   }
 
   readonly #has = (feature: Feature): boolean => this.#features.has(feature);
+
+  get #hasFuel(): boolean {
+    return (
+      this.#has('briefLiveness') && (['eventually', 'clients', 'register'] as const).some(this.#has)
+    );
+  }
 
   get #hasWatchdogTimer(): boolean {
     return this.#has('watchdog') && !this.#has('after');
@@ -145,8 +259,10 @@ class DescriptionWriter {
   }
 
   #messages(): string {
+    const payload = this.#payload !== undefined && `d: ${this.#payload.declaration}`;
     return join([
-      `p: { v: 'number' }, q: { ${this.#has('set') ? "s: { set: 'number' }" : ''} }`,
+      `p: { v: 'number' }, q: { ${join([this.#has('set') && "s: { set: 'number' }", payload])} }`,
+      this.#register?.messages,
       this.#has('quorum') && "vote: { v: 'number' }",
       this.#has('clients') && "get: { v: 'number' }, ok: { v: 'number' }",
     ]);
@@ -158,26 +274,32 @@ class DescriptionWriter {
       this.#maybe(0.6, 'skew: 0'),
       this.#maybe(0.1, 'jump: 50'),
       this.#has('wallClock') && `wall: ${this.#pick('0', '60')}`,
+      this.#has('annotations') && 'tick: 50',
     ];
-    return `clocks: { ${join(bounds)} }`;
+    return `clocks: ${this.#computed(`{ ${join(bounds)} }`)}`;
   }
 
   #program(): string {
     const has = this.#has;
     const handler = (trigger: Trigger) => `(h) => { ${this.#body(trigger)} }`;
+    const fuelled = this.#hasFuel ? USE_FUEL : '';
     const actions = [
-      this.#maybe(has('timers') || has('after') ? 0.4 : 1, `go: ${handler('')}`),
+      this.#maybe(
+        has('timers') || has('after') ? 0.4 : 1,
+        `go: (h) => { ${fuelled} ${this.#body('')} }`,
+      ),
       has('after') && has('watchdog') && `expire: { after: ${this.#delays[2]}, do: ${EXPIRE} }`,
       has('after') && `slow: { after: ${this.#delays[0]}, do: ${handler('')} }`,
       has('after') && this.#maybe(0.4, `slower: { after: ${this.#delays[1]}, do: ${handler('')} }`),
       has('request') && `submit: ${SUBMIT}`,
-      has('quorum') && `decide: (h) => { ${this.#quorum()} }`,
+      has('quorum') && `decide: (h) => { ${fuelled} ${this.#quorum()} }`,
     ];
     const on = [
       has('request') ? `p: ${this.#serve()}` : this.#maybe(0.9, `p: ${handler('p')}`),
       this.#maybe(0.7, `q: ${handler('q')}`),
       has('clients')
         && `get: (h) => { ${this.#update('p')} h.send(h.from, { type: 'ok', v: ${this.#pick('h.message.v', 'h.message.v', 'h.state.n')} }); }`,
+      this.#register?.handlers,
     ];
     const timers = TIMERS.map(
       (name) =>
@@ -186,10 +308,16 @@ class DescriptionWriter {
     const durable = ['left', 'n', 'f', has('set') && 's'].filter(
       (field) => field === 'left' || (field && this.#random.happens(0.5)),
     );
+    if (has('register')) durable.push(...REGISTER_FIELDS);
+    if (has('payload')) durable.push('d');
     return join(
       [
         this.#initial(),
-        has('restarts') && this.#maybe(0.85, `durable: ${JSON.stringify(durable)}`),
+        has('restarts')
+          && this.#maybe(
+            has('failureModel') ? 1 : 0.85,
+            `durable: ${this.#computed(JSON.stringify(durable))}`,
+          ),
         `actions: {\n${join(actions, ',\n')}\n}`,
         has('timers')
           && `timers: {\n${join([...timers, this.#hasWatchdogTimer && `w: ${EXPIRE}`], ',\n')}\n}`,
@@ -215,6 +343,10 @@ class DescriptionWriter {
       has('set') && 's: new Set()',
       has('map') && 'm: new Map()',
       has('record') && 'r: {}',
+      has('wrong') && 'bad: false',
+      this.#hasFuel && 'fuel: 3',
+      this.#payload !== undefined && `d: ${this.#payload.value()}`,
+      this.#register?.initial,
     ];
     const timers = (has('timers') ? TIMERS : []).map((name) =>
       this.#pick(
@@ -243,6 +375,8 @@ class DescriptionWriter {
         && this.#maybe(0.5, `if (${this.#condition(trigger)}) return h.defer();`),
       has('moduleState') && this.#maybe(0.4, 'if (seen.has(h.me)) return; seen.add(h.me);'),
       has('throws') && this.#maybe(0.3, "if (h.state.n === 2) throw new Error('two');"),
+      has('wrong') && this.#maybe(0.5, `if (${this.#condition(trigger)}) { ${WRONG_RULE} }`),
+      has('payload') && trigger === 'q' && 'h.update({ d: h.message.d });',
       this.#maybe(0.65, this.#update(trigger)),
       this.#maybe(0.2, `if (${this.#condition(trigger)}) ${this.#update(trigger)}`),
       has('timers')
@@ -266,6 +400,8 @@ class DescriptionWriter {
       has('choose') && 'h.choose([true, false])',
       has('set') && this.#pick('h.state.s.has(1)', 'h.state.s.size > 1'),
       has('clocks') && `h.now ${this.#pick('<', '>=')} ${this.#pick('90', '110', '200')}`,
+      has('settings')
+        && this.#pick('h.settings.eager', 'h.state.n >= h.settings.limit', "h.settings.mode > 'q'"),
       has('wallClock') && `h.wallClock ${this.#pick('<', '>=')} 150`,
     );
   }
@@ -310,7 +446,7 @@ class DescriptionWriter {
     const has = this.#has;
     const message = this.#pick(
       `type: 'p', v: ${this.#value(trigger)}`,
-      `type: 'q'${has('set') ? ', s: h.state.s' : ''}`,
+      join(["type: 'q'", has('set') && 's: h.state.s', this.#sentPayload()]),
       has('quorum') && `type: 'vote', v: ${this.#pick('0', 'h.state.n')}`,
     );
     const to = this.#pick(
@@ -324,6 +460,13 @@ class DescriptionWriter {
     // If the network queues messages, their number must be bounded. Replying to a message does not increase it.
     if (this.#network === "'lossy'" || has('constraint') || trigger !== '') return send;
     return `if (h.state.left > 0) { h.update({ left: h.state.left - 1 }); ${send} }`;
+  }
+
+  #sentPayload(): string | false {
+    if (this.#payload === undefined) return false;
+    const { value } = this.#payload;
+    const chosen = this.#has('choose') && `h.choose([${value()}, ${value()}])`;
+    return `d: ${this.#pick('h.state.d', value(), value(), chosen)}`;
   }
 
   #quorum(): string {
@@ -340,13 +483,15 @@ class DescriptionWriter {
     return `const votes = h.quorum(${size}, { type: 'vote'${pattern} }); h.update({ ${change} });`;
   }
 
-  #properties(): readonly (string | false)[] {
+  #properties(): readonly Piece[] {
     const has = this.#has;
     const invariants = [
       has('sortsHosts')
         && 'sorted: ({ hosts }) => hosts.sort((a, b) => b.state.n - a.state.n).length > 0',
       'observe',
-      this.#maybe(0.5, `random: ({ hosts, time }) => ${this.#invariant()}`),
+      !has('safe') && this.#maybe(0.5, `random: ({ hosts, time }) => ${this.#invariant()}`),
+      has('wrong') && 'careful: ({ hosts }) => hosts.every(({ state }) => !state.bad)',
+      has('ghost') && GHOST_INVARIANT,
     ];
     const bounds = [
       has('clocks') && `time <= ${this.#pick('100', '200', '200')}`,
@@ -365,19 +510,65 @@ class DescriptionWriter {
       'hosts[0].state.n !== then.hosts[0].state.n',
       'hosts.every(({ state }) => state.n === hosts[0].state.n)',
     );
-    return [
-      `invariants: {\n${join(invariants, ',\n')}\n}`,
-      has('spec') && this.#spec(),
-      has('packetInvariant')
-        && `packetInvariants: { current: ({ src, msg }, { hosts }) => msg.type !== '${this.#pick('p', 'vote')}' || hosts.every(({ name, state }) => name !== src || ${this.#pick('msg.v <= state.n', '!state.f')}) }`,
-      has('eventually')
-        && livenessParts(
+    const liveness = has('eventually')
+      ? livenessParts(
           this.#livenessRandom,
           has('watchdog') || has('request') ? 'hosts.at(-1).state.f' : goal,
           has('roles'),
-        ),
+        )
+      : undefined;
+    const faults = join([liveness?.tolerance, has('failureModel') && this.#crashLimits()]);
+    return [
+      `invariants: {\n${join(invariants, ',\n')}\n}`,
+      has('spec') && (has('safe') ? this.#safeSpec() : this.#spec()),
+      has('packetInvariant') && has('safe') && SAFE_PACKETS,
+      has('pairInvariant') && this.#pairInvariants(),
+      has('packetInvariant')
+        && !has('safe')
+        && `packetInvariants: { current: ({ src, msg }, { hosts }) => msg.type !== '${this.#pick('p', 'vote')}' || hosts.every(({ name, state }) => name !== src || ${this.#pick('msg.v <= state.n', '!state.f')}) }`,
+      liveness?.property,
+      faults !== '' && `faults: { ${faults} }`,
+      has('briefLiveness') && 'within: 600',
+      has('annotations') && GOALS,
       bound !== '' && `exploreWhile: (${parameters}) => ${bound}`,
     ];
+  }
+
+  #crashLimits(): string {
+    const condition = this.#pick(
+      '({ state }) => !state.f',
+      '(_, { hosts }) => hosts[0].state.n < 2',
+    );
+    const mayCrash = `mayCrash: ${this.#pick(condition, `{ 'it is calm': ${condition} }`)}`;
+    return this.#pick(mayCrash, 'restarts: 2', `${mayCrash}, restarts: 1`);
+  }
+
+  #pairInvariants(): string {
+    const condition = this.#has('safe')
+      ? '[a, b].every(({ src }) => hosts.some(({ name }) => name === src))'
+      : this.#pick(
+          "a.msg.type !== 'p' || b.msg.type !== 'q'",
+          'a.dst === b.dst || !hosts[0].state.f',
+        );
+    return `pairInvariants: { pair: (a, b, { hosts }) => ${condition} }`;
+  }
+
+  /** The view remembers whether the first host has ever had its flag. */
+  #safeSpec(): string {
+    const relation = (part: string, name: string, parameters: string, condition: string) =>
+      this.#pick(
+        `${part}: { ${name}: ${parameters} => ${condition} }`,
+        `${part}: ${parameters} => (${condition} ? undefined : { failed: '${name}' })`,
+      );
+    const parts = [
+      'view: ({ hosts }, before) => before === true || hosts[0].state.f',
+      relation('initial', 'lowered', '(view)', '!view'),
+      relation('next', 'raised', '(before, after)', '!before && after'),
+      relation('packets', 'addressed', '({ dst })', 'dst !== undefined'),
+      'invariants: { remembered: (view, { hosts }) => view || !hosts[0].state.f }',
+      this.#has('annotations') && "show: (view) => (view ? 'raised' : 'lowered')",
+    ];
+    return `spec: { ${join(parts)} }`;
   }
 
   #invariant(): string {
@@ -431,5 +622,23 @@ answers: ({ type }) => type === 'ok',
 machine: { initial: 0, handle: (state, { v }) => ({ state, reply: { type: 'ok', v } }) },
 }`;
 
-const join = (parts: readonly (string | false)[], separator = ', '): string =>
-  parts.filter((part) => part !== false).join(separator);
+const GHOST = `ghost: {
+initial: () => ({ flagged: new Set(), lastSender: '' }),
+changed: (ghost, { name, after }) => after.f ? { ...ghost, flagged: new Set([...ghost.flagged, name]) } : ghost,
+sent: (ghost, { src }) => ({ ...ghost, lastSender: src }),
+}`;
+
+const GHOST_INVARIANT =
+  'recorded: ({ hosts, ghost }) => hosts.every(({ name, state }) => !state.f || ghost.flagged.has(name))';
+
+const SAFE_PACKETS =
+  'packetInvariants: { local: ({ src, dst }, { hosts }) => hosts.some(({ name }) => name === src || name === dst) }';
+
+const GOALS = `sometimes: { 'a flag is raised': ({ hosts }) => hosts.some(({ state }) => state.f) },
+impossible: ({ hosts }) => (hosts.length === 1 ? ['a flag is raised'] : [])`;
+
+/** A piece of source text that may be left out. */
+type Piece = string | false | undefined;
+
+const join = (parts: readonly Piece[], separator = ', '): string =>
+  parts.filter((part) => typeof part === 'string').join(separator);

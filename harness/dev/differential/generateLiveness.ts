@@ -29,8 +29,12 @@ const TOLERANCES = [
   '(down, { hosts }) => down.length === 1 && hosts[0].state.n > 0',
 ];
 
-/** Returns the source of the parts. `condition` reads `hosts`, and may read `then`. */
-export function livenessParts(random: Random, condition: string, hasRoles: boolean): string {
+/** Returns the source of a liveness part, and of `staysDown` in `faults`. `condition` reads `hosts`, and may read `then`. */
+export function livenessParts(
+  random: Random,
+  condition: string,
+  hasRoles: boolean,
+): { readonly property: string; readonly tolerance: string | false } {
   const goal = `({ hosts, live }, then) => ${random.happens(0.6) ? condition : random.pick(GOALS)}`;
   const plainResponse = `when: ({ hosts }) => hosts[0].state.n === 1, later: (now) => (${goal})(now, now)`;
   const property = random.pick([
@@ -40,5 +44,5 @@ export function livenessParts(random: Random, condition: string, hasRoles: boole
     `leadsTo: { goal: { ${random.pick([plainResponse, ...RESPONSES])} } }`,
   ]);
   const tolerance = random.pick([...TOLERANCES, ...(hasRoles ? ['{ x: 1 }', '{ y: 1 }'] : [])]);
-  return random.happens(0.5) ? `${property},\nfaults: { staysDown: ${tolerance} }` : property;
+  return { property, tolerance: random.happens(0.5) && `staysDown: ${tolerance}` };
 }

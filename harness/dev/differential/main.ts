@@ -14,10 +14,12 @@ import { compareRandomProgram } from '../testing/prover/layered/comparePrograms.
 import { randomProgram } from '../testing/prover/layered/loopPrograms.ts';
 import { compareCheckers } from './compare.ts';
 import { compareProver, UNPROVABLE } from './compareProver.ts';
-import { generate } from './generate.ts';
+import { builtUrl, moduleOf } from './compile.ts';
+import { composeExample, composeGenerated, EXAMPLES } from './compose.ts';
+import { generate, generateWhole } from './generate.ts';
 import { compareVariants, variantsOf } from './metamorphic.ts';
 
-type Flag = 'print' | 'prover' | 'loops' | 'collections' | 'variants';
+type Flag = 'print' | 'prover' | 'loops' | 'collections' | 'variants' | 'tools' | 'examples';
 
 const {
   seed: first,
@@ -27,6 +29,8 @@ const {
   loops,
   collections,
   variants,
+  tools,
+  examples,
 } = new Command('npm run differential --')
   .description(
     'compare the explorer with a naive search and with campaigns, on random descriptions',
@@ -41,24 +45,33 @@ const {
     'compare the prover with Node instead, on programs that build and consume collections',
   )
   .option('--variants', 'compare each checker with itself instead, on variants of a description')
+  .option('--tools', 'compare all tools instead, on descriptions that use every part')
+  .option('--examples', 'compare all tools instead, on the examples in turn')
   .parse()
   .opts<{ seed: number; count: number } & Partial<Record<Flag, true>>>();
 
-if (print && collections) {
+const exampleOf = (seed: number): string => EXAMPLES[seed % EXAMPLES.length] as string;
+
+if (print && examples) {
+  process.stdout.write(
+    `export { default } from '${builtUrl(`examples/${exampleOf(first)}.js`)}';\n`,
+  );
+} else if (print && collections) {
   process.stdout.write(`${programOf(randomCombination(new Random(first)))}\n`);
 } else if (print && loops) {
   const { source, invariant = '' } = randomProgram(new Random(first));
   process.stdout.write(`${source}\n${invariant}\n`);
+} else if (print && variants) {
+  const { original, variant } = variantsOf(first, prover);
+  process.stdout.write(moduleOf({ default: original, variant }));
 } else if (print) {
-  const head = "import { defineSystem } from 'ironfleet/harness';\nconst observe = () => true;";
-  const system = (source: string): string => `defineSystem((() => {\n${source}\n})());\n`;
-  const pair = variants && variantsOf(first, prover);
-  const original = pair?.original ?? generate(first, prover && UNPROVABLE).source;
-  process.stdout.write(`${head}\nexport default ${system(original)}`);
-  if (pair) process.stdout.write(`export const variant = ${system(pair.variant)}`);
+  const { source } = tools ? generateWhole(first) : generate(first, prover && UNPROVABLE);
+  process.stdout.write(moduleOf({ default: source }));
 } else {
   const solver = (prover ?? loops ?? collections) && (await openSolver());
   const compare = (seed: number) => {
+    if (tools) return composeGenerated(seed);
+    if (examples) return composeExample(exampleOf(seed), Math.floor(seed / EXAMPLES.length));
     if (variants) return compareVariants(seed, solver);
     if (collections && solver) return compareRandomCombination(seed, solver);
     return solver

@@ -18,8 +18,9 @@ import { campaignAt } from '../../models/system.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
 import { Random } from '../../simulator/random.ts';
 import { proveDescription } from '../testing/prover/counter.ts';
-import { type CheckerComparison, compile } from './compare.ts';
 import { UNPROVABLE } from './compareProver.ts';
+import { compile } from './compile.ts';
+import type { CheckerComparison } from './disagreement.ts';
 import { type Feature, generate } from './generate.ts';
 import { renamed, withFewerOptions, withMapForRecord } from './variants.ts';
 
@@ -61,7 +62,7 @@ const RELATIONS: readonly Relation[] = [
  */
 const EXCLUDED: readonly Feature[] = ['moduleState', 'initialChoice'];
 
-const systemOf = (source: string) => defineSystem(compile(source, () => true));
+const systemOf = (source: string) => defineSystem(compile(source));
 
 /** The pair of descriptions that a seed stands for. */
 export function variantsOf(seed: number, isForProver = false) {
@@ -95,7 +96,7 @@ async function explored(source: string): Promise<{ verdict: string; states?: num
 
 /** Whether a campaign finds a violation of safety. */
 function campaignFinds(source: string, seed: number, runs: number): boolean {
-  const description = compile(source, () => true);
+  const description = compile(source);
   for (const part of LIVENESS_PARTS) delete description[part];
   const campaign = campaignAt(defineSystem(description), 'protocol');
   const request = { options: { steps: STEPS }, seed, runs, shrinkSignal: AbortSignal.abort() };
@@ -138,12 +139,7 @@ async function compare(seed: number, solver: Solver | undefined): Promise<Checke
     return disagree('only one campaign finds a violation');
   if (solver === undefined) return { outcomes };
   const proofOf = async (source: string) =>
-    (
-      await proveDescription(
-        compile(source, () => true),
-        solver,
-      )
-    ).verdict;
+    (await proveDescription(compile(source), solver)).verdict;
   const proof = await proofOf(original);
   outcomes.push(`${name}: ${proof}`);
   if (proof === 'proved' && ofVariant === 'violated')

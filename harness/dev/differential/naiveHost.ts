@@ -65,6 +65,7 @@ export function serialise(value: unknown, isSorted = false): string {
 
 export function freeze<Value>(value: Value): Value {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
+  if (ArrayBuffer.isView(value)) return value;
   for (const part of Object.values(value)) freeze(part);
   return Object.freeze(value);
 }
@@ -168,3 +169,12 @@ function quorumsOf(
     (subset) => subset.length === size && new Set(subset.map(({ src }) => src)).size === size,
   );
 }
+
+/** Resetting a timer that is already set does not make an action enabled. */
+export const hasEffect = (
+  host: Pick<NaiveHost, 'state' | 'timers'>,
+  { state, sends, timers }: HandlerEffect,
+): boolean =>
+  sends.length > 0
+  || serialise(state) !== serialise(host.state)
+  || `${Object.keys(timers).sort()}` !== `${Object.keys(host.timers).sort()}`;

@@ -10,6 +10,7 @@ import {
   freeze,
   type HandlerContext,
   type HandlerEffect,
+  hasEffect,
   type NaiveHost,
   type NaivePacket,
   replay,
@@ -410,9 +411,3 @@ const snapshotOf = (hosts: readonly NaiveHost[], time: number) => ({
 
 const withHost = ({ hosts }: World, host: NaiveHost): readonly NaiveHost[] =>
   hosts.map((each) => (each.name === host.name ? host : each));
-
-/** Resetting a timer that is already set does not make an action enabled. */
-const hasEffect = (host: NaiveHost, { state, sends, timers }: HandlerEffect): boolean =>
-  sends.length > 0
-  || serialise(state) !== serialise(host.state)
-  || `${Object.keys(timers).sort()}` !== `${Object.keys(host.timers).sort()}`;

@@ -1,0 +1,193 @@
+/**
+ * # All tools on one description
+ *
+ * Campaigns at each level, the explorer and the deep search find behaviours. Each must replay as a scenario, and in the
+ * stepper, with the same verdict. The traces of the description's servers must be legal. No tool may find a violation
+ * that the description is known not to have: by construction, by a complete exploration, or by a proof.
+ */
+import type * as fc from 'fast-check';
+import type { Boundary } from '../../../refinement/framework/violation.ts';
+import { explain } from '../../../spec/framework/verdict.ts';
+import { violationKey } from '../../campaign/behaviour/failure.ts';
+import { samplesOf } from '../../campaign/generation/runs.ts';
+import type { CampaignSettings } from '../../campaign/generation/settings.ts';
+import type { AnyCampaignService } from '../../campaign/services.ts';
+import type { ExploredInstance } from '../../explorer/exploration.ts';
+import { exploreInstance } from '../../explorer/exploreInstance.ts';
+import { pathOf, protocolDriver } from '../../explorer/simulatedPath.ts';
+import { campaignAt, type System } from '../../models/system.ts';
+import { Random } from '../../simulator/random.ts';
+import { checkTracesOf } from '../../traces/checkTraces.ts';
+import { withDirectory } from '../testing/hosts/traces.ts';
+import { type ComparedBehaviour, comparedBehaviour, OBSERVED } from './comparedBehaviour.ts';
+import { Disagreement } from './disagreement.ts';
+import type { Untyped } from './naiveHost.ts';
+import { RecordedServers } from './recordedServers.ts';
+import { replayAsScenario } from './replayAsScenario.ts';
+import { replayInStepper } from './replayInStepper.ts';
+
+/** A system in one choice of its settings, with what is known about it. */
+export interface Subject {
+  readonly system: System & { readonly description: Untyped };
+  /** The settings that are fixed. Campaigns choose the others. */
+  readonly settings: CampaignSettings;
+  /** Whether the protocol has no violation of safety. */
+  readonly isSafe: boolean;
+  /** Whether the implementation may leave the protocol. */
+  readonly hasHostBug: boolean;
+}
+
+export interface Effort {
+  /** At each level. */
+  readonly behaviours: number;
+  readonly steps: number;
+  readonly states: number;
+  readonly searchesDeep: boolean;
+}
+
+/** The boundaries between an implementation and its protocol. */
+const HOST_BOUNDARIES: readonly string[] = ['B0', 'B1', 'B2', 'B5'] satisfies Boundary[];
+
+const EVENTS_PER_STEP = 5;
+
+/** Adds to `outcomes`, and throws a Disagreement. */
+export async function compareTools(
+  subject: Subject,
+  seed: number,
+  effort: Effort,
+  outcomes: string[],
+): Promise<void> {
+  const tools = new Tools(subject, seed, effort, outcomes);
+  await tools.explore();
+  for (const campaign of subject.system.campaigns) tools.runCampaign(campaign);
+  if (effort.searchesDeep) tools.searchDeep();
+  tools.checkTraces();
+}
+
+class Tools {
+  readonly #subject: Subject;
+  readonly #seed: number;
+  readonly #effort: Effort;
+  readonly #outcomes: string[];
+  /** The configuration that the explorer has searched in full, without a violation. */
+  #verified: string | undefined;
+
+  constructor(subject: Subject, seed: number, effort: Effort, outcomes: string[]) {
+    this.#subject = subject;
+    this.#seed = seed;
+    this.#effort = effort;
+    this.#outcomes = outcomes;
+  }
+
+  async explore(): Promise<void> {
+    const { system, settings } = this.#subject;
+    const instances = (await system.exploration?.())?.instances(settings) ?? [];
+    const instance = new Random(this.#seed).pick(instances) as ExploredInstance;
+    const options = { maxStates: this.#effort.states, liveness: false };
+    const { model, found, notChecked = [] } = exploreInstance(instance, options);
+    const { simulated } = instance;
+    if (found.counterexample === undefined) {
+      const isWhole =
+        found.complete && notChecked.every((gap) => /`(?:implementation|within)`/.test(gap));
+      if (isWhole) this.#verified = keyOf(simulated?.config);
+      this.#outcomes.push(`the explorer finds no violation in ${isWhole ? 'all' : 'some'} states`);
+      return;
+    }
+    const { behaviour, violation } = found.counterexample;
+    const config = simulated?.configAt?.([...model.initial()].indexOf(behaviour.initial));
+    const text = explain(violation);
+    this.#requirePossible('the explorer', config, { boundary: 'B3', message: text });
+    const driver = protocolDriver(pathOf(model, behaviour, simulated?.timesOf));
+    const outcome = campaignAt(system, 'protocol').behaviours(config).drive?.(driver, OBSERVED);
+    if (outcome?.violation !== undefined) {
+      this.#outcomes.push('the simulator repeats a violation of the explorer');
+      this.#replay(comparedBehaviour(config, 'protocol', outcome));
+    } else if (namesPacketInvariant(system.description, text)) {
+      this.#outcomes.push('only the explorer checks packets in every state');
+    } else throw new Disagreement(`the simulator misses a violation of the explorer: ${text}`);
+  }
+
+  runCampaign(campaign: AnyCampaignService): void {
+    for (const { config, plan } of this.#testCases(campaign, this.#effort.behaviours)) {
+      const outcome = campaign.behaviours(config).run(plan, OBSERVED);
+      this.#requirePossible(`a campaign of the ${campaign.level}`, config, outcome.violation);
+      this.#replay(comparedBehaviour(config, campaign.level, outcome));
+    }
+  }
+
+  searchDeep(): void {
+    const { system, settings } = this.#subject;
+    const request = { index: this.#seed, seed: this.#seed, options: { settings }, randomSteps: 0 };
+    const { tally, failure } = campaignAt(system).searchDeep?.(request) ?? {};
+    const [gap] = Object.keys(tally?.gaps ?? {});
+    if (gap !== undefined) throw new Disagreement(`the deep search has a gap: ${gap}`);
+    this.#outcomes.push(`the deep search finds ${failure ? 'a' : 'no'} violation`);
+    if (failure?.schedule === undefined) return;
+    const { config, level, schedule, refusal } = failure;
+    this.#requirePossible('the deep search', config, refusal);
+    const outcome = campaignAt(system, level).behaviours(config).replay(schedule, OBSERVED);
+    if (violationKey(outcome.violation) !== violationKey(refusal))
+      throw new Disagreement(`a failure of the deep search does not replay: ${refusal.message}`);
+    this.#replay(comparedBehaviour(config, level, outcome));
+  }
+
+  checkTraces(): void {
+    const { system } = this.#subject;
+    const { serving, description, traces = {} } = system;
+    if (serving === undefined) return;
+    const campaign = campaignAt(system);
+    const [{ config }] = this.#testCases(campaign, 1) as [Untyped];
+    const { channels } = campaign.behaviours(config);
+    const { violation, unchecked, undecided, checked } = withDirectory((directory) => {
+      const setup = { serving, description, config, channels };
+      const servers = new RecordedServers(setup, directory, new Random(this.#seed));
+      servers.run(EVENTS_PER_STEP * this.#effort.steps);
+      return checkTracesOf(traces, servers.paths);
+    });
+    if (undecided !== undefined)
+      throw new Disagreement(`B1 gives up: in a trace, at ${undecided.action}`);
+    if (unchecked !== undefined) throw new Disagreement(`a trace is not decided: ${unchecked}`);
+    const { boundary = 'B0', message }: Untyped = violation?.cause ?? {};
+    this.#requirePossible('a trace', config, violation && { boundary, message });
+    this.#outcomes.push(
+      violation
+        ? `a trace violates ${boundary}`
+        : `a trace is legal${checked.B5 > 0 ? ', with restarts' : ''}`,
+    );
+  }
+
+  #testCases(campaign: AnyCampaignService, numRuns: number): readonly Untyped[] {
+    const shapes = campaign.shapes({ steps: this.#effort.steps, settings: this.#subject.settings });
+    return [...samplesOf(shapes as fc.Arbitrary<Untyped>, { seed: this.#seed, numRuns })];
+  }
+
+  /** A generated system need not make progress, so a violation of liveness is always possible. */
+  #requirePossible(
+    tool: string,
+    config: unknown,
+    violation: { boundary: string; message: string } | undefined,
+  ): void {
+    if (violation === undefined || violation.boundary === 'liveness') return;
+    const { isSafe, hasHostBug } = this.#subject;
+    const isImpossible = HOST_BOUNDARIES.includes(violation.boundary)
+      ? !hasHostBug
+      : isSafe || this.#verified === keyOf(config);
+    if (isImpossible)
+      throw new Disagreement(`${tool} finds a false violation: ${violation.message}`);
+  }
+
+  #replay(behaviour: ComparedBehaviour): void {
+    const { system } = this.#subject;
+    this.#outcomes.push(replayAsScenario(system, behaviour));
+    if (behaviour.level === 'protocol') this.#outcomes.push(replayInStepper(system, behaviour));
+  }
+}
+
+const keyOf = ({ hosts, settings }: Untyped): string =>
+  JSON.stringify([hosts, Object.entries(settings).sort()]);
+
+const namesPacketInvariant = (
+  { packetInvariants, pairInvariants }: Untyped,
+  text: string,
+): boolean =>
+  Object.keys({ ...packetInvariants, ...pairInvariants }).some((name) => text.includes(name));
