@@ -4,6 +4,7 @@
  * JSON has no maps, sets, bytes, big integers or `undefined`. Each is encoded as an object with a single key that names
  * its type. All other values are written unchanged, to stay human-readable.
  */
+/// <reference lib="es2026.typedarrays" />
 import { kindOf, notDataError } from '../../spec/framework/kind.ts';
 import { OrderedMap } from '../../spec/framework/orderedMap.ts';
 
@@ -116,7 +117,7 @@ const READERS: Readonly<Record<string, (json: unknown) => unknown>> = {
   $undefined: () => undefined,
   $number: (json) => Number(readString(json, /^(?:NaN|-?Infinity|-0)$/)),
   $bigint: (json) => BigInt(readString(json, /^-?\d+$/)),
-  $bytes: (json) => new Uint8Array(Buffer.from(readString(json, /^([0-9a-f]{2})*$/), 'hex')),
+  $bytes: (json) => Uint8Array.fromHex(readString(json, /^([0-9a-f]{2})*$/)),
   $map: (json) => new Map(readPairs(json)),
   $orderedMap: (json) => orderedMap(readPairs(json)),
   $set: (json) => new Set(readItems(json)),
