@@ -80,18 +80,26 @@ export function table(rows: readonly (readonly [string, string, string?])[]): st
 /** The full report, with the tables of boundaries, actions, faults and coverage goals. */
 export function report(request: CampaignRequest, result: CampaignResult): string {
   const statistics = [
-    ...formatRun(request, result),
     ...tables(request, result.tally),
     ...neverRun(result, MAX_FUNCTIONS),
     ...failedRequests(result),
   ];
   return [
-    ...(result.explored ?? []).map(formatExplored),
-    ...warningsOf(result),
+    ...introduction(request, result),
     ...(hasStatistics(result) ? statistics : []),
     conclusion(request, result),
   ].join('\n');
 }
+
+/** The lines before the tables: the first exploration, and the size of the campaign. */
+export const introduction = (
+  request: CampaignRequest,
+  result: CampaignResult,
+): readonly string[] => [
+  ...(result.explored ?? []).map(formatExplored),
+  ...warningsOf(result),
+  ...(hasStatistics(result) ? formatRun(request, result) : []),
+];
 
 /** How many items of a list the brief report shows, and how many if they are the reason for its verdict. */
 const MAX_BRIEF_ITEMS = 3;
@@ -237,7 +245,7 @@ function neverRun({ tally, failure }: CampaignResult, max: number): readonly str
   return lines.length === 0 ? [] : [lines.map(terminalText).join('\n  '), ''];
 }
 
-function failedRequests({ tally, failure }: CampaignResult): readonly string[] {
+export function failedRequests({ tally, failure }: CampaignResult): readonly string[] {
   const transcripts = failure === undefined ? [...transcriptsIn(tally.exercised).values()] : [];
   if (transcripts.length === 0) return [];
   const heading =
@@ -295,7 +303,7 @@ export function formatExploredViolation(
 
 export type Row = readonly [string, string, string?];
 
-function boundaryRows({ level }: CampaignRequest, tally: CampaignTally): readonly Row[] {
+export function boundaryRows({ level }: CampaignRequest, tally: CampaignTally): readonly Row[] {
   const { checked, kept, undecided, unclear } = tally;
   // Programs that write traces are checked against their protocol (B1), like hosts. Others only have observations.
   const isUntraced = level === 'program' && checked['B1'] === undefined;
@@ -635,7 +643,7 @@ function nonDefaultFields(config: unknown, defaults: unknown): unknown {
 }
 
 /** Formats the speed of a finished campaign. */
-export function formatSpeed({ tally, seconds, jobs, stepsPerSecond }: CampaignResult): string {
+function formatSpeed({ tally, seconds, jobs, stepsPerSecond }: CampaignResult): string {
   const rate = showCount(stepsPerSecond ?? tally.steps / seconds);
   const suffix = stepsPerSecond === undefined ? '' : ' after the warm-up';
   return `${rate} steps/s on ${plural(jobs, 'thread')}${suffix}`;

@@ -8,9 +8,16 @@
  */
 import { invariantCheck, type NamedInvariants } from '../../refinement/framework/invariantCheck.ts';
 import type { GlobalState, SystemRefinement } from '../../refinement/framework/systemRefinement.ts';
+import {
+  type AnySnapshot,
+  snapshotOf,
+  type ViewGhost,
+} from '../../refinement/framework/viewRefinement.ts';
+import { show } from '../../spec/framework/difference.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { forAll, type Verdict, type Violation } from '../../spec/framework/verdict.ts';
-import { changesOf, withCells } from './cells.ts';
+import { ABSENT, type CellValue, cellAt, changesOf, withCells } from './cells.ts';
+import { fieldsOf } from './describedStates.ts';
 import { packetAt, takenStepAt } from './explainStep.ts';
 import type { BehaviourRecord, RecordedViolation } from './record.ts';
 
@@ -28,35 +35,112 @@ export function causesOf(
   record: BehaviourRecord,
   refinement: AnyRefinement,
 ): readonly number[] | undefined {
+  const stillFails = createTrial(record, refinement);
+  const earlier = [...record.steps.keys()].slice(0, record.violation?.step ?? -1);
+  return stillFails && findNeeded(earlier.reverse(), stillFails).needed;
+}
+
+/**
+ * Returns a table of the values that violate an invariant of a description: those that it needs to have changed since
+ * the start, each beside its counterparts at the other hosts involved.
+ */
+export function violatingValues(
+  record: BehaviourRecord,
+  refinement: AnyRefinement,
+): RecordedViolation['values'] {
+  const { participants, steps } = record;
+  const states = refinement.protocol.hosts.map((_, host) =>
+    fieldsOf(
+      steps.findLast((step) => step.participant === host)?.after ?? participants[host]?.initial,
+    ),
+  );
+  const stillFails = !states.includes(undefined) && createTrial(record, refinement);
+  if (!stillFails) return undefined;
+  const changed = states.flatMap((state, host) =>
+    leavesOf(fieldsOf(participants[host]?.initial), state).map((leaf) => ({ ...leaf, host })),
+  );
+  const failsWithout = (undone: Readonly<typeof changed>): boolean =>
+    stillFails([], (state, host) =>
+      withCells(
+        state,
+        undone.filter((leaf) => leaf.host === host),
+      ),
+    );
+  // Two values may differ in several parts, of which each order of trials finds one.
+  const needed = [changed, changed.toReversed()].flatMap(
+    (all) => findNeeded(all, failsWithout).needed,
+  );
+  const hosts = [...new Set(needed.map(({ host }) => host))].sort((a, b) => a - b);
+  const nameOf = (key: unknown): string => (typeof key === 'string' ? key : show(key));
+  const leaves = new Map(needed.map((leaf) => [leaf.path.map(nameOf).join('.'), leaf]));
+  const rows = Array.from(leaves, ([field, leaf]) => [
+    field,
+    ...hosts
+      .map((host) => cellAt(states[host], leaf))
+      .map((value) => (value === ABSENT ? '' : show(value))),
+  ]);
+  return rows.length === 0 ? undefined : { hosts, rows };
+}
+
+/** The innermost parts that differ, with their values in `before`. */
+const leavesOf = (
+  before: unknown,
+  after: unknown,
+  path: CellValue['path'] = [],
+): readonly CellValue[] =>
+  changesOf(before, after).flatMap((cell) =>
+    cell.path.length === 0
+      ? { path, value: before }
+      : leavesOf(cell.before, cell.after, [...path, ...cell.path]),
+  );
+
+/** Replaces the fields of a described host, as invariants see them. */
+type Alteration = (fields: unknown, host: number) => unknown;
+
+/** Returns a function that tests whether the violation remains, or `undefined` if it cannot be re-evaluated. */
+function createTrial(record: BehaviourRecord, refinement: AnyRefinement) {
   const { steps, violation, omitted } = record;
   const end = violation?.step ?? steps.length - 1;
   if (violation === undefined || omitted > 0 || end >= MAX_STEPS) return undefined;
   if (violation.boundary !== 'B3' && violation.boundary !== 'B4') return undefined;
   const violatedClause = clauseOf(violation.reason);
-  const verdictWithout = createEvaluator(record, refinement, violation, end);
-  const stillFails = (undone: readonly number[]): boolean => {
+  const replayWithout = createReplay(record, refinement, end);
+  const stillFails = (undone: readonly number[], alter?: Alteration): boolean => {
     try {
-      const verdict = verdictWithout(new Set(undone));
+      const last = replayWithout(new Set(undone));
+      const verdict = last && verdictAt(alter ? altered(last, alter) : last, refinement, violation);
       return verdict !== undefined && clauseOf(verdict) === violatedClause;
     } catch {
       // A clause may throw on an unreachable state.
       return false;
     }
   };
-  if (!stillFails([])) return undefined;
-  return findNeeded([...steps.keys()].slice(0, end).reverse(), stillFails).needed;
+  return stillFails([]) ? stillFails : undefined;
+}
+
+function altered(step: ReplayedStep, alter: Alteration): ReplayedStep {
+  const { states, ghost } = step.globalState as GlobalState<unknown, ViewGhost>;
+  const {
+    hosts,
+    ghost: history,
+    time,
+    settings,
+    roles,
+  }: AnySnapshot & { roles?: object } = ghost.snapshot;
+  const changed = hosts.map((host, index) => ({ ...host, state: alter(host.state, index) }));
+  const snapshot = snapshotOf({ settings, roles } as never, changed as never, time, history);
+  return { ...step, globalState: { states, ghost: { ...ghost, snapshot } } };
 }
 
 const clauseOf = ({ failed, because: [inner] = [] }: Violation): string =>
   inner === undefined ? failed : `${failed}: ${clauseOf(inner)}`;
 
-/** Returns a function that evaluates the violated clause after step `end`, with some earlier steps undone. */
-function createEvaluator(
+/** Returns a function that replays the steps up to `end`, with some undone. */
+function createReplay(
   record: BehaviourRecord,
   refinement: AnyRefinement,
-  violation: RecordedViolation,
   end: number,
-): (undone: ReadonlySet<number>) => Verdict {
+): (undone: ReadonlySet<number>) => ReplayedStep | undefined {
   const { participants } = record;
   const { hosts } = refinement.protocol;
   const steps = record.steps
@@ -87,7 +171,7 @@ function createEvaluator(
       }
       last = { globalState: { states, ghost }, spec, before, after: states[host], packets };
     }
-    return last && verdictAt(last, refinement, violation);
+    return last;
   };
 }
 

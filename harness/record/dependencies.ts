@@ -15,7 +15,7 @@ import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { AnyProtocol } from '../simulator/mutation/protocolChanges.ts';
 import { isTerminationClause } from '../simulator/supervision/stepTimeout.ts';
-import { type AnyRefinement, causesOf, findNeeded } from './causes.ts';
+import { type AnyRefinement, causesOf, findNeeded, violatingValues } from './causes.ts';
 import {
   type Cell,
   type CellChange,
@@ -58,6 +58,7 @@ export function withDependencies(
     ...(violation && {
       violation: {
         ...violation,
+        values: refinement && violatingValues(record, refinement),
         ...(violation.step === undefined && { dependsOn: violationDependencies }),
       },
     }),

@@ -21,7 +21,7 @@ const MAX_STATE_CHARS = 300;
 const IMPLEMENTATION_BOUNDARY = /^B[01256]$/;
 
 /** Returns a user-defined host's fields without its timers, or `undefined` for other hosts. */
-function fieldsOf(host: unknown): unknown {
+export function fieldsOf(host: unknown): unknown {
   const { state, timers } = Object(host);
   return timers === undefined ? undefined : state;
 }

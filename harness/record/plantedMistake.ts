@@ -3,15 +3,16 @@
  *
  * A *planted mistake* is the deliberate bug that `--wrong` selects. Each step is replayed with and without it.
  */
+import type { Step } from '../../protocol/framework/action.ts';
 import { choicesOf, guardOf } from '../../protocol/framework/steps.ts';
 import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import type { AnyProtocol } from '../simulator/mutation/protocolChanges.ts';
 import { isTerminationClause } from '../simulator/supervision/stepTimeout.ts';
+import { fieldsOf, truncatedChanges } from './describedStates.ts';
+import { displayNames } from './displayNames.ts';
 import { explainStep, type TakenStep, takenStepAt } from './explainStep.ts';
 import type { BehaviourRecord } from './record.ts';
-
-const OTHER_EFFECT = 'Without the mistake, this step has another effect.';
 
 /** Returns true if the protocol has a step with this effect. */
 export function isStepOf(protocol: AnyProtocol, taken: TakenStep): boolean {
@@ -44,7 +45,9 @@ function describeDifference(
 ): string | undefined {
   if (taken.action === RESTART) {
     const after = mutant.restart?.(taken.before);
-    return isStepOf(correct, { ...taken, after }) ? undefined : OTHER_EFFECT;
+    if (isStepOf(correct, { ...taken, after })) return undefined;
+    const state = correct.restart?.(taken.before);
+    return describeEffect(correct, { state: after, sends: [] }, { state, sends: [] });
   }
   const mutantStep = explainStep(mutant, taken)?.step;
   if (mutantStep === undefined)
@@ -53,16 +56,35 @@ function describeDifference(
   // The mistake may change which choices there are, so any choice will do.
   if (isStepOf(correct, effect) || isStepOf(correct, { ...effect, choice: undefined }))
     return undefined;
+  const correctStep = explainStep(correct, taken)?.step;
+  if (correctStep !== undefined) return describeEffect(correct, mutantStep, correctStep);
   const clause = failedClauseOf(correct, taken);
-  return clause === undefined
-    ? OTHER_EFFECT
-    : `Without the mistake, this step is disabled, because “${clause}” is false.`;
+  const reason = clause === undefined ? '' : `, because “${clause}” is false`;
+  return `Without the mistake, this step is disabled${reason}.`;
+}
+
+/** Names the fields and packets in which the correct step differs. */
+function describeEffect(
+  { hosts, describe }: AnyProtocol,
+  wrong: Step<unknown, unknown>,
+  { state, sends }: Step<unknown, unknown>,
+): string {
+  const fields = truncatedChanges(fieldsOf(wrong.state) ?? wrong.state, fieldsOf(state) ?? state);
+  const packets = Array.from(
+    Map.groupBy(sends, ({ msg }) => describe(msg)),
+    ([text, group]) => displayNames(hosts)(`${text} to ${group.map(({ dst }) => dst).join(' ')}`),
+  );
+  const effects = [
+    ...(fields === undefined ? [] : [`ends with ${fields}`]),
+    ...(equal(sends, wrong.sends) ? [] : [`sends ${packets.join(', ') || 'nothing'}`]),
+  ];
+  return `Without the mistake, this step ${effects.join(', and ') || 'has another effect'}.`;
 }
 
 function failedClauseOf(protocol: AnyProtocol, taken: TakenStep): string | undefined {
   const { before, packet, now = 0 } = taken;
   const action = protocol.actions.find(({ name }) => name === taken.action);
-  if (action === undefined || explainStep(protocol, taken) !== undefined) return undefined;
+  if (action === undefined) return undefined;
   try {
     const [choice = taken.choice] = choicesOf(action, before, { packet, now });
     return guardOf(action, before, { packet, now }, choice)?.failed;

@@ -203,6 +203,10 @@ export interface RecordedViolation {
   /** The other host or the packet that the clause refers to, if any. */
   readonly about?: string | undefined;
   readonly difference?: Difference | undefined;
+  /** The fields that violate an invariant. Each row has a field's name, and its value at each of the hosts. */
+  readonly values?:
+    | { readonly hosts: readonly number[]; readonly rows: readonly (readonly string[])[] }
+    | undefined;
   /** For a race between requests: the tables that differ from those of the closest serial order. */
   readonly differing?: readonly DifferingTable[] | undefined;
   /** Other steps involved. If there is no violating step, the latest relevant ones. */

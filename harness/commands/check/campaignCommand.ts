@@ -107,13 +107,17 @@ async function runPlan(
 ) {
   const serviceOf = ({ service: owner, level }: CampaignFailure): AnyCampaignService =>
     companions.find((each) => each.service.name === owner)?.service ?? campaignOf(system, level);
+  const notes: string[] = [];
   const runner = threadedRunner({
     service,
     companions,
     queue,
     corpus,
     showsProgress: !options.json,
-    note: printNotes,
+    note(text) {
+      notes.push(text);
+      printNotes(text);
+    },
     ...earlySaveCallbacks(failureFile, ownRequest.module, corpus),
   });
   const { request, result } = await runAsync(
@@ -133,7 +137,7 @@ async function runPlan(
   const text = [explored, replayed?.text, stalled?.text].filter(Boolean).join('\n\n');
   const counterexample: FormattedFailure | undefined =
     text === '' ? undefined : { violation: undefined, place: undefined, ...replayed, text };
-  return { request, result, shown, counterexample };
+  return { request, result, shown, counterexample, notes };
 }
 
 function hintFor({ serverCampaign }: System, { request, result }: Outcome): string | undefined {
@@ -169,9 +173,10 @@ function exitCodeFor({ request, result }: Outcome): number {
 
 /** Returns one callback for each output: the failure files, the HTML report and the JUnit file. */
 function fileWriters(
-  { name, options, failureFile, junitFile, request: { module } }: CampaignPlan,
-  { request, result, shown, counterexample }: Outcome,
+  { system, name, options, failureFile, junitFile, request: { module } }: CampaignPlan,
+  outcome: Outcome,
 ) {
+  const { request, result, shown, counterexample, notes } = outcome;
   return [
     ...[failuresIn(result), result.minority?.stall ?? []].flat().map((each, index) => () => {
       const written = saveFailure(failureFile, module, each, index);
@@ -180,7 +185,7 @@ function fileWriters(
     () => {
       if (options.report === undefined) return;
       const history = historyOf(name, counterexample?.violation);
-      const campaign = { request, result };
+      const campaign = { request, result, notes: notes.concat(hintFor(system, outcome) ?? []) };
       // A failure that does not reproduce has no behaviour to show.
       const behaviour = result.failure?.repeats === false ? undefined : counterexample?.record;
       printReportPath(writeReport(options.report, { behaviour, history, campaign }));

@@ -43,6 +43,7 @@ export function behaviourData(
   const { connections, statements } = record;
   const { system, level, source, faults, omitted, healed, cycle, initial, violation } = record;
   const steps = stepsOf(record);
+  const hasSpec = initial.text !== '' || steps.some(({ specText }) => specText !== undefined);
   const { distances, near } = causalSlice(original);
   const packets = record.packets.map(({ message, ...packet }) => ({
     ...packet,
@@ -64,7 +65,7 @@ export function behaviourData(
       ...participant,
       ...(state !== undefined && { initial: toPageValue(state) }),
     })),
-    initial: { state: toPageValue(initial.state), text: initial.text },
+    initial: hasSpec ? { state: toPageValue(initial.state), text: initial.text } : undefined,
     violation: violation && violationData(violation, level, sources),
     led: { distances: [...distances], near },
     notes: notesOf(sources, steps, new Set(packets.flatMap(({ type }) => type ?? []))),
@@ -110,7 +111,7 @@ function stepsOf(record: BehaviourRecord): readonly PageStep[] {
 const isClauseLine = (line: string): boolean => /^\s*✗/.test(line);
 
 function violationData(
-  { step, boundary, place: location, reason, message }: RecordedViolation,
+  { step, boundary, place: location, reason, message, values }: RecordedViolation,
   level: string,
   sources: readonly Source[],
 ): PageViolation {
@@ -132,6 +133,7 @@ function violationData(
     facts: [...missed, ...lines.filter((line) => !isClauseLine(line))]
       .map((line) => line.replace(/^\s*✗/, '').trim())
       .join('\n'),
+    values,
     note: clause && noteAt(clause),
   };
 }
@@ -236,8 +238,8 @@ export function diffValues(
       after: toPageValue(item),
     }));
   }
-  const oldParts = partsOf(before);
-  const newParts = partsOf(after);
+  const oldParts = partsOf(before, after);
+  const newParts = partsOf(after, before);
   if (oldParts === undefined || newParts === undefined || kindOf(before) !== kindOf(after)) {
     if (equal(before, after)) return [];
     return [
@@ -268,8 +270,12 @@ function addedItems(
   return isLonger ? [...newParts.entries()].slice(oldParts.length) : undefined;
 }
 
-/** Returns the parts that can be diffed separately. Lists have none, because their items shift. */
-function partsOf(value: unknown): ReadonlyMap<string, unknown> | undefined {
-  const fields = fieldsOf(value);
+/** Returns the parts that can be diffed separately. A list has them only if its items are records and none shifts. */
+function partsOf(value: unknown, other: unknown): ReadonlyMap<string, unknown> | undefined {
+  const isTable =
+    Array.isArray(value)
+    && value.length === Object(other).length
+    && value.every((item) => kindOf(item) === 'record');
+  const fields = isTable ? Object.entries(value) : fieldsOf(value);
   return fields && new Map(fields);
 }

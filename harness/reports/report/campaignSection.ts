@@ -1,15 +1,18 @@
 /** # The campaign section of a report: checks, coverage and gaps */
 import { plural, showCount } from '../../../impl/support/counts.ts';
-import { formatBoundary } from '../../../refinement/framework/violation.ts';
 import type { CampaignRequest, CampaignResult } from '../../campaign/campaign.ts';
-import { formatLimits, formatNeverRun } from '../../campaign/coverage/gaps.ts';
+import { formatNeverRun } from '../../campaign/coverage/gaps.ts';
 import {
+  boundaryRows,
+  conclusion,
+  failedRequests,
   formatExploredViolation,
-  formatSpeed,
+  introduction,
+  type Row,
   WAIVABLE_HEADING,
   waivableRows,
 } from '../../campaign/report.ts';
-import { assess, verdictOf } from '../../campaign/verdict.ts';
+import { verdictOf } from '../../campaign/verdict.ts';
 import { disabledByClauseKey } from '../../simulator/hosts/actionScheduler.ts';
 import { html, type Markup } from './markup.ts';
 
@@ -25,56 +28,46 @@ const VERDICTS = {
 export const campaignVerdict = (request: CampaignRequest, result: CampaignResult): string =>
   VERDICTS[verdictOf(request, result)];
 
-function formatSummary(request: CampaignRequest, result: CampaignResult): string {
-  const { tally, seconds } = result;
-  const { behaviours, steps } = tally;
-  const totals = `${plural(behaviours, 'behaviour')}, ${plural(steps, 'step')}`;
-  return `${request.service}, ${request.level}: ${totals} in ${seconds.toFixed(1)} s (${formatSpeed(result)}), seed ${request.seed}`;
+export interface CampaignContent {
+  readonly request: CampaignRequest;
+  readonly result: CampaignResult;
+  /** What the terminal has shown as notes. */
+  readonly notes?: readonly string[];
 }
 
 /** How many of the functions that never ran are listed. */
 const MAX_FUNCTIONS = 200;
 
-/** A longer list is folded, so that the tables stay in view. */
-const MAX_OPEN_ITEMS = 5;
-
-function warning(heading: string, items: readonly string[]): Markup | undefined {
-  if (items.length === 0) return undefined;
-  const list = html`<ul>${items.map((each) => html`<li>${each}</li>`)}</ul>`;
-  return items.length > MAX_OPEN_ITEMS
-    ? html`<details class="violation-box"><summary><strong>${heading}</strong> (${items.length})</summary>${list}</details>`
-    : html`<div class="violation-box"><strong>${heading}</strong>${list}</div>`;
-}
-
-function waivableTable({ waivable }: CampaignResult['tally']): Markup | undefined {
-  if (waivable === undefined) return undefined;
-  const rows = waivableRows(waivable).map(
-    ([name, count, share]) =>
-      html`<tr${share === undefined ? html` class="waived"` : undefined}><td>${name.trim()}</td><td>${count}</td><td>${share}</td></tr>`,
+/** Rows without a unit are details of the row above. */
+function rowTable(title: string, rows: readonly Row[]): Markup {
+  const cells = rows.map(
+    ([name, count, unit]) =>
+      html`<tr${unit === undefined ? html` class="waived"` : undefined}><td>${name.trim()}</td><td>${count}</td><td>${unit}</td></tr>`,
   );
-  return html`<section><h2>${WAIVABLE_HEADING}</h2><table class="counts">${rows}</table></section>`;
+  return html`<section><h2>${title}</h2><table class="counts units">${cells}</table></section>`;
 }
 
-export function campaignSection(request: CampaignRequest, result: CampaignResult): Markup {
+/** The texts are those of the terminal. */
+export function campaignSection({ request, result, notes = [] }: CampaignContent): Markup {
   const { tally, exploredViolation: violation } = result;
-  const { verdict, requiredGoals, optionalGoals, ...assessment } = assess(request, result);
-  const never = [...requiredGoals, ...optionalGoals];
-  const gaps = [
-    assessment.vacuity ?? [],
-    (verdict === 'green' ? assessment.unchecked : assessment.gaps).map(({ text }) => text),
-  ].flat();
+  const verdict = verdictOf(request, result);
   // A violation stops a campaign early, so its coverage means nothing.
-  const exercised = verdict === 'refused' ? undefined : tally.exercised;
-  const [heading = '', ...functions] = formatNeverRun(exercised, MAX_FUNCTIONS);
-  const boundaries = Object.entries(tally.checked).map(
-    ([name, count]) => [formatBoundary(name, { level: request.level }), count] as const,
+  const [heading, ...functions] = formatNeverRun(
+    verdict === 'refused' ? undefined : tally.exercised,
+    MAX_FUNCTIONS,
   );
-  const limits = verdict === 'refused' ? [] : [...(result.scope ?? []), ...formatLimits(exercised)];
-  return html`<p class="quiet">${formatSummary(request, result)}</p>
-${[...(request.assumptions ?? []), ...limits].map((line) => html`<p>${line}</p>`)}${violation && html`<div class="violation-box"><strong>${violation.verdict}</strong><pre>${formatExploredViolation(violation)}</pre></div>`}${warning('Left unchecked', gaps)}${warning('Never happened, so it was not checked', never)}${warning(heading, functions)}
+  const details = [
+    violation ? formatExploredViolation(violation) : [],
+    failedRequests(result),
+  ].flat();
+  return html`<pre class="conclusion ${verdict}">${conclusion(request, result)}</pre>
+${notes.map((note) => html`<p><strong>Note:</strong> ${note}</p>`)}
+${introduction(request, result).map((line) => html`<p class="quiet">${line}</p>`)}
+${details.map((text) => html`<div class="violation-box"><pre>${text}</pre></div>`)}
+${heading && html`<details class="violation-box"><summary><strong>${heading}</strong> (${functions.length})</summary><ul>${functions.map((each) => html`<li>${each}</li>`)}</ul></details>`}
+${rowTable('Checked at each boundary', boundaryRows(request, tally))}
 <div class="levels">
-${countTable('Checked at each boundary', Object.fromEntries(boundaries))}
-${waivableTable(tally)}
+${tally.waivable && rowTable(WAIVABLE_HEADING, waivableRows(tally.waivable))}
 ${countTable('Coverage goals, and in how many behaviours each was met', tally.sometimes)}
 ${countTable('Faults', tally.faults)}
 ${actionTable(tally)}

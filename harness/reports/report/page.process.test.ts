@@ -123,6 +123,25 @@ test('the keyboard navigates from the violation to its cause, and messages are e
   expect(events).toEqual([]);
 });
 
+test('on a phone, a distant planted step is in view with the violation, and a search finds it', async () => {
+  const record = tokenPassing(18);
+  const steps = record.steps.map((step, index) => ({
+    ...step,
+    dependsOn: index === 0 ? [] : [{ steps: [index - 1] }],
+    ...(index === 2 && { mistake: 'Without the mistake, this step sends nothing.' }),
+  }));
+  const [page] = await open({ behaviour: { ...record, steps, mistake: 'eager' } });
+  await page.getByRole('searchbox').fill('planted');
+  expect(await page.getByRole('status').textContent()).toBe('2 of 18 steps');
+  await page.setViewportSize({ width: 390, height: 700 });
+  await page.goto(page.url().replace(/#.*/, ''));
+  const list = await page.locator('.scroller').boundingBox();
+  for (const row of ['#step-2', '#step-17']) {
+    const { y, height } = await page.locator(row).boundingBox();
+    expect([y >= list.y, y + height <= list.y + list.height + 1]).toEqual([true, true]);
+  }
+});
+
 test('a screen reader announces the selected step and its effects', async () => {
   const [page] = await open({ behaviour: tokenPassing(3) });
   const steps = page.getByRole('listbox');

@@ -4,6 +4,7 @@ import { explainFailure } from '../../campaign/counterexamples/explainFailure.ts
 import { defineSystem } from '../../models/defineSystem.ts';
 import { campaignAt, type System } from '../../models/system.ts';
 import { loadSystem } from '../../registry/load.ts';
+import { behaviourData } from './behaviourData.ts';
 import { renderPage } from './page.ts';
 
 function explain(system: System, wrong: string) {
@@ -40,10 +41,30 @@ test("a step that sends names every field that it sets, and a description's mist
   expect(text).toMatch(
     / sets one = .*, two = .*, three = .*, offset = 0, log = \[\]\n +sends fetch/,
   );
-  expect(record.steps.map(({ mistake }) => mistake !== undefined)).toEqual([false, true]);
+  expect(record.steps.map(({ mistake }) => mistake)).toEqual([
+    undefined,
+    'Without the mistake, this step ends with log = ["paid"].',
+  ]);
+  expect(record.violation.values).toEqual({
+    hosts: [record.steps[1].participant],
+    rows: [['log', '[]']],
+  });
   expect(renderPage({ behaviour: record })).toContain(
     '<strong>a follower empties its log</strong>',
   );
+});
+
+test('without a specification, a report shows none, and the values that conflict', () => {
+  const { spec: _, ...description } = follower.description;
+  const invariants = {
+    'the first host keeps its log once both know': ({ hosts: [a, b] }) =>
+      a.state.one !== LONG || b.state.one !== LONG || a.state.log.length > 0,
+  };
+  const { record } = explain(defineSystem({ ...description, invariants }), 'cuts');
+  const { initial, violation } = behaviourData(record);
+  expect(initial).toBeUndefined();
+  expect(violation.values.hosts).toEqual([0, 1]);
+  expect(violation.values.rows.map(([field]) => field).sort()).toEqual(['log', 'one']);
 });
 
 test('a marked step names the clause that the mistake ignores', async () => {

@@ -10,13 +10,12 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { plural } from '../../../impl/support/counts.ts';
 import { terminalText } from '../../../impl/support/terminalText.ts';
-import type { CampaignRequest, CampaignResult } from '../../campaign/campaign.ts';
 import { verdictOf } from '../../campaign/verdict.ts';
 import { initialStates } from '../../record/describedStates.ts';
 import type { HistoryRecord } from '../../record/history.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
 import { behaviourData } from './behaviourData.ts';
-import { campaignSection, campaignVerdict } from './campaignSection.ts';
+import { type CampaignContent, campaignSection, campaignVerdict } from './campaignSection.ts';
 import { html, type Markup, verbatim } from './markup.ts';
 import type { PageBehaviour, PageData } from './pageData.ts';
 import { sessionSection } from './sessionSection.ts';
@@ -26,9 +25,7 @@ import { stepTable } from './stepTable.ts';
 export interface ReportContent {
   readonly behaviour?: BehaviourRecord | undefined;
   readonly history?: HistoryRecord | undefined;
-  readonly campaign?:
-    | { readonly request: CampaignRequest; readonly result: CampaignResult }
-    | undefined;
+  readonly campaign?: CampaignContent | undefined;
 }
 
 export function renderPage(report: ReportContent): string {
@@ -70,7 +67,7 @@ ${
 }
 ${
   campaign
-  && html`<section id="campaign" aria-label="Campaign" tabindex="0">${campaignSection(campaign.request, campaign.result)}</section>`
+  && html`<section id="campaign" aria-label="Campaign" tabindex="0">${campaignSection(campaign)}</section>`
 }
 </main>
 <script type="application/json" id="data">${embedJson(data)}</script>
@@ -89,8 +86,8 @@ function mistakeNote({ behaviour, campaign }: ReportContent): Markup | undefined
   return html`<p class="planted">The protocol has a planted mistake: <strong>${name}</strong>.${suffix}</p>`;
 }
 
-/** More hosts than this would push the steps off the screen. */
-const MAX_OPEN_STATES = 3;
+/** Longer states would push the steps off the screen. */
+const MAX_OPEN_STATE_CHARS = 150;
 
 /** The initial states of a described system, unless they are always the same and the specification's state is shown. */
 function initialStatesOf(record: BehaviourRecord): Markup | undefined {
@@ -98,7 +95,7 @@ function initialStatesOf(record: BehaviourRecord): Markup | undefined {
   const isNeeded = record.initial.text === '' || Object(record.config).initial !== undefined;
   if (!isNeeded || lines.length === 0) return undefined;
   const states = lines.map((line) => html`<p class="quiet">${line}</p>`);
-  return lines.length <= MAX_OPEN_STATES
+  return lines.join().length <= MAX_OPEN_STATE_CHARS
     ? html`<div>${states}</div>`
     : html`<details><summary>Initial states</summary>${states}</details>`;
 }

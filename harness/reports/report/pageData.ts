@@ -9,6 +9,7 @@ import type {
   Participant,
   RecordedPacket,
   RecordedStep,
+  RecordedViolation,
 } from '../../record/record.ts';
 
 /** A value as JSON; maps and logs are objects and lists. */
@@ -44,8 +45,8 @@ export interface PageBehaviour
   readonly participants: readonly PageParticipant[];
   readonly steps: readonly PageStep[];
   readonly packets: readonly PagePacket[];
-  /** The specification before the first step. */
-  readonly initial: { readonly state: PageValue; readonly text: string };
+  /** The specification before the first step. Absent if the system has none to show. */
+  readonly initial?: { readonly state: PageValue; readonly text: string } | undefined;
   readonly violation?: PageViolation | undefined;
   /**
    * The causes of the violation, each with its causal distance. Causes up to the distance `near` are shown by default.
@@ -97,6 +98,7 @@ export interface PageViolation {
   readonly clauses: readonly string[];
   /** Further details, such as the expected value, as lines of text. */
   readonly facts: string;
+  readonly values?: RecordedViolation['values'];
   /** The source of the clause. */
   readonly note?: SourceNote | undefined;
 }

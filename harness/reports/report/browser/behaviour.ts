@@ -1,7 +1,7 @@
 /** # The interactive view of a behaviour: filters, selection and keyboard navigation */
 import type { PageBehaviour } from '../pageData.ts';
 import { detailsOf } from './details.ts';
-import { Diagram } from './diagram.ts';
+import { Diagram, MISTAKE_MARK } from './diagram.ts';
 import { element, svgElement } from './dom.ts';
 import { arrow, line, lostArrow, type StepMark, stepMark } from './marks.ts';
 import { sourceOf } from './statements.ts';
@@ -15,6 +15,8 @@ export interface ViewOptions {
   /** Whether to show the search box and the step filters. */
   readonly hasFilters: boolean;
 }
+
+const MAX_ROWS_IN_VIEW = 40;
 
 export class BehaviourView {
   readonly #behaviour: PageBehaviour;
@@ -45,6 +47,8 @@ export class BehaviourView {
   readonly #finalStep: number;
   readonly #causes: ReadonlyMap<number, number>;
   readonly #expanded = new Set<number>();
+  /** The steps that are hidden at first, so that a planted mistake is in view. */
+  readonly #folded = new Set<number>();
   #onlyCauses: boolean;
   #shown: readonly number[] = [];
   #selected: number;
@@ -63,17 +67,20 @@ export class BehaviourView {
       min: 1,
       max: Math.max(1, ...this.#causes.values()),
       value: led.near,
-      input: () => this.#filter(),
+      input: () => this.#unfold(),
     });
     app.classList.toggle('timed', behaviour.level === 'program');
     app.classList.toggle('connected', behaviour.statements !== undefined);
+    app.classList.toggle('unspecified', behaviour.initial === undefined);
     const lanes = element('div', { id: 'lanes' });
     const headers = element(
       'div',
       { class: 'heads' },
       ...[element('span'), lanes],
       behaviour.level === 'program' && element('span', { class: 'time' }, 'ms'),
-      ...['what each step did', 'specification'].map((text) => element('span', {}, text)),
+      ...['what each step did', behaviour.initial ? 'specification' : ''].map((text) =>
+        element('span', {}, text),
+      ),
     );
     const parts = [headers, element('div', { class: 'scroller' }, this.#steps), this.#details];
     if (options.hasFilters) this.#addFilters();
@@ -91,6 +98,26 @@ export class BehaviourView {
     });
     this.#filter();
     this.select(this.#selected);
+    if (options.hasFilters && this.#selected === this.#finalStep) this.#revealMistake();
+  }
+
+  /** Folds the steps after the latest one with a planted mistake, until that is in view with the final one. */
+  #revealMistake(): void {
+    const { steps } = this.#behaviour;
+    const planted =
+      this.#shown.findLast((index) => steps[index]?.mistake !== undefined) ?? this.#finalStep;
+    const between = this.#shown.filter((index) => planted < index && index < this.#finalStep);
+    for (const index of between.slice(0, -MAX_ROWS_IN_VIEW)) this.#folded.add(index);
+    for (const index of between.slice(-MAX_ROWS_IN_VIEW)) {
+      if (this.#diagram.isInView(planted)) return;
+      this.#folded.add(index);
+      this.#filter();
+    }
+  }
+
+  #unfold(): void {
+    this.#folded.clear();
+    this.#filter();
   }
 
   focus(): void {
@@ -108,7 +135,7 @@ export class BehaviourView {
       button.addEventListener('click', () => {
         this.#onlyCauses = onlyCauses;
         this.#expanded.clear();
-        this.#filter();
+        this.#unfold();
       });
       button.dataset['causes'] = String(onlyCauses);
       return button;
@@ -134,7 +161,7 @@ export class BehaviourView {
       if (index === this.#selected || index === this.#finalStep || this.#expanded.has(index))
         return true;
       if (query !== '') return this.#searchTextOf(index).includes(query);
-      if (this.#behaviour.shown?.includes(index) === false) return false;
+      if (this.#behaviour.shown?.includes(index) === false || this.#folded.has(index)) return false;
       return !this.#onlyCauses || (this.#causes.get(index) ?? Number.POSITIVE_INFINITY) <= depth;
     };
     this.#shown = [...steps.keys()].filter(isVisible);
@@ -158,7 +185,8 @@ export class BehaviourView {
   #searchTextOf(index: number): string {
     const step = this.#behaviour.steps[index];
     if (step === undefined) return '';
-    return `${titleOf(this.#behaviour, index)} ${sourceOf(this.#behaviour, index) ?? ''} ${summariseStep(this.#behaviour, step)}`.toLowerCase();
+    const mistake = step.mistake === undefined ? '' : `${MISTAKE_MARK} ${step.mistake}`;
+    return `${titleOf(this.#behaviour, index)} ${mistake} ${sourceOf(this.#behaviour, index) ?? ''} ${summariseStep(this.#behaviour, step)}`.toLowerCase();
   }
 
   /** Returns the steps on which the selected step directly depends. */

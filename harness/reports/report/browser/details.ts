@@ -39,8 +39,6 @@ export function detailsOf(
     ...(time === undefined ? [] : [`time ${time}`]),
     ...(note === undefined ? [] : [note]),
   ];
-  const section = (name: string, ...parts: readonly Part[]): HTMLElement =>
-    element('section', {}, element('h3', {}, name), ...parts.map((part) => part || undefined));
   const isHost = action !== undefined;
   // Models without hosts record no dependencies.
   const areDependenciesKnown = behaviour.steps.some(({ dependsOn = [] }) => dependsOn.length > 0);
@@ -74,10 +72,13 @@ export function detailsOf(
             isHost ? 'Protocol' : 'Packets',
             ...protocolSection(behaviour, stepIndex, select, notes[0]),
           ),
-      isHost && section('Specification', ...specificationSection(behaviour, stepIndex)),
+      isHost && specificationSection(behaviour, stepIndex),
     ),
   ];
 }
+
+const section = (name: string, ...parts: readonly Part[]): HTMLElement =>
+  element('section', {}, element('h3', {}, name), ...parts);
 
 /** Takes the place of the action's comment, which describes the correct rule. */
 const mistakeBox = ({ mistake }: PageBehaviour, difference: string): HTMLElement =>
@@ -208,7 +209,7 @@ function protocolSection(
   const { violation, notes } = behaviour;
   const isViolationHere = violation?.step === stepIndex && isHostBoundary(violation.boundary);
   return [
-    isViolationHere && violationBox(violation),
+    isViolationHere && violationBox(behaviour, violation),
     ...groupSentPackets(behaviour, step).map((group) =>
       packetLine(behaviour, 'sent', group, stepIndex, select),
     ),
@@ -261,22 +262,26 @@ function describeUnchanged(isViolation: boolean, isOpen: boolean): string {
   return isViolation ? 'The protocol would leave its state unchanged.' : 'Its state is unchanged.';
 }
 
-function specificationSection(behaviour: PageBehaviour, stepIndex: number): readonly Part[] {
-  const { violation, notes, steps } = behaviour;
+function specificationSection(behaviour: PageBehaviour, stepIndex: number): Part {
+  const { violation, notes, steps, initial } = behaviour;
   // A liveness violation has no step of its own, so it is shown at the last step.
   const isViolation = violation !== undefined && (violation.step ?? steps.length - 1) === stepIndex;
   const { specChanges = [] } = steps[stepIndex] ?? {};
-  return [
+  const verdict =
     isViolation
-      && (isHostBoundary(violation.boundary) && behaviour.level !== 'program'
-        ? mutedText('Not checked, because the step violates the protocol.')
-        : violationBox(violation)),
+    && (isHostBoundary(violation.boundary) && behaviour.level !== 'program'
+      ? mutedText('Not checked, because the step violates the protocol.')
+      : violationBox(behaviour, violation));
+  if (initial === undefined) return verdict && section('Properties', verdict);
+  return section(
+    'Specification',
+    verdict,
     specChanges.length > 0 && changesOf(specChanges, notes),
     specChanges.length === 0 && !isViolation && mutedText('Its state is unchanged.'),
     lazyDetails(`The specification ${isViolation ? 'before' : 'after'} the step`, () =>
       showValue(specChanges.reduce(applyChange, specBefore(behaviour, stepIndex)), 2),
     ),
-  ];
+  );
 }
 
 /** True if the step made a nondeterministic choice. The list of choices may be empty. */
@@ -287,13 +292,12 @@ const isChoice = (choice: PageValue | undefined): boolean =>
 const isHostBoundary = (boundary: string | undefined): boolean => /^B[01256]$/.test(boundary ?? '');
 
 /** Renders the violated clause, with its source. */
-function violationBox({
-  boundary,
-  boundaryLabel,
-  clauses,
-  facts,
-  note,
-}: PageViolation): HTMLElement {
+function violationBox(
+  behaviour: PageBehaviour,
+  { boundary, boundaryLabel, clauses, facts, values, note }: PageViolation,
+): HTMLElement {
+  const row = (tag: 'th' | 'td', cells: readonly string[]): HTMLElement =>
+    element('tr', {}, ...cells.map((text) => element(tag, {}, text)));
   // For a rule that applies to all hosts, the checker's source does not help the reader.
   const isSystemSource = !(
     isHostBoundary(boundary) && note?.file.startsWith('refinement/framework/')
@@ -306,6 +310,13 @@ function violationBox({
     'div',
     { class: 'violation-box' },
     element('p', {}, element('strong', {}, '✗ Violated: '), clauses.at(-1) ?? ''),
+    values
+      && element(
+        'table',
+        { 'aria-label': 'The values that violate it' },
+        row('th', ['', ...values.hosts.map((host) => nameOf(behaviour, host))]),
+        ...values.rows.map((cells) => row('td', cells)),
+      ),
     isSystemSource && note?.text !== undefined && showProse(note.text),
     facts !== '' && element('pre', {}, facts),
     where.length > 0 && element('p', { class: 'quiet' }, `Checked ${where.join(', ')}.`),
@@ -370,7 +381,7 @@ export const specBefore = (
   steps
     .slice(0, stepIndex)
     .flatMap(({ specChanges }) => specChanges)
-    .reduce(applyChange, initial.state);
+    .reduce(applyChange, initial?.state);
 
 export const applyChange = (
   value: PageValue | undefined,

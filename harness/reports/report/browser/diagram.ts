@@ -28,7 +28,7 @@ const GAP_HEIGHT = 16;
 
 /** Up to this width, the packets of a step wrap onto extra lines, at most `MAX_LINES`. */
 const NARROW_WIDTH = 800;
-const MAX_LINES = 6;
+const MAX_LINES = 2;
 const LINE_HEIGHT = 17;
 /** In the narrow layout, the violating step has an extra line of this height for its verdict. */
 const VERDICT_HEIGHT = 23;
@@ -37,7 +37,7 @@ const CHAR_WIDTH = 7;
 const TEXT_MARGINS = 54;
 const TIME_COLUMN_WIDTH = 44;
 
-const MISTAKE_MARK = 'planted mistake';
+export const MISTAKE_MARK = 'planted mistake';
 
 /** Returns the number of lines that `text` needs when wrapped, at spaces where possible. */
 function countWrappedLines(text: string, charsPerLine: number): number {
@@ -105,7 +105,7 @@ export class Diagram {
     this.#headers = headers;
     this.#list = list;
     this.#reordered = reorderedPackets(behaviour.packets);
-    let spec = behaviour.initial.text;
+    let spec = behaviour.initial?.text ?? '';
     this.#specs = behaviour.steps.map(({ specText }) => (spec = specText ?? spec));
     const scroller = list.parentElement ?? list;
     this.#rows = new VirtualList(scroller, list, (first, end) => this.#draw(first, end));
@@ -135,6 +135,11 @@ export class Diagram {
     const heights = layout.map((row) => (row.isGap ? GAP_HEIGHT : this.#heightOf(row.first)));
     this.#rows.layOut(heights, isFew);
     this.select(view.chosen, view.used);
+  }
+
+  /** True if the row of a step is not above the visible ones. */
+  isInView(step: number): boolean {
+    return this.#rows.topOf(this.#rowOf(step)) >= (this.#list.parentElement?.scrollTop ?? 0);
   }
 
   select(chosen: number, used: ReadonlySet<number>): void {
