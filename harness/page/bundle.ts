@@ -30,17 +30,19 @@ export const SCRIPT_RESULT = 'ironfleetPage';
 const BUILD = realpathSync(join(ROOT, 'dist'));
 const BROWSER = join(BUILD, 'harness', 'page', 'browser');
 
+const HARNESS = 'ironfleet/harness';
+
 const isIn = (folder: string, file: string): boolean => file.startsWith(folder + sep);
 
 const forBrowser: Plugin = {
   name: 'browser',
   setup({ onResolve, onLoad }) {
-    onResolve({ filter: /^ironfleet\/harness$/ }, () => ({ path: join(BROWSER, 'harness.js') }));
     onResolve({ filter: /^[\w:/]+$/ }, ({ path }) =>
-      isBuiltin(path) ? { path, namespace: 'node' } : undefined,
+      isBuiltin(path) || path === HARNESS ? { path, namespace: 'node' } : undefined,
     );
     onLoad({ filter: /^/, namespace: 'node' }, async ({ path }) => ({
-      contents: await nodeStub(path),
+      contents: await nodeStub(path, path === HARNESS ? join(BROWSER, 'harness.js') : undefined),
+      resolveDir: BROWSER,
     }));
     // The checker imports much that a page does not use.
     onResolve({ filter: /^\..*\.js$|^fast-check$/ }, ({ path, importer, resolveDir }) => {

@@ -76,6 +76,11 @@ test.each([
   ],
   ['// [a](javascript:alert(1))', '<p>[a](javascript:alert(1))</p>'],
   ['// **<img onerror=a>**', '<p><strong>&#60;img onerror=a&#62;</strong></p>'],
+  ['// می\u200cشود 🚀 👩\u200d🚀 𠮷田 *été*', '<p>می\u200cشود 🚀 👩\u200d🚀 𠮷田 <em>été</em></p>'],
+  [
+    '// (a)*b*c, x[0]*y*(z), π*r*r, 2 ** 3 ** 4, a**b**c',
+    '<p>(a)*b*c, x[0]*y*(z), π*r*r, 2 ** 3 ** 4, a**b**c</p>',
+  ],
   ['// biome-ignore lint: why', ''],
 ])('the comment %j becomes prose', (source, expected) => {
   const blocks = proseOf(source, new Outline(source).tokens);

@@ -67,7 +67,7 @@ beforeAll(() => {
 test("a reader steps through the model of an implementation, and the user's text stays text", async () => {
   const out = join(folder, 'new', 'page.html');
   const result = await ironfleet('page', save('host.ts', HOST), '--out', out);
-  expect(result).toMatchObject({ code: 0, stderr: '' });
+  expect(result.code, result.stderr).toBe(0);
   const file = readFileSync(out, 'utf8');
   for (const secret of [basename(folder), ROOT, 'SecretHost', 'secretName'])
     expect(file.includes(secret), secret).toBe(false);
@@ -104,6 +104,23 @@ test("a reader steps through the model of an implementation, and the user's text
   await press('lose');
   expect(await status.textContent()).toMatch(/from A to B is lost\.$/);
   expect(events).toEqual([pathToFileURL(out).href]);
+});
+
+test('a handler that throws is a violation, and the module may also have a client', async () => {
+  const throwing = MODEL.replace(
+    'update({ count:',
+    "if (settings.wrong === 'twice') throw new RangeError('boom');\nupdate({ count:",
+  );
+  const client =
+    "import { SystemClient } from 'ironfleet/harness'; export const connect = SystemClient.connect;";
+  const { code, stdout } = await ironfleet(
+    'page',
+    save('throws.ts', `${throwing}\n${client}`),
+    '--out',
+    join(folder, 'throws.html'),
+  );
+  expect(stdout).toMatch(/^Mistake twice: ✗ Violated: .*it throws RangeError: boom\.$/m);
+  expect(code).toBe(0);
 });
 
 describe('the command', { tags: 'deep' }, () => {

@@ -43,15 +43,16 @@ export function proseOf(source: string, comments: readonly Token[]): readonly Ma
   });
 }
 
+/** Asterisks next to an operand or between spaces are arithmetic, as in `(a)*b*c` and `2 ** 3 ** 4`. */
 const SPAN =
-  /`(?<code>[^`]+)`|\*\*(?<strong>[^*]+)\*\*|(?<![\w*])\*(?<emphasis>\w[^*]*)(?<! )\*|\[(?<label>[^[\]]+)\]\((?<url>https?:\/\/[^\s)]+)\)|\w+|[\s\S]/g;
+  /`(?<code>[^`]+)`|(?<![\p{L}\p{N}_)\]*])(?<stars>\*\*?)(?<marked>[^\s*][^*]*)(?<!\s)\k<stars>(?![\p{L}\p{N}_([*])|\[(?<label>[^[\]]+)\]\((?<url>https?:\/\/[^\s)]+)\)|[\s\S][^`*[]*/gu;
 
 export const inline = (text: string): readonly Markup[] =>
   Array.from(text.matchAll(SPAN), ({ 0: plain, groups = {} }) => {
-    const { code, strong, emphasis, label, url } = groups;
+    const { code, stars, marked, label, url } = groups;
     if (code !== undefined) return html`<code>${code}</code>`;
-    if (strong !== undefined) return html`<strong>${strong}</strong>`;
-    if (emphasis !== undefined) return html`<em>${emphasis}</em>`;
+    if (stars !== undefined)
+      return stars === '*' ? html`<em>${marked}</em>` : html`<strong>${marked}</strong>`;
     return url === undefined
       ? html`${plain}`
       : html`<a href="${url}" rel="noreferrer">${label}</a>`;

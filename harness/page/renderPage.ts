@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Source } from '../campaign/counterexamples/sourceLocation.ts';
 import type { CompiledSystem } from '../models/compile/compiledSystem.ts';
 import { html, type Markup, verbatim } from '../reports/report/markup.ts';
 import { contentSecurityPolicy, embedJson, ROOT } from '../reports/report/page.ts';
@@ -9,6 +10,7 @@ import type { Bundle } from './bundle.ts';
 import { blanked, type Item, Outline } from './outline.ts';
 import { inline, proseOf } from './prose.ts';
 import { type Entry, type Section, sectionsOf } from './sections.ts';
+import type { Demonstrations } from './stepper/demonstration.ts';
 import { sourceText } from './stepper/steppedSystem.ts';
 import type { Token } from './tokens.ts';
 
@@ -32,21 +34,31 @@ interface Rendered {
   readonly links: Markup;
 }
 
-export function renderPage({ name, about }: CompiledSystem, { script, modules }: Bundle): string {
-  const chapters = modules
+const chaptersOf = ({ modules }: Bundle): readonly Chapter[] =>
+  modules
     .map(({ path, text }) => ({ path, outline: new Outline(text) }))
     .map((module): Chapter => ({ ...module, sections: sectionsOf(module.outline) }))
     // A module that only adds an implementation has nothing to show.
     .filter(({ sections }) => sections.some(({ title }) => title !== 'Based on'))
     .toSorted((a, b) => Number(hasDescription(b)) - Number(hasDescription(a)));
+
+/** The modules that steps quote. They lack their imports, which may have absolute paths. */
+export const sourcesOf = (bundle: Bundle): readonly Source[] =>
+  chaptersOf(bundle).map(({ path, outline: { text, imports } }) =>
+    sourceText(path, blanked(text, imports), false),
+  );
+
+export function renderPage(
+  { name, about }: CompiledSystem,
+  bundle: Bundle,
+  demonstrations: Demonstrations,
+): string {
+  const { script } = bundle;
+  const chapters = chaptersOf(bundle);
   const writer = new Writer(chapters);
   const parts = chapters.map((chapter, index) => writer.chapter(chapter, index === 0));
   const [first] = chapters;
   const style = STYLES.map((file) => readFileSync(join(ROOT, 'harness', file), 'utf8')).join('\n');
-  // Steps quote these. An import may have an absolute path.
-  const sources = chapters.map(({ path, outline: { text, imports } }) =>
-    sourceText(path, blanked(text, imports), false),
-  );
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -70,7 +82,7 @@ ${first && proseOf(first.outline.text, first.outline.header)}
 ${parts.map(({ content }) => content)}
 </main>
 </div>
-<script type="application/json" id="sources">${embedJson(sources)}</script>
+<script type="application/json" id="data">${embedJson({ sources: sourcesOf(bundle), demonstrations })}</script>
 <script>${verbatim(script)}</script>
 </body>
 </html>
@@ -86,7 +98,7 @@ const joined = (parts: readonly Rendered[]): Rendered => ({
 });
 
 class Writer {
-  readonly #ids = new Set(['contents', 'try-it', 'stepper', 'sources']);
+  readonly #ids = new Set(['contents', 'try-it', 'stepper', 'data']);
   /** The anchors of top-level definitions. */
   readonly #definitions: ReadonlyMap<Item, string>;
 

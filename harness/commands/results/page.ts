@@ -1,10 +1,14 @@
 import type { Command } from 'commander';
+import { inThread } from '../thread.ts';
 import type { PageOptions } from './pageCommand.ts';
 
 const HELP = `
 The page is one HTML file that opens without a network. It shows the comments as
 prose, and the specification, invariants, messages and handlers. In its stepper a
 reader takes steps, loses messages, crashes hosts, and tries the setting \`wrong\`.
+
+The command searches for a behaviour that reaches a goal, and for a counterexample
+for each value of \`wrong\`. It prints what it has found, and the page replays that.
 
 The page contains the source of the description and of the local modules that it
 imports, without the \`implementation\`.
@@ -24,7 +28,9 @@ export function register(program: Command): void {
     .option('--out <path>', 'the file to write; by default ring.html for ring.ts')
     .addHelpText('after', HELP)
     .action(async (file: string, options: PageOptions) => {
-      const { pageCommand } = await import('./pageCommand.ts');
-      await pageCommand(file, options);
+      process.exitCode = await inThread(async () => {
+        const { pageCommand } = await import('./pageCommand.ts');
+        return pageCommand(file, options);
+      });
     });
 }

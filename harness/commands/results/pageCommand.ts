@@ -2,18 +2,24 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, parse } from 'node:path';
 import { makeFolder } from '../../../impl/storage/makeFolder.ts';
+import { terminalLine } from '../../../impl/support/terminalText.ts';
 import { UsageError } from '../../../impl/support/usageError.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
 import { isModule } from '../../models/system.ts';
-import { bundleOf } from '../../page/bundle.ts';
-import { GENERATOR, renderPage } from '../../page/renderPage.ts';
-import { testScript } from '../../page/testScript.ts';
+import { type Bundle, bundleOf } from '../../page/bundle.ts';
+import { Demonstrator } from '../../page/demonstrator.ts';
+import { GENERATOR, renderPage, sourcesOf } from '../../page/renderPage.ts';
+import type { Demonstration, Demonstrations } from '../../page/stepper/demonstration.ts';
+import { NO_MUTATION } from '../../page/stepper/steppedSystem.ts';
+import { loadScript } from '../../page/testScript.ts';
 import { loadSystem } from '../../registry/load.ts';
+import { showProgress } from '../output/progress.ts';
 
 export interface PageOptions {
   readonly out?: string;
 }
 
-export async function pageCommand(path: string, options: PageOptions): Promise<void> {
+export async function pageCommand(path: string, options: PageOptions): Promise<number> {
   const { out = `${parse(path).name}.html` } = options;
   if (!isModule(path))
     throw new UsageError(
@@ -26,13 +32,41 @@ export async function pageCommand(path: string, options: PageOptions): Promise<v
       `${path} has no page, because its default export is not from defineSystem`,
     );
   const bundle = await bundleOf(path);
-  await testScript(bundle.script, compiled, path);
-  const page = renderPage(compiled, bundle);
+  const page = renderPage(compiled, bundle, await demonstrationsOf(compiled, bundle, path));
   writing(out, () => {
     makeFolder(dirname(out));
     writeFileSync(out, page);
   });
   process.stdout.write(`Wrote ${out}. Open it in a browser.\n`);
+  return 0;
+}
+
+/** Finds a demonstration for each rule, tests it in the page's script, and prints its verdict. */
+async function demonstrationsOf(
+  system: CompiledSystem,
+  bundle: Bundle,
+  path: string,
+): Promise<Demonstrations> {
+  const replay = await loadScript(bundle.script, path);
+  const demonstrator = new Demonstrator(system, sourcesOf(bundle));
+  // The tour also runs the handlers that no other demonstration needs.
+  replay(NO_MUTATION, demonstrator.tour());
+  const [, ...mistakes] = system.settings['wrong'] ?? [];
+  const entries = [NO_MUTATION, ...mistakes.map(String)].map((rule) => {
+    const label = terminalLine(rule === NO_MUTATION ? 'The right rules' : `Mistake ${rule}`);
+    const progress = showProgress(label, 1);
+    let found: Demonstration;
+    try {
+      found = demonstrator.demonstrate(rule, (note) => progress.update(undefined, note));
+    } finally {
+      progress.stop();
+    }
+    replay(rule, found);
+    const { verdict, explanation = '' } = found;
+    process.stdout.write(`${label}: ${terminalLine(`${verdict} ${explanation}`.trim())}\n`);
+    return [rule, found];
+  });
+  return Object.fromEntries(entries);
 }
 
 function requireReplaceable(out: string): void {

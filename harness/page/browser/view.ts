@@ -4,10 +4,8 @@
  * The top shows the possible next steps: each host's enabled actions, and the packets in flight. Below is the behaviour
  * so far, drawn as in a report.
  */
-import { showCount } from '../../../impl/support/counts.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
-import { clausesOf } from '../../campaign/counterexamples/sourceLocation.ts';
 import { displayNames } from '../../record/displayNames.ts';
 import { element } from '../../reports/report/browser/dom.ts';
 import { nameOf, summariseStep, titleOf } from '../../reports/report/browser/stepText.ts';
@@ -15,18 +13,26 @@ import pageStyle from '../../reports/report/browser/style/page.css?raw';
 import { showBehaviour } from '../../reports/report/browser/view.ts';
 import type { PageBehaviour } from '../../reports/report/pageData.ts';
 import { isMarkedIgnored } from '../stepper/annotateSteps.ts';
+import { clauseOf, type Demonstration, type Demonstrations } from '../stepper/demonstration.ts';
 import { NO_MUTATION, type SteppedSystem } from '../stepper/steppedSystem.ts';
-import { type Choice, MAX_SEARCHED_STATES, Stepper } from '../stepper/stepper.ts';
+import { type Choice, Stepper } from '../stepper/stepper.ts';
 import stepStyle from './step.css?raw';
 
-/** The delay between the steps of a demonstration. */
+/** The delay between the steps of a demonstration. A long one is faster, so that it ends in time. */
 const DEMO_INTERVAL_MS = 1_200;
+const MAX_DEMO_MS = 20_000;
+
+/** A participant with more choices for one action gets a list of them, instead of buttons. */
+const MAX_BUTTONS = 2;
 
 /** Without a mistake that breaks liveness, the steps end only because the example is bounded. */
 const ENDS = {
-  stopped: 'No host can make progress.',
-  finished: 'This small example has no further steps, and no safety rule was violated.',
-};
+  stopped: { outcome: 'violation', verdict: 'No host can make progress.' },
+  finished: {
+    outcome: 'nothing',
+    verdict: 'This small example has no further steps, and no safety rule was violated.',
+  },
+} as const;
 
 /** A system may have too many initial states for a list. */
 const MAX_LISTED_INITIALS = 100;
@@ -35,6 +41,7 @@ type Step = () => void;
 
 export class StepView {
   readonly #system: SteppedSystem;
+  readonly #demonstrations: Demonstrations;
   readonly #rules: HTMLSelectElement;
   readonly #settings: ReadonlyMap<string, HTMLSelectElement>;
   readonly #initials: HTMLSelectElement = element('select', {
@@ -59,11 +66,14 @@ export class StepView {
   #newlyEnabled: HTMLButtonElement | undefined;
   /** The button highlighted as the suggested next step. */
   #suggested: HTMLButtonElement | undefined;
+  /** The demonstration that has just ended. */
+  #demonstrated: Demonstration | undefined;
   /** Schedules the next step of a running demonstration. */
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(system: SteppedSystem) {
+  constructor(system: SteppedSystem, demonstrations: Demonstrations) {
     this.#system = system;
+    this.#demonstrations = demonstrations;
     this.#rules = element(
       'select',
       { change: () => this.#changeRules() },
@@ -104,17 +114,20 @@ export class StepView {
           element('label', { class: 'setting' }, `${name}: `, select),
         ),
         this.#initialsLabel,
-        this.#demoButton,
       ),
+      // The controls stay in view for as long as any of the next steps is.
       element(
         'div',
-        { class: 'bar' },
-        element('h2', {}, 'What happens next?'),
-        element('span', {}, this.#undo, ' ', this.#restart),
+        {},
+        element(
+          'div',
+          { class: 'controls' },
+          element('div', { class: 'bar' }, this.#demoButton, this.#undo, this.#restart),
+          this.#status,
+        ),
+        this.#nextSteps,
+        this.#specification,
       ),
-      this.#status,
-      this.#nextSteps,
-      this.#specification,
       this.#diagram,
     );
     this.#draw();
@@ -134,14 +147,15 @@ export class StepView {
   /** Runs the reader's choice, redraws, and moves the scroll position and focus to the newly enabled step. */
   #perform(step: Step): void {
     this.#stopDemo();
+    this.#demonstrated = undefined;
     const { activeElement: focused } = this.#status.getRootNode() as ShadowRoot;
     this.#reportingErrors(() => {
       step();
       this.#draw();
     });
     const hasEnded = this.#status.className !== '';
-    const scrollTarget = hasEnded ? this.#status : this.#newlyEnabled?.closest('li, section');
-    scrollTarget?.scrollIntoView({ block: 'nearest' });
+    if (hasEnded) this.#status.scrollIntoView({ block: 'nearest' });
+    else this.#newlyEnabled?.scrollIntoView({ block: 'nearest' });
     if (!(focused instanceof HTMLButtonElement) || (focused.isConnected && !focused.disabled))
       return;
     const replacement = this.#buttons().find((each) => keyOf(each) === keyOf(focused));
@@ -157,7 +171,7 @@ export class StepView {
       work();
     } catch (error) {
       this.#stopDemo();
-      this.#status.className = 'refused';
+      this.#status.className = 'violation';
       this.#status.textContent = String(error);
     }
   }
@@ -184,12 +198,14 @@ export class StepView {
         : isCorrect
           ? 'Show me how it works'
           : 'Show me what goes wrong';
-    this.#demoButton.hidden = isCorrect && this.#stepper.instance.isGoal === undefined;
     this.#drawInitials();
     this.#undo.disabled = !canUndo;
-    this.#restart.disabled = !canUndo;
+    const recorded = this.#demonstrated?.recorded;
+    this.#restart.disabled = !canUndo && recorded === undefined;
+    this.#nextSteps.hidden = recorded !== undefined;
     const [valid, violating] = specification;
-    this.#specification.hidden = valid === '' && violating === undefined;
+    this.#specification.hidden =
+      recorded !== undefined || (valid === '' && violating === undefined);
     this.#specification.replaceChildren(
       element('span', { class: 'quiet' }, 'Specification: '),
       this.#system.specificationLabel,
@@ -199,18 +215,17 @@ export class StepView {
         : ['; this step would make it ', element('strong', {}, violating)]),
     );
     this.#drawNext();
-    const behaviour = this.#stepper.behaviour();
+    const behaviour = recorded ?? this.#stepper.behaviour();
     this.#diagram.hidden = behaviour.steps.length === 0;
     if (!this.#diagram.hidden) showBehaviour(this.#diagram, behaviour);
-    const violated = violation && clausesOf(violation)[0];
-    const end = this.#stepper.breaksLiveness ? 'stopped' : 'finished';
-    this.#status.className = violated !== undefined ? 'refused' : isDeadEnd ? end : '';
-    const verdict = violated !== undefined ? `✗ Violated: ${violated}.` : ENDS[end];
+    const end: Demonstration | undefined =
+      this.#demonstrated
+      ?? (violation && { outcome: 'violation', verdict: `✗ Violated: ${clauseOf(violation)}.` })
+      ?? (isDeadEnd ? ENDS[this.#stepper.breaksLiveness ? 'stopped' : 'finished'] : undefined);
+    this.#status.className = end?.outcome ?? '';
     this.#status.replaceChildren(
-      this.#formatLastEvent(behaviour),
-      ...(this.#status.className === ''
-        ? []
-        : [element('strong', {}, verdict), 'Undo, or start again.']),
+      element('span', { class: 'event' }, recorded ? '' : this.#formatLastEvent(behaviour)),
+      ...(end ? [element('strong', {}, end.verdict), end.explanation ?? ''] : []),
     );
   }
 
@@ -222,7 +237,9 @@ export class StepView {
     }
     const last = behaviour.steps.at(-1);
     if (last === undefined)
-      return this.#suggested ? `Start with “${this.#suggested.textContent}”.` : '';
+      return this.#suggested?.matches('section > *')
+        ? `Start with “${this.#suggested.textContent}”.`
+        : 'Choose a step.';
     if (last.action === undefined)
       return `${nameOf(behaviour, last.participant)} ${summariseStep(behaviour, last)}.`;
     const title = titleOf(behaviour, behaviour.steps.length - 1).replace('step', 'Step');
@@ -258,8 +275,8 @@ export class StepView {
           ),
         ),
       ),
-      element('div', { class: 'hosts' }, ...clients.filter(({ children }) => children.length > 1)),
       ...(violation === undefined ? [this.#drawPackets(choices)] : []),
+      element('div', { class: 'hosts' }, ...clients.filter(({ children }) => children.length > 1)),
     );
     const stepButtons = this.#buttons().filter((each) => !each.matches('.fault'));
     this.#newlyEnabled = stepButtons.find((each) => !previousKeys.has(keyOf(each)));
@@ -311,14 +328,35 @@ export class StepView {
       {},
       element('h3', { id: describedBy }, title),
       ...lines,
-      ...spontaneous.map((choice) => {
-        const { action } = choice;
-        const onClick = (): void => this.#perform(() => this.#stepper.take(choice));
-        return action === RESTART
-          ? button('crash and restart', action, onClick, { describedBy, isFault: true })
-          : button(this.#labelOf(choice), action, onClick, { describedBy });
-      }),
+      ...Map.groupBy(spontaneous, ({ action }) => action)
+        .entries()
+        .flatMap(([action, alternatives]) => this.#drawAction(action, alternatives, describedBy)),
     );
+  }
+
+  #drawAction(
+    action: string,
+    choices: readonly Choice[],
+    describedBy: string,
+  ): readonly HTMLElement[] {
+    const take = (choice?: Choice): void =>
+      choice && this.#perform(() => this.#stepper.take(choice));
+    if (action === RESTART)
+      return [
+        button('crash and restart', action, () => take(choices[0]), { describedBy, isFault: true }),
+      ];
+    if (choices.length <= MAX_BUTTONS)
+      return choices.map((choice) =>
+        button(this.#labelOf(choice), action, () => take(choice), { describedBy }),
+      );
+    const options = choices.map((choice) => element('option', {}, this.#labelOf(choice)));
+    const list = element(
+      'select',
+      { 'aria-label': action, 'aria-describedby': describedBy },
+      ...options,
+    );
+    const go = button('go', action, () => take(choices[list.selectedIndex]), { describedBy });
+    return [element('div', { class: 'list' }, list, go)];
   }
 
   /** The name that the diagram shows. */
@@ -357,7 +395,7 @@ export class StepView {
         'span',
         { id: describedBy },
         element('code', {}, text),
-        ` ${src} → ${dst}`,
+        ` ${src}\u00a0→\u00a0${dst}`,
         count > 1 && ` ×${count}`,
       ),
       ...deliveries.map((choice) => {
@@ -384,30 +422,30 @@ export class StepView {
       this.#perform(() => {});
       return;
     }
-    this.#status.textContent = 'Searching all behaviours for the shortest …';
-    const find = (): void => {
-      const steps = this.#stepper.example();
-      if (steps === undefined) this.#reportNoExample();
-      else this.#play(steps);
-    };
-    // Let the browser paint the message before the search blocks it.
-    this.#timer = setTimeout(() => this.#reportingErrors(find), 50);
+    const demonstration = this.#demonstrations[this.#rules.value];
+    const { script } = demonstration ?? {};
+    for (const [name, select] of this.#settings)
+      select.value = script?.settings?.[name] ?? select.value;
+    this.#reportingErrors(() => {
+      this.#stepper = this.#newStepper();
+      const steps = script ? this.#stepper.replay(script) : [];
+      this.#play(steps, Math.min(DEMO_INTERVAL_MS, MAX_DEMO_MS / steps.length), demonstration);
+    });
   }
 
-  #reportNoExample(): void {
-    this.#stopDemo();
-    this.#status.className = 'stopped';
-    this.#status.textContent =
-      `This search found nothing to show. It visits at most ${showCount(MAX_SEARCHED_STATES)} states, and does not `
-      + 'check liveness. Take the steps yourself, or search deeper with ironfleet campaign.';
-  }
-
-  #play([step, ...others]: readonly Step[]): void {
+  #play(
+    [step, ...others]: readonly Step[],
+    intervalMs: number,
+    demonstration?: Demonstration,
+  ): void {
     step?.();
     const isAnimated = !matchMedia('(prefers-reduced-motion: reduce)').matches;
     if (!isAnimated) for (const other of others) other();
     const hasMore = isAnimated && others.length > 0;
-    this.#timer = hasMore ? setTimeout(() => this.#play(others), DEMO_INTERVAL_MS) : undefined;
+    this.#timer = hasMore
+      ? setTimeout(() => this.#play(others, intervalMs, demonstration), intervalMs)
+      : undefined;
+    this.#demonstrated = hasMore ? undefined : demonstration;
     this.#draw();
   }
 

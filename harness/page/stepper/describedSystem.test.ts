@@ -7,11 +7,20 @@ import { explore } from '../../explorer/engine/breadthFirst.ts';
 import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
 import { smallSystemOf } from '../../models/explore/smallSystem.ts';
+import { Demonstrator } from '../demonstrator.ts';
 import { describedSystem } from './describedSystem.ts';
 import { Stepper } from './stepper.ts';
 
 const stepperOf = ({ compiled }, rule?: string, settings = {}) =>
   new Stepper(describedSystem(compiled, []), rule, settings);
+
+/** Returns the stepper at the end of the rule's demonstration. */
+function demonstrated(system, rule: string): Stepper {
+  const { script } = new Demonstrator(system.compiled, []).demonstrate(rule, () => {});
+  const stepper = stepperOf(system, rule, script.settings);
+  for (const step of stepper.replay(script)) step();
+  return stepper;
+}
 
 function take(stepper: Stepper, who: string, label: string): void {
   const choice = stepper
@@ -64,8 +73,7 @@ test('an ordered network delivers only the oldest packet, may lose it, and never
 });
 
 test('a demonstration loses the packets that its counterexample loses', () => {
-  const stepper = stepperOf(sequence('in order'), 'true');
-  for (const step of stepper.example()) step();
+  const stepper = demonstrated(sequence('in order'), 'true');
   const { violation, packets } = stepper.behaviour();
   expect([violation.clauses.at(-1), packets[0].fate]).toEqual(['no item is skipped', 'lost']);
 });
@@ -78,8 +86,7 @@ test('a reliable network loses nothing', () => {
 });
 
 test('a demonstration selects the initial state that its counterexample needs', () => {
-  const stepper = stepperOf(chain, 'no-resend');
-  for (const step of stepper.example()) step();
+  const stepper = demonstrated(chain, 'no-resend');
   expect(stepper.instance.initialNames[stepper.initialIndex]).toContain('server2: fails');
   expect(stepper.behaviour().violation.clauses.at(-1)).toMatch(/^each server has a prefix/);
 });

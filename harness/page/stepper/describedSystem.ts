@@ -5,7 +5,8 @@ import type { HandlerHostState } from '../../../protocol/framework/described/han
 import type { SettingValue } from '../../../protocol/framework/described/handlers.ts';
 import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { show } from '../../../spec/framework/difference.ts';
-import { equal } from '../../../spec/framework/equal.ts';
+import type { Packet } from '../../../spec/framework/environment.ts';
+import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { Source } from '../../campaign/counterexamples/sourceLocation.ts';
 import {
   DescribedModel,
@@ -20,10 +21,13 @@ import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
 import { hostNames } from '../../models/compile/roles.ts';
 import { type DescribedSmallSystem, smallSystemOf } from '../../models/explore/smallSystem.ts';
 import { displayNames } from '../../record/displayNames.ts';
-import type { HostLine, SteppableModel, SteppedInstance, SteppedSystem } from './steppedSystem.ts';
-
-/** The name under which the reader selects the number of hosts. */
-const HOST_COUNT = 'number of hosts';
+import {
+  HOST_COUNT,
+  type HostLine,
+  type SteppableModel,
+  type SteppedInstance,
+  type SteppedSystem,
+} from './steppedSystem.ts';
 
 const MAX_VALUE_LENGTH = 400;
 
@@ -71,10 +75,6 @@ function instanceOf(
   // The reader delivers each packet, also one that its host only collects.
   const options = { ...small, collects: [], checksOrder: false, keepsOrder: true };
   const model = new DescribedModel(small.refinement, options);
-  const [goal] = Object.values(small.sometimes ?? {});
-  const initialViews = Array.from(model.initial(), model.hosts.specOf);
-  const hasNewView = (state: DescribedState): boolean =>
-    !initialViews.some((view) => equal(view, model.hosts.specOf(state)));
   const isWithinTick = (state: DescribedState): boolean =>
     small.hasTicks && nextTick(model.wholeOf(state).states).isUrgent;
   return {
@@ -85,8 +85,10 @@ function instanceOf(
         .map(([host, values]) => `${host}: ${values.join(', ')}`)
         .join('; '),
     ),
-    ...(goal && { isGoal: (state) => goal(model.wholeOf(state)) }),
-    ...(small.mayViewChange && { isGoal: hasNewView }),
+    send(state, packet, visit) {
+      const step = model.clientStep(state, packet as Packet<AnyMessage>);
+      visit(step.label, step.state);
+    },
     isGuaranteed: ({ src }) => small.channels !== undefined && hosts.includes(src),
     lostBy: ({ action, packet }) => (action === LOSES ? packet?.value : undefined),
     isWithinTick,

@@ -1,12 +1,14 @@
 /** # The interface between a system and the interactive stepper */
 import type { Packet } from '../../../spec/framework/environment.ts';
-import type { Fingerprint } from '../../../spec/framework/support/fingerprint.ts';
 import type { Source } from '../../campaign/counterexamples/sourceLocation.ts';
 import type { HostsView, ViewedStep } from '../../explorer/engine/hostsView.ts';
-import type { Model } from '../../explorer/engine/model.ts';
+import type { Model, Visit } from '../../explorer/engine/model.ts';
 
 /** Selects the correct protocol. */
 export const NO_MUTATION = '';
+
+/** The name under which the reader selects the number of hosts. */
+export const HOST_COUNT = 'number of hosts';
 
 /** One field of a host's state. */
 export interface HostLine {
@@ -19,7 +21,6 @@ export interface HostLine {
 /** A model of hosts in which steps are never merged. */
 export interface SteppableModel<State, Label> extends Model<State, Label> {
   readonly hosts: HostsView<State, Label>;
-  fingerprint(state: State): Fingerprint;
 }
 
 /** A system in one configuration. */
@@ -28,8 +29,8 @@ export interface SteppedInstance<State = unknown, Label = unknown> {
   /** The names of the model's initial states, if it has several. */
   readonly initialNames?: readonly string[];
   readonly clients?: readonly string[];
-  /** The condition at which the demonstration of the correct protocol stops. */
-  isGoal?(state: State): boolean;
+  /** Visits the step in which a client sends any packet. */
+  send?(state: State, packet: Packet<unknown>, visit: Visit<State, Label>): void;
   /** True if the network has guarantees for the packet. It is then never duplicated, and lost only by a step. */
   isGuaranteed?(packet: Packet<unknown>): boolean;
   /** The packet that a step of the network loses. */

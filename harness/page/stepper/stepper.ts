@@ -4,21 +4,17 @@
  * The model lists the enabled steps, and the reader picks one. The reader also plays the network: a packet stays in
  * flight until it is delivered or lost. Each step is checked as in the explorer.
  */
+import { fromJson } from '../../../impl/framework/json.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
-import { explore } from '../../explorer/engine/breadthFirst.ts';
 import type { ViewedStep } from '../../explorer/engine/hostsView.ts';
-import {
-  actionOf,
-  type Behaviour,
-  type BehaviourStep,
-  type Model,
-} from '../../explorer/engine/model.ts';
+import type { BehaviourStep, Model } from '../../explorer/engine/model.ts';
 import { recordOfBehaviour } from '../../explorer/results/modelRecorder.ts';
 import { behaviourData } from '../../reports/report/behaviourData.ts';
 import type { PageBehaviour } from '../../reports/report/pageData.ts';
 import { annotateSteps, isIgnored } from './annotateSteps.ts';
+import { clauseOf, effectOf, hashOf, type Script, type ScriptedStep } from './demonstration.ts';
 import {
   NO_MUTATION,
   type SelectedSettings,
@@ -35,11 +31,6 @@ export interface Choice extends ViewedStep {
 }
 
 type Step = () => void;
-
-/** The search for a demonstration blocks the page, so it ends after this many states. */
-export const MAX_SEARCHED_STATES = 300_000;
-
-const GOAL_REACHED = { failed: 'the goal is not reached' };
 
 /** In the model, packets with equal content are the same object. */
 interface InFlightPacket {
@@ -172,12 +163,16 @@ export class Stepper {
 
   /** Returns the enabled steps: spontaneous actions, and deliveries of packets in flight. */
   choices(): readonly Choice[] {
+    return this.#choicesOf((state, visit) => this.#model.successors(state, visit));
+  }
+
+  #choicesOf(successors: Model<unknown, unknown>['successors']): readonly Choice[] {
     const { state, violation } = this.#current;
     if (violation !== undefined) return [];
     const { inFlight } = this;
     const model = this.#model;
     const choices: Choice[] = [];
-    model.successors(state, (label, next) => {
+    successors(state, (label, next) => {
       const step = model.hosts.stepOf(label);
       if (step === undefined || (step.packet && !inFlight.has(step.packet))) return;
       // A model can check a step only while it is being visited.
@@ -280,19 +275,18 @@ export class Stepper {
   }
 
   /**
-   * Searches for a shortest demonstration. The correct protocol reaches the system's goal; a mutant reaches a violation
-   * or a dead end. If there is one, starts again and returns its steps, to be run in order.
+   * Starts again, and returns the steps of a script, to be run in order. Throws an Error if one of them is not enabled,
+   * or if the verdict differs.
    */
-  example(): readonly Step[] | undefined {
-    const { breaksLiveness } = this;
-    const path = this.#shortestPath((state) =>
-      this.#rule === NO_MUTATION
-        ? this.instance.isGoal?.(state) === true
-        : breaksLiveness && this.#needsPackets(state),
-    );
-    if (path === undefined) return undefined;
-    this.#follow(path);
-    for (const { packet } of breaksLiveness ? this.#current.inFlight : []) this.lose(packet);
+  replay({ initial, steps, losesRest, violates }: Script): readonly Step[] {
+    this.reset(initial);
+    for (const step of steps) if (this.violation === undefined) this.#follow(step);
+    const violated = this.violation && clauseOf(this.violation);
+    if (violated !== violates)
+      throw new Error(
+        `a behaviour violates ${violated ?? 'nothing'}, instead of ${violates ?? 'nothing'}`,
+      );
+    for (const { packet } of losesRest ? this.#current.inFlight : []) this.lose(packet);
     const [, ...states] = this.#undoStack;
     this.reset();
     return states
@@ -300,60 +294,31 @@ export class Stepper {
       .map((state) => () => this.#push(state));
   }
 
-  /** True if no action other than a restart is enabled until a packet arrives. */
-  #needsPackets(state: unknown): boolean {
-    let needsPackets = true;
-    this.#model.successors(state, (label) => {
-      const { packet, action } = this.#model.hosts.stepOf(label) ?? {};
-      if (packet === undefined && action !== RESTART) needsPackets = false;
-    });
-    return needsPackets;
-  }
-
-  /** Finds a shortest path to a violation, or to a state in which `isGoal` holds. */
-  #shortestPath(isGoal: (state: unknown) => boolean): Behaviour<unknown, unknown> | undefined {
-    const model = this.#model;
-    const search: Model<unknown, unknown> = {
-      name: model.name,
-      initial: () => model.initial(),
-      successors: (state, visit) => model.successors(state, visit),
-      fingerprint: (state) => model.fingerprint(state),
-      actionOf: (label) => actionOf(model, label),
-      isSame: () => true,
-      constraint: (state) => model.constraint?.(state) ?? true,
-      checkStep: (state, label, next) => model.checkStep?.(state, label, next),
-      checkState: (state) =>
-        model.checkState?.(state) ?? (isGoal(state) ? GOAL_REACHED : undefined),
-    };
-    return explore(search, { maxStates: MAX_SEARCHED_STATES }).counterexample?.behaviour;
-  }
-
-  /** Takes the steps of a path. Packets that it delivers more than once are duplicated first. */
-  #follow({ initial, steps }: Behaviour<unknown, unknown>): void {
-    this.reset(this.#initials.findIndex((each) => this.#isSame(each, initial)));
-    const viewed = steps.map(({ label }) => this.#model.hosts.stepOf(label));
-    for (const [index, { label, state }] of steps.entries()) {
-      const lost = this.instance.lostBy?.(label);
+  #follow(step: ScriptedStep): void {
+    const inFlight = (hash?: string) =>
+      [...this.inFlight].find(([each]) => hashOf(each) === hash) ?? [];
+    if ('loses' in step) {
+      const [lost] = inFlight(step.loses);
       if (lost !== undefined) this.lose(lost);
-      const { who, action, packet } = viewed[index] ?? {};
-      const isNeededAgain = viewed.slice(index + 1).some((later) => later?.packet === packet);
-      if (packet && isNeededAgain && this.mayDuplicate(packet) && this.inFlight.get(packet) === 1)
-        this.duplicate(packet);
-      const match = this.choices().find(
+    } else if ('sends' in step) {
+      const packet = fromJson(JSON.parse(step.sends)) as Packet<unknown>;
+      const choices = this.#choicesOf((state, visit) => this.instance.send?.(state, packet, visit));
+      for (const choice of choices) this.#takeOne(choice);
+    } else {
+      const [packet, copies] = inFlight(step.duplicates);
+      if (packet && copies === 1 && this.mayDuplicate(packet)) this.duplicate(packet);
+      const choices = this.choices();
+      const match = choices.find(
         (choice) =>
-          choice.who === who
-          && choice.action === action
-          && choice.packet === packet
-          && this.#isSame(choice.state, state),
+          effectOf(choice, this.#model.hosts.statesOf(choice.state)[choice.host]) === step.effect,
       );
+      const other = choices.find(({ who, action }) => `${who} ${action}` === step.step);
+      const reason = other?.violation
+        ? `violates ${clauseOf(other.violation)}`
+        : 'has another effect';
       if (match !== undefined) this.#takeOne(match);
+      else if (!step.isOptional) throw new Error(`the step "${step.step}" ${reason}`);
     }
-  }
-
-  #isSame(a: unknown, b: unknown): boolean {
-    const left = this.#model.fingerprint(a);
-    const right = this.#model.fingerprint(b);
-    return left.hi === right.hi && left.lo === right.lo;
   }
 
   /** Returns the steps taken so far, for display. */

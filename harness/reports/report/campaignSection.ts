@@ -44,7 +44,7 @@ function rowTable(title: string, rows: readonly Row[]): Markup {
     ([name, count, unit]) =>
       html`<tr${unit === undefined ? html` class="waived"` : undefined}><td>${name.trim()}</td><td>${count}</td><td>${unit}</td></tr>`,
   );
-  return html`<section><h2>${title}</h2><table class="counts units">${cells}</table></section>`;
+  return html`<section><h2>${title}</h2><table class="counts">${cells}</table></section>`;
 }
 
 /** The texts are those of the terminal. */

@@ -56,10 +56,6 @@ export const lock: SteppedSystem = {
     );
     return {
       model,
-      isGoal: (state: Parameters<typeof model.hosts.statesOf>[0]) =>
-        (model.hosts.statesOf(state) as Host[]).some(
-          ({ held, epoch }) => held && epoch > HOSTS.length,
-        ),
       formatHost,
       formatAction: ({ action, sends: [sent] }) =>
         ({

@@ -6,6 +6,8 @@
 
 import { StepView } from '../../../page/browser/view.ts';
 import type { SteppedSystem } from '../../../page/stepper/steppedSystem.ts';
+// `stepper.test.ts` finds them.
+import demonstrations from './__snapshots__/demonstrations.snap?raw';
 
 const SYSTEMS: Readonly<Record<'lock' | 'paxos', () => Promise<SteppedSystem>>> = {
   lock: async () => (await import('./lock.ts')).lock,
@@ -21,7 +23,8 @@ export async function startStepping(
   system: keyof typeof SYSTEMS,
 ): Promise<void> {
   const root = container.shadowRoot ?? container.attachShadow({ mode: 'open' });
-  const view = views.get(system) ?? new StepView(await SYSTEMS[system]());
+  const view =
+    views.get(system) ?? new StepView(await SYSTEMS[system](), JSON.parse(demonstrations)[system]);
   views.set(system, view);
   view.showIn(root);
 }

@@ -13,7 +13,6 @@ import {
 const HOSTS = ['A', 'B', 'C'];
 
 interface State {
-  readonly wants: string;
   readonly promised: number;
   readonly votes: readonly { readonly ballot: number; readonly value: string }[];
   readonly leads: number;
@@ -21,10 +20,6 @@ interface State {
 }
 
 const stateOf = (host: unknown): State => (host as { readonly state: State }).state;
-
-/** True if a leader has proposed another leader's value, which was chosen when it voted for it. */
-const hasAdopted = ({ leads, wants, votes }: State): boolean =>
-  votes.length > 1 && votes.some(({ ballot, value }) => ballot === leads && value !== wants);
 
 function formatHost(host: unknown): readonly HostLine[] {
   const { promised, votes, leads, promises } = stateOf(host);
@@ -51,13 +46,12 @@ export const paxos: SteppedSystem = {
   instance(rule, settings) {
     const instance = described.instance(rule, settings);
     const { model } = instance;
-    const { protocol, statesOf } = model.hosts;
+    const { protocol } = model.hosts;
     const describe = (message: unknown): string =>
       protocol.describe(message).replace('votedIn 0, votedFor "nothing"', 'no vote yet');
     return {
       ...instance,
       model: { ...model, hosts: { ...model.hosts, protocol: { ...protocol, describe } } },
-      isGoal: (state) => statesOf(state).map(stateOf).some(hasAdopted),
       formatHost,
       formatAction({ action, sends: [sent] }) {
         const { ballot, value } = Object(sent?.msg);

@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../../../protocol/lock/host.ts';
-import type { SteppedSystem } from '../../../page/stepper/steppedSystem.ts';
+import { RESTART } from '../../../../refinement/framework/systemRefinement.ts';
+import { scriptOf, shortestPath } from '../../../page/scripts.ts';
+import type { Demonstration } from '../../../page/stepper/demonstration.ts';
+import { NO_MUTATION, type SteppedSystem } from '../../../page/stepper/steppedSystem.ts';
 import { Stepper } from '../../../page/stepper/stepper.ts';
 import { lock } from './lock.ts';
 import { paxos } from './paxos.ts';
@@ -16,12 +19,61 @@ function take(stepper: ReturnType<typeof newStepper>, who: string, action: strin
   for (const choice of matches) stepper.take(choice);
 }
 
+const GOALS = {
+  lock: ['the lock has gone round', (host: Host) => host.held && host.epoch > 3],
+  paxos: [
+    "a leader has proposed another leader's value, which was chosen",
+    ({ state: { leads, wants, votes } }) =>
+      votes.length > 1 && votes.some(({ ballot, value }) => ballot === leads && value !== wants),
+  ],
+} as const;
+
+/** The correct protocol reaches its goal, and a mutant a violation or a state in which all hosts wait for packets. */
+function demonstrate(system: SteppedSystem, rule: string): Demonstration {
+  const {
+    instance: { model },
+    breaksLiveness,
+  } = new Stepper(system, rule);
+  const [goal, isGoal] = GOALS[system.name];
+  const needsPackets = (state: unknown): boolean => {
+    const steps = [];
+    model.successors(state, (label) => steps.push(model.hosts.stepOf(label)));
+    return steps.every(({ packet, action }) => packet !== undefined || action === RESTART);
+  };
+  const isEnd = (state: unknown) =>
+    rule === NO_MUTATION
+      ? model.hosts.statesOf(state).some(isGoal)
+      : breaksLiveness && needsPackets(state);
+  const script = scriptOf(model, shortestPath(model, isEnd, { maxStates: 300_000 }).path);
+  if (rule === NO_MUTATION) return { outcome: 'goal', verdict: `✓ Reached: ${goal}.`, script };
+  const verdict = breaksLiveness ? 'No host can make progress.' : `✗ Violated: ${script.violates}.`;
+  return { outcome: 'violation', verdict, script: { ...script, losesRest: breaksLiveness } };
+}
+
+const demonstrations = Object.fromEntries(
+  [lock, paxos].map((system) => {
+    const rules = [NO_MUTATION, ...system.mutations.map(([name]) => name)];
+    return [
+      system.name,
+      Object.fromEntries(rules.map((rule) => [rule, demonstrate(system, rule)])),
+    ];
+  }),
+);
+
+const stepsOf = (stepper: Stepper, { name }: SteppedSystem, rule = NO_MUTATION) =>
+  stepper.replay(demonstrations[name][rule].script);
+
+test('the site has the shortest demonstrations', () =>
+  expect(
+    `${JSON.stringify(demonstrations).replaceAll('{"step"', '\n{"step"')}\n`,
+  ).toMatchFileSnapshot('__snapshots__/demonstrations.snap'));
+
 describe.each([lock, paxos])('$name, stepped by hand', (system) => {
   test('each mutant reaches a violation or a dead end, at the last step only', () => {
     expect(system.mutations.length).toBeGreaterThan(0);
     for (const [name, , breaksLiveness = false] of system.mutations) {
       const stepper = newStepper(system, name);
-      const steps = stepper.example() ?? [];
+      const steps = stepsOf(stepper, system, name);
       expect([name, steps.length > 1]).toEqual([name, true]);
       for (const step of steps) {
         expect([stepper.violation, stepper.isDeadEnd]).toEqual([undefined, false]);
@@ -43,7 +95,7 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
 
   test('the correct protocol reaches its goal', () => {
     const stepper = newStepper(system);
-    for (const step of stepper.example() ?? []) step();
+    for (const step of stepsOf(stepper, system)) step();
     const lines = stepper.hosts.flatMap(([, state]) => stepper.instance.formatHost(state));
     expect(lines.map(({ text }) => text).join()).toMatch(
       /holds the lock in epoch 4|voted \w+ in ballot [23]/,
@@ -56,7 +108,7 @@ describe.each([lock, paxos])('$name, stepped by hand', (system) => {
 test('each unsafe mutant of the lock lets two hosts hold it', () => {
   for (const [name, , breaksLiveness = false] of lock.mutations) {
     const stepper = newStepper(lock, name);
-    for (const step of stepper.example() ?? []) step();
+    for (const step of stepsOf(stepper, lock, name)) step();
     const holders = stepper.hosts.filter(([, state]) => (state as Host).held);
     expect([name, holders.length]).toEqual([name, breaksLiveness ? 0 : 2]);
   }
