@@ -1,7 +1,7 @@
 /**
  * # Linearizability of the replies in traces
  *
- * Real servers have too many concurrent calls to track all their orders, as `clientCalls.ts` does for simulated ones.
+ * Real servers have too many concurrent calls to track all their orders, as the check of simulated ones does.
  * But one order is enough, and the traces show which is likely. So this check follows that (`hintedOrder.ts`), in time
  * linear in the calls. Only if it fails are all orders searched (`allOrders.ts`), and only that search refuses a reply.
  *
