@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { load } from '../dev/differential/compare.ts';
+import { generateWhole } from '../dev/differential/generate.ts';
 import { defineSystem } from '../models/defineSystem.ts';
 import { Demonstrator } from './demonstrator.ts';
 import { describedSystem } from './stepper/describedSystem.ts';
@@ -46,6 +48,17 @@ test("the stepper allows the explorer's behaviour of a correct protocol", () => 
   const { outcome, script } = demonstrate(cell, NO_MUTATION);
   const { packets, violation } = replay(cell, NO_MUTATION, script).behaviour();
   expect([outcome, packets.at(-1).text, violation]).toEqual(['goal', 'got(id 1)', undefined]);
+});
+
+test('the stepper replays the tours of random descriptions to the same verdict', () => {
+  const outcomes = new Set<string>();
+  for (let seed = 1; seed <= 150; seed++) {
+    const { compiled } = defineSystem(load(generateWhole(seed)).description);
+    const { outcome, script } = new Demonstrator(compiled, []).tour();
+    expect(() => replay(compiled, NO_MUTATION, script), `seed ${seed}`).not.toThrow();
+    outcomes.add(outcome);
+  }
+  expect([...outcomes].sort()).toEqual(['goal', 'violation']);
 });
 
 test('a stepper that reads the description in another way is noticed', () => {

@@ -7,7 +7,6 @@
  */
 import { plural, showCount } from '../../impl/support/counts.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
-import { RESTART } from '../../refinement/framework/systemRefinement.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { rerun } from '../campaign/counterexamples/rerun.ts';
 import type { Source } from '../campaign/counterexamples/sourceLocation.ts';
@@ -44,6 +43,9 @@ const EXPLORER_LIMITS = { maxStates: 20_000, workPerState: 200 };
 
 /** With clocks the explorer goes further, because the stepper lacks the times of a campaign's behaviours. */
 const TIMED_LIMITS = { ...EXPLORER_LIMITS, maxStates: 100_000 };
+
+/** As in the stepper, hosts may depend on the order of elements. */
+const VARIANT = { checksOrder: false, keepsOrder: true };
 
 const RUNS = 1_000;
 
@@ -114,7 +116,7 @@ export class Demonstrator {
     const { sizes } = this.#system;
     for (const hosts of sizes.filter((size) => size <= sizes[0])) {
       onProgress(`exploring ${plural(hosts, 'host')}`);
-      const found = this.#explore(this.#instanceOf({ ...settings, hosts }), goal);
+      const found = explored(this.#instanceOf({ ...settings, hosts }), goal);
       if (found !== undefined) return found;
     }
     const service = campaignAt(systemOf({ ...this.#system, ...goal?.parts }).system, 'protocol');
@@ -135,35 +137,14 @@ export class Demonstrator {
   /** A behaviour of the correct protocol without faults, which takes as many kinds of steps as it can. */
   tour(): Demonstration {
     const instance = this.#instanceOf(this.#settingsOf(NO_MUTATION));
-    const model = modelOf(instance);
-    const [initial] = model.initial() as [DescribedState];
-    const random = new Random(SEED);
-    const steps: BehaviourStep<DescribedState, DescribedMove>[] = [];
-    const timesOf = (action: string) => steps.filter((step) => step.action === action).length;
-    while (
-      steps.length < MAX_TOUR_STEPS
-      && model.actions.some((each) => each !== RESTART && timesOf(each) === 0)
-    ) {
-      const enabled: typeof steps = [];
-      model.successors(steps.at(-1)?.state ?? initial, (label, state) => {
-        const isDuplicate =
-          label.packet && steps.some((step) => step.label.packet === label.packet);
-        if (changesSomething(label) && !isDuplicate && !model.isFault(label))
-          enabled.push({ action: label.action, label, state });
-      });
-      const [rarest] = random
-        .shuffled(enabled)
-        .sort((a, b) => timesOf(a.action) - timesOf(b.action));
-      if (rarest === undefined) break;
-      steps.push(rarest);
-    }
-    const kinds = new Set(steps.map(({ action }) => action)).size;
-    const path = untilViolation(model, { initial, steps });
-    return demonstrationOf(
-      instance,
-      model,
-      path,
-      `the hosts have taken ${plural(kinds, 'kind')} of step`,
+    const found = unlessHung(instance, (model) => {
+      const path = tourOf(model);
+      const kinds = plural(new Set(path.steps.map(({ action }) => action)).size, 'kind');
+      return demonstrationOf(instance, model, path, `the hosts have taken ${kinds} of step`);
+    });
+    if (found !== undefined) return found;
+    throw new UsageError(
+      `A function of ${this.#system.name} does not return; a campaign shows where`,
     );
   }
 
@@ -176,25 +157,6 @@ export class Demonstrator {
   /** Other settings have their first values. */
   #instanceOf(settings: CampaignSettings): ExploredInstance {
     return this.#exploration.instances(settings)[0] as ExploredInstance;
-  }
-
-  #explore(instance: ExploredInstance, goal: Goal | undefined): Demonstration | undefined {
-    const model = modelOf(instance);
-    try {
-      return withHeartbeat(HANG_TIMEOUT_MS, (signal) => {
-        const limits = {
-          ...(instance.simulated?.timesOf ? TIMED_LIMITS : EXPLORER_LIMITS),
-          signal,
-        };
-        const { path, isComplete } = shortestPath(model, goal?.isReachedIn(model), limits);
-        if (path !== undefined) return demonstrationOf(instance, model, path, goal?.text);
-        return isComplete && goal === undefined ? stallOf(instance, limits) : undefined;
-      });
-    } catch (error) {
-      // The campaign finds the step that hangs.
-      if (error instanceof NonTerminationError) return undefined;
-      throw error;
-    }
   }
 
   #ofRecord(record: BehaviourRecord, goal: Goal | undefined): Demonstration {
@@ -224,8 +186,53 @@ export class Demonstrator {
   }
 }
 
-const modelOf = (instance: ExploredInstance): DescribedModel =>
-  instance.model({ checksOrder: false, keepsOrder: true }) as DescribedModel;
+const modelOf = (instance: ExploredInstance) => instance.model(VARIANT) as DescribedModel;
+
+function unlessHung(
+  instance: ExploredInstance,
+  search: (
+    model: DescribedModel,
+    signal: Pick<AbortSignal, 'aborted'>,
+  ) => Demonstration | undefined,
+): Demonstration | undefined {
+  try {
+    return withHeartbeat(HANG_TIMEOUT_MS, (signal) => search(modelOf(instance), signal));
+  } catch (error) {
+    if (error instanceof NonTerminationError) return undefined;
+    throw error;
+  }
+}
+
+/** If a step hangs, the campaign finds it. */
+const explored = (instance: ExploredInstance, goal: Goal | undefined) =>
+  unlessHung(instance, (model, signal) => {
+    const limits = { ...(instance.simulated?.timesOf ? TIMED_LIMITS : EXPLORER_LIMITS), signal };
+    const { path, isComplete } = shortestPath(model, goal?.isReachedIn(model), limits);
+    if (path !== undefined) return demonstrationOf(instance, model, path, goal?.text);
+    return isComplete && goal === undefined ? stallOf(instance, limits) : undefined;
+  });
+
+/** Always takes the rarest action so far, and ends with the last new one. */
+function tourOf(model: DescribedModel): DescribedPath {
+  const [initial] = model.initial() as [DescribedState];
+  const random = new Random(SEED);
+  const steps: BehaviourStep<DescribedState, DescribedMove>[] = [];
+  const timesOf = (action: string) => steps.filter((step) => step.action === action).length;
+  let length = 0;
+  while (steps.length < MAX_TOUR_STEPS) {
+    const enabled: typeof steps = [];
+    model.successors(steps.at(-1)?.state ?? initial, (label, state) => {
+      const isDuplicate = label.packet && steps.some((step) => step.label.packet === label.packet);
+      if (changesSomething(label) && !isDuplicate && !model.isFault(label))
+        enabled.push({ action: label.action, label, state });
+    });
+    const [rarest] = random.shuffled(enabled).sort((a, b) => timesOf(a.action) - timesOf(b.action));
+    if (rarest === undefined) break;
+    steps.push(rarest);
+    if (timesOf(rarest.action) === 1) length = steps.length;
+  }
+  return untilViolation(model, { initial, steps: steps.slice(0, length) });
+}
 
 function settingsOf({ simulated }: ExploredInstance): NonNullable<Script['settings']> {
   const { hosts, settings } = Object(simulated?.config);
@@ -251,7 +258,7 @@ function demonstrationOf(
 
 /** Finds a fair behaviour that violates a liveness property. Its script has one round of the cycle. */
 function stallOf(instance: ExploredInstance, limits: LivenessOptions): Demonstration | undefined {
-  const check = instance.liveness?.ask({ checksOrder: false, keepsOrder: true });
+  const check = instance.liveness?.ask(VARIANT);
   const { property, lasso } = (check && checkLiveness(...check, limits)) ?? {};
   if (check === undefined || lasso === undefined) return undefined;
   const [model] = check;

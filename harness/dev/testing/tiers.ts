@@ -46,6 +46,7 @@ export const BUDGETS: Readonly<Record<string, { readonly gate?: number; readonly
     'harness/tools/crash/crash.process.test.ts': { gate: 60 },
     'harness/docs/manual.examples.test.ts': { gate: 100, deep: 600 },
     'harness/dev/site/site.process.test.ts': { deep: 270 },
+    'harness/page/examples.process.test.ts': { deep: 350 },
     'harness/platform.windows.test.ts': { deep: 200 },
     'harness/prover/examples.long.test.ts': { deep: 130 },
     'harness/prover/layered/proveLayered.process.test.ts': { deep: 110 },

@@ -57,10 +57,10 @@ export function hashOf(value: unknown): string {
   return [hi, lo].map((half) => (half >>> 0).toString(36)).join('-');
 }
 
-/** Hashes a step with its host's next state. Of a described host, only the fields and the clock rate count. */
+/** Hashes a step with its host's next state. Of a described host, only fields, timers and the clock rate count. */
 export function effectOf({ who, action, packet, sends }: ViewedStep, after: unknown): string {
-  const { state = after, rate } = Object(after);
-  return hashOf([who, packet ?? action, sends, state, rate]);
+  const { state = after, timers, rate } = Object(after);
+  return hashOf([who, packet ?? action, sends, state, timers, rate]);
 }
 
 /** The violated property with its details. It lacks the location of an exception, which a bundle does not preserve. */
