@@ -31,11 +31,13 @@ test('hosts remember their votes after a power cut', () => {
 });
 
 test('stores are not compared by invariants that read ghost state', () => {
-  const { compare } = storesOf({
-    ...election().description,
-    ghost: { initial: () => 0 },
-    invariants: { past: ({ ghost }) => ghost === 0, present: () => false },
-  });
+  const { compare } = storesOf(
+    compile({
+      ...election().description,
+      ghost: { initial: () => 0 },
+      invariants: { past: ({ ghost }) => ghost === 0, present: () => false },
+    }),
+  );
   const hosts = namesOf(3);
   const stores = hosts.map((endPoint) => ({ endPoint, hosts, parameters: {}, recover() {} }));
   const unchecked: string[] = [];

@@ -73,7 +73,7 @@ export function compileClients(
   };
 }
 
-/** Says why hosts would drop a request, if they would. */
+/** Returns the reason if hosts would drop a request. */
 export const checkAccepted = (
   { type }: AnyMessage,
   accepted: readonly string[],

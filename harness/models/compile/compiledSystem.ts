@@ -46,7 +46,7 @@ export interface CompiledSystem
   readonly counts?: RoleCounts;
   /** The values of each setting, the default first. */
   readonly settings: Readonly<Record<string, SettingValues>>;
-  /** By setting and value, what the value means, if the description says so. */
+  /** By setting and value, what the value means, if the description explains it. */
   readonly explanations: Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
   readonly onlyIfAsked: readonly string[];
   readonly clients?: CompiledClients;

@@ -83,14 +83,16 @@ export class DescribedProtocol {
   readonly clocks: ClockBounds | undefined;
   readonly initialStates: InitialStates;
   /** The choices that hosts make in `initial`. If undefined, they take the first options. */
-  readonly beginning: InitialChoiceIndices | undefined;
+  readonly initialIndices: InitialChoiceIndices | undefined;
   /** Client names. The last client joins once the network has healed. */
   readonly clients: readonly string[];
   /** The requests that clients have made in a scenario. */
   readonly progress: ClientsProgress;
   readonly purity: PurityCheck | undefined;
-  /** Those, and the client that audits an implementation. */
+  /** The clients, and the one that audits an implementation. */
   readonly allClients: readonly string[];
+  /** The handlers that have had too many combinations of choices to try them all. */
+  readonly sampled = new Set<string>();
   /** The senders other than hosts whose messages are accepted, or `true` for all. */
   protected readonly senders: NonNullable<HandlerOptions['senders']>;
 
@@ -115,7 +117,7 @@ export class DescribedProtocol {
     this.channels = channelsOf(typeof network === 'function' ? network(configuration) : network);
     this.clocks = clockBounds(system, configuration);
     this.initialStates = new InitialStates(system, configuration);
-    this.beginning = initial && this.initialStates.indicesOf(initial);
+    this.initialIndices = initial && this.initialStates.indicesOf(initial);
     this.clients = Array.from(
       { length: clients ? clients.count + 1 : 0 },
       (_, index) => `client${index + 1}`,
@@ -152,11 +154,12 @@ export class DescribedProtocol {
     ticks: TickOptions | undefined,
   ): HandlerProtocol {
     return handlerProtocol(this.system.name, this.system, configuration, {
-      begins: this.beginning,
+      begins: this.initialIndices,
       consumes: this.channels !== undefined,
       ...(ticks && { hasTicks: true, timeOf: (host) => timesOf(host, ticks.length).time }),
       ...(this.purity && { onRun: checkHandlers(this.purity) }),
       ...options,
+      onSample: (handler) => this.sampled.add(handler),
       senders: this.senders,
       accepts: this.system.externalTypes,
       tooMany: options.ignores ? this.#throwTooManyToCompare : this.#throwTooMany,

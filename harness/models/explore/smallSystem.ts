@@ -190,9 +190,9 @@ function setupOf(
   ticks: TickOptions | undefined,
   options: Partial<RefinementOptions>,
 ) {
-  const { channels, configuration, system, initialStates, beginning } = protocol;
-  const initials = beginning
-    ? [initialStates.withIndices(beginning)]
+  const { channels, configuration, system, initialStates, initialIndices } = protocol;
+  const initials = initialIndices
+    ? [initialStates.withIndices(initialIndices)]
     : initialStates[options.samples ? 'allOrSome' : 'all']();
   const begins = initials[0]?.indicesByHost;
   const handlers = protocol.handlers({ ...options, timed: false, rests: true, begins }, ticks);

@@ -150,3 +150,32 @@ describe('a denial', () => {
     ).toThrow('does not hold');
   });
 });
+
+const picking = (options, pick) =>
+  defineSystem({
+    name: 'picking',
+    hosts: 1,
+    messages: {},
+    initial: () => ({ status: 'waiting', number: -1 }),
+    actions: {
+      pick: (turn) => turn.update({ number: turn.choose([...Array(options).keys()]) }),
+      ...pick,
+    },
+    invariants: {},
+  });
+
+test('a step is not called impossible if its choices were only sampled', () => {
+  const scenario = 'impossible a pick choosing 7\n';
+  expect(() => picking(100, {}).replay(scenario)).toThrow('This step is possible here');
+  expect(() => picking(5_000, {}).replay(scenario)).toThrow('pick has too many choices');
+});
+
+test('a value that only a handler of another module sets can be denied', () => {
+  const value = ['un', 'heard'].join('');
+  const fail = new Function(
+    `return ({ state, update }) => { if (state.number > 9) update({ status: '${value}' }); }`,
+  )();
+  const scenario = `expect not a(status "${value}")\n`;
+  expect(() => picking(2, {}).replay(scenario)).toThrow('could never fail');
+  picking(2, { fail }).replay(scenario);
+});

@@ -5,6 +5,7 @@
  * it is an error. Each of its values must be like an *example*. The message table yields the examples of messages.
  * States and choices have no declared types, so theirs come from the scenario and from a few random behaviours.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { UsageError } from '../../../impl/support/usageError.ts';
 import type { HandlerHostState } from '../../../protocol/framework/described/handlerRunner.ts';
@@ -21,6 +22,7 @@ import type { TakenStep } from '../../explorer/described/leadIn.ts';
 import { NO_FAULTS } from '../../simulator/faults/faults.ts';
 import { Simulation } from '../../simulator/simulation.ts';
 import { receivedTypesOf } from '../compile/compiledSystem.ts';
+import { programsOf } from '../compile/roles.ts';
 import type { SystemInstance } from '../simulate/instance.ts';
 import { requireKnown } from './conditions.ts';
 import { MAX_SKIPPED_IDS } from './follower.ts';
@@ -138,12 +140,17 @@ export class DenialChecker {
     );
   };
 
-  /** True for a host or a client, and for a string or an identifier in the description's module or message table. */
+  /** True for a host or a client, and for a string or an identifier in the description's module, handlers or message table. */
   #isKnown(text: string): boolean {
-    const { system, clients } = this.#instance;
+    const { original: system, clients } = this.#instance;
     this.#words ??= wordsIn(
-      JSON.stringify(['', this.#hosts, clients, system.messages, system.settings])
-        + (existsSync(this.#file) ? readFileSync(this.#file, 'utf8') : ''),
+      [
+        JSON.stringify(['', this.#hosts, clients, system.messages, system.settings]),
+        existsSync(this.#file) ? readFileSync(this.#file, 'utf8') : '',
+        ...programsOf(system)
+          .flatMap(({ actions, timers, on }) => [actions, timers, on].flatMap(Object.values))
+          .map((handler) => handler.do ?? handler),
+      ].join('\n'),
     );
     return this.#words.has(text);
   }

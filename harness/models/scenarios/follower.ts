@@ -333,8 +333,13 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   /** Leaves the host's clock as it was, also if the pattern names a reading. */
   isPossible(pattern: StepPattern): boolean {
     const offsets = [...this.#offsets];
+    this.#described.sampled.clear();
     const found = this.#matching(pattern);
     this.#offsets.splice(0, offsets.length, ...offsets);
+    if (found.length === 0 && this.#described.sampled.has(pattern.name))
+      throw new UsageError(
+        `${pattern.name} has too many choices to show that a step is impossible`,
+      );
     return found.length > 0;
   }
 

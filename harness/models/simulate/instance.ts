@@ -295,7 +295,7 @@ export class SystemInstance extends DescribedProtocol {
 
   /** Replays the choices of `initial` to a host of the implementation. */
   #chooser(me: string): Chooser {
-    const picks = [...(entryOf(this.beginning, me) ?? [])];
+    const picks = [...(entryOf(this.initialIndices, me) ?? [])];
     return { choose: (options) => options[picks.shift() ?? 0] as never };
   }
 
