@@ -4,6 +4,7 @@ import { UsageError } from '../../impl/support/usageError.ts';
 import { livenessPartsOf } from '../models/compile/compiledSystem.ts';
 import type { System } from '../models/system.ts';
 import { formatGaps, type Gap, gapsJson, isNotGreen } from '../traces/gaps.ts';
+import { selectChecks } from './proof/checks.ts';
 import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
 import { type Claim, claimOf, PROPERTIES, type ProofSelection } from './verdict/claim.ts';
 import type { ExplainedCounterexample } from './verdict/counterexample.ts';
@@ -60,9 +61,9 @@ export async function proofOf(
       );
     if (only === undefined)
       return withGaps(describedProof(described, suggest), selection, gapsOf(described, selection));
-    throw new UsageError(
-      `--only is for lock, rsl and sht; to prove less of ${system.name}, fix --hosts or its settings`,
-    );
+    if (suggest) throw new UsageError('--suggest needs the whole proof; leave out --only');
+    const partial = { ...described, only: selectChecks(described.checks, only) };
+    return withGaps(describedProof(partial, false), selection, []);
   }
   if (!suggest) return withGaps(serviceProof({ ...claim, only }), selection, []);
   throw new UsageError(

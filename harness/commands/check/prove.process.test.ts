@@ -87,6 +87,7 @@ test('a weak invariant gives a counterexample to induction, as a table and a pag
   const step = 'receives ping(n 1) from A, sets n = 1';
   expect(stdout).toContain(step);
   expect(stdout).toMatch(/✗ no host has 1.*an invariant is missing.*Not tried: 1 more/s);
+  expect(stdout).toContain('hold: 8 of 9.\n  ✗ "no host has 1" fails for ping\n');
   expect(stdout).not.toMatch(/PROVED|timers|Written/);
   expect(readFileSync(join(folder, 'report.html'), 'utf8')).toContain(step);
   expect(code).toBe(1);
@@ -115,9 +116,49 @@ test('a solver that crashes in the search for a counterexample leaves the obliga
   expect(code).toBe(1);
 });
 
-test('--only is rejected for a description', async () => {
-  const { code, stderr } = await prove('--only', 'tell');
-  expect(stderr).toContain('fix --hosts or its settings');
+test('a failed proof has a result for each action and condition', async () => {
+  const { stdout } = await prove('--wrong', 'weak', '--json');
+  const [{ checks }] = JSON.parse(stdout).configurations;
+  expect(checks).toHaveLength(9);
+  expect(checks.filter(({ result }) => result !== 'holds')).toMatchObject([
+    { action: 'ping', condition: 'no host has 1', result: 'fails' },
+  ]);
+});
+
+test.each([
+  [['tell'], 0],
+  [['no ping has 1'], 0],
+  [['no host has 1', 'tell', 'the initial state'], 0],
+  [['ping'], 1],
+  [['no host has 1'], 1],
+])('--only %j checks a part of a weak proof, and proves nothing', async (only, expected) => {
+  const args = only.flatMap((name) => ['--only', name]);
+  const { code, stdout } = await prove('--wrong', 'weak', '--hosts', '1', ...args);
+  expect(stdout).toMatch(expected === 0 ? /^PARTIAL: echo/m : /^COUNTEREXAMPLE to induction/m);
+  expect(stdout).not.toContain('PROVED');
+  expect(code).toBe(expected);
+});
+
+test('--only is partial in JSON, even if it names everything', async () => {
+  const { stdout } = await prove('--only', 'no host has 1', '--only', 'no ping has 1', '--json');
+  expect(JSON.parse(stdout)).toMatchObject({
+    verdict: 'partial',
+    configurations: [{ verdict: 'partial' }, { verdict: 'partial' }],
+  });
+});
+
+test('--only with an invariant does not overlook unsupported code in a step', async () => {
+  const { code, stdout } = await prove('--wrong', 'root', '--only', 'no ping has 1');
+  expect(stdout).toMatch(/^UNDECIDED.*sqrt/s);
+  expect(code).toBe(1);
+});
+
+test.each([
+  [['--only', 'tel'], 'no part "tel"; it has "the initial state", tell, ping, "no host has 1"'],
+  [['--only', 'tell', '--suggest'], 'leave out --only'],
+])('%j is rejected', async (args, message) => {
+  const { code, stderr } = await prove(...args);
+  expect(stderr).toContain(message);
   expect(code).toBe(2);
 });
 

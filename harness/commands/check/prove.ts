@@ -18,7 +18,9 @@ const HELP = `
 Proves that the invariants hold at first, that every step and restart keeps them,
 that no handler throws, and that B3 and B4 hold. For a description it covers each
 listed number of hosts with each combination of settings, and stops at the first
-that fails. It needs the package z3-solver, or --solver.
+that fails. It then lists the pairs of action and invariant that do not hold. --only
+selects such pairs by either name, or by both. It needs the package z3-solver, or
+--solver.
 
 The protocols of lock, rsl and sht are proved for any number of hosts and any
 parameters. The verdict lists what is proved, what is assumed and what is only
@@ -75,7 +77,7 @@ export function register(program: Command): void {
     )
     .option(
       '--only <part>',
-      'check only this action or other part of lock, rsl or sht; repeatable',
+      'check only this action, invariant or other part; repeatable',
       (name, earlier: readonly string[] = []) => [...earlier, name],
     )
     .option('--effort <factor>', "multiply the solver's limit of steps", wholeNumber(1, 1_000), 1)

@@ -130,7 +130,7 @@ export async function compareProver(seed: number, solver: Solver): Promise<Check
         outcomes,
         disagreement: `the explorer refutes a proof: ${[...properties.values()]}`,
       };
-    if (outcome.verdict === 'proved' || !properties.delete(outcome.condition)) break;
+    if (outcome.verdict !== 'counterexample' || !properties.delete(outcome.condition)) break;
   }
   return { outcomes };
 }

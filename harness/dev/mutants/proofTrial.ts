@@ -2,7 +2,7 @@
 import type { LayeredOutcome, LayeredUndecided, Property } from '../../prover/layered/outcome.ts';
 import { requireKnownParts } from '../../prover/layered/selection.ts';
 import type { LayeredSubject } from '../../prover/layered/subject.ts';
-import { withTerms } from '../../prover/proof/induction.ts';
+import { withTerms } from '../../prover/proof/withTerms.ts';
 import { proveLayered } from '../../prover/proveLayered.ts';
 import { lockSubjects } from '../../prover/services/lock.ts';
 import { rslSubjects } from '../../prover/services/rsl.ts';

@@ -20,11 +20,12 @@ import {
   RecordValue,
   type Value,
 } from '../symbolic/values.ts';
+import { INITIAL_STATE } from '../systems/subject.ts';
 import type { Annotations } from './annotations.ts';
 import { type Goal, holdsFor } from './checks.ts';
 import type { Candidate } from './confirmation.ts';
 import { withConstantsOf } from './hostSettings.ts';
-import { INITIAL_STATE, initialGoals, stepGoals } from './obligations.ts';
+import { initialGoals, stepGoals } from './obligations.ts';
 import { DECLARES_PERSISTS, persistenceGoal } from './persistence.ts';
 import { anyValue, type Bounds, hasSortedKeys, occurs, type SmallModels } from './smallModels.ts';
 import type { LayeredSubject, WireFormat } from './subject.ts';

@@ -16,7 +16,8 @@ import {
   RERUN_STEP_TIMEOUT_MS,
   withinProcessorTime,
 } from '../../simulator/supervision/stepTimeout.ts';
-import { INITIAL_STATE, OWN_NAME } from './obligations.ts';
+import { INITIAL_STATE } from '../systems/subject.ts';
+import { OWN_NAME } from './obligations.ts';
 import type { StepCounterexample } from './outcome.ts';
 import { DECLARES_PERSISTS, declaresPersists } from './persistence.ts';
 import type { Instance, LayeredSubject } from './subject.ts';

@@ -5,6 +5,7 @@
  * invariants of its host and its packets. Any step that follows the rules preserves all other invariants. These imply
  * the theorems.
  */
+
 import { isStated } from '../../../refinement/framework/proof/conditions.ts';
 import { and, type Bool, conjuncts, eq, ite, not } from '../smt/terms.ts';
 import { type Execution, execute } from '../symbolic/context.ts';
@@ -13,6 +14,7 @@ import { samePrimitive } from '../symbolic/items.ts';
 import { getProperty } from '../symbolic/members.ts';
 import { strictEquals, typeOf } from '../symbolic/operators.ts';
 import { NO_VALUE, type Value } from '../symbolic/values.ts';
+import { INITIAL_STATE } from '../systems/subject.ts';
 import type { UnusedAnnotation } from './annotations.ts';
 import {
   asGoal,
@@ -31,7 +33,6 @@ import { StatementObligations } from './statementObligations.ts';
 import type { AnyProof } from './subject.ts';
 import type { RecordedStep, Situation, SymbolicSystem } from './symbolicSystem.ts';
 
-export const INITIAL_STATE = 'the initial state';
 const ABSTRACT_STEP = 'a step of the abstract protocol';
 export const OWN_NAME = 'a host sends only under its own name';
 

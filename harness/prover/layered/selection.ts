@@ -1,10 +1,7 @@
 /** # The parts of a proof that `--only` selects */
-import { UsageError } from '../../../impl/support/usageError.ts';
+import { asArgument, unknownPart } from '../proof/checks.ts';
 import type { Part } from './checks.ts';
 import type { LayeredOutcome } from './outcome.ts';
-
-/** Names are given without their backquotes, which a shell would execute. */
-const asArgument = (name: string): string => name.replaceAll('`', '');
 
 export const isAmong = (names: readonly string[], name: string): boolean =>
   names.map(asArgument).includes(asArgument(name));
@@ -21,7 +18,5 @@ export function requireKnownParts(
   if (only === undefined || !outcomes.every((outcome) => outcome.verdict === 'partial')) return;
   const known = [...new Set(outcomes.flatMap((outcome) => outcome.known))];
   const unknown = only.find((name) => !isAmong(known, name));
-  if (unknown === undefined) return;
-  const names = known.map((name) => (name.includes(' ') ? `"${asArgument(name)}"` : name));
-  throw new UsageError(`the proof has no part "${unknown}"; it has ${names.join(', ')}`);
+  if (unknown !== undefined) throw unknownPart(unknown, known);
 }

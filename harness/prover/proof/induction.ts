@@ -7,19 +7,16 @@
  * 4. Compare the formulas with the real code.
  *
  * `proveByInduction` takes these steps. An *obligation* has the *goals* that one transition, or the initial state, must
- * establish. `decide` proves a goal by refuting its negation.
+ * establish. `decide` proves a goal by refuting its negation. After a failure, `survey` tries the remaining goals.
  */
 
 import type { AnyNode } from 'acorn';
-import { hasAlternation } from '../smt/quantifiers.ts';
-import { type Solver, SolverError } from '../smt/solver.ts';
-import { and, depthOf, not, subterms, TooLarge } from '../smt/terms.ts';
+import type { Solver } from '../smt/solver.ts';
+import { and, depthOf } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
 import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
-import { resetInterpreter } from '../symbolic/globalState.ts';
 import { modelOf } from '../symbolic/inputs.ts';
-import { nestingOf } from '../symbolic/types.ts';
 import {
   CORRESPONDS,
   type ConcreteState,
@@ -29,30 +26,21 @@ import {
   STABLE_VIEW,
   type Subject,
 } from '../systems/subject.ts';
+import type { Checks } from './checks.ts';
 import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
-import {
-  type Candidate,
-  confirm,
-  findCandidate,
-  mismatch,
-  outsideSubset,
-} from './counterexample.ts';
-import {
-  type Goal,
-  Hypothesis,
-  necessary,
-  type Obligation,
-  sufficient,
-  WELL_TYPED,
-} from './obligations.ts';
-import type { Counterexample, Outcome, Proved, Undecided } from './outcome.ts';
+import { mismatch, outsideSubset } from './counterexample.ts';
+import { decide, ONE_ATTEMPT } from './decide.ts';
+import { dischargeAll, type Findings } from './discharge.ts';
+import { actionOf, Hypothesis, necessary, sufficient, WELL_TYPED } from './obligations.ts';
+import type { Counterexample, Outcome, PartlyProved, Proved, Undecided } from './outcome.ts';
 import { negationOf, Queries } from './queries.ts';
 import { proveRanges } from './ranges.ts';
 import { formatTypes, inferTypes, type Sample, sampleSteps, statesOf } from './samples.ts';
-import { formatSearchError } from './searchError.ts';
 import { withOtherUnsupported } from './subsetScan.ts';
+import { survey } from './survey.ts';
 import { findMisspelling, findTautologies } from './vacuity.ts';
 import { inputsOf, packetGoals, validate } from './validation.ts';
+import { withTerms } from './withTerms.ts';
 
 export interface ProofOptions {
   readonly solver: Solver;
@@ -60,90 +48,14 @@ export interface ProofOptions {
   readonly effort?: number | undefined;
   /** What the functions captured before they first ran. By default, what they capture when the proof begins. */
   readonly captured?: CapturedData | undefined;
+  /** All checks of the description. If they are given, a failed proof has a result for each that is selected. */
+  readonly checks?: Checks | undefined;
+  /** Selects some of `checks`. If they hold, the verdict is `partial`. */
+  readonly only?: Checks | undefined;
   onProgress?(done: number, total: number): void;
 }
 
 const MAX_WIDENINGS = 60;
-/** The search for a counterexample goes on after an undecided goal, but not after this many. */
-const MAX_UNDECIDED = 3;
-/** Quantifiers that are nested this deeply have too many instances to list them. */
-const DEEP_QUANTIFIERS = 3;
-/** The sizes of collections in the last search for a counterexample, and how many elements nested ones may have. */
-const DEFAULT_LARGE_SIZE = 12;
-const MAX_ELEMENTS = 300;
-/** How many later obligations are started early, for each solver process but the first. */
-const LOOKAHEAD = 4;
-const ONE_ATTEMPT = 1;
-
-/** Each round makes this many attempts at a proof, and then seeks a counterexample with collections of these sizes. */
-const ROUNDS = [
-  { attempts: 2, sizes: [1, 2] },
-  { attempts: Number.POSITIVE_INFINITY, sizes: [3, 6] },
-];
-/** Inferred types are often too narrow, and a second attempt to prove them can take long to fail. */
-const TYPE_ROUNDS = [{ attempts: ONE_ATTEMPT, sizes: [1, 2] }, ...ROUNDS];
-
-const solverLimit = (message: string, hint: string): Undecided => ({
-  verdict: 'undecided',
-  cause: 'solver',
-  message,
-  hint,
-});
-
-/** Returns `undefined` if the goal holds. Cheap attempts at a proof and at a counterexample come before expensive ones. */
-async function decide(
-  queries: Queries,
-  obligation: Obligation,
-  goal: Goal,
-): Promise<Candidate | Undecided | undefined> {
-  const { facts, label } = obligation;
-  const negation = negationOf(facts, [goal]);
-  const search = (sizes: readonly number[]) =>
-    findCandidate(queries, obligation, goal.name, sizes).catch((error) => {
-      if (error instanceof Unsupported || error instanceof TooLarge) throw error;
-      const crash = formatSearchError('a counterexample', error);
-      throw new SolverError(`There is no proof for "${goal.name}" and ${label}. ${crash}`);
-    });
-  const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
-  if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
-    return undefined;
-  for (const { attempts, sizes } of goal.name === WELL_TYPED ? TYPE_ROUNDS : ROUNDS) {
-    if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, attempts))
-      return undefined;
-    const candidate = await search(sizes);
-    if (candidate) return candidate;
-  }
-  // Code outside of the subset is reported as the cause, unless two attempts show that it is unreachable.
-  const failure = goal.failures.find(({ kind }) => kind === 'unsupported');
-  if (failure && !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
-    return outsideSubset(failure.what, failure.hint, failure.locate());
-  const candidate = await search(largerSizes(obligation, goal));
-  return (
-    candidate
-    ?? solverLimit(
-      `The solver found neither a proof nor a small counterexample for "${goal.name}" and ${label}.`,
-      hasAlternation(facts)
-        ? 'Replace a `some` inside an `every` by a lookup with `get` or `has`, or raise --effort.'
-        : 'If the condition holds, state why as a further invariant, or raise --effort.',
-    )
-  );
-}
-
-/** Sizes of collections for the last search. They exceed a goal's constants, such as a queue's capacity, by 2. */
-function largerSizes(
-  { hypothesis, facts }: Obligation,
-  { premise, conclusion }: Goal,
-): readonly number[] {
-  const { hosts, ghost, view, packets } = hypothesis.types;
-  const nesting = Math.max(1, ...[...hosts, ghost, view, ...packets.values()].map(nestingOf));
-  const constants = subterms(and(facts, premise, not(conclusion)))
-    .flatMap(({ args }) => args)
-    .filter((each) => typeof each === 'number');
-  const sizes = [DEFAULT_LARGE_SIZE, ...constants.map((each) => Math.abs(each) + 2)].filter(
-    (size) => size >= DEFAULT_LARGE_SIZE && size ** nesting <= MAX_ELEMENTS,
-  );
-  return sizes.length === 0 ? [] : [...new Set([DEFAULT_LARGE_SIZE, Math.max(...sizes)])];
-}
 
 /** If a state has no type, because it holds a fraction for example, finds the line that has put it there. */
 function findUnsupportedData(subject: Subject, samples: readonly Sample[]): Undecided | undefined {
@@ -195,7 +107,7 @@ export async function establishTypes(
     // `undefined` stands for the initial state.
     for (const transition of [undefined, ...subject.transitions]) {
       const obligation = hypothesis.obligation(transition);
-      const result = await decide(queries, obligation, obligation.typeGoal);
+      const result = await decide({ queries, samples }, obligation, obligation.typeGoal);
       if (result === undefined) continue;
       if ('verdict' in result) return result;
       isInductive = false;
@@ -234,59 +146,6 @@ async function impliedInvariants(
   return implied.filter((name) => !others.includes(name) && ![REFINES, CORRESPONDS].includes(name));
 }
 
-async function discharge(
-  queries: Queries,
-  obligation: Obligation,
-  implied: readonly string[],
-  isCancelled: () => boolean,
-): Promise<Counterexample | Undecided | undefined> {
-  const { facts, label } = obligation;
-  const goals = obligation.goals.filter(({ name }) => !implied.includes(name));
-  const simple = goals.filter(({ conclusion }) => depthOf(conclusion) === 0);
-  const areSimpleProved = await queries.refutes(
-    label,
-    facts,
-    negationOf(facts, simple),
-    ONE_ATTEMPT,
-  );
-  for (const goal of goals) {
-    if (isCancelled()) return solverLimit('The proof was cancelled.', 'Run it again.');
-    if (areSimpleProved && simple.includes(goal)) continue;
-    const result = await decide(queries, obligation, goal);
-    if (result) return 'verdict' in result ? result : confirm(obligation, goal.name, result);
-  }
-  return undefined;
-}
-
-/** Obligations run concurrently, but their results are taken in order, so the outcome does not depend on timing. */
-async function dischargeAll(
-  queries: Queries,
-  obligations: readonly Obligation[],
-  implied: readonly string[],
-  { solver, onProgress }: ProofOptions,
-): Promise<Counterexample | Undecided | undefined> {
-  const started: ReturnType<typeof discharge>[] = [];
-  const undecided: Undecided[] = [];
-  let isFinished = false;
-  try {
-    for (const index of obligations.keys()) {
-      onProgress?.(index, obligations.length);
-      const end = index + 1 + LOOKAHEAD * (solver.jobs - 1);
-      for (const obligation of obligations.slice(started.length, end)) {
-        started.push(discharge(queries, obligation, implied, () => isFinished));
-        started.at(-1)?.catch(() => {}); // It is awaited later, so its rejection is not unhandled.
-      }
-      const result = await started[index];
-      if (result?.verdict === 'counterexample' || result?.cause === 'unsupported') return result;
-      if (result && undecided.push(result) >= MAX_UNDECIDED) break;
-    }
-    return undecided[0];
-  } finally {
-    isFinished = true;
-    await Promise.allSettled(started);
-  }
-}
-
 function initialCounterexample(subject: Subject): Counterexample | undefined {
   // If a check hangs, the interpreter names its loop.
   const violations = unlessHanging(() => subject.concrete.initial.map(initialViolations));
@@ -317,21 +176,34 @@ async function proveByInduction(
   samples: readonly Sample[],
   queries: Queries,
   options: ProofOptions & { readonly captured: CapturedData },
-): Promise<Counterexample | Undecided | Omit<Proved, 'notChecked'>> {
+  onFindings: (findings: Findings) => void,
+): Promise<Counterexample | Undecided | PartlyProved | Omit<Proved, 'notChecked'>> {
   const reads = new Map<AnyNode, FieldRead>();
   fieldReads.current = reads;
   const hypothesis = await establishTypes(subject, samples, queries);
   if ('verdict' in hypothesis) return hypothesis;
-  const obligations = [undefined, ...subject.transitions].map((transition) =>
-    hypothesis.obligation(transition),
+  const { checks, only, solver, onProgress } = options;
+  const transitions = [undefined, ...subject.transitions].filter(
+    (transition) => only?.actions.includes(actionOf(transition)) ?? true,
   );
-  const implied = await impliedInvariants(hypothesis, queries);
-  const failure = await dischargeAll(queries, obligations, implied, options);
+  // An implied invariant holds only if the others are checked.
+  const hasAllConditions = !only || only.conditions.length === checks?.conditions.length;
+  const implied = hasAllConditions ? await impliedInvariants(hypothesis, queries) : [];
+  const isNeeded = (name: string): boolean =>
+    !implied.includes(name) && (only?.conditions.includes(name) ?? true);
+  const { failure, attempts } = await dischargeAll({ queries, samples }, hypothesis, transitions, {
+    isNeeded,
+    jobs: solver.jobs,
+    onProgress,
+  });
+  onFindings({ subject, samples, types: hypothesis.types, implied, attempts });
   fieldReads.current = undefined;
   if (failure?.verdict === 'undecided' && failure.cause === 'unsupported') return failure;
   // The formulas treat captured data as constant. So a change of it is reported before any failed obligation.
   options.captured.requireUnchanged(() => subject.symbolic.runUnproved(hypothesis.state));
   if (failure) return failure.verdict === 'undecided' ? failure : unlessUnstable(failure);
+  if (only) return { verdict: 'partial', types: formatTypes(subject, hypothesis.types) };
+  const obligations = transitions.map((transition) => hypothesis.obligation(transition));
   const empty = subject.symbolic.findEmptyCheck(hypothesis.state);
   if (empty) return { verdict: 'undecided', cause: 'vacuous', ...empty };
   const misspelling = findMisspelling(reads.values(), hypothesis);
@@ -367,7 +239,11 @@ async function proveByInduction(
   };
 }
 
-async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> {
+async function prove(
+  subject: Subject,
+  options: ProofOptions,
+  onFindings: (findings: Findings) => void,
+): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
   const { captured = new CapturedData(subject.code) } = options;
   const { closures, notChecked } = functionsIn(subject.code);
@@ -375,49 +251,36 @@ async function prove(subject: Subject, options: ProofOptions): Promise<Outcome> 
   const atFirst = initialCounterexample(subject);
   if (atFirst) return unlessUnstable(atFirst);
   const samples = sampleSteps(subject);
-  const outcome = await proveByInduction(subject, samples, queries, { ...options, captured }).catch(
-    (error) => {
-      if (!(error instanceof Unsupported)) throw error;
-      return outsideSubset(error.message, error.hint, error.location);
-    },
-  );
+  const outcome = await proveByInduction(
+    subject,
+    samples,
+    queries,
+    { ...options, captured },
+    onFindings,
+  ).catch((error) => {
+    if (!(error instanceof Unsupported)) throw error;
+    return outsideSubset(error.message, error.hint, error.location);
+  });
   if (outcome.verdict === 'proved') return { ...outcome, notChecked };
   return outcome.verdict === 'undecided' && outcome.cause === 'unsupported'
     ? withOtherUnsupported(outcome, subject, samples, queries)
     : outcome;
 }
 
-let queue: Promise<unknown> = Promise.resolve();
-
-/** Runs work that creates terms. They are shared and freed afterwards, so only one such task runs at a time. */
-export function withTerms<Result>(task: () => Promise<Result>): Promise<Result | Undecided> {
-  const result = queue.then(async () => {
-    try {
-      return await task();
-    } catch (error) {
-      if (error instanceof Unsupported)
-        return outsideSubset(error.message, error.hint, error.location);
-      if (error instanceof SolverError)
-        return solverLimit(error.message, 'Try fewer hosts, or another solver with --solver.');
-      const isStackOverflow = error instanceof RangeError && error.message.includes('call stack');
-      if (!(error instanceof TooLarge || isStackOverflow)) throw error;
-      return solverLimit(
-        'The formulas or their numbers are too large.',
-        'Try fewer hosts, or simpler loops.',
-      );
-    } finally {
-      resetInterpreter();
-    }
+export async function proveSubject(create: () => Subject, options: ProofOptions): Promise<Outcome> {
+  let findings: Findings | undefined;
+  const outcome = await withTerms(() => {
+    const subject =
+      unlessHanging(create)
+      ?? reject('a loop without a bound in the initial state or its view', 'Give it a bound.');
+    return prove(subject, options, (found) => {
+      findings = found;
+    });
   });
-  queue = result.catch(() => {});
-  return result;
+  const checks = options.only ?? options.checks;
+  if (checks === undefined || findings === undefined || outcome.verdict === 'proved')
+    return outcome;
+  // With these causes, no check has failed or none can succeed.
+  if (outcome.verdict === 'undecided' && outcome.cause !== 'solver') return outcome;
+  return { ...outcome, checks: await survey(checks, findings, options) };
 }
-
-export const proveSubject = (subject: () => Subject, options: ProofOptions): Promise<Outcome> =>
-  withTerms(() =>
-    prove(
-      unlessHanging(subject)
-        ?? reject('a loop without a bound in the initial state or its view', 'Give it a bound.'),
-      options,
-    ),
-  );

@@ -9,11 +9,13 @@ import { and, type Bool, cached, exists, forall, implies, not, or } from '../smt
 import { type Failure, reject } from '../symbolic/context.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
 import { type Items, isBounded, samePrimitive } from '../symbolic/items.ts';
+import { atPlace } from '../symbolic/tooLarge.ts';
 import type { Type } from '../symbolic/types.ts';
 import { type Item, itemOf, RecordValue, renamed, type Value } from '../symbolic/values.ts';
 import {
   type Condition,
   FORGE,
+  INITIAL_STATE,
   NO_EXCEPTION,
   type Subject,
   type SymbolicState,
@@ -24,6 +26,16 @@ import { isOneOf } from '../systems/turn.ts';
 import { haveTypes, type SystemTypes } from './samples.ts';
 
 export const WELL_TYPED = 'states and packets keep their types';
+
+/** Without a transition, an obligation is that of the initial states. */
+export const actionOf = (transition: Transition | undefined): string =>
+  transition?.action ?? INITIAL_STATE;
+
+export function labelOf({ hosts, externalSender }: Subject, transition: Transition | undefined) {
+  if (transition === undefined) return INITIAL_STATE;
+  const sender = transition.isExternal ? `, from a ${externalSender}` : '';
+  return `\`${transition.action}\` at ${hosts[transition.host]}${sender}`;
+}
 
 /** Overflows are ruled out separately, in `ranges.ts`. */
 export const anyFailure = (failures: readonly Failure[], kind?: Failure['kind']): Bool =>
@@ -107,7 +119,9 @@ export class Hypothesis {
 
   /** Without a transition, the obligation of the initial states. */
   obligation(transition: Transition | undefined): Obligation {
-    return cached(this.#obligations, transition, () => new Obligation(this, transition));
+    return cached(this.#obligations, transition, () =>
+      atPlace({ step: labelOf(this.subject, transition) }, () => new Obligation(this, transition)),
+    );
   }
 
   readonly anyPacket = (type: string, input: string): RecordValue | undefined => {
@@ -201,11 +215,7 @@ export class Obligation {
   }
 
   get label(): string {
-    const { transition, hypothesis } = this;
-    if (transition === undefined) return 'the initial state';
-    const { hosts, externalSender } = hypothesis.subject;
-    const sender = transition.isExternal ? `, from a ${externalSender}` : '';
-    return `\`${transition.action}\` at ${hosts[transition.host]}${sender}`;
+    return labelOf(this.hypothesis.subject, this.transition);
   }
 
   get facts(): Bool {
@@ -224,12 +234,12 @@ export class Obligation {
 
   get goals(): readonly Goal[] {
     const { isEnabled, failures } = this.step;
-    this.#goals ??= [
+    this.#goals ??= atPlace({ step: this.label }, () => [
       { ...this.#goal({ name: NO_EXCEPTION, result: true, failures }), premise: true },
       ...(isEnabled === false
         ? []
         : [...this.#ownConditions().map((each) => this.#goal(each)), ...this.#goalsOfOthers()]),
-    ];
+    ]);
     return this.#goals;
   }
 

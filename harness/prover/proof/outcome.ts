@@ -2,8 +2,19 @@
 
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import type { ConcreteState, ConcreteStep, Finding } from '../systems/subject.ts';
+import type { CheckResult } from './checks.ts';
 
-export type Outcome = Proved | Counterexample | Undecided;
+export type Outcome = Proved | PartlyProved | Counterexample | Undecided;
+
+interface WithChecks {
+  /** The result of each selected check. Absent if the proof has ended for another reason than a check. */
+  readonly checks?: readonly CheckResult[];
+}
+
+/** The selected checks hold. */
+export interface PartlyProved extends WithChecks, Pick<Proved, 'types'> {
+  readonly verdict: 'partial';
+}
 
 export interface Proved {
   readonly verdict: 'proved';
@@ -28,7 +39,7 @@ export interface Proved {
 }
 
 /** The real code has confirmed it. */
-export interface Counterexample {
+export interface Counterexample extends WithChecks {
   readonly verdict: 'counterexample';
   readonly condition: string;
   readonly violation: Violation;
@@ -37,7 +48,7 @@ export interface Counterexample {
   readonly step?: ConcreteStep;
 }
 
-export interface Undecided extends Finding {
+export interface Undecided extends Finding, WithChecks {
   readonly verdict: 'undecided';
   /** `mismatch` means that the formulas disagree with the real code, and `vacuous` that a check is always true. */
   readonly cause: 'unsupported' | 'solver' | 'mismatch' | 'overflow' | 'vacuous';

@@ -1,16 +1,47 @@
 /** # All code that is outside the subset, so that one run reports it */
 
 import { attempt, type Failure, recovering, scan, Unsupported } from '../symbolic/context.ts';
+import { modelOf } from '../symbolic/inputs.ts';
 import type { Finding, Subject } from '../systems/subject.ts';
 import { outsideSubset } from './counterexample.ts';
 import { Hypothesis, type Obligation } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import type { Queries } from './queries.ts';
 import { inferTypes, initialStates, type Sample, statesOf } from './samples.ts';
+import { inputsOf } from './validation.ts';
 
 const MAX_FINDINGS = 20;
 /** A place in the code is reported if it is reachable in one of its first executions. */
 const MAX_TRIED = 3;
+
+/** How many real steps of a transition are examined for code outside the subset. */
+const MAX_SAMPLES = 20;
+
+/** The first of an obligation's failures that occurs in a real step. No proof can rule it out. */
+export function findReached(
+  failures: readonly Failure[],
+  obligation: Obligation,
+  samples: readonly Sample[],
+): Failure | undefined {
+  if (failures.length === 0) return undefined;
+  const findIn = (steps: readonly Sample[], sought: readonly Failure[]) => {
+    const stride = Math.ceil(steps.length / MAX_SAMPLES);
+    const models = steps
+      .filter(({ step }, index) => index % stride === 0 && !step.hasThrown)
+      .map((sample) => modelOf(inputsOf(obligation, sample), sample.step));
+    return sought.find(({ condition }) => models.some((model) => model.holds(condition)));
+  };
+  // The failures of invariants depend only on the state, so the steps of any transition can show them.
+  const ofState = new Set(obligation.hypothesis.invariants.flatMap((each) => each.failures));
+  const own = samples.filter(({ transition }) => transition === obligation.transition);
+  return (
+    findIn(own, failures)
+    ?? findIn(
+      samples,
+      failures.filter((each) => ofState.has(each)),
+    )
+  );
+}
 
 /** A wrong type is often only the result of code that the scan has skipped. */
 const mayBeConsequence = ({ what }: Failure): boolean => what.includes(' in place of ');
@@ -59,14 +90,18 @@ export async function withOtherUnsupported(
     if (isNew(finding)) findings.set(keyOf(finding), finding);
   }
   const tried = new Map<string, number>();
-  for (const { goals, facts, label } of obligations) {
+  for (const obligation of obligations) {
+    const { goals, facts, label } = obligation;
     for (const failure of new Set(goals.flatMap(({ failures }) => failures))) {
       if (failure.kind !== 'unsupported' || mayBeConsequence(failure)) continue;
       const finding = findingOf(failure.what, failure.hint, failure.locate());
       const count = tried.get(keyOf(finding)) ?? 0;
       if (!isNew(finding) || count >= MAX_TRIED) continue;
       tried.set(keyOf(finding), count + 1);
-      if (!(await queries.refutes(label, facts, failure.condition, 2, 'counterexample')))
+      if (
+        findReached([failure], obligation, samples)
+        || !(await queries.refutes(label, facts, failure.condition, 2, 'counterexample'))
+      )
         findings.set(keyOf(finding), finding);
     }
   }

@@ -12,14 +12,16 @@ import { keyOfState, newPackets } from '../../induction/systemState.ts';
 import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
 import { configurationOf } from '../../models/compile/roles.ts';
 import { Random } from '../../simulator/random.ts';
-import { establishTypes, proveSubject, withTerms } from '../proof/induction.ts';
+import { establishTypes, proveSubject } from '../proof/induction.ts';
 import type { Undecided } from '../proof/outcome.ts';
 import { Queries } from '../proof/queries.ts';
 import { initialStates, sampleSteps } from '../proof/samples.ts';
+import { withTerms } from '../proof/withTerms.ts';
 import type { Solver } from '../smt/solver.ts';
 import { cached } from '../smt/terms.ts';
 import { allowsPairs, describedSubject } from '../systems/described.ts';
 import type { AnyPacket } from '../systems/subject.ts';
+import { hasPassed } from '../verdict/proveInTurn.ts';
 import { Checker, snapshotIn } from './checker.ts';
 import { type Clause, MAX_LITERALS, Pool, pairsOf } from './pool.ts';
 import { type DeadEnd, Search } from './search.ts';
@@ -257,7 +259,7 @@ export async function suggest(
           `proving them for ${plural(hosts, 'host')}: ${done} of ${total} checks`,
         ),
     });
-    if (outcome.verdict === 'proved') continue;
+    if (hasPassed(outcome)) continue;
     const { message, hint } =
       outcome.verdict === 'undecided'
         ? outcome

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { toySubject } from '../../dev/testing/prover/layered/toy.ts';
 import { Annotations } from '../layered/annotations.ts';
 import { withHooks } from '../layered/session.ts';
-import { withTerms } from '../proof/induction.ts';
+import { withTerms } from '../proof/withTerms.ts';
 import { context, demand, inProof, mode } from './context.ts';
 import { under } from './control.ts';
 import { fresh } from './unknowns.ts';

@@ -26,16 +26,21 @@ import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
 import { formatFailureModel, withFailureModel } from '../../models/compile/failureModel.ts';
 import type { InitialState } from '../../models/compile/initialStates.ts';
 import { type AnyConfiguration, programsOf } from '../../models/compile/roles.ts';
-import { reject } from '../symbolic/context.ts';
+import { attempt, reject } from '../symbolic/context.ts';
 import { constant, union } from '../symbolic/types.ts';
 import { NON_INTEGER } from '../symbolic/values.ts';
 import { requireIntegerRequests } from './integerRequests.ts';
 import { messageTypes } from './messageTypes.ts';
 import { covered, irrelevant, type PartTable, requireListed } from './parts.ts';
 import {
+  CORRESPONDS,
   type ConcreteSystem,
   clientScope,
+  FORGE,
+  INITIAL_STATE,
   LOSSY_SCOPE,
+  NO_EXCEPTION,
+  REFINES,
   restartScope,
   STABLE_VIEW,
   STRANGER_SCOPE,
@@ -122,6 +127,26 @@ function transitionsOf(described: DescribedProtocol): readonly Transition[] {
       ...(durable ? [{ host, action: RESTART }] : []),
     ];
   });
+}
+
+/** The names of the actions and conditions of a proof, in any configuration. */
+export function checksOf(system: CompiledSystem) {
+  const { spec, invariants, packetInvariants, pairInvariants, externalTypes } = system;
+  const actions = programsOf(system).flatMap(({ actions, timers, on, durable }) => [
+    ...Object.keys({ ...actions, ...timers, ...on }).map(actionOfHandler),
+    ...(durable ? [RESTART] : []),
+  ]);
+  const own = { ...spec?.invariants, ...invariants, ...packetInvariants, ...pairInvariants };
+  return {
+    actions: [INITIAL_STATE, ...new Set(actions), ...(externalTypes.length > 0 ? [FORGE] : [])],
+    conditions: [
+      ...Object.keys(own),
+      ...(hasChecks(spec?.initial) || hasChecks(spec?.next) ? [REFINES] : []),
+      ...(hasChecks(spec?.packets) ? [CORRESPONDS] : []),
+      ...(attempt(() => hasMemory(spec)) === true ? [STABLE_VIEW] : []),
+      NO_EXCEPTION,
+    ],
+  };
 }
 
 /** The refinement that campaigns check, without the history of clients, and with `STABLE_VIEW` if it is needed. */

@@ -15,6 +15,7 @@ import type { AnyMessage, Messages } from '../../../spec/framework/support/messa
 import type { Bool } from '../smt/terms.ts';
 import { type Execution, execute } from '../symbolic/context.ts';
 import type { Items } from '../symbolic/items.ts';
+import { atPlace } from '../symbolic/tooLarge.ts';
 import type { Type } from '../symbolic/types.ts';
 import type { RecordValue, Value } from '../symbolic/values.ts';
 
@@ -55,6 +56,8 @@ export interface Transition {
   /** True if a client or a stranger has sent that message. */
   readonly isExternal?: boolean;
 }
+
+export const INITIAL_STATE = 'the initial state';
 
 /** The step in which the packet of a client or a stranger enters the network. */
 export const FORGE = 'an external sender sends';
@@ -115,7 +118,7 @@ export interface Condition extends Execution<Bool> {
 
 export const condition = (name: string, holds: () => Bool): Condition => ({
   name,
-  ...execute(holds),
+  ...atPlace({ condition: name }, () => execute(holds)),
 });
 
 /** A call of `choose` or `quorum`, which happens if `guard` holds. Its result is the input of this name. */

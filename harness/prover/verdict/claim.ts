@@ -15,7 +15,8 @@ import { resolveSettings, variedSettings } from '../../models/compile/settings.t
 import { campaignAt, type System } from '../../models/system.ts';
 import { systemOf } from '../../models/systemOf.ts';
 import { checkNumbers } from '../../models/validate/numbers.ts';
-import { describedSubject } from '../systems/described.ts';
+import type { Checks } from '../proof/checks.ts';
+import { checksOf, describedSubject } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
 
 export const PROPERTIES = ['safety', 'liveness', 'invariants'] as const;
@@ -55,6 +56,9 @@ export interface Claim {
   /** Fewest hosts first, so that counterexamples are small. */
   readonly configurations: readonly Configuration[];
   readonly notProved: readonly string[];
+  readonly checks: Checks;
+  /** The checks that `--only` selects. */
+  readonly only?: Checks | undefined;
   /** The actions that wait for a time in campaigns. */
   readonly timedActions: readonly string[];
   /** The system in which to search for a reachable violation. */
@@ -124,6 +128,7 @@ function describedClaim(
       'other numbers of hosts',
       ...narrowed.map(([name]) => `other values of ${name}`),
     ],
+    checks: checksOf(compiled),
     timedActions: [
       ...Object.keys(timers),
       ...Object.keys(actions).filter((name) => typeof actions[name] === 'object'),

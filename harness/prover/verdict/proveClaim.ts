@@ -1,8 +1,9 @@
 /** # Proves the configurations of a claim */
 
 import { restrictsCrashes } from '../../models/compile/failureModel.ts';
-import { proveSubject, withTerms } from '../proof/induction.ts';
+import { proveSubject } from '../proof/induction.ts';
 import type { Outcome } from '../proof/outcome.ts';
+import { withTerms } from '../proof/withTerms.ts';
 import { CapturedData } from '../symbolic/captures.ts';
 import { codeOf } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
@@ -30,7 +31,11 @@ export interface ConfigurationResult {
   /** Only a `verdict` if a search has found the violation. */
   readonly outcome:
     | Outcome
-    | { readonly verdict: 'counterexample'; readonly condition?: undefined };
+    | {
+        readonly verdict: 'counterexample';
+        readonly condition?: undefined;
+        readonly checks?: undefined;
+      };
   /** Empty if the prover rejected the description before it had a subject. */
   readonly scope: readonly string[];
   readonly counterexample?: ExplainedCounterexample;
@@ -88,10 +93,13 @@ async function proveConfiguration(
     solver,
     effort,
     captured,
+    checks: claim.checks,
+    only: claim.only,
     onProgress: (done, total) =>
       onProgress(done / Math.max(1, total), `${done} of ${total} checks`),
   });
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
+  if (outcome.verdict === 'partial') return result;
   if (outcome.verdict === 'proved') {
     const isUnknown = restrictsCrashes(claim.compiled) && !first.hasRestarted;
     const isVacuous = isUnknown && !(await search(CRASH_SEARCH)).hasRestarted;

@@ -2,7 +2,7 @@
 
 import type { LayeredOutcome } from '../layered/outcome.ts';
 import { requireKnownParts } from '../layered/selection.ts';
-import { withTerms } from '../proof/induction.ts';
+import { withTerms } from '../proof/withTerms.ts';
 import { proveLayered } from '../proveLayered.ts';
 import type { ProofSolverOptions } from './proofSolver.ts';
 import {

@@ -5,8 +5,10 @@ import { plural } from '../../../impl/support/counts.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
 import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
 import { formatFailureModel } from '../../models/compile/failureModel.ts';
+import type { Checks } from '../proof/checks.ts';
 import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
+import { formatChecks } from './checkReport.ts';
 import { counterexampleJson } from './counterexample.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
@@ -56,18 +58,52 @@ export const mergeItems = <Proof>(
 /** The word PROVED appears only if every configuration is proved. */
 export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief = false): string {
   const { claim, results, unproved } = result;
-  if (unproved === undefined) return formatProved(result, showsTypes, isBrief).join('\n');
+  if (unproved === undefined)
+    return (
+      claim.only
+        ? formatPartial(result, claim.only, showsTypes)
+        : formatProved(result, showsTypes, isBrief)
+    ).join('\n');
   const { configuration, outcome, counterexample } = unproved;
   const untried = claim.configurations.length - results.length;
+  const passed = claim.only ? 'The selected checks' : 'The conditions';
+  const checks = 'checks' in outcome ? outcome.checks : undefined;
   return [
-    ...results.slice(0, -1).map((each) => `The conditions hold with ${each.configuration.name}.`),
+    ...results.slice(0, -1).map((each) => `${passed} hold with ${each.configuration.name}.`),
     outcome.verdict === 'undecided'
       ? formatUndecided(`${claim.system.name}, ${configuration.name}`, outcome)
       : counterexample?.text,
     ...[formatFailureModel(claim.compiled) ?? []].flat(),
+    ...(checks ? formatChecks(checks, isBrief) : []),
     ...(untried > 0 ? [`Not tried: ${plural(untried, 'more configuration')}.`] : []),
   ].join('\n');
 }
+
+function formatPartial(
+  { claim, results }: ClaimResult,
+  { actions, conditions }: Checks,
+  showsTypes: boolean,
+): readonly string[] {
+  const types = mergeItems(
+    results,
+    ({ outcome }) => (showsTypes && outcome.verdict === 'partial' ? outcome.types : []),
+    ({ configuration }) => configuration.name,
+  );
+  return [
+    ...section(
+      'Configurations:',
+      results.map(({ configuration }) => configuration.name),
+    ),
+    ...section('These actions:', actions),
+    ...section('keep these conditions, from any state that satisfies all invariants:', conditions),
+    ...section('The inferred types:', types),
+    '',
+    formatPartialVerdict(claim.system.name),
+  ];
+}
+
+export const formatPartialVerdict = (system: string): string =>
+  `PARTIAL: ${system}: the other parts were not checked. For a proof, leave out --only.`;
 
 function formatProved(
   result: ClaimResult,
@@ -154,7 +190,7 @@ const formatUndecided = (title: string, outcome: Undecided): string =>
 
 export const verdictJson = (result: ClaimResult) => ({
   system: result.claim.system.name,
-  verdict: result.unproved?.outcome.verdict ?? 'proved',
+  verdict: result.unproved?.outcome.verdict ?? (result.claim.only ? 'partial' : 'proved'),
   solver: result.solver,
   configurations: result.claim.configurations.map(({ hosts, settings }, index) => ({
     hosts,
@@ -169,6 +205,6 @@ function configurationJson(result: ConfigurationResult | undefined): object {
   if (result === undefined) return { verdict: 'not tried' };
   const { outcome, scope, counterexample } = result;
   return counterexample && outcome.verdict === 'counterexample'
-    ? { ...counterexampleJson(counterexample, outcome.condition), scope }
+    ? { ...counterexampleJson(counterexample, outcome.condition), checks: outcome.checks, scope }
     : { ...outcome, scope };
 }

@@ -15,7 +15,7 @@ import {
 } from './livenessTheorems.ts';
 import { hasPassed, type VerdictName } from './proveInTurn.ts';
 import { failsLiveness, type ServiceResult, type VariantResult } from './proveService.ts';
-import { CAUSES, mergeItems, section, trustInProver } from './report.ts';
+import { CAUSES, formatPartialVerdict, mergeItems, section, trustInProver } from './report.ts';
 import { type ServiceClaim, triedVariants, type Variant } from './serviceClaim.ts';
 import { formatObligation } from './serviceCounterexample.ts';
 import {
@@ -172,7 +172,7 @@ function formatPartial({ claim, results }: ServiceResult, showsTypes: boolean): 
     ...section('The obligations of these parts hold:', merge('checked')),
     ...section('The inferred types:', showsTypes ? merge('types') : []),
     '',
-    `PARTIAL: ${claim.system.name}: the other parts were not checked. For a proof, leave out --only.`,
+    formatPartialVerdict(claim.system.name),
   ];
 }
 
