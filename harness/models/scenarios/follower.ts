@@ -107,19 +107,28 @@ export class ScenarioFollower<Payload, P extends SimPacket<Payload>> {
   take(pattern: StepPattern): void {
     const found = this.#matching(pattern);
     const { who, verb, name, clock } = pattern;
-    // Such a step is idle, or the implementation's own action or timer.
-    if (verb === 'takes' && !this.#actionNamed(name)) {
-      const action = name === IDLE ? IDLE : actionOfHandler(name);
-      const isDue = name === IDLE || clock !== undefined;
-      if (this.#world.level === 'impl')
-        this.#wakeFor(this.#world.names.indexOf(who), action, isDue);
+    const isImplementation = this.#world.level === 'impl';
+    // An implementation has actions of its own, and its timers may differ from the description's.
+    if (verb === 'takes' && found.length === 0 && (isImplementation || !this.#actionNamed(name))) {
+      const impossible = this.#actionNamed(name) ? this.#impossible(pattern) : undefined;
+      const action = name === IDLE && !impossible ? IDLE : actionOfHandler(name);
+      try {
+        if (isImplementation)
+          this.#wakeFor(
+            this.#world.names.indexOf(who),
+            action,
+            action === IDLE || clock !== undefined,
+          );
+      } catch (error) {
+        throw error instanceof BlockedError ? (impossible ?? error) : error;
+      }
       return;
     }
     if (found.length > 1) throw blocked('This step is ambiguous. It matches:', found);
     if (found[0] === undefined) throw this.#impossible(pattern);
     found[0].take(pattern);
     const { chose = [] } = this.taken.at(-1) ?? {};
-    if (this.#world.level === 'impl' && !hasChoices(chose, pattern))
+    if (isImplementation && !hasChoices(chose, pattern))
       throw blocked('The implementation chooses otherwise:', [{ ...found[0], chose }]);
   }
 

@@ -86,7 +86,7 @@ function stepsOf(
         if (event.type !== 'send') return;
         if (!instance.allClients.includes(event.packet.src))
           throw new UsageError(
-            'a scenario cannot have the messages of strangers, so keep the failure file',
+            'a scenario cannot have the messages of `strangers`, so keep the failure file',
           );
         steps.push(formatStep(packetStep('sends', decodePacket(world, event.packet))));
       },

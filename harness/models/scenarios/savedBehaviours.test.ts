@@ -80,3 +80,21 @@ test('a saved behaviour lets only those hosts die that may stay down', () => {
   expect(saved(0)).toMatch(/^heal 1$/m);
   expect(saved(1)).toMatch(/^heal 1 without backup$/m);
 });
+
+test('an implementation fires a timer that its description has not set', () => {
+  const system = defineSystem({
+    name: 'sleepy',
+    hosts: 1,
+    messages: {},
+    initial: () => ({}),
+    timers: { alarm() {}, other() {} },
+    invariants: { holds: () => true },
+    implementation: {
+      create: () => ({ receive() {}, start: (world) => world.set('alarm', 10), timer() {} }),
+      state: () => ({}),
+    },
+  });
+  system.replay('\na alarm');
+  expect(() => system.replay('\na other')).toThrow('No step is possible');
+  expect(() => system.replay('\na alarm', { level: 'protocol' })).toThrow('No step is possible');
+});
