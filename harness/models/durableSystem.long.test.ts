@@ -30,19 +30,17 @@ test('hosts remember their votes after a power cut', () => {
   ]);
 });
 
-test('stores are not compared by invariants that read ghost state', () => {
-  const { compare } = storesOf(
-    compile({
-      ...election().description,
-      ghost: { initial: () => 0 },
-      invariants: { past: ({ ghost }) => ghost === 0, present: () => false },
-    }),
-  );
+test.each([
+  ['ghost state', { ghost: { initial: () => 0 } }, ({ ghost }) => ghost === 0],
+  ['the time', { clocks: { drift: 0 } }, ({ time }) => time > 0],
+])('stores are not compared by invariants that read %s', (part, parts, past) => {
+  const invariants = { past, present: () => false };
+  const { compare } = storesOf(compile({ ...election().description, ...parts, invariants }));
   const hosts = namesOf(3);
   const stores = hosts.map((endPoint) => ({ endPoint, hosts, parameters: {}, recover() {} }));
   const unchecked: string[] = [];
   expect(compare(stores, (line) => unchecked.push(line))).toEqual(['this does not hold: present']);
-  expect(unchecked).toEqual([expect.stringContaining('past')]);
+  expect(unchecked).toEqual([`this reads ${part}, which is not stored: past`]);
 });
 
 describe('a violation is reported for', () => {

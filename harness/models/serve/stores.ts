@@ -51,31 +51,37 @@ export const storesOf = (system: CompiledSystem): StoredService => ({
     }));
     const snapshot = snapshotOf(configurationOf(system, hosts, settings), recoveredHosts, 0);
     return Object.entries(withPureFunctions(system).invariants).flatMap(([sentence, holds]) => {
-      if (!readsGhost(system, sentence, snapshot))
+      const unstored = unstoredPartIn(system, sentence, snapshot);
+      if (unstored === undefined)
         return checkOne(sentence, holds, snapshot) ? [`this does not hold: ${sentence}`] : [];
-      onUnchecked?.(`this reads ghost state, which is not stored: ${sentence}`);
+      onUnchecked?.(`this reads ${unstored}, which is not stored: ${sentence}`);
       return [];
     });
   },
 });
 
-function readsGhost(
-  { ghost, invariants }: CompiledSystem,
+/** What an invariant reads that no host stores, if anything. */
+function unstoredPartIn(
+  { ghost, clocks, invariants }: CompiledSystem,
   sentence: string,
   snapshot: AnySnapshot,
-): boolean {
+): string | undefined {
   const holds = invariants[sentence];
-  if (ghost === undefined || holds === undefined) return false;
-  let isRead = false;
+  if (holds === undefined || !(ghost || clocks)) return undefined;
+  let part: string | undefined;
   const observed = {
     ...structuredClone(snapshot),
     get ghost(): undefined {
-      isRead = true;
+      part = 'ghost state';
       return undefined;
+    },
+    get time(): number {
+      if (clocks) part = 'the time';
+      return snapshot.time;
     },
   };
   checkOne(sentence, holds, observed);
-  return isRead;
+  return part;
 }
 
 /** Creates a host and recovers its state from a durable store. */
