@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { load } from '../dev/differential/compare.ts';
 import { generateWhole } from '../dev/differential/generate.ts';
 import { defineSystem } from '../models/defineSystem.ts';
-import { Demonstrator } from './demonstrator.ts';
+import { Demonstrator, follow, modelOf } from './demonstrator.ts';
 import { describedSystem } from './stepper/describedSystem.ts';
 import { NO_MUTATION } from './stepper/steppedSystem.ts';
 import { Stepper } from './stepper/stepper.ts';
@@ -104,4 +104,20 @@ test('a stall that the explorer cannot check is shown as it was simulated', () =
   expect([verdict, script]).toEqual(['✗ Violated: the host finishes.', undefined]);
   expect(explanation).toMatch(/liveness property/);
   expect(recorded.steps.map(({ action }) => action)).toContain('finish');
+});
+
+test('a simulated behaviour is found in the model if its configuration lacks the initial choices', async () => {
+  const system = defineSystem({
+    name: 'chooser',
+    hosts: 1,
+    messages: {},
+    initial: ({ choose }) => ({ n: choose([0, 1]) }),
+    actions: { raise: ({ update }) => update({ n: 2 }) },
+    invariants: { low: ({ hosts }) => hosts[0].state.n < 2 },
+  });
+  const { record } = system.campaigns[0]
+    .behaviours({ hosts: 1, settings: {} })
+    .replay({ events: [{ step: 'a', action: 'raise', choice: [], clock: 0 }] }, { record: true });
+  const [instance] = (await system.exploration()).instances({});
+  expect(follow(modelOf(instance), record)?.violation).toBeDefined();
 });

@@ -7,6 +7,7 @@
  */
 import { plural, showCount } from '../../impl/support/counts.ts';
 import { UsageError } from '../../impl/support/usageError.ts';
+import type { HandlerHostState } from '../../protocol/framework/described/handlerRunner.ts';
 import { equal } from '../../spec/framework/equal.ts';
 import { rerun } from '../campaign/counterexamples/rerun.ts';
 import type { Source } from '../campaign/counterexamples/sourceLocation.ts';
@@ -54,7 +55,7 @@ const MAX_TOUR_STEPS = 60;
 /** The check that a campaign violates when it reaches the goal. */
 const GOAL_CLAUSE = 'the goal of the page is never reached';
 
-type DescribedPath = Path<DescribedState, DescribedMove>;
+export type DescribedPath = Path<DescribedState, DescribedMove>;
 
 interface Goal {
   readonly text: string;
@@ -166,8 +167,7 @@ export class Demonstrator {
     const isStall = boundary === 'liveness';
     const instance = this.#instanceOf({ ...settings, hosts });
     const model = modelOf(instance);
-    const path =
-      isStall || isTerminationClause(reason.failed) ? undefined : follow(instance, model, record);
+    const path = isStall || isTerminationClause(reason.failed) ? undefined : follow(model, record);
     if (path && (path.violation || isGoal))
       return demonstrationOf(instance, model, path, goal?.text);
     const recorded = behaviourData(
@@ -186,7 +186,7 @@ export class Demonstrator {
   }
 }
 
-const modelOf = (instance: ExploredInstance) => instance.model(VARIANT) as DescribedModel;
+export const modelOf = (instance: ExploredInstance) => instance.model(VARIANT) as DescribedModel;
 
 function unlessHung(
   instance: ExploredInstance,
@@ -234,7 +234,7 @@ function tourOf(model: DescribedModel): DescribedPath {
   return untilViolation(model, { initial, steps: steps.slice(0, length) });
 }
 
-function settingsOf({ simulated }: ExploredInstance): NonNullable<Script['settings']> {
+export function settingsOf({ simulated }: ExploredInstance): NonNullable<Script['settings']> {
   const { hosts, settings } = Object(simulated?.config);
   return Object.fromEntries(
     Object.entries({ ...settings, [HOST_COUNT]: hosts }).map(([name, value]) => [
@@ -286,14 +286,16 @@ function stallOf(instance: ExploredInstance, limits: LivenessOptions): Demonstra
 }
 
 /** Finds a simulated behaviour in the explorer's model, without time. Returns `undefined` if the model lacks a step. */
-function follow(
-  { simulated }: ExploredInstance,
-  model: DescribedModel,
-  record: BehaviourRecord,
-): DescribedPath | undefined {
-  const chosenIn = (config: unknown): unknown => Object(config).initial ?? {};
-  const initial = [...model.initial()].find((_, index) =>
-    equal(chosenIn(simulated?.configAt?.(index)), chosenIn(record.config)),
+export function follow(model: DescribedModel, record: BehaviourRecord): DescribedPath | undefined {
+  // A shrunk configuration may lack the choices of `initial`.
+  const startOf = (host: unknown): unknown => {
+    const { state, began, timers } = host as HandlerHostState;
+    return [state, began, Object.keys(timers)];
+  };
+  const initial = [...model.initial()].find(({ hosts }) =>
+    hosts.every(({ value }, host) =>
+      equal(startOf(value), startOf(record.participants[host]?.initial)),
+    ),
   );
   const taken = record.steps.map(({ participant, action = '', after, sent, chose }, index) => ({
     host: action === '' ? -1 : participant,
