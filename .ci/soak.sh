@@ -27,6 +27,8 @@ add_random_jobs() {
   queue+=(
     "node dist/harness/dev/differential/main.js --seed $((seed % 1000000 * 400)) --count 400"
     "node dist/harness/dev/differential/main.js --tools --seed $((seed % 1000000 * 400)) --count 400"
+    "node dist/harness/dev/differential/main.js --tools --prover --seed $((seed % 1000000 * 40)) --count 40"
+    "node dist/harness/dev/differential/main.js --servers --seed $((seed % 1000000 * 10)) --count 10"
     "node dist/harness/dev/differential/main.js --examples --seed $((seed % 1000000 * 100)) --count 100"
     "node dist/harness/dev/differential/main.js --loops --seed $((seed % 1000000 * 200)) --count 200"
     "node dist/harness/dev/differential/main.js --collections --seed $((seed % 1000000 * 200)) --count 200"

@@ -38,6 +38,7 @@ export interface TraceReport {
   readonly checked: CheckedBoundaries;
   /** What the checks have given up on, if anything. */
   readonly unchecked?: string;
+  readonly notChecked?: TracedService['notChecked'];
   /** The step at which the check ended, because B1 could neither explain nor refuse it. */
   readonly undecided?: StepLocation;
   /** How often each action was taken. */
@@ -282,6 +283,7 @@ export class TraceCheck {
       traces,
       ...counts,
       ...(unchecked !== undefined && { unchecked }),
+      notChecked: this.#service.notChecked,
       ...(this.#checker?.undecided && { undecided: this.#checker.undecided }),
       violation,
       ...(record && { record }),

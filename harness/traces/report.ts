@@ -92,7 +92,8 @@ export function describeReport(
         ];
   const traces = report.traces.map((trace) => describeTrace(trace, isLive ? '' : KILLED_NOTE));
   const lines = [...verdict, ...traces, ...(isLive ? [] : formatUnchecked(report))];
-  return [...lines, formatStatistics(report), ...formatGaps(gaps, strict)]
+  const omitted = report.notChecked?.map((part) => `A trace cannot decide ${part}.`) ?? [];
+  return [...lines, ...omitted, formatStatistics(report), ...formatGaps(gaps, strict)]
     .map(terminalLine)
     .join('\n');
 }

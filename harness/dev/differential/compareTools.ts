@@ -12,23 +12,28 @@ import { violationKey } from '../../campaign/behaviour/failure.ts';
 import { samplesOf } from '../../campaign/generation/runs.ts';
 import type { CampaignSettings } from '../../campaign/generation/settings.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
-import type { ExploredInstance } from '../../explorer/exploration.ts';
+import type { ExploredInstance, SystemExploration } from '../../explorer/exploration.ts';
 import { exploreInstance } from '../../explorer/exploreInstance.ts';
 import { pathOf, protocolDriver } from '../../explorer/simulatedPath.ts';
-import { campaignAt, type System } from '../../models/system.ts';
+import type { DescribedSystem } from '../../models/defineSystem.ts';
+import { campaignAt } from '../../models/system.ts';
 import { Random } from '../../simulator/random.ts';
-import { checkTracesOf } from '../../traces/checkTraces.ts';
-import { withDirectory } from '../testing/hosts/traces.ts';
-import { type ComparedBehaviour, comparedBehaviour, OBSERVED } from './comparedBehaviour.ts';
+
+import {
+  type ComparedBehaviour,
+  comparedBehaviour,
+  isOfPacketInvariant,
+  OBSERVED,
+} from './comparedBehaviour.ts';
 import { Disagreement } from './disagreement.ts';
 import type { Untyped } from './naiveHost.ts';
-import { RecordedServers } from './recordedServers.ts';
+import { checkRecordedServers } from './recordedServers.ts';
 import { replayAsScenario } from './replayAsScenario.ts';
-import { replayInStepper } from './replayInStepper.ts';
+import { replayExploredPath, replayInStepper } from './replayInStepper.ts';
 
 /** A system in one choice of its settings, with what is known about it. */
 export interface Subject {
-  readonly system: System & { readonly description: Untyped };
+  readonly system: DescribedSystem<Untyped>;
   /** The settings that are fixed. Campaigns choose the others. */
   readonly settings: CampaignSettings;
   /** Whether the protocol has no violation of safety. */
@@ -57,8 +62,8 @@ export async function compareTools(
   effort: Effort,
   outcomes: string[],
 ): Promise<void> {
-  const tools = new Tools(subject, seed, effort, outcomes);
-  await tools.explore();
+  const tools = new Tools(subject, await subject.system.exploration(), seed, effort, outcomes);
+  tools.explore();
   for (const campaign of subject.system.campaigns) tools.runCampaign(campaign);
   if (effort.searchesDeep) tools.searchDeep();
   tools.checkTraces();
@@ -66,26 +71,35 @@ export async function compareTools(
 
 class Tools {
   readonly #subject: Subject;
+  readonly #exploration: SystemExploration;
   readonly #seed: number;
   readonly #effort: Effort;
   readonly #outcomes: string[];
   /** The configuration that the explorer has searched in full, without a violation. */
   #verified: string | undefined;
 
-  constructor(subject: Subject, seed: number, effort: Effort, outcomes: string[]) {
+  constructor(
+    subject: Subject,
+    exploration: SystemExploration,
+    seed: number,
+    effort: Effort,
+    outcomes: string[],
+  ) {
+    this.#exploration = exploration;
     this.#subject = subject;
     this.#seed = seed;
     this.#effort = effort;
     this.#outcomes = outcomes;
   }
 
-  async explore(): Promise<void> {
+  explore(): void {
     const { system, settings } = this.#subject;
-    const instances = (await system.exploration?.())?.instances(settings) ?? [];
+    const instances = this.#exploration.instances(settings);
     const instance = new Random(this.#seed).pick(instances) as ExploredInstance;
     const options = { maxStates: this.#effort.states, liveness: false };
     const { model, found, notChecked = [] } = exploreInstance(instance, options);
     const { simulated } = instance;
+    this.#outcomes.push(replayExploredPath(system, instance, this.#effort.states / 4));
     if (found.counterexample === undefined) {
       const isWhole =
         found.complete && notChecked.every((gap) => /`(?:implementation|within)`/.test(gap));
@@ -102,7 +116,7 @@ class Tools {
     if (outcome?.violation !== undefined) {
       this.#outcomes.push('the simulator repeats a violation of the explorer');
       this.#replay(comparedBehaviour(config, 'protocol', outcome));
-    } else if (namesPacketInvariant(system.description, text)) {
+    } else if (isOfPacketInvariant(system.compiled, violation)) {
       this.#outcomes.push('only the explorer checks packets in every state');
     } else throw new Disagreement(`the simulator misses a violation of the explorer: ${text}`);
   }
@@ -133,17 +147,15 @@ class Tools {
 
   checkTraces(): void {
     const { system } = this.#subject;
-    const { serving, description, traces = {} } = system;
-    if (serving === undefined) return;
-    const campaign = campaignAt(system);
-    const [{ config }] = this.#testCases(campaign, 1) as [Untyped];
-    const { channels } = campaign.behaviours(config);
-    const { violation, unchecked, undecided, checked } = withDirectory((directory) => {
-      const setup = { serving, description, config, channels };
-      const servers = new RecordedServers(setup, directory, new Random(this.#seed));
-      servers.run(EVENTS_PER_STEP * this.#effort.steps);
-      return checkTracesOf(traces, servers.paths);
-    });
+    if (system.serving === undefined) return;
+    const [{ config }] = this.#testCases(campaignAt(system), 1) as [Untyped];
+    const events = EVENTS_PER_STEP * this.#effort.steps;
+    const { violation, unchecked, undecided, checked } = checkRecordedServers(
+      system,
+      config,
+      new Random(this.#seed),
+      events,
+    );
     if (undecided !== undefined)
       throw new Disagreement(`B1 gives up: in a trace, at ${undecided.action}`);
     if (unchecked !== undefined) throw new Disagreement(`a trace is not decided: ${unchecked}`);
@@ -179,15 +191,12 @@ class Tools {
   #replay(behaviour: ComparedBehaviour): void {
     const { system } = this.#subject;
     this.#outcomes.push(replayAsScenario(system, behaviour));
-    if (behaviour.level === 'protocol') this.#outcomes.push(replayInStepper(system, behaviour));
+    if (behaviour.level !== 'protocol') return;
+    const { hosts, settings } = behaviour.config;
+    const [instance] = this.#exploration.instances({ ...settings, hosts });
+    this.#outcomes.push(replayInStepper(system, instance as ExploredInstance, behaviour));
   }
 }
 
 const keyOf = ({ hosts, settings }: Untyped): string =>
   JSON.stringify([hosts, Object.entries(settings).sort()]);
-
-const namesPacketInvariant = (
-  { packetInvariants, pairInvariants }: Untyped,
-  text: string,
-): boolean =>
-  Object.keys({ ...packetInvariants, ...pairInvariants }).some((name) => text.includes(name));

@@ -1,5 +1,6 @@
 /** # A behaviour that one tool has found, and that the others must repeat */
 import type { BoundaryViolation } from '../../../refinement/framework/violation.ts';
+import { explain, type Violation } from '../../../spec/framework/verdict.ts';
 import type { BehaviourOutcome } from '../../campaign/behaviour/outcome.ts';
 import type { Schedule } from '../../campaign/behaviour/schedule.ts';
 import type { BehaviourRecord } from '../../record/record.ts';
@@ -35,3 +36,12 @@ export const finalStatesOf = ({ participants, steps }: BehaviourRecord): readonl
     const last = steps.findLast(({ participant, after }) => participant === index && after);
     return kind === 'host' ? [Object(last?.after ?? initial).state] : [];
   });
+
+/** Campaigns check these properties only in some states, and the explorer's model in all. */
+export const isOfPacketInvariant = (
+  { packetInvariants, pairInvariants }: Untyped,
+  violation: Violation,
+): boolean =>
+  Object.keys({ ...packetInvariants, ...pairInvariants }).some((name) =>
+    explain(violation).includes(`✗ ${name}`),
+  );

@@ -6,7 +6,8 @@ import { composeExample, composeGenerated, EXAMPLES } from './compose.ts';
 import { generateWhole } from './generate.ts';
 import { ALL_PARTS, partsIn } from './parts.ts';
 
-const DESCRIPTIONS = byTier({ gate: 30, deep: 150, soak: 600 });
+/** The minimum. More follow until all of `OUTCOMES` have occurred. */
+const DESCRIPTIONS = byTier({ gate: 20, deep: 150, soak: 600 });
 const COMPARED_EXAMPLES = byTier({
   gate: ['chain', 'lease', 'twoPhase', 'viewstamped'],
   deep: EXAMPLES,
@@ -21,6 +22,7 @@ const OUTCOMES = [
   'a violating behaviour of the protocol is a scenario',
   'the stepper repeats a green behaviour',
   'the stepper repeats a violating behaviour',
+  'the stepper repeats a path of the explorer, with ticks',
   'the simulator repeats a violation of the explorer',
   'the deep search finds no violation',
   'a trace is legal',
@@ -38,7 +40,8 @@ test('the generated descriptions have every part that a description may have', (
 
 test('all tools agree on random descriptions', async () => {
   const seen = new Set<string>();
-  for (let seed = 0; seed < DESCRIPTIONS; seed++) {
+  for (let seed = 0; seed < 2 * DESCRIPTIONS; seed++) {
+    if (seed >= DESCRIPTIONS && OUTCOMES.every((outcome) => seen.has(outcome))) break;
     const { outcomes, disagreement } = await composeGenerated(seed);
     expect(disagreement, `npm run differential -- --tools --seed ${seed} --print`).toBeUndefined();
     for (const outcome of outcomes) seen.add(outcome);

@@ -68,6 +68,8 @@ const FURTHER_FEATURES = {
   /** Clients read and write a register at the first host. */
   register: 0.4,
   ghost: 0.3,
+  /** With `clocks`, an invariant relates the true time to a clock reading that a host has seen. */
+  timely: 0.6,
   pairInvariant: 0.2,
   failureModel: 0.6,
   /** `about`, `sometimes`, `impossible`, `spec.show` and `clocks.tick`. */
@@ -105,7 +107,8 @@ export function generate(
   for (const name of without) features.delete(name);
   for (const name of needed) features.add(name);
   if (features.has('watchdog')) features.add('timers').add('eventually');
-  if (!features.has('clocks')) features.delete('wallClock');
+  if (!features.has('clocks'))
+    for (const name of ['wallClock', 'timely'] as const) features.delete(name);
   if (features.has('request')) {
     features.add('eventually').delete('silent');
     features.delete('watchdog');
@@ -129,7 +132,10 @@ export function generateWhole(
   without: readonly Feature[] = [],
   needed: readonly Feature[] = [],
 ): GeneratedDescription {
-  const further = drawFeatures(FURTHER_FEATURES, new Random(seed + 2 ** 30));
+  const random = new Random(seed + 2 ** 30);
+  const further = drawFeatures(FURTHER_FEATURES, random);
+  // Restarts and clocks meet more of the further features than any other does.
+  if (random.happens(0.3)) further.push(random.pick(['restarts', 'restarts', 'clocks']));
   const kept = further.filter((name) => !without.includes(name));
   return generate(seed, [...without, 'moduleState'], [...kept, ...needed]);
 }
@@ -212,13 +218,14 @@ class DescriptionWriter {
       hasOwnState: this.#has('ownState'),
       format: this.#has('ownFormat') ? 'own' : random.pick(['table', 'table', 'own parser']),
       namesSteps: random.happens(0.3),
-      exact: random.pick([undefined, undefined, 'list', 'record']),
+      // A real host drops the packets that its description defers.
+      exact: this.#has('defer') ? undefined : random.pick([undefined, 'list', 'record']),
       hasBug: this.#has('hostBug'),
     };
     return `implemented(${description}, ${JSON.stringify(options)})`;
   }
 
-  #settings(): readonly Piece[] {
+  #settings(): readonly Fragment[] {
     const has = this.#has;
     const wrong = () =>
       this.#pick("['none', 'careless']", "{ none: 'the right rule', careless: 'a wrong rule' }");
@@ -271,8 +278,8 @@ class DescriptionWriter {
   #clocks(): string {
     const bounds = [
       `drift: ${this.#pick('0', '0', '0.25')}`,
-      this.#maybe(0.6, 'skew: 0'),
-      this.#maybe(0.1, 'jump: 50'),
+      this.#maybe(this.#has('timely') ? 1 : 0.6, 'skew: 0'),
+      this.#maybe(this.#has('timely') ? 0 : 0.1, 'jump: 50'),
       this.#has('wallClock') && `wall: ${this.#pick('0', '60')}`,
       this.#has('annotations') && 'tick: 50',
     ];
@@ -310,6 +317,7 @@ class DescriptionWriter {
     );
     if (has('register')) durable.push(...REGISTER_FIELDS);
     if (has('payload')) durable.push('d');
+    if (has('timely')) durable.push('isLate');
     return join(
       [
         this.#initial(),
@@ -344,6 +352,7 @@ class DescriptionWriter {
       has('map') && 'm: new Map()',
       has('record') && 'r: {}',
       has('wrong') && 'bad: false',
+      has('timely') && 'isLate: false',
       this.#hasFuel && 'fuel: 3',
       this.#payload !== undefined && `d: ${this.#payload.value()}`,
       this.#register?.initial,
@@ -376,6 +385,7 @@ class DescriptionWriter {
       has('moduleState') && this.#maybe(0.4, 'if (seen.has(h.me)) return; seen.add(h.me);'),
       has('throws') && this.#maybe(0.3, "if (h.state.n === 2) throw new Error('two');"),
       has('wrong') && this.#maybe(0.5, `if (${this.#condition(trigger)}) { ${WRONG_RULE} }`),
+      has('timely') && 'if (h.now >= 100) h.update({ isLate: true });',
       has('payload') && trigger === 'q' && 'h.update({ d: h.message.d });',
       this.#maybe(0.65, this.#update(trigger)),
       this.#maybe(0.2, `if (${this.#condition(trigger)}) ${this.#update(trigger)}`),
@@ -483,7 +493,7 @@ class DescriptionWriter {
     return `const votes = h.quorum(${size}, { type: 'vote'${pattern} }); h.update({ ${change} });`;
   }
 
-  #properties(): readonly Piece[] {
+  #properties(): readonly Fragment[] {
     const has = this.#has;
     const invariants = [
       has('sortsHosts')
@@ -492,6 +502,7 @@ class DescriptionWriter {
       !has('safe') && this.#maybe(0.5, `random: ({ hosts, time }) => ${this.#invariant()}`),
       has('wrong') && 'careful: ({ hosts }) => hosts.every(({ state }) => !state.bad)',
       has('ghost') && GHOST_INVARIANT,
+      has('timely') && TIMELY,
     ];
     const bounds = [
       has('clocks') && `time <= ${this.#pick('100', '200', '200')}`,
@@ -631,14 +642,17 @@ sent: (ghost, { src }) => ({ ...ghost, lastSender: src }),
 const GHOST_INVARIANT =
   'recorded: ({ hosts, ghost }) => hosts.every(({ name, state }) => !state.f || ghost.flagged.has(name))';
 
+const TIMELY =
+  'timely: ({ hosts, time }) => time >= 20 || hosts.every(({ state }) => !state.isLate)';
+
 const SAFE_PACKETS =
   'packetInvariants: { local: ({ src, dst }, { hosts }) => hosts.some(({ name }) => name === src || name === dst) }';
 
 const GOALS = `sometimes: { 'a flag is raised': ({ hosts }) => hosts.some(({ state }) => state.f) },
 impossible: ({ hosts }) => (hosts.length === 1 ? ['a flag is raised'] : [])`;
 
-/** A piece of source text that may be left out. */
-type Piece = string | false | undefined;
+/** A fragment of source text that may be left out. */
+type Fragment = string | false | undefined;
 
-const join = (parts: readonly Piece[], separator = ', '): string =>
+const join = (parts: readonly Fragment[], separator = ', '): string =>
   parts.filter((part) => typeof part === 'string').join(separator);

@@ -1,5 +1,8 @@
 /** # `npm run differential`: compares the checkers on many random descriptions */
 
+import { mkdtempDisposableSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { Command } from 'commander';
 import { showCount } from '../../../impl/support/counts.ts';
 import { wholeNumber } from '../../commands/keyValueArguments.ts';
@@ -12,14 +15,17 @@ import {
 } from '../testing/prover/layered/collectionPrograms.ts';
 import { compareRandomProgram } from '../testing/prover/layered/comparePrograms.ts';
 import { randomProgram } from '../testing/prover/layered/loopPrograms.ts';
+import { killServers } from '../testing/serverProcess.ts';
 import { compareCheckers } from './compare.ts';
 import { compareProver, UNPROVABLE } from './compareProver.ts';
 import { builtUrl, moduleOf } from './compile.ts';
-import { composeExample, composeGenerated, EXAMPLES } from './compose.ts';
-import { generate, generateWhole } from './generate.ts';
+import { composedDescription, composeExample, composeGenerated, EXAMPLES } from './compose.ts';
+import { generate } from './generate.ts';
 import { compareVariants, variantsOf } from './metamorphic.ts';
+import { compareRealServers, servedSource } from './realServers.ts';
 
-type Flag = 'print' | 'prover' | 'loops' | 'collections' | 'variants' | 'tools' | 'examples';
+type Flag =
+  'print' | 'prover' | 'loops' | 'collections' | 'variants' | 'tools' | 'examples' | 'servers';
 
 const {
   seed: first,
@@ -31,6 +37,7 @@ const {
   variants,
   tools,
   examples,
+  servers,
 } = new Command('npm run differential --')
   .description(
     'compare the explorer with a naive search and with campaigns, on random descriptions',
@@ -45,10 +52,22 @@ const {
     'compare the prover with Node instead, on programs that build and consume collections',
   )
   .option('--variants', 'compare each checker with itself instead, on variants of a description')
-  .option('--tools', 'compare all tools instead, on descriptions that use every part')
+  .option(
+    '--tools',
+    'compare all tools instead, on descriptions that use every part; with --prover, that too',
+  )
   .option('--examples', 'compare all tools instead, on the examples in turn')
+  .option(
+    '--servers',
+    'run real servers of the descriptions instead, under `check-trace` and `crash`',
+  )
   .parse()
   .opts<{ seed: number; count: number } & Partial<Record<Flag, true>>>();
+
+async function runRealServers(seed: number) {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'ironfleet-differential-'));
+  return await compareRealServers(seed, directory.path).finally(killServers);
+}
 
 const exampleOf = (seed: number): string => EXAMPLES[seed % EXAMPLES.length] as string;
 
@@ -65,12 +84,15 @@ if (print && examples) {
   const { original, variant } = variantsOf(first, prover);
   process.stdout.write(moduleOf({ default: original, variant }));
 } else if (print) {
-  const { source } = tools ? generateWhole(first) : generate(first, prover && UNPROVABLE);
-  process.stdout.write(moduleOf({ default: source }));
+  const { source } = tools
+    ? composedDescription(first, prover === true)
+    : generate(first, prover && UNPROVABLE);
+  process.stdout.write(moduleOf({ default: servers ? servedSource(first) : source }));
 } else {
   const solver = (prover ?? loops ?? collections) && (await openSolver());
   const compare = (seed: number) => {
-    if (tools) return composeGenerated(seed);
+    if (tools) return composeGenerated(seed, solver);
+    if (servers) return runRealServers(seed);
     if (examples) return composeExample(exampleOf(seed), Math.floor(seed / EXAMPLES.length));
     if (variants) return compareVariants(seed, solver);
     if (collections && solver) return compareRandomCombination(seed, solver);

@@ -12,16 +12,19 @@ import type { HostAdapter, RunningHost } from '../../../impl/framework/runningHo
 import { TraceWriter } from '../../../impl/trace/traceWriter.ts';
 import type { ChannelGuarantees } from '../../../protocol/framework/described/network.ts';
 import type { ServerDefinition } from '../../models/serve/serving.ts';
+import { campaignAt } from '../../models/system.ts';
 import type { Random } from '../../simulator/random.ts';
+import { checkTracesOf, type TraceReport } from '../../traces/checkTraces.ts';
 import type { InFlightPacket } from '../testing/hosts/hostsInMemory.ts';
 import { MemoryStorage } from '../testing/hosts/memoryStorage.ts';
 import { endPoint } from '../testing/hosts/recordedHosts.ts';
+import { withDirectory } from '../testing/hosts/traces.ts';
 import type { Untyped } from './naiveHost.ts';
 
 const RATES = { loss: 0.05, duplication: 0.1, restart: 0.02, request: 0.15, delivery: 0.7 };
 const MAX_PAUSE_MS = 10;
 
-export interface ServerSetup {
+interface ServerSetup {
   readonly serving: ServerDefinition;
   readonly description: Untyped;
   readonly config: { readonly hosts: number; readonly settings: Untyped };
@@ -39,7 +42,27 @@ interface Client {
   request: Uint8Array | undefined;
 }
 
-export class RecordedServers {
+/** Runs the servers of a system with an implementation for so many events, and checks their traces. */
+export function checkRecordedServers(
+  system: Untyped,
+  config: ServerSetup['config'],
+  random: Random,
+  events: number,
+): TraceReport {
+  const { serving, description, traces } = system;
+  const { channels } = campaignAt(system).behaviours(config);
+  return withDirectory((directory) => {
+    const servers = new RecordedServers(
+      { serving, description, config, channels },
+      directory,
+      random,
+    );
+    servers.run(events);
+    return checkTracesOf(traces, servers.paths);
+  });
+}
+
+class RecordedServers {
   readonly paths: readonly string[];
   readonly #setup: ServerSetup;
   readonly #random: Random;

@@ -10,6 +10,7 @@ import { livenessProofsPage } from './livenessProofs.ts';
 import { messagePages } from './messages.ts';
 import { metricPages } from './metrics.ts';
 import { theoremPages } from './theorems.ts';
+import { toolGapsPage } from './toolGaps.ts';
 import { waiverPages } from './waivers.ts';
 import { counterexamplePages, invariantsPage } from './whyPages.ts';
 
@@ -26,6 +27,7 @@ const GENERATORS: readonly Generator[] = [
   theoremPages,
   livenessProofsPage,
   waiverPages,
+  toolGapsPage,
   apiPages,
   counterexamplePages,
   invariantsPage,

@@ -71,6 +71,16 @@ export const livenessPartsOf = (system: CompiledSystem) =>
 export const hasLiveness = (system: CompiledSystem): boolean =>
   system.clients !== undefined || livenessPartsOf(system).length > 0;
 
+/** Names the parts about liveness, as a noun phrase for a tool that checks only safety. */
+export function formatLiveness(system: CompiledSystem): readonly string[] {
+  const parts = [
+    ...livenessPartsOf(system),
+    ...(system.clients ? ['clients'] : []),
+    ...(system.faults.staysDown ? ['faults.staysDown'] : []),
+  ];
+  return hasLiveness(system) ? [`liveness (\`${parts.join('`, `')}\`)`] : [];
+}
+
 /** The names of a program's actions, message handlers and timers. */
 export const handlersOf = ({ actions, on, timers }: HostProgram): readonly string[] =>
   [actions, on, timers].flatMap(Object.keys);

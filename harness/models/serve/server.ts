@@ -117,7 +117,7 @@ const RESTART_ERROR =
   'This server has run before, and its role has no `durable`, so it would break what it has promised. Declare that, '
   + `even as [], and check the description again. ${AFRESH_ADVICE}`;
 
-const UNRELIABLE_WARNING =
+export const UNRELIABLE_WARNING =
   'WARNING - The description relies on a reliable network. Servers lose messages when a connection breaks.';
 
 /** Returns a message for each setting that has the key of an option or of another setting. Keys are case-insensitive. */

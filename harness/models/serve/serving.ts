@@ -25,7 +25,7 @@ import { plainCopyOf, plainValueOf } from '../../traces/deltaDecoder.ts';
 import { type TracedService, tracedService } from '../../traces/tracedService.ts';
 import { showView } from '../compile/checkedFunctions.ts';
 import { isAnswer, randomRequest } from '../compile/clients.ts';
-import type { CompiledSystem } from '../compile/compiledSystem.ts';
+import { type CompiledSystem, formatLiveness } from '../compile/compiledSystem.ts';
 import { type CrashRules, crashRulesOf } from '../compile/failureModel.ts';
 import { fixedHostCount } from '../compile/roles.ts';
 import type { WireFormat } from '../compile/wireFormat.ts';
@@ -119,8 +119,9 @@ export const callModelOf = ({ name, codec }: CompiledSystem, clients: ClientSpec
   machineCalls(name, clients, (bytes) => codec.decode(Buffer.from(bytes, 'latin1')));
 
 /** Real hosts identify each other by end point, so traces use end points as host names. */
-export const traceOf = (system: CompiledSystem): TracedService =>
-  tracedService(
+export const traceOf = (system: CompiledSystem): TracedService => ({
+  notChecked: formatLiveness(system),
+  ...tracedService(
     {
       state: z.unknown().transform(plainValueOf),
       parameters: z.record(z.string(), z.union([z.number(), z.string(), z.boolean()])),
@@ -138,7 +139,8 @@ export const traceOf = (system: CompiledSystem): TracedService =>
     },
     'endPoint',
     (view) => showView(system.spec, view),
-  );
+  ),
+});
 
 export const serverInstance = (
   system: CompiledSystem,

@@ -181,7 +181,7 @@ export class SystemInstance extends DescribedProtocol {
     impossibleFaults: readonly string[],
   ): SimulatedSystem<HostAdapter<RunningHost>, HandlerHostState, AnyMessage, ViewGhost, unknown> {
     const { system, channels, clocks } = this;
-    const { actions, durable, messages, name, packetInvariants, pairInvariants } = system;
+    const { actions, durable, messages, name } = system;
     const never = this.#impossibleGoals(impossibleFaults);
     const mayReceive = receivedTypesOf(system).some(
       (type) => !never.includes(actionOfHandler(type)),
@@ -193,7 +193,7 @@ export class SystemInstance extends DescribedProtocol {
     const receivers = new Map(
       Object.keys(messages).map((type) => [type, [actionOfHandler(type), IGNORE]]),
     );
-    const readsPackets = hasChecks(packetInvariants) || hasChecks(pairInvariants);
+
     const createHost = this.#hostFactory(hostRefinement);
     const expect = this.#livenessCheck();
     const roles = this.configuration.roles && Object.entries(this.configuration.roles);
@@ -201,7 +201,7 @@ export class SystemInstance extends DescribedProtocol {
       name,
       refinement: {
         ...hostRefinement,
-        network: readsPackets ? { channels } : undefined,
+
         ...hostComparison(this, (host: HostAdapter<RunningHost>) =>
           host.hasStopped ? undefined : { state: host.state },
         ),
@@ -278,10 +278,12 @@ export class SystemInstance extends DescribedProtocol {
 
   /** Returns the refinement from implementation to protocol. The caller adds the comparison of states. */
   hostRefinement(options?: RefinementOptions) {
-    const exactTimers = this.system.exact;
+    const { exact: exactTimers, packetInvariants, pairInvariants } = this.system;
+    const readsPackets = hasChecks(packetInvariants) || hasChecks(pairInvariants);
     return {
       ...this.refinement(options ?? { timed: false, ignores: true, exactTimers }),
       ...this.system.codec.readers,
+      network: readsPackets ? { channels: this.channels } : undefined,
     };
   }
 

@@ -59,6 +59,7 @@ export class StepView {
     'aria-label': 'What happens next',
   });
   readonly #specification = element('p', { class: 'specification' });
+  readonly #notChecked = element('p', { class: 'quiet' });
   readonly #status = element('p', { role: 'status' });
   readonly #diagram = element('div', { class: 'diagram' });
   #stepper: Stepper;
@@ -129,6 +130,7 @@ export class StepView {
         this.#specification,
       ),
       this.#diagram,
+      this.#notChecked,
     );
     this.#draw();
   }
@@ -215,6 +217,9 @@ export class StepView {
         : ['; this step would make it ', element('strong', {}, violating)]),
     );
     this.#drawNext();
+    const { notChecked = [] } = this.#stepper.instance;
+    this.#notChecked.hidden = notChecked.length === 0;
+    this.#notChecked.textContent = `Steps by hand leave out: ${notChecked.join('; ').replaceAll('`', '')}.`;
     const behaviour = recorded ?? this.#stepper.behaviour();
     this.#diagram.hidden = behaviour.steps.length === 0;
     if (!this.#diagram.hidden) showBehaviour(this.#diagram, behaviour);

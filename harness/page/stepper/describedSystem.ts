@@ -16,7 +16,7 @@ import {
 import type { DescribedMove } from '../../explorer/described/describedMoves.ts';
 import type { ViewedStep } from '../../explorer/engine/hostsView.ts';
 import { CLIENT_SENDS } from '../../explorer/hosts/hostSteps.ts';
-import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
+import { type CompiledSystem, formatLiveness } from '../../models/compile/compiledSystem.ts';
 import { DescribedProtocol } from '../../models/compile/describedProtocol.ts';
 import { hostNames } from '../../models/compile/roles.ts';
 import { type DescribedSmallSystem, smallSystemOf } from '../../models/explore/smallSystem.ts';
@@ -80,6 +80,7 @@ function instanceOf(
   return {
     model: withRetries(model, small, isWithinTick),
     clients: protocol.firstClients,
+    notChecked: [...(small.notChecked ?? []), ...formatLiveness(system)],
     initialNames: small.initials.map(({ chosen }) =>
       Object.entries(chosen)
         .map(([host, values]) => `${host}: ${values.join(', ')}`)

@@ -31,6 +31,8 @@ export interface SteppedInstance<State = unknown, Label = unknown> {
   readonly clients?: readonly string[];
   /** Visits the step in which a client sends any packet. */
   send?(state: State, packet: Packet<unknown>, visit: Visit<State, Label>): void;
+  /** The parts of a description that steps by hand do not reach, each as a noun phrase. */
+  readonly notChecked?: readonly string[];
   /** True if the network has guarantees for the packet. It is then never duplicated, and lost only by a step. */
   isGuaranteed?(packet: Packet<unknown>): boolean;
   /** The packet that a step of the network loses. */

@@ -118,7 +118,7 @@ export async function runCrashes(
   return { ...tally, gaps: [...gaps.values()] };
 }
 
-const crashConditionsNote = ({ crashRules }: LocalService): readonly string[] =>
+export const crashConditionsNote = ({ crashRules }: LocalService): readonly string[] =>
   (crashRules?.conditions ?? []).map(
     (condition) =>
       `  A kill may have broken the failure model, in which a host crashes only if ${condition}.`,
