@@ -27,8 +27,22 @@ interface EncodedState {
 export const plainValueOf = (state: unknown): unknown =>
   state instanceof PlainState ? state.value : fromJson(state);
 
-/** Returns a recorded state without its shared lists, which are frozen and cannot be cloned. */
-export const plainCopyOf = (state: unknown): unknown => fromJson(toJson(state));
+/**
+ * Adapts a `toModel` to recorded states. They never change, so it is not called again with the same arguments. Their
+ * lists are frozen and cannot be cloned, so if it throws, it gets a plain copy.
+ */
+export function forRecordedStates<State, Model>(toModel: (state: State, before: Model) => Model) {
+  let last: { readonly state: State; readonly before: Model; readonly model: Model } | undefined;
+  return (state: State, before: Model): Model => {
+    if (last !== undefined && last.state === state && last.before === before) return last.model;
+    try {
+      last = { state, before, model: toModel(state, before) };
+    } catch {
+      last = { state, before, model: toModel(fromJson(toJson(state)) as State, before) };
+    }
+    return last.model;
+  };
+}
 
 export class DeltaDecoder {
   #payloads = new RecentPayloads<string>();

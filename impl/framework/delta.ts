@@ -15,7 +15,7 @@
  */
 import { equal } from '../../spec/framework/equal.ts';
 import { kindOf } from '../../spec/framework/kind.ts';
-import { concat, freezeShared } from '../../spec/framework/sharedList.ts';
+import { areListsShared, concat, LONG_LIST } from '../../spec/framework/sharedList.ts';
 import { deepFreeze } from '../../spec/framework/support/deepFreeze.ts';
 import { fromJson, toJson, UnknownKindError, UnreadableError } from './json.ts';
 import { KeyMatcher } from './keyMatcher.ts';
@@ -229,7 +229,7 @@ function takeUnchanged(
  * is faster. Throws an UnreadableError if the delta does not fit the value.
  */
 export function applyDelta(before: unknown, delta: Delta, preserveInput = true): unknown {
-  if ('is' in delta) return fromJson(delta.is);
+  if ('is' in delta) return areListsShared() ? shareLists(fromJson(delta.is)) : fromJson(delta.is);
   switch (kindOf(before)) {
     case 'array':
       return applyToList(before as List, delta, preserveInput);
@@ -241,6 +241,14 @@ export function applyDelta(before: unknown, delta: Delta, preserveInput = true):
       return applyToSet(before as Elements, delta, preserveInput);
   }
   throw invalidDeltaError(before, delta);
+}
+
+/** Replaces the long lists in a new value, and in its records, with shared ones. */
+function shareLists(value: unknown): unknown {
+  if (Array.isArray(value)) return value.length < LONG_LIST ? value : deepFreeze(concat(value, []));
+  if (kindOf(value) !== 'record') return value;
+  const fields = Object.entries(value as PlainRecord);
+  return Object.fromEntries(fields.map(([key, field]) => [key, shareLists(field)]));
 }
 
 function applyToList(before: List, delta: Delta, preserveInput: boolean): List {
@@ -266,7 +274,8 @@ function applyToList(before: List, delta: Delta, preserveInput: boolean): List {
   }
   if (!isCopied) return after;
   const list = concat(before.slice(0, start), after);
-  freezeShared(list, deepFreeze);
+  // Comparisons remember only immutable items.
+  if (areListsShared()) deepFreeze(list.length < LONG_LIST ? after : list);
   return list;
 }
 

@@ -18,7 +18,7 @@ export const LONG_LIST = 2 * CHUNK_LENGTH;
 interface Chunk {
   readonly items: List;
   isFrozen: boolean;
-  /** Chunks with the same id have equal items. */
+  /** If chunks have the same id, their lists are equal up to their end, and stay so. */
   id: number;
   /** For each item, an equal value that cannot change, or else the item itself. */
   equals?: unknown[];
@@ -191,6 +191,9 @@ export function freezeShared(list: List, freeze: (item: unknown) => unknown): bo
   return true;
 }
 
+/** For an immutable object, the latest one that was found equal. Unlike `equals`, it outlives a chunk. */
+const TWINS = new WeakMap<object, unknown>();
+
 /** Returns how many items two lists have in common at their start, or `undefined` if neither is shared. */
 export function sharedPrefixLength(
   a: List,
@@ -201,22 +204,30 @@ export function sharedPrefixLength(
   const others = contentsOf(b)?.chunks;
   if (chunks === undefined) return others && sharedPrefixLength(b, a, equal);
   const length = Math.min(a.length, b.length);
-  for (let start = 0; start < length; start += CHUNK_LENGTH) {
+  const known = others ? chunks.findLastIndex(({ id }, index) => id === others[index]?.id) + 1 : 0;
+  let staysEqual = true;
+  for (let start = known * CHUNK_LENGTH; start < length; start += CHUNK_LENGTH) {
     const chunk = chunks[start / CHUNK_LENGTH] as Chunk;
     const other = others?.[start / CHUNK_LENGTH];
-    if (chunk.id === other?.id) continue;
     const { items } = chunk;
     chunk.equals ??= items.slice();
+    const { equals } = chunk;
     const count = Math.min(CHUNK_LENGTH, length - start);
-    let staysEqual = count === CHUNK_LENGTH;
     for (let offset = 0; offset < count; offset++) {
       const item = other ? other.items[offset] : b[start + offset];
-      if (Object.is(item, chunk.equals[offset])) continue;
-      if (!equal(item, items[offset])) return start + offset;
-      if (isImmutable(item) && isImmutable(items[offset])) chunk.equals[offset] = item;
-      else staysEqual = false;
+      // `===` is much faster than `Object.is`, but takes 0 for -0.
+      if (item === equals[offset] && item !== 0) continue;
+      const own = items[offset];
+      if (Object.is(item, own)) continue;
+      const isTwin = TWINS.get(own as object) === item && item !== undefined;
+      if (!isTwin && !equal(item, own)) return start + offset;
+      if (isTwin || (isImmutable(item) && isImmutable(own))) {
+        equals[offset] = item;
+        if (!isTwin) TWINS.set(own as object, item);
+      } else staysEqual = false;
     }
-    if (other && staysEqual) chunk.id = other.id = Math.min(chunk.id, other.id);
+    if (other && staysEqual && count === CHUNK_LENGTH)
+      chunk.id = other.id = Math.min(chunk.id, other.id);
   }
   return length;
 }

@@ -28,7 +28,7 @@ import { REDIS_PORT } from './resp.ts';
 import { ROLLING_RESTART } from './rollingRestart.ts';
 import { WRITES_IN_MEMORY } from './rsl.ts';
 import { HASH_TABLE } from './sht.ts';
-import { TRACES } from './traces.ts';
+import { LONG_TRACES, TRACES } from './traces.ts';
 import { TRANSFER } from './transfer.ts';
 import { VIEWSTAMPED } from './viewstamped.ts';
 import { WARM_UP_METHOD } from './warmUp.ts';
@@ -91,6 +91,7 @@ export const RESULT_PAGE: Page = {
         EXPLORER,
         HISTORIES,
         TRACES,
+        LONG_TRACES,
       ],
     },
   ],

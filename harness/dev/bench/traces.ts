@@ -1,6 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { showCount } from '../../../impl/support/counts.ts';
+import viewstampedHost from '../../examples/viewstampedHost.ts';
+import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
 import { LiveCheck } from '../../traces/monitor/liveCheck.ts';
 import { TRACED_SERVICES } from '../testing/builtIn.ts';
+import { mapRequest, recordCalls } from '../testing/hosts/recordedCalls.ts';
+import { CLI } from '../testing/serverProcess.ts';
 import { type Benchmark, type LoadTimes, ratio } from './benchmark.ts';
+import { newFolder } from './machine.ts';
+import { exitedChildrenCpuSeconds } from './processTree.ts';
 import { startService } from './services.ts';
 import { alternate } from './stats.ts';
 import { startSets } from './storeLoad.ts';
@@ -49,5 +58,39 @@ export const TRACES: Benchmark = {
     ];
     const caption = 'Sets per second, and the ratio to the row above';
     return [{ caption, columns: ['what', 'sets', 'ratio'], rows }];
+  },
+};
+
+const MODULE = fileURLToPath(new URL('../../examples/viewstampedHost.js', import.meta.url));
+const SYSTEM = viewstampedHost.compiled as CompiledSystem;
+
+/** Throws unless the verdict is LEGAL. */
+function cpuSecondsOf(command: string, paths: readonly string[]): number {
+  const before = exitedChildrenCpuSeconds();
+  execFileSync(process.execPath, [CLI, command, MODULE, ...paths], { stdio: 'pipe' });
+  return exitedChildrenCpuSeconds() - before;
+}
+
+export const LONG_TRACES: Benchmark = {
+  name: 'long-traces',
+  parameters: 'CALLS',
+  title: 'Checking long traces',
+  method: `
+    Three hosts of the example \`viewstampedHost.ts\`, whose model keeps its whole log, record traces in one process.
+    Clients read and write 50 keys. Each command checks a run, and another with ten times the calls, once.`,
+  async measure({ numbers, quick }) {
+    const [calls = quick ? 60 : 6_000] = numbers;
+    const rows = [8, 64].flatMap((clients) => {
+      const record = (count: number) =>
+        recordCalls(SYSTEM, newFolder(), { clients, calls: count, request: mapRequest });
+      const traces = [record(calls), record(10 * calls)];
+      return ['check-trace', 'monitor'].map((command) => {
+        const [short = 0, long = 0] = traces.map((paths) => cpuSecondsOf(command, paths));
+        return [`\`${command}\``, `${clients}`, short, long, { ratio: long / short }];
+      });
+    });
+    const sizes = [calls, 10 * calls].map((count) => `${showCount(count)} calls`);
+    const columns = ['command', 'clients', ...sizes, 'ratio'];
+    return [{ caption: 'Processor time in seconds', columns, rows }];
   },
 };

@@ -21,7 +21,7 @@ import type { ClientSpec } from '../../../refinement/framework/clientCalls.ts';
 import type { CallModel } from '../../../refinement/framework/linearizability.ts';
 import type { EndPoint } from '../../../spec/framework/environment.ts';
 import type { Messages } from '../../../spec/framework/support/messages.ts';
-import { plainCopyOf, plainValueOf } from '../../traces/deltaDecoder.ts';
+import { forRecordedStates, plainValueOf } from '../../traces/deltaDecoder.ts';
 import { type TracedService, tracedService } from '../../traces/tracedService.ts';
 import { showView } from '../compile/checkedFunctions.ts';
 import { isAnswer, randomRequest } from '../compile/clients.ts';
@@ -129,9 +129,14 @@ export const traceOf = (system: CompiledSystem): TracedService => ({
     (hosts, settings) => {
       const instance = serverInstance(system, hosts, settings);
       const refinement = instance.hostRefinement();
+      const { toModel } = system.implementation ?? {};
       return {
         ...refinement,
-        ...hostComparison(instance, (state: unknown) => ({ state }), plainCopyOf),
+        ...hostComparison(
+          instance,
+          (state: unknown) => ({ state }),
+          toModel && forRecordedStates(toModel),
+        ),
         // Traces have their own check of replies, which can wait for concurrent calls.
         begin: () => ({ ...refinement.begin(), calls: undefined }),
         clients: system.clients,

@@ -18,22 +18,17 @@ import { difference } from '../../../spec/framework/difference.ts';
 import type { AnyMessage } from '../../../spec/framework/support/messages.ts';
 import type { DescribedProtocol } from '../compile/describedProtocol.ts';
 
-/**
- * `observe` returns the result of `implementation.state`, or `undefined` if the host has crashed in mid-step. If
- * `toModel` throws, it is tried again on a `copy` of the state.
- */
+/** `observe` returns the result of `implementation.state`, or `undefined` if the host has crashed in mid-step. */
 export function hostComparison<Impl>(
   protocol: DescribedProtocol,
   observe: (impl: Impl) => { readonly state: unknown } | undefined,
-  copy?: (state: unknown) => unknown,
+  abstraction = protocol.system.implementation?.toModel,
 ): Required<Pick<HostRefinement<Impl, HandlerHostState, AnyMessage>, 'compare' | 'tolerance'>> {
-  const { implementation } = protocol.system;
-  const toModel = (state: unknown, before: HandlerHostState, mayRetry = true): StateFields => {
+  const toModel = (state: unknown, before: HandlerHostState): StateFields => {
     try {
-      if (implementation?.toModel === undefined) return state as StateFields;
-      return implementation.toModel(state as never, before.state);
+      if (abstraction === undefined) return state as StateFields;
+      return abstraction(state as never, before.state);
     } catch (thrown) {
-      if (copy && mayRetry) return toModel(copy(state), before, false);
       throw new Error(`\`toModel\`: ${formatThrown(thrown)}`);
     }
   };

@@ -104,6 +104,7 @@ export const TOPICS: readonly Topic[] = [
     title: 'Models and their implementations',
     names: [
       ...['defineSystem', 'defineMessages', 'MessageOf', 'encode', 'decode'],
+      ...['concat', 'isPrefix'],
       ...['RunningHost', 'World', 'Place', 'Turn', 'Delivery', 'System'],
       ...['SystemClient', 'SystemClientOptions'],
       ...['prove', 'ProveOptions'],
