@@ -17,6 +17,8 @@
 import type { ChannelGuarantees } from '../../protocol/framework/described/network.ts';
 import type { Packet } from '../../spec/framework/environment.ts';
 import { equal } from '../../spec/framework/equal.ts';
+import { fingerprint } from '../../spec/framework/support/fingerprint.ts';
+import { PacketSet } from './packetSet.ts';
 
 /** Returns `undefined` for a packet on a lossy network. */
 export type GuaranteesOf<Message> = (packet: Packet<Message>) => ChannelGuarantees | undefined;
@@ -26,6 +28,9 @@ export const MAX_HELD = 2_048;
 
 /** The protocol may receive this many of the latest packets again, if the network may duplicate them. */
 const MAX_HANDLED = 16;
+
+/** Up to this many unsent packets, comparing each is faster than a fingerprint. */
+const FEW_UNSENT = 16;
 
 /** How the sends of a host's step compare with those of the protocol. */
 export interface SendAccount<Message> {
@@ -49,6 +54,20 @@ export function appended<Item>(list: Item[], item: Item, max: number): Item[] {
   return list.push(item) > max + max / 8 ? list.slice(-max) : list;
 }
 
+/** Returns the index of the last match from `start` on, or of the first, or else -1. */
+function find<Item>(
+  list: readonly Item[],
+  start: number,
+  matches: (item: Item, index: number) => boolean,
+  isFirst = false,
+): number {
+  for (let offset = 0; start + offset < list.length; offset++) {
+    const index = isFirst ? start + offset : list.length - 1 - offset;
+    if (matches(list[index] as Item, index)) return index;
+  }
+  return -1;
+}
+
 export class HeldPackets<Message> {
   /** Oldest first. */
   unsent: readonly Packet<Message>[] = [];
@@ -58,6 +77,7 @@ export class HeldPackets<Message> {
   waiting = 0;
   /** The latest packets that the protocol has received for good, and that the network may duplicate. */
   readonly handled: Packet<Message>[] = [];
+  readonly #everUnsent = new PacketSet();
   readonly #kept = new WeakSet<Packet<Message>>();
   /** For each unsent reply to a kept packet, that packet. */
   readonly #causes = new WeakMap<Packet<Message>, Packet<Message>>();
@@ -99,7 +119,7 @@ export class HeldPackets<Message> {
       const guarantees = this.#guaranteesOf(packet);
       const isSame = ({ dst, msg }: Packet<Message>, index: number): boolean =>
         dst === packet.dst && !(guarantees && settled.has(index)) && equal(msg, packet.msg);
-      const index = guarantees?.isInOrder ? queue.findIndex(isSame) : queue.findLastIndex(isSame);
+      const index = find(queue, this.#firstCandidate(packet), isSame, guarantees?.isInOrder);
       hasRepeats ||= index < 0;
       if (index < 0) return guarantees !== undefined || !this.wasSent(packet);
       settled.add(index);
@@ -118,6 +138,12 @@ export class HeldPackets<Message> {
     return { extra, hasRepeats, missing, settled, overtaken };
   }
 
+  /** Unsent packets pile up in a long behaviour, so they are skipped if this one has never been among them. */
+  #firstCandidate({ dst, msg }: Packet<Message>): number {
+    const { length } = this.unsent;
+    return length <= FEW_UNSENT || this.#everUnsent.has(fingerprint([dst, msg])) ? 0 : length;
+  }
+
   /** Applies an account. Returns those of `expected` that remain unsent. */
   settle(
     expected: readonly Packet<Message>[],
@@ -129,7 +155,10 @@ export class HeldPackets<Message> {
       if (cause && this.deferred.includes(cause)) this.consume(cause);
     }
     const added = expected.filter((_, offset) => !settled.has(unsent.length + offset));
-    this.unsent = [...unsent.filter((_, index) => !settled.has(index)), ...added].slice(-MAX_HELD);
+    for (const { dst, msg } of added) this.#everUnsent.add(fingerprint([dst, msg]));
+    const isKept = settled.values().every((index) => index >= unsent.length);
+    const kept = isKept ? unsent : unsent.filter((_, index) => !settled.has(index));
+    this.unsent = [...kept, ...added].slice(-MAX_HELD);
     return added;
   }
 
@@ -168,6 +197,7 @@ export class HeldPackets<Message> {
 
   /** Called when the protocol has received these packets again; see `keep`. */
   withdrawReplies(packets: readonly Packet<Message>[]): void {
+    if (!packets.some((packet) => this.#kept.has(packet))) return;
     this.unsent = this.unsent.filter((reply) => {
       const cause = this.#causes.get(reply);
       return cause === undefined || !packets.includes(cause);
