@@ -14,12 +14,8 @@ const STUB = '\0stub:';
 export const browserShims = () => ({
   name: 'ironfleet-in-browser',
   enforce: 'pre' as const,
-  config: () => ({
-    // With an older target, private fields are compiled to maps, which is several times slower.
-    build: { target: 'es2022' },
-    // The esbuild of VitePress does not know the target in `tsconfig.json`. Options as text replace that file.
-    esbuild: { tsconfigRaw: '{ "compilerOptions": { "verbatimModuleSyntax": true } }' },
-  }),
+  // With an older target, private fields are compiled to maps, which is several times slower.
+  config: () => ({ build: { target: 'es2022' } }),
   resolveId(id: string, importer = ''): string | undefined {
     if (!importer.startsWith(withSlashes(ROOT)) || importer.includes('node_modules'))
       return undefined;

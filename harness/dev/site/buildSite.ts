@@ -11,10 +11,8 @@ export const SITE = join(FOLDER, 'site');
 
 /** Stubs generated into `.vitepress`. The logic is in ordinary modules, which are checked like all other code. */
 const VITEPRESS_FILES: Readonly<Record<string, string>> = {
-  // These two keep VitePress from bundling its configuration with the project's `tsconfig.json`, which it cannot read.
-  'tsconfig.json': '{}',
   'config.js': `import { readFileSync } from 'node:fs';
-const { siteConfig } = await import(${JSON.stringify(import.meta.resolve('./config.js'))});
+import { siteConfig } from '../../harness/dev/site/config.js';
 export default siteConfig(JSON.parse(readFileSync(${JSON.stringify(join(FOLDER, 'data.json'))}, 'utf8')));
 `,
   // Without scripts the sidebar cannot be opened, so it is shown below the text.

@@ -13,14 +13,16 @@ const PROGRAM = 'dist/harness/dev/site/main.js';
 
 let site: ChildProcess;
 let address: string;
+let warnings = '';
 let browser: Browser;
 
 /** Builds the site as `npm run docs` does, and waits until it is served. */
 beforeAll(async () => {
   const [port = 0] = await freePorts(4_300, 1);
   site = spawn(process.execPath, [PROGRAM, '--port', String(port)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
+  site.stderr?.on('data', (chunk) => (warnings += chunk)).pipe(process.stderr);
   const { stdout } = site;
   if (stdout === null) throw new Error('the site has no output');
   for await (const line of createInterface({ input: stdout })) {
@@ -52,6 +54,8 @@ const PHONE = { viewport: { width: 360, height: 740 } };
 function replaceBody(html: string): void {
   document.body.innerHTML = html;
 }
+
+test('the build has no warnings', () => expect(warnings).not.toMatch(/warning|\[plugin/i));
 
 test('on a phone no page is wider than the screen', async () => {
   const files = filesIn('dist/docs/site', '.html').map((path) =>
