@@ -2,7 +2,9 @@
 
 import { afterAll, describe, expect, test } from 'vitest';
 import { runBatch } from '../campaign/batch.ts';
+import epaxos from '../examples/epaxos.ts';
 import ring from '../examples/inductiveRing.ts';
+import plainPaxos from '../examples/paxos.ts';
 import alternatingBit from '../examples/provedAlternatingBit.ts';
 import fencing from '../examples/provedFencing.ts';
 import hashTable from '../examples/provedHashTable.ts';
@@ -59,3 +61,13 @@ for (const [system, hosts] of [
     });
   });
 }
+
+test.each([plainPaxos, epaxos])(
+  '$name is read, and lacks only invariants',
+  SLOW,
+  async (system) => {
+    const subject = () => describedSubject(compile(system.description), 3, { wrong: 'none' });
+    const { verdict, message } = await proveSubject(subject, { solver });
+    expect(verdict, message).toBe('counterexample');
+  },
+);

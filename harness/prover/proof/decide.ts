@@ -4,7 +4,6 @@ import { hasAlternation } from '../smt/quantifiers.ts';
 import { SolverError } from '../smt/solver.ts';
 import { and, depthOf, not, subterms } from '../smt/terms.ts';
 import { type Failure, Unsupported } from '../symbolic/context.ts';
-import { UNBOUNDED_HINT } from '../symbolic/items.ts';
 import { isTooLarge, placeOf, withPlace } from '../symbolic/tooLarge.ts';
 import { nestingOf } from '../symbolic/types.ts';
 import { type Candidate, findCandidate, outsideSubset } from './counterexample.ts';
@@ -13,7 +12,7 @@ import type { Undecided } from './outcome.ts';
 import { negationOf, type Queries } from './queries.ts';
 import type { Sample } from './samples.ts';
 import { formatSearchError } from './searchError.ts';
-import { findReached } from './subsetScan.ts';
+import { findReached, isOfUnbounded } from './subsetScan.ts';
 
 /** Quantifiers that are nested this deeply have too many instances to list them. */
 const DEEP_QUANTIFIERS = 3;
@@ -82,14 +81,21 @@ async function decideInRounds(
       throw new SolverError(`There is no proof for "${goal.name}" and ${label}. ${crash}`);
     });
   const isDeep = depthOf(facts) >= DEEP_QUANTIFIERS;
-  if (isDeep && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation)))
+  // A goal that is deeper than its facts, as for a view that counts, often lacks invariants and is slow to refute.
+  const isDeeper = !isDeep && depthOf(goal.conclusion) >= DEEP_QUANTIFIERS;
+  const smallest = isDeeper ? await search([1]) : undefined;
+  if (smallest) return smallest;
+  if (
+    (isDeep || isDeeper)
+    && (await queries.refutesDirectly(`${label}: ${goal.name}`, facts, negation))
+  )
     return undefined;
   const unsupported = goal.failures.filter(({ kind }) => kind === 'unsupported');
   // Code outside of the subset is reported as the cause, unless two attempts show that it is unreachable.
   const mayOccur = async ({ condition }: Failure): Promise<boolean> =>
     !(await queries.refutes(label, facts, condition, 2, 'counterexample'));
   // The searches miss code that leaves the subset only for unbounded collections, and the larger ones take minutes.
-  const ifUnbounded = unsupported.find(({ hint }) => hint === UNBOUNDED_HINT);
+  const ifUnbounded = unsupported.find(isOfUnbounded);
   for (const round of goal.name === WELL_TYPED ? TYPE_ROUNDS : ROUNDS) {
     if (await queries.refutes(`${label}: ${goal.name}`, facts, negation, round.attempts))
       return undefined;

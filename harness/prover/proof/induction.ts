@@ -14,12 +14,11 @@ import type { AnyNode } from 'acorn';
 import type { Solver } from '../smt/solver.ts';
 import { and, depthOf } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
-import { type Failure, reject, Unsupported } from '../symbolic/context.ts';
+import { reject, Unsupported } from '../symbolic/context.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
-import { modelOf } from '../symbolic/inputs.ts';
+import { isTooLarge } from '../symbolic/tooLarge.ts';
 import {
   CORRESPONDS,
-  type ConcreteState,
   FORGE,
   NO_EXCEPTION,
   REFINES,
@@ -27,19 +26,20 @@ import {
   type Subject,
 } from '../systems/subject.ts';
 import type { Checks } from './checks.ts';
-import { initialViolations, realSteps, unlessHanging } from './concrete.ts';
-import { mismatch, outsideSubset } from './counterexample.ts';
-import { decide, ONE_ATTEMPT } from './decide.ts';
+import { initialViolations, unlessHanging } from './concrete.ts';
+import { outsideSubset } from './counterexample.ts';
+import { ONE_ATTEMPT } from './decide.ts';
 import { dischargeAll, type Findings } from './discharge.ts';
-import { actionOf, Hypothesis, necessary, sufficient, WELL_TYPED } from './obligations.ts';
+import { establishTypes } from './inductiveTypes.ts';
+import { actionOf, type Hypothesis, necessary, sufficient } from './obligations.ts';
 import type { Counterexample, Outcome, PartlyProved, Proved, Undecided } from './outcome.ts';
 import { negationOf, Queries } from './queries.ts';
 import { proveRanges } from './ranges.ts';
-import { formatTypes, inferTypes, type Sample, sampleSteps, statesOf } from './samples.ts';
+import { formatTypes, type Sample, sampleSteps } from './samples.ts';
 import { withOtherUnsupported } from './subsetScan.ts';
 import { survey } from './survey.ts';
 import { findMisspelling, findTautologies } from './vacuity.ts';
-import { inputsOf, packetGoals, validate } from './validation.ts';
+import { packetGoals, validate } from './validation.ts';
 import { withTerms } from './withTerms.ts';
 
 export interface ProofOptions {
@@ -55,72 +55,9 @@ export interface ProofOptions {
   onProgress?(done: number, total: number): void;
 }
 
-const MAX_WIDENINGS = 60;
-
-/** If a state has no type, because it holds a fraction for example, finds the line that has put it there. */
-function findUnsupportedData(subject: Subject, samples: readonly Sample[]): Undecided | undefined {
-  const areTyped = (states: readonly ConcreteState[]): boolean => {
-    try {
-      return Boolean(inferTypes(subject, states));
-    } catch (error) {
-      if (error instanceof Unsupported) return false;
-      throw error;
-    }
-  };
-  if (areTyped(statesOf(subject, samples))) return undefined;
-  const isUnsupported = ({ kind }: Failure): boolean => kind === 'unsupported';
-  const index = samples.findIndex(({ step }) => !areTyped([step.after]));
-  let failure = subject.symbolic.initial().failures.find(isUnsupported);
-  const sample = samples[index];
-  if (sample && !failure) {
-    const types = inferTypes(subject, statesOf(subject, samples.slice(0, index)));
-    const obligation = new Hypothesis(subject, types).obligation(sample.transition);
-    const model = modelOf(inputsOf(obligation, sample));
-    failure = obligation.step.failures.find(
-      (each) => isUnsupported(each) && model.holds(each.condition),
-    );
-  }
-  return failure && outsideSubset(failure.what, failure.hint, failure.locate());
-}
-
-/** Returns a hypothesis whose types are inductive, relative to the invariants. */
-export async function establishTypes(
-  subject: Subject,
-  samples: readonly Sample[],
-  queries: Queries,
-): Promise<Hypothesis | Undecided> {
-  const reached = samples.filter(({ step }) => !step.hasThrown);
-  const unsupported = findUnsupportedData(subject, reached);
-  if (unsupported) return unsupported;
-  const states = statesOf(subject, reached);
-  let previous = '';
-  for (let round = 0; round < MAX_WIDENINGS; round++) {
-    const hypothesis = new Hypothesis(subject, inferTypes(subject, states));
-    const text = formatTypes(subject, hypothesis.types).join();
-    // The real steps from the last round's counterexamples should have widened a type.
-    if (text === previous)
-      return mismatch(
-        `The formulas violate "${WELL_TYPED}", but the real code does not confirm that.`,
-      );
-    previous = text;
-    let isInductive = true;
-    // `undefined` stands for the initial state.
-    for (const transition of [undefined, ...subject.transitions]) {
-      const obligation = hypothesis.obligation(transition);
-      const result = await decide({ queries, samples }, obligation, obligation.typeGoal);
-      if (result === undefined) continue;
-      if ('verdict' in result) return result;
-      isInductive = false;
-      for (const step of unlessHanging(() => realSteps(subject, result.situation)) ?? [])
-        if (!step.hasThrown) states.push(step.after);
-    }
-    if (isInductive) return hypothesis;
-  }
-  return outsideSubset(
-    'a state whose structure keeps growing',
-    'Use an array or a Map instead of nested objects or computed names.',
-    undefined,
-  );
+/** Has the findings once the obligations have been tried, whatever happens afterwards. */
+interface Progress {
+  findings?: Findings;
 }
 
 /**
@@ -176,7 +113,7 @@ async function proveByInduction(
   samples: readonly Sample[],
   queries: Queries,
   options: ProofOptions & { readonly captured: CapturedData },
-  onFindings: (findings: Findings) => void,
+  progress: Progress,
 ): Promise<Counterexample | Undecided | PartlyProved | Omit<Proved, 'notChecked'>> {
   const reads = new Map<AnyNode, FieldRead>();
   fieldReads.current = reads;
@@ -196,7 +133,7 @@ async function proveByInduction(
     jobs: solver.jobs,
     onProgress,
   });
-  onFindings({ subject, samples, types: hypothesis.types, implied, attempts });
+  progress.findings = { subject, samples, types: hypothesis.types, implied, attempts };
   fieldReads.current = undefined;
   if (failure?.verdict === 'undecided' && failure.cause === 'unsupported') return failure;
   // The formulas treat captured data as constant. So a change of it is reported before any failed obligation.
@@ -242,7 +179,7 @@ async function proveByInduction(
 async function prove(
   subject: Subject,
   options: ProofOptions,
-  onFindings: (findings: Findings) => void,
+  progress: Progress,
 ): Promise<Outcome> {
   const queries = new Queries(options.solver, options.effort);
   const { captured = new CapturedData(subject.code) } = options;
@@ -256,27 +193,29 @@ async function prove(
     samples,
     queries,
     { ...options, captured },
-    onFindings,
+    progress,
   ).catch((error) => {
     if (!(error instanceof Unsupported)) throw error;
     return outsideSubset(error.message, error.hint, error.location);
   });
   if (outcome.verdict === 'proved') return { ...outcome, notChecked };
-  return outcome.verdict === 'undecided' && outcome.cause === 'unsupported'
-    ? withOtherUnsupported(outcome, subject, samples, queries)
-    : outcome;
+  if (outcome.verdict !== 'undecided' || outcome.cause !== 'unsupported') return outcome;
+  const types = progress.findings?.types;
+  return withOtherUnsupported(outcome, subject, samples, queries, types).catch((error) => {
+    if (isTooLarge(error)) return outcome;
+    throw error;
+  });
 }
 
 export async function proveSubject(create: () => Subject, options: ProofOptions): Promise<Outcome> {
-  let findings: Findings | undefined;
+  const progress: Progress = {};
   const outcome = await withTerms(() => {
     const subject =
       unlessHanging(create)
       ?? reject('a loop without a bound in the initial state or its view', 'Give it a bound.');
-    return prove(subject, options, (found) => {
-      findings = found;
-    });
+    return prove(subject, options, progress);
   });
+  const { findings } = progress;
   const checks = options.only ?? options.checks;
   if (checks === undefined || findings === undefined || outcome.verdict === 'proved')
     return outcome;

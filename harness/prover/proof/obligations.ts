@@ -140,7 +140,7 @@ export class Hypothesis {
     const fields = {
       src: { kind: 'string' },
       dst: { kind: 'string' },
-      msg: this.subject.forgeable.get(type) as Type,
+      msg: this.types.forgeable.get(type) as Type,
     } as const;
     return arbitrary(
       { kind: 'record', fields: Object.entries(fields) },

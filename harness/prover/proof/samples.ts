@@ -8,7 +8,17 @@ import { and, type Bool } from '../smt/terms.ts';
 import { usesJson } from '../symbolic/captures.ts';
 import { lift } from '../symbolic/heap.ts';
 import { all, type Items } from '../symbolic/items.ts';
-import { constant, formatType, hasType, inferType, type Type, union } from '../symbolic/types.ts';
+import {
+  collectionsIn,
+  constant,
+  formatType,
+  hasType,
+  inferType,
+  type Type,
+  union,
+  withSmallCollections,
+} from '../symbolic/types.ts';
+import { MAX_UNROLLED } from '../symbolic/unknowns.ts';
 import { isExpression, type Value } from '../symbolic/values.ts';
 import type {
   AnyPacket,
@@ -129,12 +139,18 @@ export interface SystemTypes {
   readonly view: Type;
   /** By the type of the message, for those that hosts send. */
   readonly packets: ReadonlyMap<string, Type>;
+  /** By the type of the message, for those that clients or strangers send. */
+  readonly forgeable: ReadonlyMap<string, Type>;
 }
 
-/** Hosts of one role share the types of their fields, except for fields that a host never changes. */
+/**
+ * Hosts of one role share the types of their fields, except for fields that a host never changes. With `bounds`,
+ * collections get one of these as their greatest size if the states allow it.
+ */
 export function inferTypes(
-  { hosts, roles, messages, code }: Subject,
+  { hosts, roles, messages, forgeable, code }: Subject,
   states: readonly ConcreteState[],
+  bounds?: readonly number[],
 ): SystemTypes {
   const orderedFrom = usesJson(code) ? 0 : Number.POSITIVE_INFINITY;
   const statesByHost = hosts.map((_, host) => [
@@ -151,6 +167,7 @@ export function inferTypes(
       roles,
       field,
       orderedFrom,
+      bounds,
     );
   };
   const packets = [...new Set(states.flatMap((state) => state.packets))];
@@ -167,20 +184,46 @@ export function inferTypes(
       roles,
       'ghost',
       orderedFrom,
+      bounds,
     ),
     view: inferType(
       states.map(({ view }) => view),
       roles,
       'spec.view',
+      undefined,
+      bounds,
     ),
     packets: new Map(
       Object.keys(messages).flatMap((type) => {
         const sent = packets.filter(({ msg }) => msg.type === type);
         // The fields of a packet and of its message have no order.
-        return sent.length > 0 ? [[type, inferType(sent, roles, type, orderedFrom + 2)]] : [];
+        return sent.length > 0
+          ? [[type, inferType(sent, roles, type, orderedFrom + 2, bounds)]]
+          : [];
       }),
     ),
+    forgeable: new Map(
+      Array.from(forgeable, ([name, type]) => [
+        name,
+        bounds ? withSmallCollections(type, bounds) : type,
+      ]),
+    ),
   };
+}
+
+/** The sizes that a collection may be bounded by: the numbers of hosts, and the `max` of the fields of messages. */
+export function boundsOf({ hosts, roles, forgeable }: Subject): readonly number[] {
+  const declared = [...forgeable.values()].flatMap(collectionsIn).flatMap(({ max }) => max ?? []);
+  return [hosts.length, ...roles.map(({ length }) => length), ...declared].filter(
+    (bound) => bound <= MAX_UNROLLED,
+  );
+}
+
+export function hasBounds({ externalSender }: Subject, types: SystemTypes): boolean {
+  const { hosts, ghost, view, packets, forgeable } = types;
+  return [...hosts, ghost, view, ...packets.values(), ...(externalSender ? forgeable.values() : [])]
+    .flatMap(collectionsIn)
+    .some(({ isSmall, isDistinct }) => isSmall || isDistinct);
 }
 
 export const haveTypes = (

@@ -7,7 +7,14 @@ import { outsideSubset } from './counterexample.ts';
 import { Hypothesis, type Obligation } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import type { Queries } from './queries.ts';
-import { inferTypes, initialStates, type Sample, statesOf } from './samples.ts';
+import {
+  boundsOf,
+  inferTypes,
+  initialStates,
+  type Sample,
+  type SystemTypes,
+  statesOf,
+} from './samples.ts';
 import { inputsOf } from './validation.ts';
 
 const MAX_FINDINGS = 20;
@@ -43,12 +50,22 @@ export function findReached(
   );
 }
 
+/** Whether the code might be in the subset if its collections had bounds. */
+export const isOfUnbounded = ({ kind, what }: Failure): boolean =>
+  kind === 'unsupported' && what.includes('unbounded');
+
 /** A wrong type is often only the result of code that the scan has skipped. */
 const mayBeConsequence = ({ what }: Failure): boolean => what.includes(' in place of ');
 
 /** The obligations are worthless as formulas, but their code has been read to its end. */
-function scanned(subject: Subject, samples: readonly Sample[]) {
-  const reached = attempt(() => inferTypes(subject, statesOf(subject, samples)));
+function scanned(
+  subject: Subject,
+  samples: readonly Sample[],
+  established: SystemTypes | undefined,
+) {
+  const reached =
+    established
+    ?? attempt(() => inferTypes(subject, statesOf(subject, samples), boundsOf(subject)));
   const obligations: Obligation[] = [];
   const rejections = scan(() => {
     const types =
@@ -72,19 +89,20 @@ const findingOf = (what: string, hint: string, location: string | undefined): Fi
 
 const keyOf = ({ location, message }: Finding): string => `${location} ${message}`;
 
-/** Adds the other places to the first one that was found. */
+/** Adds the other places to the first one that was found. `types` are those of the proof, if it got that far. */
 export async function withOtherUnsupported(
   first: Undecided,
   subject: Subject,
   samples: readonly Sample[],
   queries: Queries,
+  types: SystemTypes | undefined,
 ): Promise<Undecided> {
   const findings = new Map<string, Finding>([[keyOf(first), first]]);
   const isNew = (finding: Finding): boolean =>
     finding.location !== undefined
     && !findings.has(keyOf(finding))
     && findings.size <= MAX_FINDINGS;
-  const { obligations, rejections } = scanned(subject, samples);
+  const { obligations, rejections } = scanned(subject, samples, types);
   for (const { message, hint, location } of rejections) {
     const finding = findingOf(message, hint, location);
     if (isNew(finding)) findings.set(keyOf(finding), finding);

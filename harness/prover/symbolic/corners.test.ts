@@ -55,6 +55,14 @@ test.each(
   new Map([[1, 0], [a, 1], ['1', 2], [b, 3], [1]])
   { const m = new Map(x.smallMap); m.delete(1); return m.set(a, 0).set(1, 1); }
   [...x.smallSet, ...x.smallSet]
+  [[...x.smallSet].join(), ['', null, x.flag, x.host].filter((v) => v !== 'a').join('-'), [].join()]
+  [1, 2, 3].map((n) => [a, ...x.list, ...x.list].filter((v) => v > 0).length >= n)
+  [2 * x.list.filter((v) => v > a).length > 3, x.set.size * 3 + 1 === 7, 1 + x.map.size <= 2.5]
+  x.lists.flatMap((l) => l.filter((v) => v > a)).length >= 2
+  [[...x.set, ...x.map.values()].length > 2, [...new Set([a, ...x.list, ...x.set])].length === 2]
+  { const l = []; for (const v of x.list) if (v > a) l.push(v, 0); return l.length > 2; }
+  [...new Set(x.list.map((v) => (v > a ? 'p' : v < b ? 'r' : 'q')))].sort()
+  [...new Set([2, ...x.list.map((v) => (v > a ? 1 : 3))])].toSorted((v, w) => w - v)
   new Set([...x.list, ...x.set, a]).size >= 3
   [x.map.has('1'), x.map.get(undefined), x.sets.has(1)]
   x.list.some((v) => x.rows[v].a > 0)
@@ -152,7 +160,19 @@ test.each(
   'because' in (clause('c', x.flag) ?? {}) → violation
   Object.keys({ ...clause('c', x.flag) }).length → violation
   [...x.set][0] → order
-  [...new Set(x.list)].length > 1 → size
+  [...new Set(x.list)].filter((v) => v > a).length > 1 → size
+  { const l = [...new Set(x.list)]; return [...l, ...l].length > 2; } → size
+  (a > 0 ? x.list.filter((v) => v > 0) : [...new Set(x.list)]).length > 1 → size
+  { const l = []; for (const v of new Set(x.list)) l.push(0); return l.length > 1; } → size
+  x.list.join() → unbounded
+  [a].join() → strings
+  [x.pair].join() → another type
+  [1, 2].join(null) → separator
+  x.set.size * -1 < -1 → size
+  x.set.size + 0.5 > 1 → size
+  { const l = x.list.map((v) => (v > 0 ? 'p' : 'q')); [...new Set(l)]; return l.sort(); } → sort
+  [...new Set(x.list.map((v) => (v > 0 ? 1 : v < 0 ? 2 : 3)))].map((v) => v % 2).sort((v, w) => v - w) → sort
+  [...new Set(x.list.map((v) => (v > 0 ? 1 : 2)))].sort(() => 0) → order
   new Map([...x.map].flatMap(([k]) => [...x.smallSet].map((v) => [k, v]))) → order
   x.list.map((v) => () => v)[0]() → function in an unbounded
   x.pair.push(1) → shared

@@ -51,6 +51,7 @@ import {
   type Single,
   select,
   Union,
+  uncountable,
   type Value,
 } from './values.ts';
 
@@ -218,13 +219,24 @@ export const valueAt = (items: Items, key: Value, otherwise?: Value): Value =>
     otherwise,
   );
 
+/** Results of `visitedItems` for Sets, by their variables, which no other items have. */
+export const visitsOfSets = new WeakMap<Term, Items>();
+
 /** The items that an iterator visits. Of a key that several items of a Set have, only the first occurrence counts. */
 export function visitedItems({ kind, items }: Collection): Items {
-  if (kind !== 'set' || items.length === 1 || isBounded(items)) return items;
-  return items.map(renamed).map((item, index) => ({
+  if (kind !== 'set' || isBounded(items)) return items;
+  if (items.length === 1 && items.every(isKeyedByVariable)) return items;
+  const visited = items.map(renamed).map((item, index) => ({
     ...item,
     guard: and(item.guard, not(hasKey(items.slice(0, index), item.key))),
   }));
+  for (const item of visited) {
+    for (const each of item.variables) {
+      visitsOfSets.set(each, visited);
+      if (!isKeyedByVariable(item)) uncountable.add(each);
+    }
+  }
+  return visited;
 }
 
 export const withoutKey = (items: Items, key: Value): Items =>

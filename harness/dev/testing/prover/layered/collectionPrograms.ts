@@ -75,7 +75,7 @@ const looping = (first: string, body: string, result = 'a'): string =>
 
 export const CONSUMERS = {
   elements: 'list',
-  length: 'list.length + 0',
+  length: 'list.length - 0',
   index: '[list[1], list.at(-1)]',
   destructuring: '{ const [first, ...rest] = list; return [first, rest]; }',
   'pop and shift': '[list.pop(), list.shift()]',

@@ -48,6 +48,7 @@ export function sample(type: Type, random: Random): unknown {
       if (type.kind === 'map')
         return new Map(elements.map((each) => [part(type.key as Type), each]));
       if (type.kind === 'set') return new Set(elements);
+      if (type.isDistinct) return [...new Set(elements)];
       return type.kind === 'log' ? Log.from(elements) : elements;
     }
   }

@@ -5,8 +5,14 @@
  * production fits anywhere.
  */
 
-import { constant, type Type, union } from '../../../../prover/symbolic/types.ts';
+import {
+  type CollectionType,
+  constant,
+  type Type,
+  union,
+} from '../../../../prover/symbolic/types.ts';
 import type { Random } from '../../../../simulator/random.ts';
+import { MAX_SIZE } from './comparison.ts';
 
 const INTEGER: Type = { kind: 'integer' };
 const SMALL = union([0, 1, 2].map(constant));
@@ -17,7 +23,7 @@ export const recordOf = (fields: Record<string, Type>): Type => ({
 const setOf = (key: Type): Type => ({ kind: 'set', key, element: key });
 const ROW = recordOf({ a: INTEGER, b: SMALL });
 
-export const INPUT = recordOf({
+const FIELDS: Record<string, Type> = {
   a: INTEGER,
   b: INTEGER,
   n: { kind: 'natural' },
@@ -37,6 +43,20 @@ export const INPUT = recordOf({
   smallMap: { kind: 'map', key: SMALL, element: INTEGER },
   smallSet: setOf(SMALL),
   sets: { kind: 'map', key: { kind: 'string' }, element: setOf(INTEGER) },
+};
+
+export const INPUT = recordOf(FIELDS);
+
+const small = (type: CollectionType): Type => ({ ...type, max: MAX_SIZE, isSmall: true });
+
+/** The same, with the bounds that a proof infers for collections. */
+export const BOUNDED_INPUT = recordOf({
+  ...FIELDS,
+  list: { kind: 'array', element: union([-1, 0, 2, 3].map(constant)), isDistinct: true },
+  rows: small({ kind: 'array', element: ROW }),
+  lists: { kind: 'array', element: { kind: 'array', element: SMALL, isDistinct: true } },
+  map: small({ kind: 'map', key: INTEGER, element: INTEGER }),
+  set: small({ kind: 'set', key: { kind: 'natural' }, element: { kind: 'natural' } }),
 });
 
 /** Productions are separated by `¦` or a line break. Those of the first line end the recursion. */
@@ -54,7 +74,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     (x.small $bitwise $digit) ¦ Math.$round($int / 2) ¦ Math.abs($int) ¦ Math.$extremum($int, $int)
     Math.$extremum(0, ...$array) ¦ Number($bool) ¦ ($bool ? $int : $int) ¦ ($int $logical $int)
     ($optional ?? $int) ¦ ($optional ?? $int) ¦ $record.a ¦ $record.b ¦ $string.length ¦ $function($int)
-    ($array.length + 0) ¦ ($map.size + 0) ¦ ($set.size + 0) ¦ $log.length ¦ $array.indexOf($int) ¦ $array.lastIndexOf($int)
+    ($array.length - 0) ¦ ($map.size - 0) ¦ ($set.size - 0) ¦ $log.length ¦ $array.indexOf($int) ¦ $array.lastIndexOf($int)
     $array.findIndex($predicate) ¦ $array.findLastIndex($predicate) ¦ $records.indexOf(r)
     $array.reduce((w, v) => v - w + $int, $int) ¦ $array.reduce((w, v, i) => w - v + i)
     $array.reduce((w, v) => Math.$extremum(w, v), $int) ¦ l.splice($int, x.small, $int).length
@@ -72,6 +92,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     $array.$quantifier($predicate) ¦ $array.$quantifier($predicate) ¦ $array.includes($optional) ¦ exists($set, $predicate)
     [...$map].$quantifier(([v, w]) => $bool) ¦ $arrays.$quantifier((l) => l.$quantifier($predicate))
     $map.has($optional) ¦ $set.has($int) ¦ ($set.size $compare $digit) ¦ ($digit $compare $map.size) ¦ ($array.length > 0)
+    ($array.length $compare $digit) ¦ (2 * $array.length + 1 $compare 4) ¦ ([...$set].length $compare $digit)
     ($string in $record) ¦ Object.hasOwn($record, $string) ¦ ($record === r) ¦ Object.keys($record).includes($string)
     Array.isArray($any) ¦ Number.isInteger($any) ¦ Number.isSafeInteger($optional) ¦ $log.isPrefixOf($log)
     equal($array, $array) ¦ equal($map, $map) ¦ equal($set, $set) ¦ equal($record, $record) ¦ equal($any, $any)
@@ -121,7 +142,7 @@ const GRAMMAR: Readonly<Record<string, string>> = {
     [$record, ...$records] ¦ $array.map((v) => $record) ¦ $records.filter(({ a: v }) => $bool) ¦ $records.toSorted((p, q) => p.a - q.a)`,
   any: `x.mixed ¦ $int ¦ $array ¦ $optional
     $int ¦ $bool ¦ $bool ¦ $bool ¦ $optional ¦ $string ¦ $array ¦ $array ¦ $arrays ¦ $map ¦ $set ¦ $log ¦ $record ¦ $records
-    ($any $logical $any) ¦ ($bool ? $any : $any) ¦ [$string, x.host, 'b'].sort() ¦ new Set([$optional, $string, $bool])`,
+    ($any $logical $any) ¦ ($bool ? $any : $any) ¦ [$string, x.host, 'b'].sort() ¦ $array.join() ¦ [$string, $optional].join('-') ¦ [...new Set($array.map((v) => ($bool ? x.host : 'z')))].sort() ¦ new Set([$optional, $string, $bool])`,
   target: `l ¦ l ¦ k
     l ¦ k ¦ n[0] ¦ n.at(-1) ¦ ($bool ? l : k)`,
   effect: `i++ ¦ i -= v ¦ l.push(v) ¦ s.add(v) ¦ m.set(v, w) ¦ o = v

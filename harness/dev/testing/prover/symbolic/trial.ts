@@ -3,15 +3,16 @@ import { runInThisContext } from 'node:vm';
 import { equal } from '../../../../../spec/framework/equal.ts';
 import { Log } from '../../../../../spec/framework/log.ts';
 import { clause, exists } from '../../../../../spec/framework/verdict.ts';
-import { clearTerms, TooLarge } from '../../../../prover/smt/terms.ts';
+import { clearTerms } from '../../../../prover/smt/terms.ts';
 import { execute, Unsupported } from '../../../../prover/symbolic/context.ts';
 import { interpret } from '../../../../prover/symbolic/heap.ts';
 import { arbitrary } from '../../../../prover/symbolic/inputs.ts';
+import { isTooLarge } from '../../../../prover/symbolic/tooLarge.ts';
 import { formatType, hasType, inferType, type Type } from '../../../../prover/symbolic/types.ts';
 import type { Value } from '../../../../prover/symbolic/values.ts';
 import { Random } from '../../../../simulator/random.ts';
 import { type Comparison, compare, MAX_SIZE, range, sample } from './comparison.ts';
-import { INPUT, randomProgram } from './programs.ts';
+import { BOUNDED_INPUT, INPUT, randomProgram } from './programs.ts';
 
 const INPUTS = 16;
 
@@ -45,6 +46,8 @@ function conforms(real: unknown, type: Type): boolean {
     default:
       return (
         object.constructor.name.toLowerCase() === type.kind
+        && [...object].length <= (type.max ?? Number.POSITIVE_INFINITY)
+        && (!type.isDistinct || new Set(object).size === object.length)
         && [...object].every((each) =>
           type.kind === 'map'
             ? conforms(each[0], type.key as Type) && conforms(each[1], type.element)
@@ -55,12 +58,18 @@ function conforms(real: unknown, type: Type): boolean {
 }
 
 /** The type of a few results is often too narrow for the others, and then `hasType` must not hold. */
-function checkType(result: Value, comparisons: readonly Comparison[]): readonly string[] {
+function checkType(
+  result: Value,
+  comparisons: readonly Comparison[],
+  bounds?: readonly number[],
+): readonly string[] {
   const returned = comparisons.filter((each) => each.outcome === 'returns');
   const type = inferType(
     returned.slice(0, 3).map(({ real }) => real),
     [],
     'result',
+    undefined,
+    bounds,
   );
   const condition = hasType(result, type);
   return returned.map(({ real, model }) => {
@@ -77,20 +86,24 @@ export function runTrial(seed: number): readonly string[] {
   const link = runInThisContext(`'use strict'; (Log, clause, exists, equal) => ${source}`);
   const run = link(Log, clause, exists, equal);
   const outcomes: string[] = [];
-  for (const maxSize of [undefined, MAX_SIZE]) {
+  // Collections are bounded by their types in a proof, and by one size in the search for a counterexample.
+  const bounded =
+    seed % 2 === 0
+      ? { type: INPUT, maxSize: MAX_SIZE }
+      : { type: BOUNDED_INPUT, maxSize: undefined };
+  for (const input of [{ type: INPUT, maxSize: undefined }, bounded]) {
+    const { type, maxSize } = input;
+    const kind = input === bounded ? 'bounded' : 'unbounded';
     try {
-      const execution = execute(() => interpret(run, arbitrary(INPUT, 'x', maxSize)));
-      const comparisons = range(1, INPUTS).map(() =>
-        compare(execution, run, sample(INPUT, random)),
-      );
+      const execution = execute(() => interpret(run, arbitrary(type, 'x', maxSize)));
+      const comparisons = range(1, INPUTS).map(() => compare(execution, run, sample(type, random)));
+      outcomes.push(...comparisons.map(({ outcome }) => outcome), kind);
       outcomes.push(
-        ...comparisons.map(({ outcome }) => outcome),
-        maxSize ? 'bounded' : 'unbounded',
+        ...checkType(execution.result, comparisons, type === INPUT ? undefined : [1, 2, 3]),
       );
-      outcomes.push(...checkType(execution.result, comparisons));
     } catch (cause) {
-      if (!(cause instanceof Unsupported || cause instanceof TooLarge))
-        throw new Error(`seed ${seed}, maxSize ${maxSize}: ${source}`, { cause });
+      if (!(cause instanceof Unsupported || isTooLarge(cause)))
+        throw new Error(`seed ${seed}, ${kind}: ${source}`, { cause });
     } finally {
       clearTerms();
     }
