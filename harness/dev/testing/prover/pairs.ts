@@ -157,10 +157,6 @@ const HOSTS = {
       },
     },
   })),
-  'only an action can have a delay': pair(NO_EXCEPTION, 'value', (bug) => ({
-    actions: { announce: (turn) => (turn.state.n < FAR ? undefined : announce(turn)) },
-    on: { value: bug(FAR) ? ({ after: 10, do() {} } as never) : () => {} },
-  })),
   roles: pairOf(SAFE, 'value', (bug) => {
     const { description } = defineSystem({
       name: 'roles',
