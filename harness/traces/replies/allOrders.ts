@@ -96,7 +96,7 @@ const KEYED_METHODS: readonly unknown[] = ['get', 'has', 'set', 'delete'];
 
 /**
  * Handles a request, and returns the one key that it touches. Gives up if it does anything else with the map, except to
- * copy it with `new Map(map)`. Only the constructor can tell that from an iteration, so it is replaced meanwhile.
+ * copy it with `new Map(map)`. Only the constructor distinguishes that from an iteration, so it is replaced.
  */
 function handleWatched(spec: SequentialSpec, map: Entries, request: TracedCall['request']) {
   const keys = new Set<unknown>();

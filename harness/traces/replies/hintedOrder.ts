@@ -1,9 +1,9 @@
 /**
  * # A linearization from hints
  *
- * Builds one linearization of a growing list of calls, a window at a time. A *hint* says by when each call has probably
- * taken effect. That time lies within the call, so an order that respects it also respects real time. A wrong hint can
- * only make the search fail, and a failure shows nothing.
+ * Builds one linearization of a growing list of calls, a window at a time. A *hint* is the time by which each call has
+ * probably taken effect. That time lies within the call, so an order that respects it also respects real time. A wrong
+ * hint can only make the search fail, and a failure shows nothing.
  */
 import type { SequentialSpec } from '../../../refinement/framework/clientCalls.ts';
 import { greedyOrder } from '../../../refinement/framework/linearizing/greedySearch.ts';

@@ -172,7 +172,7 @@ export class ReplyCheck {
     return this.#time;
   }
 
-  /** Follows the order in which hosts handled the calls. `after` is the last call before which the reply was possible. */
+  /** Follows the order of handling. `after` is the last call before which the reply was possible. */
   #formatConflict(failing: TracedCall): readonly string[] {
     const machine = this.#machine;
     const earlier = this.#calls.filter(
