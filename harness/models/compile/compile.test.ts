@@ -158,3 +158,24 @@ test.each([
 ])('rejects %j', (overrides, expected) => {
   expect(errorOf(overrides)).toMatch(expected);
 });
+
+test.each([
+  ['network', 'lossy', 'relaible', "`network` must be 'lossy'"],
+  ['clocks', {}, { drfit: 0 }, 'did you mean `drift`?'],
+])(
+  '`%s` is validated for every value of a setting, and every size',
+  (part, valid, invalid, error) => {
+    const base = {
+      name: 'varied',
+      hosts: [1, 2],
+      settings: { isOdd: [false, true] },
+      messages: {},
+      initial: () => ({}),
+      invariants: { holds: () => true },
+    };
+    const bySetting = ({ settings }) => (settings.isOdd ? invalid : valid);
+    const bySize = ({ hosts }) => (hosts.length === 2 ? invalid : valid);
+    for (const compute of [bySetting, bySize])
+      expect(() => compile({ ...base, [part]: compute })).toThrow(error);
+  },
+);

@@ -40,6 +40,7 @@ export function requireConsistent(system: CompiledSystem): void {
       ?? checkNames(system)
       ?? checkImplementation(system)
       ?? (system.roles && checkHostNames(system))
+      ?? checkConfigurations(system)
       ?? checkInitialStates(system),
   );
 }
@@ -132,6 +133,19 @@ function checkHostNames(system: CompiledSystem): Problem {
   return duplicate && `two hosts or clients would be called ${duplicate}; rename a role`;
 }
 
+/** Evaluates the parts that are functions of the configuration: for each size, and for each value of each setting. */
+function checkConfigurations(system: CompiledSystem): Problem {
+  const defaults = mapValues(system.settings, ([first]) => first);
+  const variants = Object.entries(system.settings).flatMap(([name, [, ...others]]) =>
+    others.map((value) => configurationOf(system, system.sizes[0], { ...defaults, [name]: value })),
+  );
+  const sized = system.sizes.map((hosts) => configurationOf(system, hosts, defaults));
+  return firstProblem(
+    [...sized, ...variants],
+    (each) => checkFunctions(system, each) ?? checkEnvironment(system, each),
+  );
+}
+
 /** Checks the results of `clocks` and `impossible`, if they are functions. */
 function checkFunctions(
   { clocks, impossible }: CompiledSystem,
@@ -178,8 +192,6 @@ function checkInitialStates(system: CompiledSystem): Problem {
   const { initial } = system;
   const settings = mapValues(system.settings, ([first]) => first);
   const configuration = configurationOf(system, Math.min(...system.sizes), settings);
-  const problem = checkFunctions(system, configuration) ?? checkEnvironment(system, configuration);
-  if (problem !== undefined) return problem;
   const contexts = configuration.hosts.map((me) => hostContextOf(configuration, me));
   let durable: readonly (readonly string[])[];
   let states: readonly Readonly<Record<string, unknown>>[];
