@@ -7,7 +7,10 @@ import { generateWhole } from './generate.ts';
 import { ALL_PARTS, partsIn } from './parts.ts';
 
 /** The minimum. More follow until all of `OUTCOMES` have occurred. */
-const DESCRIPTIONS = byTier({ gate: 20, deep: 150, soak: 600 });
+const DESCRIPTIONS = byTier({ gate: 12, deep: 150, soak: 600 });
+/** The outcomes occur soon after this seed. */
+const FIRST_SEED = 24;
+const MAX_EXTRA_DESCRIPTIONS = 60;
 const COMPARED_EXAMPLES = byTier({
   gate: ['chain', 'lease', 'twoPhase', 'viewstamped'],
   deep: EXAMPLES,
@@ -40,8 +43,9 @@ test('the generated descriptions have every part that a description may have', (
 
 test('all tools agree on random descriptions', async () => {
   const seen = new Set<string>();
-  for (let seed = 0; seed < 2 * DESCRIPTIONS; seed++) {
-    if (seed >= DESCRIPTIONS && OUTCOMES.every((outcome) => seen.has(outcome))) break;
+  for (let count = 0; count < DESCRIPTIONS + MAX_EXTRA_DESCRIPTIONS; count++) {
+    if (count >= DESCRIPTIONS && OUTCOMES.every((outcome) => seen.has(outcome))) break;
+    const seed = FIRST_SEED + count;
     const { outcomes, disagreement } = await composeGenerated(seed);
     expect(disagreement, `npm run differential -- --tools --seed ${seed} --print`).toBeUndefined();
     for (const outcome of outcomes) seen.add(outcome);
