@@ -61,7 +61,7 @@ const FORGET_EVERY = 65_536;
 export interface TracedService {
   /** How hosts are identified: by friendly name, or by end point if the service's messages refer to hosts. */
   readonly calledBy: 'name' | 'endPoint';
-  /** The properties that no finite trace can violate, each as a noun phrase. */
+  /** What no trace can decide, each as a noun phrase. */
   readonly notChecked?: readonly string[];
   /** The schemas of the recorded state and parameters. */
   readonly schemas?: Readonly<Record<'state' | 'parameters', Schema>>;

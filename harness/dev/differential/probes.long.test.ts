@@ -15,7 +15,9 @@ test.each(SEARCHES)('$name checks each part, or says that it does not', async (t
   for (const probe of PROBES.filter(({ kind }) => kinds.includes(kind))) {
     const names = probe.part.split(', ').map((part) => `\`${part.split('.')[0]}`);
     const statements = await statementsOf(tool, probe);
-    if (statements.some((text) => names.some((name) => text.includes(name)))) continue;
+    // `check-trace` names `clocks`, and must still check the invariants that read the time.
+    const mustFind = tool.needsServers && probe.part === 'clocks';
+    if (!mustFind && statements.some((text) => names.some((name) => text.includes(name)))) continue;
     if (!(await tool.finds(systemOfProbe(probe, tool.needsServers)))) silent.push(probe.part);
   }
   expect(silent).toEqual([]);

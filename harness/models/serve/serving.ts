@@ -118,9 +118,12 @@ export async function openClient(
 export const callModelOf = ({ name, codec }: CompiledSystem, clients: ClientSpec): CallModel =>
   machineCalls(name, clients, (bytes) => codec.decode(Buffer.from(bytes, 'latin1')));
 
+const ESTIMATED_TIME =
+  'whether the servers kept to `clocks`; `time` is estimated from their readings';
+
 /** Real hosts identify each other by end point, so traces use end points as host names. */
 export const traceOf = (system: CompiledSystem): TracedService => ({
-  notChecked: formatLiveness(system),
+  notChecked: [...formatLiveness(system), ...(system.clocks ? [ESTIMATED_TIME] : [])],
   ...tracedService(
     {
       state: z.unknown().transform(plainValueOf),
