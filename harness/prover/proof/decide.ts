@@ -4,7 +4,7 @@ import { hasAlternation } from '../smt/quantifiers.ts';
 import { SolverError } from '../smt/solver.ts';
 import { and, depthOf, not, subterms } from '../smt/terms.ts';
 import { type Failure, Unsupported } from '../symbolic/context.ts';
-import { isTooLarge, placeOf, withPlace } from '../symbolic/tooLarge.ts';
+import { isTooLarge, siteOf, withSite } from '../symbolic/tooLarge.ts';
 import { nestingOf } from '../symbolic/types.ts';
 import { type Candidate, findCandidate, outsideSubset } from './counterexample.ts';
 import { type Goal, type Obligation, WELL_TYPED } from './obligations.ts';
@@ -49,7 +49,7 @@ export function undecidedBy(error: unknown): Undecided {
   if (error instanceof SolverError)
     return solverLimit(error.message, 'Try fewer hosts, or another solver with --solver.');
   if (!isTooLarge(error)) throw error;
-  const { step, condition, location } = placeOf(error);
+  const { step, condition, location } = siteOf(error);
   const parts = [condition && `"${condition}"`, step].filter(Boolean).join(' and ');
   return {
     ...solverLimit(
@@ -63,7 +63,7 @@ export function undecidedBy(error: unknown): Undecided {
 /** Returns `undefined` if the goal holds. */
 export const decide = (decider: Decider, obligation: Obligation, goal: Goal) =>
   decideInRounds(decider, obligation, goal).catch((error) => {
-    throw withPlace(error, () => ({ step: obligation.label, condition: goal.name }));
+    throw withSite(error, () => ({ step: obligation.label, condition: goal.name }));
   });
 
 /** Cheap attempts at a proof and at a counterexample come before expensive ones. */

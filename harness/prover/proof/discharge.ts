@@ -1,7 +1,7 @@
 /** # Proving the goals of all obligations, up to the first failure */
 
 import { depthOf } from '../smt/terms.ts';
-import { isTooLarge, placeOf, withPlace } from '../symbolic/tooLarge.ts';
+import { isTooLarge, siteOf, withSite } from '../symbolic/tooLarge.ts';
 import type { Subject, Transition } from '../systems/subject.ts';
 import { confirm } from './counterexample.ts';
 import { type Decider, decide, ONE_ATTEMPT, undecidedBy } from './decide.ts';
@@ -70,9 +70,9 @@ export async function discharge(
     return attempt();
   } catch (error) {
     if (!isTooLarge(error)) throw error;
-    withPlace(error, () => ({ step: labelOf(hypothesis.subject, transition) }));
+    withSite(error, () => ({ step: labelOf(hypothesis.subject, transition) }));
     // The goals are built together. If that fails, none of them can be tried.
-    const condition = open && placeOf(error).condition;
+    const condition = open && siteOf(error).condition;
     return attempt({ outcome: undecidedBy(error), condition, isTooLarge: true });
   }
 }

@@ -7,7 +7,7 @@
  * 4. Compare the formulas with the real code.
  *
  * `proveByInduction` takes these steps. An *obligation* has the *goals* that one transition, or the initial state, must
- * establish. `decide` proves a goal by refuting its negation. After a failure, `survey` tries the remaining goals.
+ * establish. `decide` proves a goal by refuting its negation. After a failure, `checkResults` tries the remaining goals.
  */
 
 import type { AnyNode } from 'acorn';
@@ -25,6 +25,7 @@ import {
   STABLE_VIEW,
   type Subject,
 } from '../systems/subject.ts';
+import { checkResults } from './checkResults.ts';
 import type { Checks } from './checks.ts';
 import { initialViolations, unlessHanging } from './concrete.ts';
 import { outsideSubset } from './counterexample.ts';
@@ -37,7 +38,6 @@ import { negationOf, Queries } from './queries.ts';
 import { proveRanges } from './ranges.ts';
 import { formatTypes, type Sample, sampleSteps } from './samples.ts';
 import { withOtherUnsupported } from './subsetScan.ts';
-import { survey } from './survey.ts';
 import { findMisspelling, findTautologies } from './vacuity.ts';
 import { packetGoals, validate } from './validation.ts';
 import { withTerms } from './withTerms.ts';
@@ -221,5 +221,5 @@ export async function proveSubject(create: () => Subject, options: ProofOptions)
     return outcome;
   // With these causes, no check has failed or none can succeed.
   if (outcome.verdict === 'undecided' && outcome.cause !== 'solver') return outcome;
-  return { ...outcome, checks: await survey(checks, findings, options) };
+  return { ...outcome, checks: await checkResults(checks, findings, options) };
 }

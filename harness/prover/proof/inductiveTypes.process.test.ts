@@ -84,12 +84,12 @@ test.each([
 test.each([
   [0, 'proved'],
   [1, 'counterexample'],
-])('a loop over a list of hosts sends, with `pairInvariants`: %i', async (slip, verdict) => {
+])('a loop over a list of hosts sends, with `pairInvariants`: %i', async (bug, verdict) => {
   function greet({ state: { n, chain }, me, send }) {
     let position = 0;
     for (const host of chain.filter((each) => each !== me)) {
       position++;
-      send(host, { type: 'pick', of: [position + (n > FAR ? slip : 0)] });
+      send(host, { type: 'pick', of: [position + (n > FAR ? bug : 0)] });
     }
   }
   const pairInvariants = { 'two others': ({ msg }, second) => msg.of[0] + second.msg.of[0] <= 4 };
@@ -101,10 +101,10 @@ test.each([
 test.each([
   [0, 'proved'],
   [1, 'counterexample'],
-])('a majority is counted in lists that have no bound: %i', async (slip, verdict) => {
+])('a majority is counted in lists that have no bound: %i', async (bug, verdict) => {
   // Each host adds only numbers that are its index modulo 3, and each of them once.
   function add({ state: { n, numbers }, me, hosts, update }) {
-    const number = 3 * n + (n > FAR && slip ? 0 : hosts.indexOf(me));
+    const number = 3 * n + (n > FAR && bug ? 0 : hosts.indexOf(me));
     update({ n: n + 1, numbers: numbers.includes(number) ? numbers : [...numbers, number] });
   }
   const invariants = {

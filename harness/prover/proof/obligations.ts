@@ -9,7 +9,7 @@ import { and, type Bool, cached, exists, forall, implies, not, or } from '../smt
 import { type Failure, reject } from '../symbolic/context.ts';
 import { arbitrary } from '../symbolic/inputs.ts';
 import { type Items, isBounded, samePrimitive } from '../symbolic/items.ts';
-import { atPlace } from '../symbolic/tooLarge.ts';
+import { atSite } from '../symbolic/tooLarge.ts';
 import type { Type } from '../symbolic/types.ts';
 import { type Item, itemOf, RecordValue, renamed, type Value } from '../symbolic/values.ts';
 import {
@@ -120,7 +120,7 @@ export class Hypothesis {
   /** Without a transition, the obligation of the initial states. */
   obligation(transition: Transition | undefined): Obligation {
     return cached(this.#obligations, transition, () =>
-      atPlace({ step: labelOf(this.subject, transition) }, () => new Obligation(this, transition)),
+      atSite({ step: labelOf(this.subject, transition) }, () => new Obligation(this, transition)),
     );
   }
 
@@ -234,7 +234,7 @@ export class Obligation {
 
   get goals(): readonly Goal[] {
     const { isEnabled, failures } = this.step;
-    this.#goals ??= atPlace({ step: this.label }, () => [
+    this.#goals ??= atSite({ step: this.label }, () => [
       { ...this.#goal({ name: NO_EXCEPTION, result: true, failures }), premise: true },
       ...(isEnabled === false
         ? []

@@ -2,7 +2,7 @@
 import { TooLarge } from '../smt/terms.ts';
 
 /** What the prover was working on when it reached a limit. */
-export interface Place {
+export interface Site {
   /** Such as "`vote` at a". */
   readonly step?: string | undefined;
   readonly condition?: string | undefined;
@@ -10,24 +10,24 @@ export interface Place {
   readonly location?: string | undefined;
 }
 
-const places = new WeakMap<Error, Place>();
+const sites = new WeakMap<Error, Site>();
 
 export const isTooLarge = (error: unknown): error is Error =>
   error instanceof TooLarge
   || (error instanceof RangeError && error.message.includes('call stack'));
 
-export const placeOf = (error: Error): Place => places.get(error) ?? {};
+export const siteOf = (error: Error): Site => sites.get(error) ?? {};
 
-/** Adds to the place of an error, and returns the error. What inner code has recorded is kept. */
-export function withPlace(error: unknown, place: () => Place): unknown {
-  if (isTooLarge(error)) places.set(error, { ...place(), ...placeOf(error) });
+/** Adds to the site of an error, and returns the error. What inner code has recorded is kept. */
+export function withSite(error: unknown, site: () => Site): unknown {
+  if (isTooLarge(error)) sites.set(error, { ...site(), ...siteOf(error) });
   return error;
 }
 
-export function atPlace<Result>(place: Place, run: () => Result): Result {
+export function atSite<Result>(site: Site, run: () => Result): Result {
   try {
     return run();
   } catch (error) {
-    throw withPlace(error, () => place);
+    throw withSite(error, () => site);
   }
 }

@@ -15,7 +15,7 @@ import type { AnyMessage, Messages } from '../../../spec/framework/support/messa
 import type { Bool } from '../smt/terms.ts';
 import { type Execution, execute } from '../symbolic/context.ts';
 import type { Items } from '../symbolic/items.ts';
-import { atPlace } from '../symbolic/tooLarge.ts';
+import { atSite } from '../symbolic/tooLarge.ts';
 import type { Type } from '../symbolic/types.ts';
 import type { RecordValue, Value } from '../symbolic/values.ts';
 
@@ -118,7 +118,7 @@ export interface Condition extends Execution<Bool> {
 
 export const condition = (name: string, holds: () => Bool): Condition => ({
   name,
-  ...atPlace({ condition: name }, () => execute(holds)),
+  ...atSite({ condition: name }, () => execute(holds)),
 });
 
 /** A call of `choose` or `quorum`, which happens if `guard` holds. Its result is the input of this name. */

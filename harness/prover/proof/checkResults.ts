@@ -1,7 +1,7 @@
 /**
  * # A result for each check of a failed proof
  *
- * A proof ends at its first failure. The survey then tries what is left, with less effort. It changes no verdict.
+ * A proof ends at its first failure. What is left is then tried with less effort. That changes no verdict.
  */
 
 import type { Solver } from '../smt/solver.ts';
@@ -21,13 +21,13 @@ const MAX_UNDECIDED = 6;
 
 type Verdict = Omit<CheckResult, 'action' | 'condition'>;
 
-interface SurveyOptions {
+interface CheckOptions {
   readonly solver: Solver;
   readonly effort?: number | undefined;
 }
 
 /** The checks of one action. A check that fails at one host is not tried at the others. */
-class ActionSurvey {
+class ActionChecks {
   readonly #findings: Findings;
   readonly #conditions: readonly string[];
   readonly #attempts = new Map<Transition | undefined, Attempt[]>();
@@ -115,17 +115,17 @@ const undecidedBy = (outcome: Counterexample | Undecided, label: string): Verdic
         message: `The step that was found for ${label} violates "${outcome.condition}" instead.`,
       };
 
-export async function survey(
+export async function checkResults(
   { actions, conditions }: Checks,
   findings: Findings,
-  { solver, effort = 1 }: SurveyOptions,
+  { solver, effort = 1 }: CheckOptions,
 ): Promise<readonly CheckResult[]> {
   const queries = new Queries(solver, effort * EFFORT);
   const decider = { queries, samples: findings.samples, isQuick: true };
   const results: CheckResult[] = [];
   for (const action of actions) {
     const undecided = results.filter(({ result }) => result === 'undecided').length;
-    const own = new ActionSurvey(action, conditions, findings);
+    const own = new ActionChecks(action, conditions, findings);
     await own.complete(decider, MAX_UNDECIDED - undecided);
     results.push(
       ...conditions.map((condition) => ({ action, condition, ...own.verdictOf(condition) })),
