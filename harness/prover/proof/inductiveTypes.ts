@@ -14,7 +14,14 @@ import { type Decider, decide, undecidedBy } from './decide.ts';
 import { anyFailure, Hypothesis, WELL_TYPED } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import type { Queries } from './queries.ts';
-import { boundsOf, formatTypes, hasBounds, inferTypes, type Sample, statesOf } from './samples.ts';
+import {
+  boundsOf,
+  collectionsOf,
+  formatTypes,
+  inferTypes,
+  type Sample,
+  statesOf,
+} from './samples.ts';
 import { findReached, isOfUnbounded } from './subsetScan.ts';
 import { inputsOf } from './validation.ts';
 
@@ -114,13 +121,18 @@ export async function establishTypes(
   if (unsupported) return unsupported;
   const sampled = statesOf(subject, reached);
   const decider = { queries, samples };
-  const unbounded = await widenTypes(subject, sampled, decider).catch((error) => {
-    if (error instanceof Unsupported) return undecidedBy(error);
-    throw error;
-  });
+  const widen = (bounds?: readonly number[]) =>
+    widenTypes(subject, sampled, decider, bounds).catch((error) => {
+      if (error instanceof Unsupported) return undecidedBy(error);
+      throw error;
+    });
   const bounds = boundsOf(subject);
-  return hasBounds(subject, inferTypes(subject, sampled, bounds))
-    && (await needsBounds(unbounded, decider))
-    ? widenTypes(subject, sampled, decider, bounds)
-    : unbounded;
+  const collections = collectionsOf(subject, inferTypes(subject, sampled, bounds));
+  const hasDistinct = collections.some(({ isDistinct }) => isDistinct);
+  const hasBounded = hasDistinct || collections.some(({ isSmall }) => isSmall);
+  let result = await widen();
+  // Distinct elements are tried alone first. A size is more often a wrong guess, and is slow to refute.
+  if (hasDistinct && (await needsBounds(result, decider))) result = await widen([]);
+  if (hasBounded && (await needsBounds(result, decider))) result = await widen(bounds);
+  return result;
 }

@@ -219,11 +219,11 @@ export function boundsOf({ hosts, roles, forgeable }: Subject): readonly number[
   );
 }
 
-export function hasBounds({ externalSender }: Subject, types: SystemTypes): boolean {
+/** The collections in states, and in the messages that can occur. */
+export function collectionsOf({ externalSender }: Subject, types: SystemTypes) {
   const { hosts, ghost, view, packets, forgeable } = types;
-  return [...hosts, ghost, view, ...packets.values(), ...(externalSender ? forgeable.values() : [])]
-    .flatMap(collectionsIn)
-    .some(({ isSmall, isDistinct }) => isSmall || isDistinct);
+  const external = externalSender ? forgeable.values() : [];
+  return [...hosts, ghost, view, ...packets.values(), ...external].flatMap(collectionsIn);
 }
 
 export const haveTypes = (
