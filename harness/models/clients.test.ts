@@ -61,3 +61,26 @@ test('a campaign counts the histories that have too many possible orders to deci
   expect(countUndecided((v) => v)).toBeGreaterThan(0);
   expect(countUndecided(() => 0)).toBe(0);
 });
+
+test('a request that equals an earlier one is a new call', () => {
+  const system = defineSystem({
+    name: 'stale',
+    hosts: 1,
+    messages: { echo: { n: 'number' }, ok: { n: 'number' } },
+    initial: () => ({ count: 0 }),
+    on: {
+      echo({ state: { count }, message: { n }, from, send, update }) {
+        update({ count: count + 1 });
+        send(from, { type: 'ok', n: count < 2 ? n : -1 });
+      },
+    },
+    clients: {
+      count: 1,
+      request: ({ choose }) => ({ type: 'echo', n: choose([0, 1]) }),
+      answers: ({ type }) => type === 'ok',
+      machine: { initial: 0, handle: (state, { n }) => ({ state, reply: { type: 'ok', n } }) },
+    },
+  });
+  const calls = [0, 1, 0].map((n) => `client1 sends echo(n ${n}) to a\na receives echo(n ${n})`);
+  expect(() => system.replay(calls.join('\n'))).toThrow('client1 gets {type: "ok", n: -1}');
+});

@@ -298,13 +298,14 @@ export class SystemMonitor<State, Message, Ghost, Spec> {
     this.#assertB4(
       clause('only hosts send under the names of hosts', !this.#indexOf.has(packet.src)),
     );
-    if (!this.#sent.add(this.#keys.of(packet))) return;
+    const isNew = this.#sent.add(this.#keys.of(packet));
+    if (!isNew && !this.#refinement.hearsAgain) return;
     this.#globalState.ghost = this.#refinement.hear(this.#globalState.ghost, packet);
     if (this.#advanceSpec()) {
       this.#checkHosts();
       this.#checkSystem(this.#systemInvariants);
     }
-    this.#checkPacket(packet);
+    if (isNew) this.#checkPacket(packet);
   }
 
   wasSent(packet: Packet<Message>): boolean {

@@ -94,6 +94,8 @@ export interface SystemRefinement<State, Message, Ghost, Spec> {
    * checks each packet once.
    */
   readonly correspondsAgain?: boolean;
+  /** True if `hear` also gets a packet that was sent before, since a new call may equal an earlier one. */
+  readonly hearsAgain?: boolean;
   /** For every new packet, after it is sent. */
   readonly packetInvariants: NamedInvariants<
     [packet: Packet<Message>, globalState: GlobalState<State, Ghost>]

@@ -78,7 +78,7 @@ const TABLES = [
 const REFINEMENT_PARTS: PartTable<LockSystem> = {
   ...covered('protocol', 'begin', 'act', 'hear', 'spec', 'init', 'next', 'correspondence'),
   ...covered(...TABLES),
-  ...irrelevant('copy', 'correspondsAgain', 'promised'),
+  ...irrelevant('copy', 'correspondsAgain', 'hearsAgain', 'promised'),
   forget: UNCOVERED,
   pairInvariants: UNCOVERED,
   restartInvariants: UNCOVERED,
