@@ -112,6 +112,7 @@ test('a simulated behaviour is found in the model if its configuration lacks the
     hosts: 1,
     messages: {},
     initial: ({ choose }) => ({ n: choose([0, 1]) }),
+    durable: [],
     actions: { raise: ({ update }) => update({ n: 2 }) },
     invariants: { low: ({ hosts }) => hosts[0].state.n < 2 },
   });

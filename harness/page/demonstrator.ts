@@ -287,10 +287,10 @@ function stallOf(instance: ExploredInstance, limits: LivenessOptions): Demonstra
 
 /** Finds a simulated behaviour in the explorer's model, without time. Returns `undefined` if the model lacks a step. */
 export function follow(model: DescribedModel, record: BehaviourRecord): DescribedPath | undefined {
-  // A shrunk configuration may lack the choices of `initial`.
+  // A shrunk configuration may lack the choices of `initial`, which are then the first options.
   const startOf = (host: unknown): unknown => {
     const { state, began, timers } = host as HandlerHostState;
-    return [state, began, Object.keys(timers)];
+    return [state, began?.some(Boolean) ? began : undefined, Object.keys(timers)];
   };
   const initial = [...model.initial()].find(({ hosts }) =>
     hosts.every(({ value }, host) =>
