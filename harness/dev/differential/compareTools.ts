@@ -6,6 +6,7 @@
  * that the description is known not to have: by construction, by a complete exploration, or by a proof.
  */
 import type * as fc from 'fast-check';
+import { TICK } from '../../../protocol/framework/described/discreteTime.ts';
 import type { Boundary } from '../../../refinement/framework/violation.ts';
 import { explain } from '../../../spec/framework/verdict.ts';
 import { violationKey } from '../../campaign/behaviour/failure.ts';
@@ -14,7 +15,7 @@ import type { CampaignSettings } from '../../campaign/generation/settings.ts';
 import type { AnyCampaignService } from '../../campaign/services.ts';
 import type { ExploredInstance, SystemExploration } from '../../explorer/exploration.ts';
 import { exploreInstance } from '../../explorer/exploreInstance.ts';
-import { pathOf, protocolDriver } from '../../explorer/simulatedPath.ts';
+import { type PathStep, pathOf, protocolDriver } from '../../explorer/simulatedPath.ts';
 import type { DescribedSystem } from '../../models/defineSystem.ts';
 import { campaignAt } from '../../models/system.ts';
 import { Random } from '../../simulator/random.ts';
@@ -111,13 +112,16 @@ class Tools {
     const config = simulated?.configAt?.([...model.initial()].indexOf(behaviour.initial));
     const text = explain(violation);
     this.#requirePossible('the explorer', config, { boundary: 'B3', message: text });
-    const driver = protocolDriver(pathOf(model, behaviour, simulated?.timesOf));
+    const path = pathOf(model, behaviour, simulated?.timesOf);
+    const driver = protocolDriver(path);
     const outcome = campaignAt(system, 'protocol').behaviours(config).drive?.(driver, OBSERVED);
     if (outcome?.violation !== undefined) {
       this.#outcomes.push('the simulator repeats a violation of the explorer');
       this.#replay(comparedBehaviour(config, 'protocol', outcome));
     } else if (isOfPacketInvariant(system.compiled, violation)) {
       this.#outcomes.push('only the explorer checks packets in every state');
+    } else if (stopsAtTimer(system.compiled, path, outcome?.record?.steps.length)) {
+      this.#outcomes.push('only the explorer fires a timer at the start of its range');
     } else throw new Disagreement(`the simulator misses a violation of the explorer: ${text}`);
   }
 
@@ -200,3 +204,9 @@ class Tools {
 
 const keyOf = ({ hosts, settings }: Untyped): string =>
   JSON.stringify([hosts, Object.entries(settings).sort()]);
+
+/** With `clocks`, the simulator samples a timer's duration from its range, and the explorer takes the shortest. */
+function stopsAtTimer({ clocks, timers }: Untyped, path: readonly PathStep[], taken = 0): boolean {
+  const { action = '' } = path.filter((step) => step.action !== TICK)[taken] ?? {};
+  return clocks !== undefined && Object.hasOwn(timers, action);
+}

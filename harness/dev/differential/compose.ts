@@ -1,5 +1,5 @@
 /** # The test that features compose: all tools, on generated descriptions and on the examples */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { defineSystem } from '../../models/defineSystem.ts';
 import type { System } from '../../models/system.ts';
@@ -69,9 +69,14 @@ async function proves(
   return true;
 }
 
+const FOLDER = join(ROOT, 'harness/examples');
+
 /** The names of the examples that are descriptions. */
-export const EXAMPLES = readdirSync(join(ROOT, 'harness/examples'))
-  .filter((file) => file.endsWith('.ts'))
+export const EXAMPLES = readdirSync(FOLDER)
+  .filter(
+    (file) =>
+      file.endsWith('.ts') && readFileSync(join(FOLDER, file), 'utf8').includes('defineSystem('),
+  )
   .map((file) => file.slice(0, -'.ts'.length));
 
 /** The examples that have a bug in some setting, other than `wrong`, that campaigns try. */

@@ -64,10 +64,12 @@ export function implemented(description: Untyped, options: HostOptions): Untyped
   const durable = [...new Set(Object.values(programs).flatMap(durableOf))];
   const implementation = {
     ...(hasOwnState && { toModel }),
-    create({ choose, ...place }: Untyped, recovered: object = {}) {
-      const role = Object.keys(programs).find((name) => place.roles?.[name].includes(place.me));
+    create({ choose, ...configuration }: Untyped, recovered: object = {}) {
+      const role = Object.keys(programs).find((name) =>
+        configuration.roles?.[name].includes(configuration.me),
+      );
       const program = programs[role ?? 'all'];
-      const host = new InterpretedHost(program, place, choose, codec, options);
+      const host = new InterpretedHost(program, configuration, choose, codec, options);
       const stored: Untyped = toModel(recovered);
       for (const field of durableOf(program))
         if (field in stored) host.state = { ...host.state, [field]: stored[field] };
@@ -88,7 +90,7 @@ export function implemented(description: Untyped, options: HostOptions): Untyped
 class InterpretedHost implements RunningHost {
   state: Untyped = {};
   readonly #program: Untyped;
-  readonly #place: Untyped;
+  readonly #configuration: Untyped;
   readonly #codec: Codec;
   readonly #options: HostOptions;
   /** For each timer that is set, the clock reading at which it is due. */
@@ -103,13 +105,13 @@ class InterpretedHost implements RunningHost {
 
   constructor(
     program: Untyped,
-    place: Untyped,
+    configuration: Untyped,
     choose: Untyped,
     codec: Codec,
     options: HostOptions,
   ) {
     this.#program = program;
-    this.#place = place;
+    this.#configuration = configuration;
     this.#codec = codec;
     this.#options = options;
     const { state, timers } = runHandler(program.initial, this.#view(), this.#context(0), choose);
@@ -123,7 +125,7 @@ class InterpretedHost implements RunningHost {
   }
 
   receive(src: string, bytes: Uint8Array, world: World, id: number): void {
-    const packet = { src, dst: this.#place.me, msg: this.#codec.decode(bytes) };
+    const packet = { src, dst: this.#configuration.me, msg: this.#codec.decode(bytes) };
     const { on = {}, collects = [] } = this.#program;
     if (collects.includes(packet.msg.type)) {
       const keyOf = ({ src, msg }: NaivePacket) => serialise([src, msg]);
@@ -164,11 +166,16 @@ class InterpretedHost implements RunningHost {
 
   #view() {
     const { state } = this;
-    return { name: this.#place.me, state, timers: this.#timers, collected: this.#collected };
+    return {
+      name: this.#configuration.me,
+      state,
+      timers: this.#timers,
+      collected: this.#collected,
+    };
   }
 
   #context(now: number) {
-    return { configuration: this.#place, now, wallClock: [now], hasClocks: true };
+    return { configuration: this.#configuration, now, wallClock: [now], hasClocks: true };
   }
 
   /** The possible effects of a handler, without those that defer or lack a quorum. */

@@ -139,6 +139,6 @@ async function allStatements(tool: ProbedTool, probe: Probe): Promise<readonly s
 
 /** What a tool says about a probe, and not about the base description. */
 export async function statementsOf(tool: ProbedTool, probe: Probe): Promise<readonly string[]> {
-  const usual = await allStatements(tool, BASE_PROBE);
-  return (await allStatements(tool, probe)).filter((text) => !usual.includes(text));
+  const ofBase = await allStatements(tool, BASE_PROBE);
+  return (await allStatements(tool, probe)).filter((text) => !ofBase.includes(text));
 }

@@ -1,4 +1,5 @@
 /** # Behaviours of the protocol, replayed in the page's stepper in the way that a page stores them */
+import { equal } from '../../../spec/framework/equal.ts';
 import type { Violation } from '../../../spec/framework/verdict.ts';
 import type { ExploredInstance } from '../../explorer/exploration.ts';
 import { type DescribedPath, follow, modelOf, settingsOf } from '../../page/demonstrator.ts';
@@ -6,7 +7,7 @@ import { scriptOf, shortestPath } from '../../page/scripts.ts';
 import { clauseOf } from '../../page/stepper/demonstration.ts';
 import { describedSystem } from '../../page/stepper/describedSystem.ts';
 import { Stepper } from '../../page/stepper/stepper.ts';
-import { type ComparedBehaviour, isOfPacketInvariant } from './comparedBehaviour.ts';
+import { type ComparedBehaviour, finalStatesOf, isOfPacketInvariant } from './comparedBehaviour.ts';
 import { Disagreement } from './disagreement.ts';
 import type { Untyped } from './naiveHost.ts';
 
@@ -30,6 +31,9 @@ export function replayInStepper(
   const [wanted, found] = [expected, path.violation].map((each) => each && headOf(each));
   if (wanted === found)
     return `the stepper repeats a ${expected ? 'violating' : 'green'} behaviour`;
+  const states = path.steps.at(-1)?.state.hosts.map(({ value }) => value.state);
+  if (wanted && found && equal(states, finalStatesOf(record)))
+    return 'the last step violates two properties';
   if (path.violation && isOfPacketInvariant(compiled, path.violation))
     return 'only the stepper checks packets in every state';
   throw new Disagreement(`the stepper has another verdict: ${found} for ${wanted}`);
