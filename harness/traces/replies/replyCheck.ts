@@ -54,7 +54,7 @@ export class ReplyCheck {
   /** The open calls that the check waits for, oldest first. */
   readonly #awaited = new Set<TracedCall>();
   #time = 0;
-  #place: StepLocation = { host: 'the system', step: 0, action: 'is checked' };
+  #location: StepLocation = { host: 'the system', step: 0, action: 'is checked' };
   #order: HintedOrder | undefined;
   /** The calls that have got a reply since the last check. */
   #answered: TracedCall[] = [];
@@ -112,10 +112,10 @@ export class ReplyCheck {
   }
 
   /** The protocol has sent a packet, whether or not it arrives. */
-  sent({ dst, msg }: Packet<unknown>, place: StepLocation): void {
+  sent({ dst, msg }: Packet<unknown>, location: StepLocation): void {
     const client = this.#clients.get(dst);
     if (client === undefined) return;
-    this.#place = place;
+    this.#location = location;
     const reply = msg as AnyMessage;
     const { latest, open } = client;
     const candidates = latest.reply && !equal(latest.reply, reply) ? [...open, latest] : open;
@@ -126,7 +126,7 @@ export class ReplyCheck {
       call.reply = reply;
       call.completed = this.#time++;
     } else call.otherReply = reply;
-    call.sentAt = [place, this.line];
+    call.sentAt = [location, this.line];
     client.open = open.filter((each) => each !== call);
     this.#awaited.delete(call);
     this.#answered.push(call);
@@ -159,7 +159,7 @@ export class ReplyCheck {
     const outcome = searchAllOrders(this.#machine, this.#calls);
     if (outcome === 'unsure') this.#suspect = orders.sort((a, b) => b.time - a.time)[0]?.unplaced;
     if (typeof outcome === 'string') return undefined;
-    [this.#place, this.refusedAt] = outcome.sentAt ?? [this.#place, this.line];
+    [this.#location, this.refusedAt] = outcome.sentAt ?? [this.#location, this.line];
     const lines = this.#formatConflict(outcome);
     return clause(HAS_ORDER, { details: () => lines });
   }
@@ -213,7 +213,7 @@ export class ReplyCheck {
   }
 
   #violation(cause: Violation): ReplyViolation {
-    return new ReplyViolation(this.#place, { failed: CLIENTS, because: [cause] });
+    return new ReplyViolation(this.#location, { failed: CLIENTS, because: [cause] });
   }
 }
 
