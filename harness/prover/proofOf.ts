@@ -5,7 +5,6 @@ import { livenessPartsOf } from '../models/compile/compiledSystem.ts';
 import type { System } from '../models/system.ts';
 import { formatGaps, type Gap, gapsJson, isNotGreen } from '../traces/gaps.ts';
 import { selectChecks } from './proof/checks.ts';
-import { formatSuggestion, proveOrSuggest } from './suggest/report.ts';
 import { type Claim, claimOf, PROPERTIES, type ProofSelection } from './verdict/claim.ts';
 import type { ExplainedCounterexample } from './verdict/counterexample.ts';
 import type { ProofSolverOptions } from './verdict/proofSolver.ts';
@@ -59,11 +58,14 @@ export async function proofOf(
       throw new UsageError(
         `liveness is proved only for lock, rsl and sht; check that of ${system.name} with \`ironfleet explore\``,
       );
+    if (suggest && described.inference === undefined)
+      throw new UsageError('--suggest prints inferred invariants; leave out --no-infer');
+    const whole: Claim = suggest ? { ...described, inference: 'small' } : described;
     if (only === undefined)
-      return withGaps(describedProof(described, suggest), selection, gapsOf(described, selection));
+      return withGaps(describedProof(whole), selection, gapsOf(described, selection));
     if (suggest) throw new UsageError('--suggest needs the whole proof; leave out --only');
     const partial = { ...described, only: selectChecks(described.checks, only) };
-    return withGaps(describedProof(partial, false), selection, []);
+    return withGaps(describedProof(partial), selection, []);
   }
   if (!suggest) return withGaps(serviceProof({ ...claim, only }), selection, []);
   throw new UsageError(
@@ -129,16 +131,14 @@ const serviceProof = (claim: ServiceClaim): Proof<ProofResult> => ({
   },
 });
 
-const describedProof = (claim: Claim, suggests: boolean): Proof<ProofResult> => ({
+const describedProof = (claim: Claim): Proof<ProofResult> => ({
   parts: claim.configurations.length,
   async run(options, onProgress) {
-    const prove: typeof proveOrSuggest = suggests ? proveOrSuggest : proveClaim;
-    const { suggestion, ...result } = await prove(claim, options, onProgress);
-    const advice = suggestion ? [formatSuggestion(claim, suggestion)] : [];
+    const result = await proveClaim(claim, options, onProgress);
     return {
-      json: { ...verdictJson(result), ...(suggestion && { suggestion }) },
+      json: verdictJson(result),
       counterexample: result.unproved?.counterexample,
-      format: (...options) => [formatVerdict(result, ...options), ...advice].join('\n'),
+      format: (...options) => formatVerdict(result, ...options),
     };
   },
 });

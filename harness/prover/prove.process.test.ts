@@ -19,7 +19,7 @@ const never = (count: number) => ({
   invariants: { avoided: ({ hosts }) => hosts.every(({ state }) => state.count !== count) },
 });
 
-const Z3 = { solver: 'z3' };
+const Z3 = { solver: 'z3', infer: false };
 
 test('a system that is defined in a test is proved with the package', async () => {
   const system = counter({ eventually: { impossible: () => false } });
@@ -28,6 +28,18 @@ test('a system that is defined in a test is proved with the package', async () =
   expect(verdict).toMatch(/hold in every behaviour.*even.*counters.*2\^48.*z3-solver 5/s);
   expect(verdict).toMatch(
     /Not proved: `eventually`, other numbers of hosts.\n\nPROVED: counter, 1 host.$/,
+  );
+});
+
+test('a proof falls back to the listed numbers of hosts, unless any number is required', async () => {
+  const add = ({ state, hosts, update }) =>
+    update({ count: state.count + (hosts.length < 14 ? 2 : 1) });
+  const system = counter({ hosts: 2, actions: { add } });
+  expect(await prove(system, Z3)).toMatch(
+    /no proof for any number of hosts:\n.*"even" for `add`.*other numbers of hosts.\n\nPROVED: counter, 2 hosts.$/s,
+  );
+  await expect(prove(system, { ...Z3, hosts: 'any' })).rejects.toThrow(
+    /^UNDECIDED: counter, any number of hosts/,
   );
 });
 

@@ -11,6 +11,7 @@ export interface ProveOptions extends ProofSelection, ProofSolverOptions {}
 
 const OPTIONS: readonly string[] = [
   'hosts',
+  'infer',
   'settings',
   'property',
   'strict',
@@ -23,7 +24,7 @@ const OPTIONS: readonly string[] = [
 
 /**
  * Proves that the invariants of a described system are inductive, that no handler throws, and that the system refines
- * its specification. It also proves safety and liveness of the built-in lock, RSL and SHT, for any number of hosts.
+ * its specification, for any number of hosts if it can. It infers missing invariants. It also proves safety and liveness of the built-in lock, RSL and SHT, for any number of hosts.
  * Resolves to the verdict, as `ironfleet prove` prints it. Otherwise rejects with an Error that shows the counterexample,
  * or what was left unproved. It needs the package `z3-solver`, and often a longer test timeout.
  *

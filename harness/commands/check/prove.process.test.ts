@@ -45,7 +45,7 @@ test('a proof states its claim, and writes conditions that stand alone', async (
   mkdirSync(smt);
   for (const name of ['mine.smt2', 'old.0123456789ab.unsat.smt2'])
     writeFileSync(join(smt, name), '');
-  const { code, stdout } = await prove('--smt', smt, '--show-types');
+  const { code, stdout } = await prove('--hosts', '1,2', '--smt', smt, '--show-types');
   expect(stdout).toContain('[1] 1 host, wrong nothing\n  [2] 2 hosts, wrong nothing');
   expect(stdout).toMatch(/no host has 1.*inferred types:.*Scope:.*Assumptions:/s);
   expect(stdout).toContain('other values of wrong.\n\nPROVED: echo, 2 configurations.');
@@ -56,6 +56,13 @@ test('a proof states its claim, and writes conditions that stand alone', async (
     .filter((name) => name.endsWith('.unsat.smt2'))
     .map((name) => `${execFileSync('z3', [join(smt, name)])}`);
   expect(new Set(answers)).toEqual(new Set(['unsat\n']));
+});
+
+test('a proof covers any number of hosts, and infers a missing invariant', async () => {
+  const { code, stdout } = await prove('--wrong', 'weak');
+  expect(stdout).toMatch(/inferred invariants.*\n {2}ping: .*Not proved: other values of wrong\./s);
+  expect(stdout).toMatch(/\nPROVED: echo, any number of hosts, wrong weak\.\n$/);
+  expect(code).toBe(0);
 });
 
 test('a violation in a later configuration is reached, saved and replayed', async () => {
@@ -83,7 +90,7 @@ test('a violation in a later configuration is reached, saved and replayed', asyn
 });
 
 test('a weak invariant gives a counterexample to induction, as a table and a page', async () => {
-  const { code, stdout } = await prove('--wrong', 'weak', '--report', folder);
+  const { code, stdout } = await prove('--no-infer', '--wrong', 'weak', '--report', folder);
   const step = 'receives ping(n 1) from A, sets n = 1';
   expect(stdout).toContain(step);
   expect(stdout).toMatch(/✗ no host has 1.*an invariant is missing.*Not tried: 1 more/s);
@@ -111,13 +118,13 @@ test('a solver that crashes in the search for a counterexample leaves the obliga
     folder,
     `grep -q get-value && kill -KILL $$; echo 'unknown (:reason-unknown "")'`,
   );
-  const { code, stdout } = await prove('--wrong', 'weak', '--solver', solver);
+  const { code, stdout } = await prove('--no-infer', '--wrong', 'weak', '--solver', solver);
   expect(stdout).toMatch(/no proof for ".+" and .+ A crash ended the search .*SIGKILL/);
   expect(code).toBe(1);
 });
 
 test('a failed proof has a result for each action and condition', async () => {
-  const { stdout } = await prove('--wrong', 'weak', '--json');
+  const { stdout } = await prove('--no-infer', '--wrong', 'weak', '--json');
   const [{ checks }] = JSON.parse(stdout).configurations;
   expect(checks).toHaveLength(9);
   expect(checks.filter(({ result }) => result !== 'holds')).toMatchObject([
@@ -133,7 +140,7 @@ test.each([
   [['no host has 1'], 1],
 ])('--only %j checks a part of a weak proof, and proves nothing', async (only, expected) => {
   const args = only.flatMap((name) => ['--only', name]);
-  const { code, stdout } = await prove('--wrong', 'weak', '--hosts', '1', ...args);
+  const { code, stdout } = await prove('--no-infer', '--wrong', 'weak', '--hosts', '1', ...args);
   expect(stdout).toMatch(expected === 0 ? /^PARTIAL: echo/m : /^COUNTEREXAMPLE to induction/m);
   expect(stdout).not.toContain('PROVED');
   expect(code).toBe(expected);

@@ -17,10 +17,9 @@ const MAX_DEFAULT_JOBS = 4;
 const HELP = `
 Proves that the invariants hold at first, that every step and restart keeps them,
 that no handler throws, and that B3 and B4 hold. For a description it covers each
-listed number of hosts with each combination of settings, and stops at the first
-that fails. It then lists the pairs of action and invariant that do not hold. --only
-selects such pairs by either name, or by both. It needs the package z3-solver, or
---solver.
+combination of settings, and stops at the first that fails. It tries any number of
+hosts, and falls back to the listed numbers unless --hosts is given. If the invariants
+do not suffice, it infers more. It needs the package z3-solver, or --solver.
 
 The protocols of lock, rsl and sht are proved for any number of hosts and any
 parameters. The verdict lists what is proved, what is assumed and what is only
@@ -53,10 +52,10 @@ function settingsOf(system: System): SettingDefinitions {
   return { ...modes, ...(system.hasOriginal && COMPATIBLE_SETTING) };
 }
 
-const hostCounts = (text: string, earlier: readonly number[] = []): readonly number[] => [
-  ...earlier,
-  ...text.split(',').map((count) => wholeNumber(1)(count)),
-];
+const hostCounts = (text: string, earlier: ProveFlags['hosts'] = []): ProveFlags['hosts'] =>
+  text === 'any' || earlier === 'any'
+    ? 'any'
+    : [...earlier, ...text.split(',').map((count) => wholeNumber(1)(count))];
 
 export function register(program: Command): void {
   const command = addSystemCommand(program, {
@@ -68,7 +67,7 @@ export function register(program: Command): void {
     inThread: true,
   });
   withStrictOption(command)
-    .option('--hosts <counts>', 'numbers of hosts, such as 3 or 2,3,5', hostCounts)
+    .option('--hosts <counts>', 'numbers of hosts, such as 3 or 2,3,5, or any', hostCounts)
     .addOption(
       new Option(
         '--property <name>',
@@ -91,7 +90,8 @@ export function register(program: Command): void {
           `cores, at most ${MAX_DEFAULT_JOBS}`,
         ),
     )
-    .option('--suggest', "after a failed proof, search for a description's missing invariants")
+    .option('--no-infer', "use only the description's own invariants")
+    .option('--suggest', 'print a small set of inferred invariants as code')
     .option('--show-types', 'list the inferred types of a proved system')
     .option(
       '--smt <folder>',

@@ -20,7 +20,8 @@ import { saveFailure } from './campaignFailures.ts';
 
 /** The system's settings are among the flags too. */
 export interface ProveFlags extends ProofSolverOptions {
-  readonly hosts?: readonly number[];
+  readonly hosts?: readonly number[] | 'any';
+  readonly infer: boolean;
   readonly only?: readonly string[];
   readonly property?: ProofSelection['property'];
   readonly strict: boolean;
@@ -47,7 +48,7 @@ export async function proveCommand(
   const property = isSetting('property') ? undefined : flags.property;
   const proof = await proofOf(
     system,
-    { hosts, settings, property, strict: flags.strict },
+    { hosts, settings, property, strict: flags.strict, infer: isSetting('infer') || flags.infer },
     { suggest: flags.suggest, only },
   );
   if (!('description' in system)) tuneCompiler();

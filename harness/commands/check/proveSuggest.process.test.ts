@@ -13,20 +13,23 @@ const folder = testFolder();
 const suggest = (...args: readonly string[]) =>
   ironfleet('prove', ...args, '--suggest', '--solver', 'z3', '--jobs', '1');
 
-test('a description is proved only once the suggestion is pasted, and then it compiles', async () => {
-  const { code, stdout } = await suggest(TWO_PHASE, '--hosts', '3');
-  expect(stdout).toContain('The description as it stands is not proved.');
-  expect(stdout).not.toContain('PROVED');
-  expect(code).toBe(1);
+test('the suggested invariants compile, and suffice without a search', async () => {
+  const { code, stdout } = await suggest(TWO_PHASE);
+  expect(stdout).toMatch(/\nPROVED: .*any number of hosts/);
+  expect(code).toBe(0);
 
   expect(stdout).not.toContain('nvariants: {');
-  const [, entries, packetEntries] = stdout.split(/Add to `\w+`:|The description as it stands/);
+  const entriesOf = (table: string): string =>
+    new RegExp(`Add to \`${table}\`:(.*?)(?:Add to|Scope:)`, 's').exec(stdout)?.[1] ?? '';
+  const tables = ['packetInvariants', 'pairInvariants'].map(
+    (name) => `${name}: {${entriesOf(name)}}`,
+  );
   const file = join(folder, 'pasted.mts');
   writeFileSync(
     file,
     readFileSync(TWO_PHASE, 'utf8').replace(
       /\},\s*\}\);\s*$/,
-      () => `${entries}},packetInvariants: {${packetEntries}}});`,
+      () => `${entriesOf('invariants')}},${tables}});`,
     ),
   );
   mkdirSync(join(folder, 'node_modules'));
@@ -38,27 +41,10 @@ test('a description is proved only once the suggestion is pasted, and then it co
     status: 0,
     stdout: '',
   });
-  expect(await suggest(file, '--hosts', '3')).toMatchObject({
+  expect(await ironfleet('prove', file, '--no-infer', '--solver', 'z3')).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/\nPROVED: .*\n$/),
   });
-});
-
-test('a reachable violation gets no suggestion', async () => {
-  const file = join(folder, 'failure.json');
-  const { code, stdout } = await suggest(
-    TWO_PHASE,
-    '--wrong',
-    'majority',
-    '--json',
-    '--failure-file',
-    file,
-  );
-  expect(JSON.parse(stdout)).toMatchObject({
-    verdict: 'counterexample',
-    suggestion: { message: expect.stringContaining('reachable') },
-  });
-  expect(code).toBe(1);
 });
 
 test('the built-in lock has no description to extend', async () => {

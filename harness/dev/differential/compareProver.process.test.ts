@@ -16,7 +16,7 @@ test('the explorer finds no violation of what is proved of random descriptions',
     ).toBeUndefined();
     seen.push(...outcomes);
   }
-  for (const outcome of ['proved', 'counterexample', 'violated at first'])
+  for (const outcome of ['proved', 'counterexample', 'violated at first', 'any number: proved'])
     expect(seen.filter((each) => each === outcome).length, outcome).toBeGreaterThanOrEqual(3);
 }, 900_000);
 

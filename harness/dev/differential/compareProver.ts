@@ -2,12 +2,16 @@
  * # Differential test of the prover on one description
  *
  * A random system gets random properties. Each counterexample removes one, until the rest is proved, as in Houdini. The
- * explorer must then find no violation of them.
+ * explorer must then find no violation of them. Nor may it find one, at any size, of a property that is proved for any number
+ * of hosts.
  */
 
 import { explore } from '../../explorer/engine/breadthFirst.ts';
 import type { ExploredInstance } from '../../explorer/exploration.ts';
+import { compile } from '../../models/compile/compile.ts';
+import { resolveSettings } from '../../models/compile/settings.ts';
 import { defineSystem } from '../../models/defineSystem.ts';
+import { proveParameterized } from '../../prover/parameterized/induction.ts';
 import type { Solver } from '../../prover/smt/solver.ts';
 import { CORRESPONDS, REFINES } from '../../prover/systems/subject.ts';
 import { Random } from '../../simulator/random.ts';
@@ -27,6 +31,8 @@ export const UNPROVABLE: readonly Feature[] = [
 ];
 
 const MAX_STATES = 3_000;
+/** Most random properties are false, so the search for invariants gives up early. */
+const SEARCH_EFFORT = 0.1;
 
 type Predicate = (...args: Untyped[]) => boolean;
 
@@ -101,6 +107,40 @@ async function isViolated(description: Untyped): Promise<boolean> {
   return explore(model, { maxStates: MAX_STATES }).counterexample !== undefined;
 }
 
+/** The numbers of hosts at which the explorer checks a proof for any number. */
+const EXPLORED_SIZES = [1, 2, 3, 4];
+
+/** Proves each property alone, for any number of hosts and with inferred invariants. */
+async function compareAnyNumber(
+  description: Untyped,
+  properties: ReadonlyMap<string, Predicate>,
+  solver: Solver,
+): Promise<CheckerComparison> {
+  const outcomes: string[] = [];
+  for (const [name, holds] of properties) {
+    const system = withProperties(description, new Map([[name, holds]]));
+    const compiled = compile(system);
+    const options = { solver, inference: 'first', effort: SEARCH_EFFORT } as const;
+    const outcome = await proveParameterized(compiled, resolveSettings(compiled, {}), options);
+    if (outcome.verdict === 'undecided') {
+      if (outcome.cause === 'mismatch') return { outcomes, disagreement: outcome.message };
+      outcomes.push(`any number: ${outcome.cause}`);
+      continue;
+    }
+    outcomes.push('any number: proved');
+    const sizes = system.roles
+      ? [system.hosts]
+      : EXPLORED_SIZES.filter((size) => size >= (outcome.leastHosts ?? 0));
+    for (const hosts of sizes)
+      if (await isViolated({ ...system, hosts }))
+        return {
+          outcomes,
+          disagreement: `the explorer refutes a proof for any number of hosts: ${holds}`,
+        };
+  }
+  return { outcomes };
+}
+
 export async function compareProver(seed: number, solver: Solver): Promise<CheckerComparison> {
   const generated = generate(seed, UNPROVABLE);
   const { description } = load(generated);
@@ -111,9 +151,10 @@ export async function compareProver(seed: number, solver: Solver): Promise<Check
   // A quorum needs `collects`, with which the prover supports pair invariants only on a lossy network.
   if (description.network !== 'lossy' && generated.features.has('quorum'))
     properties.delete('pair');
-  const outcomes = (await isViolated(withProperties(description, properties)))
-    ? ['violated at first']
-    : [];
+  const general = await compareAnyNumber(description, properties, solver);
+  if (general.disagreement) return general;
+  const outcomes = [...general.outcomes];
+  if (await isViolated(withProperties(description, properties))) outcomes.push('violated at first');
   while (properties.size > 0) {
     const system = withProperties(description, properties);
     const outcome = await proveDescription(system, solver);

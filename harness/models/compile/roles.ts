@@ -27,7 +27,7 @@ type Roles = NonNullable<CompiledSystem['roles']>;
 export type AnyConfiguration = Configuration<Record<string, never>> & Partial<RoleNames>;
 
 /** Returns the role that grows or shrinks with the number of hosts: the one with several counts, or else the last. */
-function flexibleRole(counts: RoleCounts): string {
+export function flexibleRole(counts: RoleCounts): string {
   const roles = Object.keys(counts);
   return roles.find((role) => Array.isArray(counts[role])) ?? (roles.at(-1) as string);
 }

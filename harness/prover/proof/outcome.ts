@@ -16,6 +16,13 @@ export interface PartlyProved extends WithChecks, Pick<Proved, 'types'> {
   readonly verdict: 'partial';
 }
 
+/** An entry of a table of a description. */
+export interface InferredInvariant {
+  readonly table: string;
+  readonly name: string;
+  readonly source: string;
+}
+
 export interface Proved {
   readonly verdict: 'proved';
   /** The names of the conditions that hold. */
@@ -36,6 +43,12 @@ export interface Proved {
   readonly tautologies: readonly string[];
   /** The proof assumes that counters change by less than 2 to this power. */
   readonly counterBits: number;
+  /** Present if the proof covers every number of hosts from this one on. */
+  readonly leastHosts?: number;
+  /** True if the proof is that of `../parameterized`, which treats the names of hosts as unknown. */
+  readonly isParameterized?: boolean;
+  /** The invariants that were inferred, and proved with the others. */
+  readonly inferred?: readonly InferredInvariant[];
 }
 
 /** The real code has confirmed it. */

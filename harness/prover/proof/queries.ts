@@ -1,6 +1,7 @@
 /** # Queries to the solver */
 
 import { createHash } from 'node:crypto';
+import type { Decide } from '../smt/grounding.ts';
 import { Model } from '../smt/model.ts';
 import { approximations, simplifyGoal, withDefinitions } from '../smt/quantifiers.ts';
 import { Script } from '../smt/script.ts';
@@ -22,6 +23,8 @@ export const negationOf = (facts: Bool, goals: readonly Goal[]): Bool =>
 
 /** The configurations of a system have many queries in common. */
 const answersBySolver = new WeakMap<Solver, Map<string, Promise<Answer>>>();
+
+export type Refuter = Pick<Queries, 'refutes'>;
 
 export class Queries {
   readonly #solver: Solver;
@@ -77,14 +80,27 @@ export class Queries {
     return new Model((unknown) => values.get(unknown));
   }
 
+  /** Decides a formula without quantifiers. A model has the values of its constants. */
+  async decide(label: string, formula: Bool, purpose: Query['purpose']): ReturnType<Decide> {
+    if (formula === false) return 'unsat';
+    const script = new Script(formula);
+    const effort = Math.ceil(this.#effort * SHORT_ATTEMPT);
+    const answer = await this.#check(label, script, purpose, effort, true);
+    return answer.status === 'sat' ? script.decode(answer.values) : answer.status;
+  }
+
   #check(
     label: string,
     { text: script, constants }: Script,
     purpose: Query['purpose'],
     effort = this.#effort,
+    wantsValues = purpose === 'counterexample',
   ): Promise<Answer> {
-    const symbols = purpose === 'counterexample' ? [...constants.values()] : [];
-    const key = createHash('sha256').update(`${purpose} ${effort}`).update(script).digest('hex');
+    const symbols = wantsValues ? [...constants.values()] : [];
+    const key = createHash('sha256')
+      .update(`${purpose} ${effort} ${wantsValues}`)
+      .update(script)
+      .digest('hex');
     return cached(this.#answers, key, () =>
       this.#solver.check({ label, script, symbols, purpose, effort }),
     );

@@ -31,10 +31,20 @@ import {
   RecordValue,
   type Value,
 } from '../symbolic/values.ts';
-import type { SymbolicState } from '../systems/subject.ts';
-import type { Goal, Obligation } from './obligations.ts';
+import type { Subject, SymbolicState } from '../systems/subject.ts';
+import type { Obligation as FixedObligation, Goal } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
-import { negationOf, type Queries } from './queries.ts';
+import { negationOf, type Refuter } from './queries.ts';
+
+/** An obligation for a fixed or any number of hosts. */
+interface Obligation
+  extends Pick<FixedObligation, 'label' | 'transition' | 'packet' | 'used' | 'step'>,
+    Pick<FixedObligation, 'facts' | 'goals'> {
+  readonly hypothesis: {
+    readonly state: SymbolicState;
+    readonly subject: Pick<Subject, 'hosts' | 'roles'>;
+  };
+}
 
 /** No array is longer, and no constant in a sum may be larger. */
 const SMALL = 2 ** 32;
@@ -153,7 +163,7 @@ function hasOnlyCounters(obligations: readonly Obligation[]): boolean {
 
 class Ranges {
   readonly #obligations: readonly Obligation[];
-  readonly #queries: Queries;
+  readonly #queries: Refuter;
   readonly #scale = apply({ name: 'scale', sort: 'number', isNatural: true });
   readonly #factors = new Map([
     [LENGTH, 0],
@@ -166,7 +176,7 @@ class Ranges {
 
   constructor(
     obligations: readonly Obligation[],
-    queries: Queries,
+    queries: Refuter,
     firstFactor: number,
     attempts = 3,
   ) {
@@ -286,7 +296,7 @@ class Ranges {
 /** Returns the binary logarithm of the bound that is assumed for counters. */
 export async function proveRanges(
   obligations: readonly Obligation[],
-  queries: Queries,
+  queries: Refuter,
 ): Promise<number | Undecided> {
   const [maxBits] = COUNTER_BITS;
   if (hasOnlyCounters(obligations)) return maxBits;

@@ -83,7 +83,14 @@ function randomPacket(
 }
 
 /** The steps of random behaviours, with all the freedom that the proof allows. The seed is fixed. */
-export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly Sample[] {
+export const sampleSteps = (subject: Subject, behaviours = BEHAVIOURS): readonly Sample[] =>
+  sampleBehaviours(subject, behaviours).flat();
+
+export function sampleBehaviours(
+  subject: Subject,
+  count: number,
+  firstSeed = 1,
+): readonly (readonly Sample[])[] {
   const initials = initialStates(subject);
   const isFault = ({ action, isExternal }: Transition): boolean =>
     action === RESTART || isExternal === true;
@@ -124,13 +131,13 @@ export function sampleSteps(subject: Subject, behaviours = BEHAVIOURS): readonly
     return samples;
   };
   const walks: (readonly Sample[])[] = [];
-  for (let seed = 1; seed <= behaviours; seed++) {
+  for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     const samples = unlessHanging(() => walk(new Random(seed)));
     // After a hang, the interpreter finds and names the loop.
     if (samples === undefined) break;
     walks.push(samples);
   }
-  return walks.flat();
+  return walks;
 }
 
 export interface SystemTypes {

@@ -10,7 +10,7 @@ import type { Type } from '../symbolic/types.ts';
 import { itemOf } from '../symbolic/values.ts';
 import type { AnyPacket, ConcreteState, Fields } from '../systems/subject.ts';
 import type { Situation } from './concrete.ts';
-import type { Hypothesis } from './obligations.ts';
+import type { Goal, Hypothesis } from './obligations.ts';
 import { haveTypes, type Sample } from './samples.ts';
 
 const TRAINING_STEPS = 100;
@@ -20,26 +20,28 @@ const MAX_ELEMENTS = 3;
 const MAX_NUMBER = 1_000_000;
 
 /** Small numbers, and those around the constants of the proof, which random behaviours may never reach. */
-function notableNumbers(hypothesis: Hypothesis): readonly number[] {
-  const constants = hypothesis.subject.transitions
-    .flatMap((transition) => hypothesis.obligation(transition).goals)
-    .flatMap(({ conclusion }) =>
-      subterms(conclusion).flatMap(({ args }) => args.filter((arg) => typeof arg === 'number')),
-    );
+function notableNumbers(goals: readonly Goal[]): readonly number[] {
+  const constants = goals.flatMap(({ conclusion }) =>
+    subterms(conclusion).flatMap(({ args }) => args.filter((arg) => typeof arg === 'number')),
+  );
   const near = [...new Set([0, 3, ...constants])].flatMap((each) => [each - 1, each, each + 1]);
   return [...new Set(near)].filter((each) => Math.abs(each) <= MAX_NUMBER);
 }
 
 export class Situations {
-  readonly #hypothesis: Hypothesis;
+  readonly #hypothesis: Pick<Hypothesis, 'subject' | 'types'>;
   readonly #random = new Random(1);
   readonly #mutator = new ValueMutator({ negative: true });
   readonly #byAction: readonly (readonly Sample[])[];
   readonly #numbers: readonly number[];
 
-  constructor(hypothesis: Hypothesis, samples: readonly Sample[]) {
+  constructor(
+    hypothesis: Pick<Hypothesis, 'subject' | 'types'>,
+    goals: readonly Goal[],
+    samples: readonly Sample[],
+  ) {
     this.#hypothesis = hypothesis;
-    this.#numbers = notableNumbers(hypothesis);
+    this.#numbers = notableNumbers(goals);
     const byAction = new Map<string, Sample[]>();
     for (const sample of samples) cached(byAction, sample.transition.action, () => []).push(sample);
     this.#byAction = [...byAction.values()];

@@ -2,9 +2,11 @@
 import { closest } from '../../../impl/support/spelling.ts';
 import { and, type Bool, implies, not } from '../smt/terms.ts';
 import { expectsAbsence, type FieldRead, isWrittenIn, keySetOf } from '../symbolic/fieldReads.ts';
+import type { Subject } from '../systems/subject.ts';
 import { type Hypothesis, type Obligation, sufficient } from './obligations.ts';
 import type { Undecided } from './outcome.ts';
 import type { Queries } from './queries.ts';
+import type { SystemTypes } from './samples.ts';
 import { packetGoals } from './validation.ts';
 
 /**
@@ -13,7 +15,7 @@ import { packetGoals } from './validation.ts';
  */
 export function findMisspelling(
   reads: Iterable<FieldRead>,
-  { subject, types }: Hypothesis,
+  { subject, types }: { subject: Pick<Subject, 'fixedFields' | 'messages'>; types: SystemTypes },
 ): Undecided | undefined {
   const states = types.hosts.map((type) =>
     type.kind === 'record' ? type.fields.map(([name]) => name) : [],

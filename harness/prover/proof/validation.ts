@@ -100,14 +100,14 @@ export function packetGoals(hypothesis: Hypothesis): readonly Goal[] {
 }
 
 /** A real step, with the names of the conditions that are false before and after it. */
-interface Trial extends Sample {
+export interface Trial extends Sample {
   readonly isReachable: boolean;
   readonly ofState: readonly string[];
   readonly ofPackets: readonly string[];
   readonly violated: readonly string[];
 }
 
-function trialsOf(
+export function trialsOf(
   subject: Subject,
   situation: Situation,
   isReachable: boolean,
@@ -142,7 +142,10 @@ class Validation {
     this.#hypothesis = hypothesis;
     this.#isDense = mayCount(hypothesis.subject.code);
     this.#packetGoals = packetGoals(hypothesis);
-    this.#situations = new Situations(hypothesis, samples);
+    const goals = hypothesis.subject.transitions.flatMap(
+      (each) => hypothesis.obligation(each).goals,
+    );
+    this.#situations = new Situations(hypothesis, goals, samples);
   }
 
   /** Checks random steps, most of them from disturbed states. */

@@ -1,4 +1,5 @@
 /** # Evaluating terms, given the values of their unknowns */
+import { COUNT, definitionOf } from './counting.ts';
 import { usesOf } from './quantifiers.ts';
 import {
   type Bool,
@@ -81,6 +82,10 @@ export class Model {
       return [...this.#valuesOf(a.sort), ...compared].every((value) =>
         this.#with(a, this.evaluate(value)).holds(b),
       );
+    }
+    if (unknown === COUNT) {
+      const [variable, holds] = definitionOf(term);
+      return this.assignments([variable]).filter((each) => each.holds(holds)).length;
     }
     if (unknown?.search) return this.search(unknown.search);
     const values = args.map((arg) => this.evaluate(arg));

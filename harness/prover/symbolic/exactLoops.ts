@@ -13,7 +13,18 @@
  */
 import { and, apply, type Bool, eq, exists } from '../smt/terms.ts';
 import { Accumulators, type Change, rejectDependent } from './accumulators.ts';
-import { checkpoint, context, inRegion, reject, relaxFailures, rollBack } from './context.ts';
+import { keepBest } from './bestElement.ts';
+import {
+  attempt,
+  checkpoint,
+  context,
+  inRegion,
+  mode,
+  reject,
+  relaxFailures,
+  rollBack,
+  Unsupported,
+} from './context.ts';
 import { search } from './control.ts';
 import { areInLockstep, type Items, interleaved, isSingle, type Segment } from './items.ts';
 import {
@@ -31,8 +42,14 @@ import {
 import { Collection, type Item, instantiate, NO_VALUE, renamed, type Value } from './values.ts';
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
-export const runExactLoop = (segment: Segment, iteration: Iteration): readonly Exit[] =>
-  new ExactLoop(segment, iteration).run();
+export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
+  const run = () => new ExactLoop(segment, iteration).run();
+  if (!mode.hasUnboundedHosts || segment.length > 1) return run();
+  const exits = attempt(run);
+  if (!(exits instanceof Unsupported)) return exits;
+  keepBest(segment[0], iteration, exits);
+  return [];
+}
 
 /** `reduce`, over an unbounded segment. */
 export const foldExactly = (

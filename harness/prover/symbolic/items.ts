@@ -6,6 +6,7 @@
  * order of the list, except within a *group*: adjacent items with the same `order.group`, as after `sort`.
  */
 
+import { codeIn, codeOf, offsetIn, withoutOffset } from '../smt/erasure.ts';
 import {
   add,
   and,
@@ -39,6 +40,7 @@ import {
   instantiate,
   isExpression,
   isPrimitive,
+  isString,
   itemOf,
   kindOf,
   merge,
@@ -279,6 +281,17 @@ function withEntry(kind: 'map' | 'set', items: Items, entry: Item): Items {
   return guard === false ? updated : [...updated, { ...added, guard }];
 }
 
+/** An entry for each index of a host becomes one for each name, which is its key. */
+function keyedByName(entry: Item): Item {
+  const [index, other] = entry.variables;
+  const code = isString(entry.key) ? codeIn(entry.key) : undefined;
+  const offset = index && !other && code !== undefined ? offsetIn(code, index) : undefined;
+  if (offset === undefined) return { ...entry, count: undefined };
+  const name = variable('string');
+  const { guard, value } = instantiate(entry, [withoutOffset(codeOf(name), offset)]);
+  return { variables: [name], key: name, guard, value: entry.value === entry.key ? name : value };
+}
+
 /** Inserts entries into a Map or Set. An existing key keeps its position. */
 export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): Items {
   // A group needs no sorting if its insertions commute. Keys of different kinds do not: `withEntry` may absorb one of
@@ -291,7 +304,7 @@ export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): 
       : !group.some(isSingle) && (kind === 'set' || areInLockstep(group));
   return groupsOf(regroup(entries))
     .flatMap((group) => (group.length > 1 && mayStayAsListed(group) ? group : ordered(group)))
-    .reduce((result, entry) => withEntry(kind, result, { ...entry, count: undefined }), items);
+    .reduce((result, entry) => withEntry(kind, result, keyedByName(entry)), items);
 }
 
 /** Whether a Map or Set has at least this many keys besides `others`. */

@@ -275,10 +275,10 @@ const UNLIMITED_RESTARTS = 'A proof also holds for more restarts.';
 
 export function describedSubject(
   system: CompiledSystem,
-  size: number,
+  namesOrSize: readonly string[] | number,
   settings: Readonly<Record<string, SettingValue>>,
 ): Subject {
-  const described = new DescribedProtocol(system, size, settings, { isServed: true });
+  const described = new DescribedProtocol(system, namesOrSize, settings, { isServed: true });
   const { configuration, channels } = described;
   const { hosts, roles = { hosts } } = configuration;
   const { messages, strangers, clients, externalTypes, collects, timers, durable } = system;

@@ -12,7 +12,7 @@ import type {
 } from '../../../refinement/framework/systemRefinement.ts';
 import type { Packet } from '../../../spec/framework/environment.ts';
 import type { AnyMessage, Messages } from '../../../spec/framework/support/messages.ts';
-import type { Bool } from '../smt/terms.ts';
+import type { Bool, Int } from '../smt/terms.ts';
 import { type Execution, execute } from '../symbolic/context.ts';
 import type { Items } from '../symbolic/items.ts';
 import { atSite } from '../symbolic/tooLarge.ts';
@@ -126,6 +126,8 @@ export interface Choice {
   readonly input: string;
   readonly guard: Bool;
   readonly quorum?: Items;
+  /** The size of a quorum whose items are unbounded. */
+  readonly size?: Int;
 }
 
 /** The name of the input that holds the option which a call of `choose` has returned. */

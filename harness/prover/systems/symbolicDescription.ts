@@ -11,40 +11,37 @@ import {
   hostContextOf,
 } from '../../../protocol/framework/described/handlerRunner.ts';
 import { durableFields } from '../../../protocol/framework/described/handlers.ts';
-import { handlerOfAction } from '../../../protocol/framework/described/names.ts';
 import { RESTART } from '../../../refinement/framework/systemRefinement.ts';
 import { snapshotOf, withLive } from '../../../refinement/framework/viewRefinement.ts';
 import { type CompiledSystem, hasChecks } from '../../models/compile/compiledSystem.ts';
 import { type AnyConfiguration, programOf } from '../../models/compile/roles.ts';
-import { and, type Bool, not } from '../smt/terms.ts';
-import { context, execute, recovering, reject } from '../symbolic/context.ts';
-import { branch, split, stored, throws } from '../symbolic/control.ts';
-import { foldExactly } from '../symbolic/exactLoops.ts';
+import { and, type Bool } from '../smt/terms.ts';
+import { execute } from '../symbolic/context.ts';
 import { interpret, lift } from '../symbolic/heap.ts';
-import { equalValues, type Items, isBounded, segmentsOf } from '../symbolic/items.ts';
-import { isTruthy, strictEquals } from '../symbolic/operators.ts';
-import { THROW_WITH_EFFECT } from '../symbolic/statements.ts';
-import { NO_VALUE, RecordValue, type Value } from '../symbolic/values.ts';
+import { isTruthy } from '../symbolic/operators.ts';
+import type { RecordValue, Value } from '../symbolic/values.ts';
 import { messageTypes } from './messageTypes.ts';
-import {
-  type Condition,
-  condition,
-  type Finding,
-  type SymbolicInput,
-  type SymbolicState,
-  type SymbolicStep,
-  type SymbolicSystem,
-  type Transition,
+import type {
+  Condition,
+  Finding,
+  SymbolicInput,
+  SymbolicState,
+  SymbolicStep,
+  SymbolicSystem,
+  Transition,
 } from './subject.ts';
+import { SymbolicGhost } from './symbolicGhost.ts';
+import {
+  evaluateAll,
+  failuresIfBlocked,
+  mayCrash,
+  restartedState,
+  runHandler,
+  runUnproved,
+  startState,
+} from './symbolicProgram.ts';
 import { SymbolicSpec } from './symbolicSpec.ts';
 import { Turn } from './turn.ts';
-
-const BLOCKED_HINT = 'Or return at once after `defer`, and if `quorum` gives an empty list.';
-
-const evaluateAll = (checks: object, ...args: readonly unknown[]): readonly Condition[] =>
-  Object.entries(checks).map(([name, holds]) =>
-    condition(name, () => strictEquals(interpret(holds, ...args), true)),
-  );
 
 /** For each host, the choices that it makes in the initial states that `initially` allows. */
 export type InitialChoicesByHost = readonly (readonly ChoiceIndices[])[];
@@ -55,6 +52,7 @@ export class SymbolicDescription implements SymbolicSystem {
   readonly #configuration: AnyConfiguration;
   readonly #initialChoices: InitialChoicesByHost;
   readonly #spec: SymbolicSpec;
+  readonly #ghost: SymbolicGhost;
 
   constructor(
     system: CompiledSystem,
@@ -64,6 +62,7 @@ export class SymbolicDescription implements SymbolicSystem {
     this.#initialChoices = initialChoices;
     this.#system = system;
     this.#configuration = configuration;
+    this.#ghost = new SymbolicGhost(system, configuration);
     this.#spec = new SymbolicSpec(system.spec, (state) => this.#snapshot(state));
     if (hasChecks(system.pairInvariants))
       this.pairInvariants = (first, second, state) =>
@@ -71,10 +70,10 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   initial(): SymbolicStep {
-    const { ghost, initially } = this.#system;
+    const { initially } = this.#system;
     const { result, failures } = execute(() => {
       const hosts = this.#configuration.hosts.map((_, host) => this.#start(host, this.#turn(host)));
-      const after = { hosts, ghost: ghost && this.#callGhost(ghost.initial) };
+      const after = { hosts, ghost: this.#ghost.initial() };
       const isEnabled = !initially || isTruthy(interpret(initially, this.#snapshot(after)));
       return { after, isEnabled };
     });
@@ -92,22 +91,19 @@ export class SymbolicDescription implements SymbolicSystem {
   step(state: SymbolicState, transition: Transition, input: SymbolicInput): SymbolicStep {
     const { host, action } = transition;
     const before = state.hosts[host] as RecordValue;
+    const program = programOf(this.#system, this.#constantsOf(host));
     const act = (turn: Turn): RecordValue =>
       action === RESTART
         ? this.#restart(host, before, turn)
-        : this.#handle(transition, before, turn, input);
+        : runHandler(program, transition, before, turn, input);
     const { result, failures } = execute(() => {
       const turn = this.#turn(host);
       const change = { name: this.#constantsOf(host).me, before, after: act(turn) };
-      const ghost = this.#ghostAfter(state.ghost, change, turn.sends);
+      const ghost = this.#ghost.after(state.ghost, change, turn.sends);
       return { turn, after: { hosts: state.hosts.with(host, change.after), ghost } };
     });
     const { turn } = result;
-    // The framework discards the effects of a blocked handler, but code outside the subset may have others, or hang.
-    const ifBlocked = turn
-      .failuresIfBlocked(act)
-      .filter(({ kind, what }) => kind === 'unsupported' || what === THROW_WITH_EFFECT)
-      .map((failure) => ({ ...failure, hint: `${failure.hint} ${BLOCKED_HINT}` }));
+    const ifBlocked = failuresIfBlocked(turn, act);
     const crash = execute(() => action !== RESTART || this.#mayCrash(host, state));
     const isEnabled = and(turn.isEnabled, crash.result);
     const { after, failures: ofView } = this.#spec.remember({ ...result, isEnabled }, state);
@@ -137,19 +133,8 @@ export class SymbolicDescription implements SymbolicSystem {
   }
 
   runUnproved(state: SymbolicState): void {
-    const { sometimes, eventually, eventuallyAlways, leadsTo, exploreWhile, spec } = this.#system;
-    const snapshot = this.#snapshot(state);
-    const run = (callee: unknown, ...args: readonly unknown[]) =>
-      callee && recovering(() => execute(() => interpret(callee, ...args)), undefined);
-    for (const goal of Object.values(sometimes)) run(goal, snapshot);
-    const live = this.#snapshot(state, true);
-    for (const goal of Object.values({ ...eventually, ...eventuallyAlways })) run(goal, live, live);
-    for (const { when, later } of Object.values(leadsTo)) {
-      run(when, live);
-      run(later, live, NO_VALUE);
-    }
-    run(exploreWhile, snapshot, NO_VALUE);
-    run(spec?.show, this.#spec.executeView(state).result);
+    const view = this.#spec.executeView(state).result;
+    runUnproved(this.#system, this.#snapshot(state), this.#snapshot(state, true), view);
   }
 
   findEmptyCheck(state: SymbolicState): Finding | undefined {
@@ -174,80 +159,24 @@ export class SymbolicDescription implements SymbolicSystem {
 
   /** The initial state of a host. */
   #start(host: number, turn: Turn): RecordValue {
-    const state = stored(
-      interpret(programOf(this.#system, this.#constantsOf(host)).initial, turn.startArgument()),
-    );
-    if (state instanceof RecordValue) return state;
-    const { what, hint } = context.failures.find(({ kind }) => kind !== 'overflow') ?? {
-      what: 'an initial state whose fields vary',
-      hint: 'Return one plain object.',
-    };
-    return reject(what, hint);
+    return startState(programOf(this.#system, this.#constantsOf(host)), turn);
   }
 
-  /** Evaluates the conditions of the failure model in turn, until one is false. */
   #mayCrash(host: number, state: SymbolicState): Bool {
     const named = { name: this.#configuration.hosts[host], state: state.hosts[host] };
-    let isAllowed: Bool = true;
-    for (const holds of Object.values(this.#system.faults.mayCrash)) {
-      const evaluate = () => interpret(holds, named, this.#snapshot(state));
-      const result = branch(isAllowed, evaluate, () => false);
-      isAllowed = strictEquals(result, true);
-      throws('returning no boolean', and(not(isAllowed), not(strictEquals(result, false))));
-    }
-    return isAllowed;
+    return mayCrash(this.#system, named, () => this.#snapshot(state));
   }
 
   /** The initial state of the host, except for its durable fields. */
   #restart(host: number, before: RecordValue, turn: Turn): RecordValue {
     const constants = this.#constantsOf(host);
     const program = programOf(this.#system, constants);
-    const durable = durableFields(program, constants).map((name) => [name, before.fields[name]]);
+    const durable = durableFields(program, constants);
     // Node has computed the names. This call only shows that the function is in the subset.
     if (typeof program.durable === 'function') interpret(program.durable, constants);
-    const { fields } = this.#start(host, turn);
-    if (durable.some(([name]) => !(String(name) in fields)))
-      reject(
-        'a durable field that a host does not have',
-        'Give hosts with different fields different roles.',
-      );
+    const after = restartedState(program, durable, before, turn);
     if (this.#system.initially) turn.requireChoices(this.#initialChoices[host] ?? []);
-    return new RecordValue({ ...fields, ...Object.fromEntries(durable) });
-  }
-
-  /** Runs the handler of a message, an action or a timer. Returns the next state of the host. */
-  #handle(transition: Transition, before: RecordValue, turn: Turn, input: SymbolicInput) {
-    const { actions, timers, on } = programOf(this.#system, this.#constantsOf(transition.host));
-    const name = handlerOfAction(transition.action);
-    const handler = transition.type === undefined ? { ...actions, ...timers }[name] : on[name];
-    const run = typeof handler === 'object' && handler === actions[name] ? handler.do : handler;
-    const result = interpret(run, turn.handlerArgument(before, input));
-    throws('returning a value from a handler', not(strictEquals(result, undefined)));
-    return turn.state;
-  }
-
-  /** Calls `ghost.changed` if the state of the host has changed, and then `ghost.sent` for each packet. */
-  #ghostAfter(before: Value, change: HostChange, sends: Items): Value {
-    const { changed, sent } = this.#system.ghost ?? {};
-    const isChanged = changed !== undefined && not(isUnchanged(change));
-    const segments = segmentsOf(sent ? sends : []);
-    let ghost = this.#updateGhostIf(isChanged, changed, before, change);
-    for (const segment of segments)
-      ghost = isBounded(segment)
-        ? this.#updateGhostIf(segment[0].guard, sent, ghost, segment[0].value)
-        : foldExactly(segment, ghost, (total, { value }) => this.#callGhost(sent, total, value));
-    return ghost;
-  }
-
-  #updateGhostIf(when: Bool, update: unknown, ghost: Value, event: unknown): Value {
-    const updated = () => this.#callGhost(update, ghost, event);
-    return branch(when, updated, () => ghost);
-  }
-
-  #callGhost(update: unknown, ...args: readonly unknown[]): Value {
-    return split(stored(interpret(update, ...args, this.#configuration)), (ghost) =>
-      ghost === undefined ? throws('returning no ghost state') : ghost,
-    );
+    return after;
   }
 
   /** The state as invariants and the view receive it. Its time is 0. */
@@ -257,12 +186,4 @@ export class SymbolicDescription implements SymbolicSystem {
     const snapshot = snapshotOf(this.#configuration, named, 0, ghost);
     return lift(hasLive ? withLive(snapshot, () => true) : snapshot);
   }
-}
-
-type HostChange = Readonly<Record<'before' | 'after', RecordValue>>;
-
-function isUnchanged({ before, after }: HostChange): Bool {
-  const stays = ([name, value]: [string, Value]): Bool =>
-    value === after.fields[name] || equalValues(value, after.fields[name]);
-  return and(...Object.entries(before.fields).map(stays));
 }

@@ -2,7 +2,6 @@
 
 import type { AnyNode } from 'acorn';
 import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
-import type { AnyConfiguration } from '../../models/compile/roles.ts';
 import { and, type Bool, not, or } from '../smt/terms.ts';
 import { context, type Execution, execute } from '../symbolic/context.ts';
 import { asBool, stored, under } from '../symbolic/control.ts';
@@ -87,14 +86,14 @@ export class SymbolicSpec {
     ];
   }
 
-  initial(state: SymbolicState, configuration: AnyConfiguration) {
+  initial(state: SymbolicState, configuration: object) {
     return this.#clausesOf(this.#spec?.initial).map((holds) =>
       condition(REFINES, () => holds(this.#view(state), configuration)),
     );
   }
 
   /** A step leaves the view unchanged, or satisfies `spec.next`. */
-  next(state: SymbolicState, after: SymbolicState, configuration: AnyConfiguration) {
+  next(state: SymbolicState, after: SymbolicState, configuration: object) {
     return this.#clausesOf(this.#spec?.next).map((holds) =>
       condition(REFINES, () => {
         const before = this.#view(state);
@@ -105,7 +104,7 @@ export class SymbolicSpec {
     );
   }
 
-  packets(packet: Value, state: SymbolicState, configuration: AnyConfiguration) {
+  packets(packet: Value, state: SymbolicState, configuration: object) {
     return this.#clausesOf(this.#spec?.packets).map((holds) =>
       condition(CORRESPONDS, () => holds(packet, this.#view(state), { ...configuration, time: 0 })),
     );

@@ -15,6 +15,7 @@ import { resolveSettings, variedSettings } from '../../models/compile/settings.t
 import { campaignAt, type System } from '../../models/system.ts';
 import { systemOf } from '../../models/systemOf.ts';
 import { checkNumbers } from '../../models/validate/numbers.ts';
+import type { ParameterizedOptions } from '../parameterized/induction.ts';
 import type { Checks } from '../proof/checks.ts';
 import { checksOf, describedSubject } from '../systems/described.ts';
 import type { Subject } from '../systems/subject.ts';
@@ -24,10 +25,13 @@ export const PROPERTIES = ['safety', 'liveness', 'invariants'] as const;
 /** Selects the configurations to prove. */
 export interface ProofSelection {
   /**
-   * The numbers of hosts, counting all roles. Default: every number that the description lists. The lock, RSL and SHT
-   * are proved for any number; these are for the search that follows a failed proof.
+   * The numbers of hosts, counting all roles. Default: any number if that can be proved, and else each that the
+   * description lists. `'any'` accepts no less. The lock, RSL and SHT are proved for any number; these are for the search
+   * that follows a failed proof.
    */
-  readonly hosts?: number | readonly number[] | undefined;
+  readonly hosts?: number | readonly number[] | 'any' | undefined;
+  /** Whether to infer further invariants if those of the description do not suffice. Default: true. */
+  readonly infer?: boolean | undefined;
   /** Fixes these settings. The others take all their values, or only the first if they are `onlyIfAsked`. */
   readonly settings?: Readonly<Record<string, number | string | boolean | undefined>> | undefined;
   /**
@@ -56,6 +60,9 @@ export interface Claim {
   /** Fewest hosts first, so that counterexamples are small. */
   readonly configurations: readonly Configuration[];
   readonly notProved: readonly string[];
+  /** Whether a proof for any number of hosts is required, preferred, or not tried. */
+  readonly extent: 'any' | 'any if possible' | 'fixed';
+  readonly inference: ParameterizedOptions['inference'];
   readonly checks: Checks;
   /** The checks that `--only` selects. */
   readonly only?: Checks | undefined;
@@ -64,6 +71,8 @@ export interface Claim {
   /** The system in which to search for a reachable violation. */
   searchedSystem(): System;
 }
+
+export const OTHER_NUMBERS = 'other numbers of hosts';
 
 const MAX_CONFIGURATIONS = 1_000;
 
@@ -88,7 +97,9 @@ function describedClaim(
 ): Claim {
   const values = compiled.settings;
   const fixed = fixedSettings(system, selection, Object.keys(values));
-  const sizes = selectedSizes(system, selection.hosts ?? compiled.sizes);
+  const sizes = selectedSizes(system, listedHosts(selection) ?? compiled.sizes);
+  const isSingle = sizes.every((size) => size === 1);
+  const byDefault = selection.hosts === undefined && !isSingle ? 'any if possible' : 'fixed';
   const varied = Object.entries(variedSettings(compiled)).filter(
     ([name]) => !Object.hasOwn(fixed, name),
   );
@@ -125,9 +136,11 @@ function describedClaim(
       ...livenessPartsOf(compiled).map((part) => `\`${part}\``),
       ...(hasChecks(sometimes) ? ['`sometimes`'] : []),
       ...(implementation ? ['`implementation`'] : []),
-      'other numbers of hosts',
+      OTHER_NUMBERS,
       ...narrowed.map(([name]) => `other values of ${name}`),
     ],
+    extent: selection.hosts === 'any' ? 'any' : byDefault,
+    inference: selection.infer === false ? undefined : 'first',
     checks: checksOf(compiled),
     timedActions: [
       ...Object.keys(timers),
@@ -136,6 +149,8 @@ function describedClaim(
     searchedSystem: () => systemOf(withoutLiveness).system,
   };
 }
+
+export const listedHosts = ({ hosts }: ProofSelection) => (hosts === 'any' ? undefined : hosts);
 
 /** Sorts the numbers of hosts. Throws a UsageError if the system cannot have one of them. */
 export function selectedSizes(

@@ -2,7 +2,7 @@
 
 import { restrictsCrashes } from '../../models/compile/failureModel.ts';
 import { proveSubject } from '../proof/induction.ts';
-import type { Outcome } from '../proof/outcome.ts';
+import type { Outcome, Proved, Undecided } from '../proof/outcome.ts';
 import { withTerms } from '../proof/withTerms.ts';
 import { CapturedData } from '../symbolic/captures.ts';
 import { codeOf } from '../systems/described.ts';
@@ -13,6 +13,7 @@ import {
   explainCounterexample,
   explainSearch,
 } from './counterexample.ts';
+import { ParameterizedProofs } from './parameterizedProofs.ts';
 import type { ProofSolverOptions } from './proofSolver.ts';
 import { type OnProgress, proveInTurn, type TaskContext, type TaskResults } from './proveInTurn.ts';
 import {
@@ -43,6 +44,8 @@ export interface ConfigurationResult {
 
 export interface ClaimResult extends TaskResults<ConfigurationResult> {
   readonly claim: Claim;
+  /** Why an attempt at a proof for any number of hosts has failed. */
+  readonly anyNumberFailure: Undecided | undefined;
 }
 
 /** A violation that a search has reached is the answer, whatever a proof would say. */
@@ -75,14 +78,23 @@ async function proveConfiguration(
   claim: Claim,
   configuration: Configuration,
   captured: CapturedData | undefined,
-  { solver, effort, onProgress }: TaskContext,
+  parameterized: ParameterizedProofs,
+  context: TaskContext,
 ): Promise<ConfigurationResult> {
+  const { solver, effort, onProgress } = context;
   const search = (limits: SearchLimits) =>
     searchReachable(claim.searchedSystem(), configuration.campaignOptions, limits);
   onProgress(0, 'searching for a violation');
   const first = await search(FIRST_SEARCH);
   const earlyViolation = violationFound(claim, configuration, first);
   if (earlyViolation) return earlyViolation;
+  const accept = async ({ scope, ...outcome }: Proved & Pick<Subject, 'scope'>) => {
+    const isUnknown = restrictsCrashes(claim.compiled) && !first.hasRestarted;
+    const isVacuous = isUnknown && !(await search(CRASH_SEARCH)).hasRestarted;
+    return { configuration, outcome: isVacuous ? NO_CRASH : outcome, scope };
+  };
+  const general = await parameterized.first(configuration, context);
+  if (general) return accept(general);
   onProgress(0, 'reading the code');
   let subject: Subject | undefined;
   const createSubject = (): Subject => {
@@ -101,9 +113,9 @@ async function proveConfiguration(
   const result = { configuration, outcome, scope: subject?.scope ?? [] };
   if (outcome.verdict === 'partial') return result;
   if (outcome.verdict === 'proved') {
-    const isUnknown = restrictsCrashes(claim.compiled) && !first.hasRestarted;
-    const isVacuous = isUnknown && !(await search(CRASH_SEARCH)).hasRestarted;
-    return isVacuous ? { ...result, outcome: NO_CRASH } : result;
+    const { failure } = parameterized;
+    if (claim.extent === 'any' && failure) return { ...result, outcome: failure };
+    return accept({ ...outcome, scope: result.scope });
   }
   // No further search: unsupported code may hang or be impure, and a vacuous check is no sign of a violation.
   if (
@@ -111,7 +123,6 @@ async function proveConfiguration(
     && (outcome.cause === 'unsupported' || outcome.cause === 'vacuous')
   )
     return result;
-  solver.close();
   onProgress(undefined, 'not proved; searching for a reachable violation');
   // A counterexample without a step is an initial state, which is known to be reachable.
   const isInitial = 'state' in outcome && !outcome.step;
@@ -120,6 +131,8 @@ async function proveConfiguration(
     (each) => violationFound(claim, configuration, each),
   );
   if (reached) return reached;
+  const stronger = isInitial ? undefined : await parameterized.afterFailure(configuration, context);
+  if (stronger) return accept(stronger);
   if (outcome.verdict === 'undecided')
     return { ...result, outcome: withSearchError(outcome, found) };
   const counterexample = explainCounterexample(
@@ -140,9 +153,12 @@ export async function proveClaim(
   // Records the captured data before any search runs the code. If that fails, each proof tries again by itself.
   const data = await withTerms(async () => new CapturedData(codeOf(claim.compiled)));
   const captured = data instanceof CapturedData ? data : undefined;
+  const parameterized = new ParameterizedProofs(claim, captured);
   const tasks = claim.configurations.map((configuration) => ({
     name: configuration.name,
-    run: (context: TaskContext) => proveConfiguration(claim, configuration, captured, context),
+    run: (context: TaskContext) =>
+      proveConfiguration(claim, configuration, captured, parameterized, context),
   }));
-  return { claim, ...(await proveInTurn(claim.system.name, tasks, options, onProgress)) };
+  const results = await proveInTurn(claim.system.name, tasks, options, onProgress);
+  return { claim, ...results, anyNumberFailure: parameterized.failure };
 }

@@ -3,6 +3,7 @@
 import { relative } from 'node:path';
 import { plural } from '../../../impl/support/counts.ts';
 import { firstItems } from '../../campaign/firstItems.ts';
+import { nameWith } from '../../explorer/combinations.ts';
 import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
 import { formatFailureModel } from '../../models/compile/failureModel.ts';
 import type { Checks } from '../proof/checks.ts';
@@ -10,6 +11,16 @@ import type { Proved, Undecided } from '../proof/outcome.ts';
 import { STRANGER_SCOPE } from '../systems/subject.ts';
 import { formatChecks } from './checkReport.ts';
 import { counterexampleJson } from './counterexample.ts';
+import {
+  fallbackOf,
+  formatAnyNumber,
+  formatFallback,
+  formatSuggestion,
+  inferredOf,
+  leastHostsOf,
+  notProvedOf,
+  scopeOfRoles,
+} from './extentReport.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
 export const trustInProver = (solver: string): string =>
@@ -31,6 +42,9 @@ function assumptionsOf({ claim, solver, results }: ClaimResult): readonly string
           'the numbers that clients send are safe integers, and not -0',
           'a destination that is no host is a client',
         ]
+      : []),
+    ...(results.some(({ outcome }) => 'isParameterized' in outcome)
+      ? ['no host has the empty string as its name']
       : []),
     trustInProver(solver),
   ];
@@ -66,14 +80,23 @@ export function formatVerdict(result: ClaimResult, showsTypes = false, isBrief =
     ).join('\n');
   const { configuration, outcome, counterexample } = unproved;
   const untried = claim.configurations.length - results.length;
+  const isAboutAny = outcome === result.anyNumberFailure;
+  const name = isAboutAny
+    ? nameWith('any number of hosts', configuration.settings)
+    : configuration.name;
+  const hasInferred = claim.inference && !claim.only && counterexample?.isReachable === false;
   const passed = claim.only ? 'The selected checks' : 'The conditions';
   const checks = 'checks' in outcome ? outcome.checks : undefined;
   return [
     ...results.slice(0, -1).map((each) => `${passed} hold with ${each.configuration.name}.`),
+    ...(claim.extent === 'any' && !isAboutAny && !counterexample?.isReachable
+      ? formatFallback(result)
+      : []),
     outcome.verdict === 'undecided'
-      ? formatUndecided(`${claim.system.name}, ${configuration.name}`, outcome)
+      ? formatUndecided(`${claim.system.name}, ${name}`, outcome)
       : counterexample?.text,
     ...[formatFailureModel(claim.compiled) ?? []].flat(),
+    ...(hasInferred ? ['No inferred invariants complete the proof.'] : []),
     ...(checks ? formatChecks(checks, isBrief) : []),
     ...(untried > 0 ? [`Not tried: ${plural(untried, 'more configuration')}.`] : []),
   ].join('\n');
@@ -105,20 +128,35 @@ function formatPartial(
 export const formatPartialVerdict = (system: string): string =>
   `PARTIAL: ${system}: the other parts were not checked. For a proof, leave out --only.`;
 
+function distinctProofs({ claim, results }: ClaimResult) {
+  const all = results.flatMap(({ configuration, scope, outcome }) => {
+    if (outcome.verdict !== 'proved') return [];
+    if (outcome.leastHosts === undefined) return { name: configuration.name, scope, ...outcome };
+    const name = nameWith(formatAnyNumber(claim, outcome.leastHosts), configuration.settings);
+    return { name, scope: [...scopeOfRoles(claim), ...scope], ...outcome };
+  });
+  // One proof for any number of hosts covers several configurations.
+  return [...new Map(all.map((proof) => [proof.name, proof])).values()];
+}
+
 function formatProved(
   result: ClaimResult,
   showsTypes: boolean,
   isBrief: boolean,
 ): readonly string[] {
-  const { claim, results } = result;
-  const proofs = results.flatMap(({ configuration: { name }, scope, outcome }) =>
-    outcome.verdict === 'proved' ? { name, scope, ...outcome } : [],
-  );
+  const { claim } = result;
+  const proofs = distinctProofs(result);
+  const least = leastHostsOf(result);
+  const notProved = notProvedOf(result);
   const merge = (
     itemsOf: (proof: Proved & Pick<ConfigurationResult, 'scope'>) => readonly string[],
   ) => mergeItems(proofs, itemsOf, (proof) => proofs.indexOf(proof) + 1);
   const steps = proofs.reduce((sum, { validation }) => sum + validation.steps, 0);
-  const extent = proofs.length > 1 ? plural(proofs.length, 'configuration') : proofs[0]?.name;
+  const several = [
+    ...(least ? [formatAnyNumber(claim, least)] : []),
+    plural(proofs.length, 'configuration'),
+  ];
+  const extent = proofs.length > 1 ? several.join(', ') : proofs[0]?.name;
   const longSection = isBrief ? briefSection : section;
   return [
     ...longSection(
@@ -129,6 +167,7 @@ function formatProved(
       'These conditions hold in every behaviour, of any length:',
       merge(({ conditions }) => conditions),
     ),
+    ...formatInferred(result, longSection),
     ...section('So do the inferred types:', showsTypes ? merge(({ types }) => types) : []),
     ...section(
       'Scope:',
@@ -154,11 +193,23 @@ function formatProved(
       'Not checked:',
       merge(({ notChecked }) => notChecked),
     ),
-    `Not proved: ${claim.notProved.join(', ')}.`,
+    ...formatFallback(result),
+    ...(notProved.length > 0 ? [`Not proved: ${notProved.join(', ')}.`] : []),
     ...formatLeftToCampaigns(claim.compiled),
     '',
     `PROVED: ${claim.system.name}, ${extent}.`,
   ];
+}
+
+function formatInferred(result: ClaimResult, longSection: typeof section): readonly string[] {
+  const inferred = inferredOf(result);
+  if (result.claim.inference === 'small')
+    return section(
+      'So do these inferred invariants. With them, the proof needs no search:',
+      formatSuggestion(inferred),
+    );
+  const names = inferred.map(({ name }) => name);
+  return longSection('So do these inferred invariants, which --suggest prints as code:', names);
 }
 
 function formatLeftToCampaigns({ clients, implementation }: CompiledSystem): readonly string[] {
@@ -198,7 +249,9 @@ export const verdictJson = (result: ClaimResult) => ({
     ...configurationJson(result.results[index]),
   })),
   assumptions: assumptionsOf(result),
-  notProved: result.claim.notProved,
+  notProved: notProvedOf(result),
+  leastHosts: leastHostsOf(result),
+  whyNotAnyNumber: fallbackOf(result),
 });
 
 function configurationJson(result: ConfigurationResult | undefined): object {

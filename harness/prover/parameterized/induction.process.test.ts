@@ -1,0 +1,174 @@
+// @module-tag deep
+import { afterAll, expect, test } from 'vitest';
+import { compile } from '../../models/compile/compile.ts';
+import { openSolver } from '../smt/solver.ts';
+import { proveParameterized } from './induction.ts';
+
+const solver = await openSolver();
+afterAll(() => solver.close());
+
+const prove = (parts: object, options = {}) =>
+  proveParameterized(
+    compile({
+      name: 'flag',
+      messages: { ping: { n: 'number' } },
+      initial: () => ({ isBad: false, n: 0, seen: new Set() }),
+      invariants: { 'no host is bad': ({ hosts }) => hosts.every(({ state }) => !state.isBad) },
+      ...parts,
+    } as never),
+    {},
+    { solver, ...options },
+  );
+
+/** A host becomes bad if the condition holds. It counts its steps, and remembers who has pinged it. */
+const badIf = (isBad: (turn) => boolean, parts = {}) => ({
+  actions: {
+    check: (turn) => turn.update({ isBad: isBad(turn) }),
+    call({ state, others, send, update }) {
+      update({ n: state.n + 1 });
+      send(others, { type: 'ping', n: state.n });
+    },
+  },
+  on: { ping: ({ state, from, update }) => update({ seen: new Set(state.seen).add(from) }) },
+  ...parts,
+});
+
+const last = (hosts: readonly string[]) =>
+  hosts
+    .map((name, index) => ({ name, index }))
+    .reduce((best, each) => (each.index > best.index ? each : best));
+
+test('a loop that only seems to keep the best element is not summarized', async () => {
+  const isBad = ({ hosts }) => {
+    let best = { index: -1, changes: 0 };
+    for (const index of hosts.keys())
+      if (index > best.index) best = { index, changes: best.changes + 1 };
+    return best.changes > 8;
+  };
+  expect((await prove(badIf(isBad))).message).toContain('iterations depend on each other');
+});
+
+test.each([
+  ['a name equals a string in the code', ({ me }) => me === 'a'],
+  ['a name equals a longer one', ({ hosts }) => hosts.includes('nobody')],
+  ['there are 100 hosts', ({ hosts }) => hosts.length === 100],
+  ['a host has the index 7', ({ hosts, me }) => hosts.indexOf(me) === 7],
+  ['there are 9 others', ({ others }) => others.length > 8],
+  ['5 hosts were seen', ({ state }) => state.seen.size === 5],
+  [
+    '6 hosts were not seen',
+    ({ state, hosts }) => hosts.filter((each) => !state.seen.has(each)).length === 6,
+  ],
+  ['a remainder is 11', ({ state, hosts }) => state.n % hosts.length === 11],
+  ['4 names are lower', ({ me, hosts }) => hosts.filter((each) => each < me).length > 3],
+  ['a Set has 7 names', ({ hosts }) => new Set(hosts).size === 7],
+  ['the last of 8 is kept', ({ hosts }) => last(hosts).index === 7],
+  ['the fifth host exists', ({ hosts, next }) => hosts[4] === next],
+])('there is no proof of what is false only if %s', async (_, isBad) => {
+  expect(await prove(badIf(isBad))).toMatchObject({
+    cause: 'solver',
+    message: expect.stringContaining('no proof of "no host is bad" for `check`'),
+  });
+});
+
+test.each([
+  ['a host is no host', ({ me, hosts }) => !hosts.includes(me)],
+  ['a host is among the others', ({ me, others }) => others.includes(me)],
+  ['more hosts were seen than exist', ({ state, hosts }) => state.seen.size > hosts.length],
+  ['a loop misses the best', ({ hosts }) => last(hosts).name !== hosts.at(-1)],
+  ['names repeat', ({ hosts }) => new Set(hosts).size !== hosts.length],
+  [
+    '`next` skips a host',
+    ({ me, next, hosts }) => next !== hosts[(hosts.indexOf(me) + 1) % hosts.length],
+  ],
+  ['two names precede each other', ({ me, next }) => me < next && next < me],
+  [
+    'a Map of all hosts lacks one',
+    ({ me, hosts }) => new Map(hosts.map((each) => [each, 1])).get(me) !== 1,
+  ],
+])('it is proved that it never happens that %s', async (_, isBad) => {
+  const outcome = await prove(badIf(isBad));
+  expect(outcome, outcome.message).toMatchObject({ verdict: 'proved', leastHosts: 1 });
+});
+
+test('a list that is made from a Set has no repeats', async () => {
+  const isBad = ({ hosts }) => [...new Set(hosts.map(() => 0))].length < hosts.length - 5;
+  expect(await prove(badIf(isBad))).toMatchObject({ verdict: 'undecided' });
+});
+
+test('provenance shows that a host has not seen itself, also for a fixed number', async () => {
+  const system = badIf(({ state, me }) => state.seen.has(me));
+  const parts = {
+    ...system,
+    packetInvariants: { 'no host pings itself': ({ src, dst }) => src !== dst },
+  };
+  expect(await prove(parts, { isBrief: true })).toMatchObject({ cause: 'solver' });
+  expect(await prove(parts)).toMatchObject({ verdict: 'proved', leastHosts: 1 });
+  expect(await prove(parts, { hosts: 3 })).toMatchObject({ verdict: 'proved' });
+});
+
+test('a proof begins at the number of hosts that the code needs', async () => {
+  const call = ({ others, choose, send }) => send(choose(others), { type: 'ping', n: 0 });
+  expect(await prove({ actions: { call }, on: { ping: () => {} } })).toMatchObject({
+    leastHosts: 2,
+  });
+});
+
+test('a quorum that is valid only for few hosts is found to throw', async () => {
+  const actions = {
+    call: ({ hosts, send }) => send(hosts, { type: 'ping', n: 0 }),
+    count: ({ hosts, quorum }) => void quorum(hosts.length < 9 ? 1 : 0, { type: 'ping' }),
+  };
+  expect((await prove({ actions, collects: ['ping'] })).message).toContain(
+    '"no function throws" for `count`',
+  );
+});
+
+test('a number that doubles from 1,000 on overflows', async () => {
+  const grow = ({ state: { n }, update }) => update({ n: n < 1_000 ? n + 1 : 2 * n });
+  expect(await prove({ actions: { grow } })).toMatchObject({ cause: 'overflow' });
+});
+
+test('a misspelt field is no proof', async () => {
+  const invariants = { typo: ({ hosts }) => hosts.every(({ state }) => !state.isBadd) };
+  expect(await prove(badIf(() => true, { invariants }))).toMatchObject({ cause: 'vacuous' });
+});
+
+test('a change of captured data is noticed', async () => {
+  const limits = [1];
+  const sometimes = { changes: () => limits.push(2) > 0 };
+  const { message } = await prove(badIf(() => limits.length > 1, { sometimes }));
+  expect(message).toContain('changing the captured value `limits`');
+});
+
+test('a network that depends on the number of hosts is refused', async () => {
+  const network = ({ hosts }) => (hosts.length > 9 ? 'lossy' : 'reliable');
+  expect((await prove(badIf(() => false, { network }))).message).toContain(
+    '`network` that depends',
+  );
+});
+
+test.each([
+  ['in order', 'proved'],
+  ['reliable', 'undecided'],
+])('numbers arrive in order only on a network that is so: %s', async (network, verdict) => {
+  const outcome = await prove(
+    {
+      network,
+      initial: () => ({ isBad: false, n: 0, last: -1 }),
+      actions: {
+        call({ state, me, hosts, others, send, update }) {
+          if (me !== hosts[0]) return;
+          update({ n: state.n + 1 });
+          send(others, { type: 'ping', n: state.n });
+        },
+      },
+      on: {
+        ping: ({ state, message, update }) =>
+          update({ last: message.n, isBad: message.n > 500 && message.n <= state.last }),
+      },
+    },
+    { inference: 'first' },
+  );
+  expect(outcome.verdict, outcome.message).toBe(verdict);
+});
