@@ -115,6 +115,7 @@ export const PROBES: readonly Probe[] = [
     invariants: { noFlag },
   }),
   assumption('strangers, collects', { strangers: true, collects: ['q'] }),
+  assumption('clients', { on: serving, clients: clientsWith((id) => id) }),
   property('clients', { on: serving, clients: clientsWith((id) => (id < 2 ? id : 0)) }),
   property('clients.machine', { on: serving, clients: clientsWith(() => 0) }),
   assumption('clients, collects', { collects: ['get'], clients: clientsWith((id) => id) }),
