@@ -26,6 +26,9 @@ const HARMLESS = {
   'is read only by a thread, which simulated processes do not start': `
     impl/storage/blockingCalls.ts:CURRENT_CALL impl/storage/blockingCalls.ts:lastId
     impl/server/blockedDiskThread.ts:lastCall impl/server/blockedDiskThread.ts:ticks`,
+  'is used only by the check of traces': `
+    spec/framework/sharedList.ts:TWINS spec/framework/sharedList.ts:isSharing
+    spec/framework/sharedList.ts:nextId`,
   'belongs to the simulator': `
     impl/framework/probes.ts:listener impl/framework/probes.ts:probes impl/framework/probes.ts:knobs`,
 };

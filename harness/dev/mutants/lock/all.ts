@@ -91,7 +91,7 @@ export const mutants: SystemMutants['mutants'] = [
       patch(SYSTEM, 'for (const packet of newPackets) this.#checkPacket(packet);', ''),
       patch(
         SYSTEM,
-        '      this.#checkSystem(this.#systemInvariants);\n    }\n    this.#checkPacket(packet);\n',
+        '      this.#checkSystem(this.#systemInvariants);\n    }\n    if (isNew) this.#checkPacket(packet);\n',
         '    }\n',
       ),
     ],
