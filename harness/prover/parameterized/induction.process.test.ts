@@ -64,6 +64,10 @@ test.each([
   ['a Set has 7 names', ({ hosts }) => new Set(hosts).size === 7],
   ['the last of 8 is kept', ({ hosts }) => last(hosts).index === 7],
   ['the fifth host exists', ({ hosts, next }) => hosts[4] === next],
+  [
+    'one of 6 names is lower than two others',
+    ({ hosts }) => hosts.length > 5 && hosts.some((a) => hosts.filter((b) => a < b).length > 1),
+  ],
 ])('there is no proof of what is false only if %s', async (_, isBad) => {
   expect(await prove(badIf(isBad))).toMatchObject({
     cause: 'solver',
