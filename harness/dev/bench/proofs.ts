@@ -35,6 +35,12 @@ const paxosModel = (hosts: number): Subject => ({
   maxSeconds: 60,
 });
 
+const TWO_PHASE: Subject = {
+  name: 'two-phase commit, any number of hosts',
+  args: [example('twoPhase'), '--hosts', 'any'],
+  maxSeconds: 60,
+};
+
 const SOLVERS = [
   { name: 'z3-solver', args: [] },
   { name: 'z3', args: ['--solver', 'z3'] },
@@ -122,7 +128,7 @@ async function repeatProof(
 
 async function measureCosts({ quick, runs }: BenchOptions): Promise<Table> {
   const rows: Row[] = [];
-  for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3)]) {
+  for (const subject of [...SERVICES, paxosModel(quick ? 2 : 3), TWO_PHASE]) {
     const safety = await repeatProof(subject, runs, ...ONLY_SAFETY);
     const both = SERVICES.includes(subject) ? await repeatProof(subject, runs) : [];
     rows.push(...rowsOf(subject, safety, both).map((row) => [subject.name, ...row]));
@@ -160,10 +166,10 @@ async function compareSolvers(seeds: number): Promise<Table> {
 export const PROOFS: Benchmark = {
   name: 'proofs',
   parameters: 'SEEDS',
-  title: 'Time to prove the three services and a model of Paxos',
+  title: 'Time to prove the three services and two models',
   method: `
     Each figure is one run of \`ironfleet prove\` with one solver process. It includes the start of both, and the
-    inference of types. For the model it also includes the comparison of the formulas with real steps. Memory is the sum
+    inference of types. For a model it also includes the comparison of the formulas with real steps. Memory is the sum
     of the peak resident sizes of both processes. A ratio compares the worst run with the limit.
 
     Safety is a run with \`--property safety\`. Liveness is the time that a full run adds, and its limit is half of safety's.

@@ -2,7 +2,7 @@
 import { TooLarge } from '../smt/terms.ts';
 import { Unsupported } from '../symbolic/context.ts';
 
-type Sought = 'a counterexample' | 'a reachable violation' | 'invariants';
+type Sought = 'a counterexample' | 'a reachable violation' | 'a proof';
 
 export const formatIncompleteSearch = (sought: Sought, reason: string): string =>
   `The search for ${sought} is incomplete: ${reason}.`;

@@ -6,6 +6,7 @@ import {
   proveParameterized,
 } from '../parameterized/induction.ts';
 import type { Undecided } from '../proof/outcome.ts';
+import { formatSearchError } from '../proof/searchError.ts';
 import type { CapturedData } from '../symbolic/captures.ts';
 import type { Claim, Configuration } from './claim.ts';
 import type { TaskContext } from './proveInTurn.ts';
@@ -81,6 +82,12 @@ export class ParameterizedProofs {
       isBrief: !isThorough,
       inference: isThorough ? inference : undefined,
       onProgress: report,
-    });
+    }).catch((error) => ({
+      // The proof for a fixed number does not depend on this one.
+      verdict: 'undecided',
+      cause: 'mismatch',
+      message: formatSearchError('a proof', error),
+      hint: 'This is a bug in the prover.',
+    }));
   }
 }

@@ -6,12 +6,14 @@ import { functionsIn } from '../../symbolic/captures.ts';
 import type { AnyPacket, ConcreteState } from '../../systems/subject.ts';
 import type { Hypothesis } from '../obligations.ts';
 import type { Run } from '../samples.ts';
-import type { Table, World } from './rows.ts';
+import type { Row, Table, World } from './rows.ts';
 import type { Topology } from './scopes.ts';
 
 /** A state is seen with its new packets, and with about this many of the others. */
 const OLD_PACKETS = 12;
 const INITIAL_STATES = 50;
+/** For one number of hosts, all tables together evaluate about this many facts. */
+const MAX_FACTS = 60_000_000;
 
 const MAX_NUMBERS = 3;
 
@@ -77,18 +79,30 @@ export function addSamples(tables: readonly Table[], run: Run): void {
         second,
         () => byTypes.get(JSON.stringify(second === undefined ? [first] : [first, second])) ?? [],
       );
+  const counts = new Map<Table, number>();
+  const maxFacts = MAX_FACTS / tables.length;
+  const sample = (table: Table, world: World, ...packets: readonly AnyPacket[]): void => {
+    let facts = counts.get(table) ?? 0;
+    if (facts > maxFacts) return;
+    const add = (row: Row): void => {
+      facts += table.scope.atoms.length;
+      table.add(row);
+    };
+    table.read(world, add, ...packets);
+    counts.set(table, facts);
+  };
   const addPair = (world: World, first: AnyPacket, second: AnyPacket): void => {
     for (const table of tablesOf(first.msg.type, second.msg.type))
-      table.read(world, table.add, first, second);
+      sample(table, world, first, second);
   };
   const add = (state: ConcreteState, fresh: readonly AnyPacket[], hasChanged: boolean): void => {
     const world = worldOf(run, state);
     const { packets } = state;
-    for (const table of hasChanged ? (byTypes.get('[]') ?? []) : []) table.read(world, table.add);
+    for (const table of hasChanged ? (byTypes.get('[]') ?? []) : []) sample(table, world);
     for (const packet of packets) {
       if (!(fresh.includes(packet) || (hasChanged && random.happens(OLD_PACKETS / packets.length))))
         continue;
-      for (const table of tablesOf(packet.msg.type)) table.read(world, table.add, packet);
+      for (const table of tablesOf(packet.msg.type)) sample(table, world, packet);
     }
     for (const second of fresh) {
       for (const first of packets.slice(0, packets.indexOf(second) + (channels ? 0 : 1))) {
