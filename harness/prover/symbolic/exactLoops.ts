@@ -43,10 +43,11 @@ import { Collection, type Item, instantiate, NO_VALUE, renamed, type Value } fro
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
-  const run = () => new ExactLoop(segment, iteration).run();
-  if (!mode.hasUnboundedHosts || segment.length > 1) return run();
-  const exits = attempt(run);
+  const loop = new ExactLoop(segment, iteration);
+  if (!mode.hasUnboundedHosts || segment.length > 1) return loop.run();
+  const exits = attempt(() => loop.run());
   if (!(exits instanceof Unsupported)) return exits;
+  if (loop.hasTakenEffect) throw exits;
   keepBest(segment[0], iteration, exits);
   return [];
 }
@@ -70,6 +71,8 @@ interface Run {
 }
 
 class ExactLoop {
+  /** True once it may have changed a cell or an output for good. `attempt` does not undo that. */
+  hasTakenEffect = false;
   readonly #items: Items;
   readonly #iteration: Iteration;
   readonly #accumulators: Accumulators;
@@ -124,6 +127,7 @@ class ExactLoop {
     if (count === undefined || !effectsWhen.every(isAtExit)) return rejectExit();
     const leaving = { guard: leaves(exits), value: undefined, variables };
     const found = search(0, count, 1, (index) => instantiate(leaving, [index]).guard);
+    this.hasTakenEffect = true;
     return this.#iteration(instantiate(item, [found]));
   }
 
@@ -138,6 +142,7 @@ class ExactLoop {
     for (const { condition } of context.failures.slice(start))
       this.#accumulators.requireIndependent(condition);
     const values = run.changes.map((change) => this.#accumulators.finalValue(change, item));
+    this.hasTakenEffect = true;
     for (const [index, { cell }] of run.changes.entries()) assign(cell, values[index]);
     return run;
   }
@@ -148,6 +153,7 @@ class ExactLoop {
       this.#accumulators.requireIndependent(new Collection('array', items));
       return interleaved(items, areInLockstep(this.#items));
     };
+    this.hasTakenEffect = true;
     const packets = runs.flatMap((run) => run.packets);
     for (const [index, { order }] of inOrder(packets).entries())
       Object.assign(packets[index] as Item, { order });
