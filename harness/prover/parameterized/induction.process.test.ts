@@ -95,6 +95,45 @@ test.each([
   expect(outcome, outcome.message).toMatchObject({ verdict: 'proved', leastHosts: 1 });
 });
 
+function collectsFirst({ hosts }): boolean {
+  const firsts = [];
+  let isFirst = true;
+  let highest = -1;
+  for (const index of hosts.keys()) {
+    if (isFirst) firsts.push(index);
+    isFirst = false;
+    if (index > highest) highest = index;
+  }
+  return firsts.length > 0;
+}
+
+function overwritesNext({ hosts }): boolean {
+  const named = hosts.map((name) => ({ name }));
+  const entries = named.slice(0, -1).flatMap(({ name }, index) => [
+    [name, 'own'],
+    [named[index + 1].name, 'next'],
+  ]);
+  return new Map(entries).get(named[2].name) === 'own';
+}
+
+function meetsZeroEarly({ hosts }): boolean {
+  for (const each of new Set(hosts.flatMap((name) => [name, 0]))) {
+    if (each === 0) return true;
+    if (each === hosts[3]) return false;
+  }
+  return false;
+}
+
+test.each([
+  ['a loop that finds a maximum also acts in its first iteration', collectsFirst],
+  ['an iteration overwrites the entry that the one before has made', overwritesNext],
+  ['a Set has names between its other elements', meetsZeroEarly],
+])('there is no proof of what is false of 6 hosts because %s', async (_, holds) => {
+  expect(holds({ hosts: [...'abcdef'] })).toBe(true);
+  const isBad = (turn) => turn.hosts.length > 5 && holds(turn);
+  expect(await prove(badIf(isBad))).toMatchObject({ verdict: 'undecided' });
+});
+
 test('a list that is made from a Set has no repeats', async () => {
   const isBad = ({ hosts }) => [...new Set(hosts.map(() => 0))].length < hosts.length - 5;
   expect(await prove(badIf(isBad))).toMatchObject({ verdict: 'undecided' });

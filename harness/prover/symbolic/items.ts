@@ -288,9 +288,25 @@ function keyedByName(entry: Item): Item {
   const offset = index && !other && code !== undefined ? offsetIn(code, index) : undefined;
   if (offset === undefined) return { ...entry, count: undefined };
   const name = variable('string');
-  const { guard, value } = instantiate(entry, [withoutOffset(codeOf(name), offset)]);
-  return { variables: [name], key: name, guard, value: entry.value === entry.key ? name : value };
+  const { guard, value, order } = instantiate(entry, [withoutOffset(codeOf(name), offset)]);
+  return {
+    variables: [name],
+    key: name,
+    guard,
+    value: entry.value === entry.key ? name : value,
+    // It stays interleaved with its group, but its variable no longer identifies an iteration.
+    order: order && { ...order, isLockstep: false },
+  };
 }
+
+/** Whether the items of a loop have one key in each iteration. Otherwise a later iteration may overwrite an entry. */
+const haveOneKey = ([first, ...others]: Items): boolean =>
+  others.every(
+    (other) =>
+      first !== undefined
+      && haveSameVariables(first, other)
+      && isIdentical(first.key, instantiate(other, first.variables).key),
+  );
 
 /** Inserts entries into a Map or Set. An existing key keeps its position. */
 export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): Items {
@@ -301,7 +317,7 @@ export function withEntries(kind: 'map' | 'set', items: Items, entries: Items): 
   const mayStayAsListed = (group: Items): boolean =>
     isBounded(group)
       ? group.every((a, index) => group.slice(0, index).every((b) => commute(a.key, b.key)))
-      : !group.some(isSingle) && (kind === 'set' || areInLockstep(group));
+      : !group.some(isSingle) && (kind === 'set' || (areInLockstep(group) && haveOneKey(group)));
   return groupsOf(regroup(entries))
     .flatMap((group) => (group.length > 1 && mayStayAsListed(group) ? group : ordered(group)))
     .reduce((result, entry) => withEntry(kind, result, keyedByName(entry)), items);
