@@ -1,6 +1,6 @@
 // @module-tag scaled
 import { expect, test } from 'vitest';
-import { LIVENESS_PARTS } from '../../models/describe/description.ts';
+import { LIVENESS_PARTS } from '../../models/compile/compiledSystem.ts';
 import { byTier } from '../testing/tiers.ts';
 import { compareCheckers } from './compare.ts';
 import { compareVariants } from './metamorphic.ts';
