@@ -73,6 +73,22 @@ export class InitialStates {
 
   /** Enumerates the initial states. Throws a UsageError if there are none, or too many. */
   all(): readonly InitialState[] {
+    const all = this.#allowed();
+    if (all.length === 0) throw this.#noInitialStateError('none');
+    return all.map((starts) => new Combination(starts));
+  }
+
+  /** Whether `initially` allows no state. False if the states cannot be enumerated. */
+  areRuledOut(): boolean {
+    try {
+      return this.#allowed().length === 0;
+    } catch (error) {
+      if (error instanceof UsageError) return false;
+      throw error;
+    }
+  }
+
+  #allowed(): readonly (readonly HostStart[])[] {
     const throwTooMany = (count: number): never => {
       throw new UsageError(
         `${this.#system.name} has ${showCount(count)} initial states, and the explorer supports ${showCount(MAX_INITIAL_STATES)} `
@@ -89,14 +105,12 @@ export class InitialStates {
     );
     const count = combinationsOf(startsByHost.map(({ length }) => length));
     if (count > MAX_INITIAL_STATES) throwTooMany(count);
-    const all = startsByHost
+    return startsByHost
       .reduce<(readonly HostStart[])[]>(
         (before, options) => before.flatMap((starts) => options.map((last) => [...starts, last])),
         [[]],
       )
       .filter((starts) => this.#isAllowed(starts));
-    if (all.length === 0) throw this.#noInitialStateError('none');
-    return all.map((starts) => new Combination(starts));
   }
 
   /** Enumerates the initial states. If there are too many, returns a sample, which is always the same. */

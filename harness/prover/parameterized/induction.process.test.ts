@@ -177,6 +177,25 @@ test('a misspelt field is no proof', async () => {
   expect(await prove(badIf(() => true, { invariants }))).toMatchObject({ cause: 'vacuous' });
 });
 
+test('a number of hosts without an initial state is not proved', async () => {
+  const withIds = (optionsOf) =>
+    badIf(() => false, {
+      hosts: 3,
+      initial: ({ hosts, choose }) => ({
+        isBad: false,
+        n: choose(optionsOf(hosts)),
+        seen: new Set(),
+      }),
+      initially: ({ hosts }) =>
+        hosts.every((a) => hosts.every((b) => a === b || a.state.n !== b.state.n)),
+    });
+  expect(await prove(withIds(() => [1, 2, 3, 4, 5]))).toMatchObject({
+    cause: 'vacuous',
+    message: '`initially` allows no state of 6 hosts.',
+  });
+  expect(await prove(withIds((hosts) => [...hosts.keys()]))).toMatchObject({ leastHosts: 1 });
+});
+
 test('a change of captured data is noticed', async () => {
   const limits = [1];
   const sometimes = { changes: () => limits.push(2) > 0 };

@@ -13,7 +13,8 @@
 import type { AnyNode } from 'acorn';
 import { plural } from '../../../impl/support/counts.ts';
 import type { CompiledSystem } from '../../models/compile/compiledSystem.ts';
-import { fixedHostCount } from '../../models/compile/roles.ts';
+import { InitialStates } from '../../models/compile/initialStates.ts';
+import { configurationOf, fixedHostCount } from '../../models/compile/roles.ts';
 import { outsideSubset } from '../proof/counterexample.ts';
 import type { ProofOptions } from '../proof/induction.ts';
 import type { Goal } from '../proof/obligations.ts';
@@ -64,6 +65,8 @@ export type ParameterizedOutcome = (Proved & Pick<Subject, 'scope'>) | Undecided
 const SAMPLED_HOSTS = 3;
 const BEHAVIOURS = 6;
 const CHECKED_STEPS = 150;
+/** Initial states are sought for this many sizes above those of the description. */
+const LARGER_STARTS = 4;
 
 const unproved = (message: string, hint: string): Undecided => ({
   verdict: 'undecided',
@@ -95,6 +98,26 @@ function sample(system: CompiledSystem, settings: Settings, hosts: number | unde
       );
   }
   return runs;
+}
+
+/** Without an initial state, every condition holds. A few values that must differ for all hosts have that effect. */
+function findSizeWithoutStart(
+  system: CompiledSystem,
+  settings: Settings,
+  least: number,
+): Undecided | undefined {
+  if (system.initially === undefined) return undefined;
+  const length = Math.max(...system.sizes) + LARGER_STARTS - least;
+  const size = Array.from({ length }, (_, index) => least + index + 1).find((each) =>
+    new InitialStates(system, configurationOf(system, each, settings)).areRuledOut(),
+  );
+  if (size === undefined) return undefined;
+  return {
+    verdict: 'undecided',
+    cause: 'vacuous',
+    message: `\`initially\` allows no state of ${plural(size, 'host')}.`,
+    hint: 'Let the options in `initial` grow with `hosts`.',
+  };
 }
 
 /** Code outside of the subset is reported as the cause, unless it is shown to be unreachable. */
@@ -223,6 +246,8 @@ async function prove(
   const { closures, notChecked } = functionsIn(subject.code);
   rejectDuplicateKeys(closures);
   const extent: Extent = options.hosts === undefined ? { least: size } : { exactly: size };
+  const startless = 'least' in extent && findSizeWithoutStart(compiled, settings, size);
+  if (startless) return startless;
   const queries = new Queries(solver, effort);
   const reads = new Map<AnyNode, FieldRead>();
   mode.hasUnboundedHosts = true;

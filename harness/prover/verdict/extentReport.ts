@@ -33,6 +33,9 @@ export function scopeOfRoles({ compiled: { counts } }: Claim): readonly string[]
   ];
 }
 
+export const scopeOfStarts = ({ compiled: { initially } }: Claim): readonly string[] =>
+  initially ? ['That `initially` allows some state is checked only for a few hosts.'] : [];
+
 export function notProvedOf(result: ClaimResult): readonly string[] {
   const { claim } = result;
   const least = leastHostsOf(result);

@@ -20,6 +20,7 @@ import {
   leastHostsOf,
   notProvedOf,
   scopeOfRoles,
+  scopeOfStarts,
 } from './extentReport.ts';
 import type { ClaimResult, ConfigurationResult } from './proveClaim.ts';
 
@@ -133,7 +134,7 @@ function distinctProofs({ claim, results }: ClaimResult) {
     if (outcome.verdict !== 'proved') return [];
     if (outcome.leastHosts === undefined) return { name: configuration.name, scope, ...outcome };
     const name = nameWith(formatAnyNumber(claim, outcome.leastHosts), configuration.settings);
-    return { name, scope: [...scopeOfRoles(claim), ...scope], ...outcome };
+    return { name, scope: [...scopeOfRoles(claim), ...scopeOfStarts(claim), ...scope], ...outcome };
   });
   // One proof for any number of hosts covers several configurations.
   return [...new Map(all.map((proof) => [proof.name, proof])).values()];
