@@ -124,7 +124,34 @@ function meetsZeroEarly({ hosts }): boolean {
   return false;
 }
 
+function swapsElements({ hosts }): boolean {
+  let best = { index: -1, pair: new Set([0, 1]) };
+  for (const index of hosts.keys())
+    if (index > best.index) best = { index, pair: new Set([...best.pair].reverse()) };
+  return [...best.pair][0] === 0;
+}
+
+function swapsTwins({ hosts }): boolean {
+  const [even, odd] = [{ n: 0 }, { n: 0 }];
+  let best = { index: -1, twin: even };
+  for (const index of hosts.keys())
+    if (index > best.index) best = { index, twin: best.twin === even ? odd : even };
+  return best.twin === even;
+}
+
+function swapsFields({ hosts }): boolean {
+  let best: { index: number; n: number } | undefined;
+  for (const index of hosts.keys()) {
+    if (best === undefined) best = { index, n: 0 };
+    else if (index > best.index) best = { n: 0, index };
+  }
+  return Object.keys(best)[0] === 'n';
+}
+
 test.each([
+  ['each better element reorders a Set', swapsElements],
+  ['each better element replaces an object by an equal one', swapsTwins],
+  ['a better element has its fields in another order', swapsFields],
   ['a loop that finds a maximum also acts in its first iteration', collectsFirst],
   ['an iteration overwrites the entry that the one before has made', overwritesNext],
   ['a Set has names between its other elements', meetsZeroEarly],

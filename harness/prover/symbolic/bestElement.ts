@@ -26,7 +26,7 @@ import {
   type Unknown,
 } from '../smt/terms.ts';
 import { context, inRegion, relaxFailures, type Unsupported } from './context.ts';
-import { under, unsupported } from './control.ts';
+import { stored, under, unsupported } from './control.ts';
 import { equalValues, isIdentical } from './items.ts';
 import { assign, type Cell, type Iteration, read, write } from './loopBody.ts';
 import { defined } from './unknowns.ts';
@@ -58,6 +58,10 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
   const run = (element: Item): readonly Value[] => {
     if (inRegion(element.variables, false, () => iteration(element), observer).length > 0)
       throw rejection;
+    // The solver confirms only that values are equal. So they lose what equal values may differ in: identity, and the order of keys.
+    inRegion(element.variables, false, () => {
+      for (const cell of initial.keys()) write(cell, stored(read(cell), true));
+    });
     return Array.from(initial.keys(), read);
   };
   const start = context.failures.length;

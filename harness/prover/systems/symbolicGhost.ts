@@ -58,11 +58,11 @@ export class SymbolicGhost {
         return x;
       });
     };
-    const after = once(before);
+    // The comparison below ignores the order of keys, so it must hold for any order.
+    const after = stored(once(before), true);
     const isSent = exists(variables, guard);
     unsupported(folded.message, folded.hint, and(isSent, not(equalValues(once(after), after))));
-    // That comparison ignores the order of keys.
-    return merge(isSent, stored(after, true), before);
+    return merge(isSent, after, before);
   }
 
   #updateIf(when: Bool, update: unknown, ghost: Value, event: unknown): Value {
