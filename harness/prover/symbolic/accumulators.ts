@@ -8,6 +8,9 @@
  *     if (x > 0) found = true;     a hidden boolean          found ∨ ∃ x : x > 0
  *     best = Math.max(best, x);    a hidden number           the maximum of `best` and all x
  *     map.set(x, map.get(x) + 1);  hidden at all keys but x  at each key, the result of its iteration
+ *
+ * A probe must allow every kind of value that the cell may have. Comparing values of different kinds is simply false, so
+ * the result would not mention a hidden unknown.
  */
 import { rewriting } from '../smt/rewriting.ts';
 import {
@@ -35,9 +38,18 @@ import {
 import { extremumOf } from './approximation.ts';
 import { context, reject } from './context.ts';
 import { branch, split, unsupported } from './control.ts';
-import { areInLockstep, entriesAt, hasKey, type Items, isIdentical, valueAt } from './items.ts';
+import {
+  areInLockstep,
+  entriesAt,
+  equalValues,
+  hasKey,
+  type Items,
+  isIdentical,
+  valueAt,
+} from './items.ts';
 import type { Cell } from './loopBody.ts';
 import { binary, isTruthy } from './operators.ts';
+import { SEALED_NAME } from './sealed.ts';
 import {
   alternativesOf,
   Collection,
@@ -64,9 +76,20 @@ export interface Change<Probe = Value, After = Probe> {
 
 type Direction = 'rises' | 'falls';
 
+/** A value of a cell, and what the body makes of it. */
+type Step = readonly [from: Value, to: Value];
+
+/** The parts of the probe of a number that is infinite before the loop. */
+interface MaybeInfinite {
+  readonly infinity: number;
+  readonly isStillInfinite: Term;
+  readonly number: Term;
+}
+
 export class Accumulators {
   readonly #isLockstep: boolean;
   readonly #hidden = new Set<Unknown | undefined>();
+  readonly #maybeInfinite = new Map<Value, MaybeInfinite>();
   readonly #directions = new Map<Cell, Direction>();
 
   constructor(items: Items) {
@@ -76,9 +99,14 @@ export class Accumulators {
   probeOf(before: Value, item: Item): Value {
     if (before instanceof RecordValue || isKeyed(before)) return this.#hideOtherKeys(before, item);
     const values = alternativesOf(before).map(({ value }) => value);
-    if (values.every((value) => isInfinite(value) || isInteger(value))) return this.#hide('number');
+    if (values.every(isInteger)) return this.#hide('number');
     if (values.every((value) => kindOf(value) === 'boolean')) return this.#hide('boolean');
-    return rejectDependent();
+    const [infinity, ...others] = values.filter((value) => !isInteger(value));
+    if (!isInfinite(infinity) || others.length > 0) return rejectDependent();
+    const [isStillInfinite, number] = [this.#hide('boolean'), this.#hide('number')];
+    const probe = merge(isStillInfinite, infinity, number);
+    this.#maybeInfinite.set(probe, { infinity, isStillInfinite, number });
+    return probe;
   }
 
   /** The value of a cell, or of one of its fields, after all elements of the item. */
@@ -100,12 +128,22 @@ export class Accumulators {
     if (isIdentical(probe, after, haveSameTraits)) return before;
     if (isKeyed(probe) && after instanceof Collection)
       return this.#finalEntries(before as Collection, probe, after, this.#keyOf(item));
+    const parts = this.#maybeInfinite.get(probe);
+    if (parts === undefined) return this.#finalScalar({ cell, before, probe, after }, item);
+    const [ifFinite, ifInfinite] = [false, true].map((truth) =>
+      substitute(after, replacing(parts.isStillInfinite, truth)),
+    );
+    const change = { cell, before, probe: parts.number, after: ifFinite };
+    return this.#finalScalar(change, item, [parts.infinity, ifInfinite]);
+  }
+
+  #finalScalar({ cell, before, probe, after }: Change, item: Item, infinite?: Step): Value {
     const isHidden = isTerm(probe) && this.#hidden.has(probe.unknown);
     if (!isHidden || kindOf(after as Term) !== probe.sort) return rejectDependent();
     this.requireIndependent(after, probe);
     return probe.sort === 'boolean'
       ? this.#finalFlag({ cell, before, probe, after: after as Bool }, item)
-      : this.#finalExtremum({ cell, before, probe, after: after as Int }, item);
+      : this.#finalExtremum({ cell, before, probe, after: after as Int }, item, infinite);
   }
 
   /** Rejects a value that mentions a hidden unknown. */
@@ -128,11 +166,16 @@ export class Accumulators {
     const others = (): Item => {
       const other = variable(key.sort);
       const guard = and(this.#hide('boolean', other), not(eq(other, key)));
-      const value = before.kind === 'set' ? other : this.#hide('number', other);
+      const value =
+        before.kind === 'set'
+          ? other
+          : new RecordValue({ [SEALED_NAME]: this.#hide('string', other) });
       return { variables: [other], key: other, guard, value };
     };
     // The probe is a copy and would miss changes of the original, so that becomes read-only.
     before.owner = undefined;
+    // No iteration has its own entry among keys of another kind. Such a collection may be read, but not changed.
+    if (!hasOnlyKeysOf(key.sort, before)) return before;
     const own = entryOf(before, key);
     // A single item would absorb a new entry, and hide its value.
     return new Collection(before.kind, [others(), own.guard === false ? others() : own]);
@@ -144,9 +187,7 @@ export class Accumulators {
   }
 
   #finalEntries(before: Collection, probe: Collection, after: Collection, key: Term): Value {
-    const keysFitBefore = before.items.every((item) =>
-      alternativesOf(item.key).every(({ value }) => kindOf(value) === key.sort),
-    );
+    const keysFitBefore = hasOnlyKeysOf(key.sort, before);
     const keysFitAfter = after.items.every((item) => kindOf(item.key as Term) === key.sort);
     if (!differOnlyAt(key, probe, after) || !keysFitBefore || !keysFitAfter) rejectDependent();
     const entries = renamed({ ...entryOf(after, key), variables: [key] });
@@ -165,7 +206,11 @@ export class Accumulators {
   }
 
   /** Guesses that the body is `if (guard) best = max(best, candidate)`, or `min`. The solver must confirm the guess. */
-  #finalExtremum({ cell, before, probe: best, after }: Change<Term, Int>, { variables }: Item) {
+  #finalExtremum(
+    { cell, before, probe: best, after }: Change<Term, Int>,
+    { variables }: Item,
+    infinite: Step | undefined,
+  ) {
     const [candidate, ...others] = new Set(branchesOf(after).filter((each) => each !== best));
     if (candidate === undefined || others.length > 0) return rejectDependent();
     this.requireIndependent(candidate);
@@ -174,17 +219,25 @@ export class Accumulators {
     const { betterOf, operator, toWorse } = EXTREMA[direction];
     // The guard holds if the candidate would replace a `best` that is worse by 1.
     const guard = eq(replacing(best, add(candidate, toWorse))(after), candidate);
-    const isGuessWrong = not(eq(after, ite(guard, betterOf(best, candidate), best)));
+    const better = (value: Value, old: Value): Value =>
+      split(old, (each) => merge(isTruthy(binary(operator, value, each)), value, each));
+    const isGuessRight = and(
+      eq(after, ite(guard, betterOf(best, candidate), best)),
+      !infinite
+        || equalValues(infinite[1], merge(guard, better(candidate, infinite[0]), infinite[0])),
+    );
     const any = variable('number');
     unsupported(
       'a loop that computes something other than a maximum or minimum',
       'Write it as `best = Math.max(best, value)`.',
-      exists([...variables, any], replacing(best, any)(isGuessWrong)),
+      exists([...variables, any], replacing(best, any)(not(isGuessRight))),
     );
     const found = extremumOf({ guard, value: candidate, variables }, operator);
-    const better = (): Value =>
-      split(before, (old) => merge(isTruthy(binary(operator, found.value, old)), found.value, old));
-    return branch(found.guard, better, () => before);
+    return branch(
+      found.guard,
+      () => better(found.value, before),
+      () => before,
+    );
   }
 
   /** If one item set a flag and another cleared it, the result would depend on their order. */
@@ -230,7 +283,10 @@ const isKeyed = (value: Value): value is Collection & { isKeyed: true } =>
 const haveSameTraits = ({ traits: a }: RecordValue, { traits: b }: RecordValue): boolean =>
   a.identity === b.identity && Boolean(a.isOrdered) === Boolean(b.isOrdered);
 
-const isInfinite = (value: Value): boolean =>
+const hasOnlyKeysOf = (sort: Sort, { items }: Collection): boolean =>
+  items.every(({ key }) => alternativesOf(key).every(({ value }) => kindOf(value) === sort));
+
+const isInfinite = (value: Value): value is number =>
   typeof value === 'number' && Math.abs(value) === Number.POSITIVE_INFINITY;
 
 const entryOf = ({ kind, items }: Collection, key: Term): Item => ({

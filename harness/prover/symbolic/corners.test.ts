@@ -205,6 +205,11 @@ test.each(
   JSON.stringify(x.row) === JSON.stringify(x.rows[0]) → any order
   JSON.stringify(Object.assign({}, a > 0 ? { a, b } : { b, a })) === JSON.stringify({ a, b }) → any order
   { let r = { l: [{ a, b }] }; for (const v of x.list) r = { l: [{ b, a }] }; return Object.keys(r.l[0]); } → depend on each other
+  { const s = new Set(['p']); for (const v of x.list) s.delete(v > 0 ? 'p' : 'q'); return s.size; } → depend on each other
+  { const m = new Map(); for (const i of x.list.keys()) if (i === 0 || m.get(i - 1) === 'p') m.set(i, 'p'); return m.has(1); } → depend on each other
+  { let m = Infinity, f = false; for (const v of x.list) { f ||= m === Infinity; m = Math.min(m, v); } return f; } → depend on each other
+  { let m = Infinity; for (const v of x.list) m = m === Infinity ? -99 : Math.min(m, v); return m; } → other than a maximum
+  { const l = []; let f = true; for (let i = 0; i < Math.min(a, 3); i++) { if (f) l.push(i); f = false; } return l.length; } → depend on each other
   JSON.stringify(x.set) === JSON.stringify(x.map) → a Set
   { const c = 1; c = 2; } → constant
   { { const c = a, a = 1; } } → before its declaration

@@ -44,10 +44,10 @@ import { Collection, type Item, instantiate, NO_VALUE, renamed, type Value } fro
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
   const loop = new ExactLoop(segment, iteration);
-  if (!mode.hasUnboundedHosts || segment.length > 1) return loop.run();
   const exits = attempt(() => loop.run());
   if (!(exits instanceof Unsupported)) return exits;
-  if (loop.hasTakenEffect) throw exits;
+  exits.isAfterChange ||= loop.hasTakenEffect;
+  if (!mode.hasUnboundedHosts || segment.length > 1 || loop.hasTakenEffect) throw exits;
   keepBest(segment[0], iteration, exits);
   return [];
 }
