@@ -64,6 +64,8 @@ export async function proofOf(
     if (only === undefined)
       return withGaps(describedProof(whole), selection, gapsOf(described, selection));
     if (suggest) throw new UsageError('--suggest needs the whole proof; leave out --only');
+    if (described.extent === 'any')
+      throw new UsageError('--only checks fixed numbers of hosts; leave out --hosts any or --only');
     const partial = { ...described, only: selectChecks(described.checks, only) };
     return withGaps(describedProof(partial), selection, []);
   }

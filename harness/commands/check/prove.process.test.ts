@@ -163,6 +163,7 @@ test('--only with an invariant does not overlook unsupported code in a step', as
 test.each([
   [['--only', 'tel'], 'no part "tel"; it has "the initial state", tell, ping, "no host has 1"'],
   [['--only', 'tell', '--suggest'], 'leave out --only'],
+  [['--only', 'tell', '--hosts', 'any'], 'leave out --hosts any'],
 ])('%j is rejected', async (args, message) => {
   const { code, stderr } = await prove(...args);
   expect(stderr).toContain(message);
