@@ -21,7 +21,8 @@ export class ThreadPool<Job, Result> extends Piscina<Job, Result> {
   readonly #loaded = new Map<Worker, Promise<void>>();
 
   constructor({ threads, ...options }: PoolOptions) {
-    super({ ...options, minThreads: threads, maxThreads: threads });
+    // By default an idle thread blocks in `Atomics.wait`, where it can miss a wake-up and keep the process from exiting.
+    super({ ...options, minThreads: threads, maxThreads: threads, atomics: 'disabled' });
     this.#watchNew();
     // A thread that exits early is replaced right after this event.
     this.on('workerDestroy', () => queueMicrotask(() => this.#watchNew()));
