@@ -293,7 +293,8 @@ export class PeerTable implements ServerContext, ClientContext, ListenerOwner {
   rejectKeyless(address: string, warning = 'A client without a key is rejected'): string {
     const detail = this.hasClientKeys ? KEY_REQUIRED : notAllowed(address);
     this.failed({ reason: 'unknownKey', detail, address });
-    this.onLimit?.(warning, notAllowed(address));
+    // A socket that its peer has reset has no address.
+    if (address !== '') this.onLimit?.(warning, notAllowed(address));
     return detail;
   }
 
