@@ -138,7 +138,7 @@ describe('pair invariants', () => {
   test('campaigns check them, and induction is not offered', async () => {
     const system = threeMessages('lossy', { packetInvariants: {}, pairInvariants: PAIRS });
     expect(campaignAt(system, 'protocol').remarks({}).join()).toContain('pairInvariants');
-    await expect(system.induction()).rejects.toThrow('`ghost`');
+    await expect(system.induction()).rejects.toThrow('`pairInvariants`');
     expect(() => system.check({ seed: 1, runs: 1 })).toThrow('✗ distinct');
   });
 });
@@ -230,7 +230,7 @@ describe('ghost state', () => {
     [{ initial: () => JSON.parse('') }, '`ghost.initial`: it throws SyntaxError'],
     [{ initial: () => new Set(), sent: (set) => set.add(1) }, '`ghost.sent`: it throws TypeError'],
     [{ sent: () => calls++ }, '`ghost.sent`'],
-    [{ initial: 0 }, '`ghost` has 0 under "initial"'],
+    [{ initial: 0 }, '`ghost.initial` must be a function, not 0'],
     [{ send: sent }, 'did you mean `sent`?'],
     [{ delivered: sent }, '`ghost` has no `delivered`'],
   ])('reports misuse %#', (ghost, message) => {

@@ -14,11 +14,11 @@ import { generateWhole } from './generate.ts';
 const RUN_SECONDS = 1;
 const CRASH_CYCLES = 2;
 
-/** Every second description is durable, and has clients. */
+/** Every second description is durable, and has clients. None claims that they are answered while a host is down. */
 export const servedSource = (seed: number): string =>
   generateWhole(
     seed,
-    ['hostBug', 'silent'],
+    ['hostBug', 'silent', 'eventually'],
     ['safe', 'implementation', ...(seed % 2 === 0 ? (['restarts', 'register'] as const) : [])],
   ).source;
 

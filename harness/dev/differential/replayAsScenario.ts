@@ -8,6 +8,9 @@ import type { System } from '../../models/system.ts';
 import { type ComparedBehaviour, finalStatesOf } from './comparedBehaviour.ts';
 import { Disagreement } from './disagreement.ts';
 
+/** A client whose requests have no `id` may take a duplicate of an old reply for its answer, and leave its call open. */
+const ABANDONS_CALL = /line:\d+: client\d+ sends \w+\((?![^)]*\bid\b)/;
+
 /** The scenario must end with the same verdict, and in the same states. Returns the outcome. */
 export function replayAsScenario(
   { scenarios, compiled }: System,
@@ -21,6 +24,7 @@ export function replayAsScenario(
     if (!(error instanceof UsageError)) throw error;
     const hasStranger = record.participants.some(({ kind }) => kind === 'stranger');
     if (hasStranger && error.message.includes('strangers')) return 'a scenario refuses strangers';
+    if (ABANDONS_CALL.test(error.message)) return 'a scenario refuses an abandoned call';
     throw new Disagreement(`a behaviour is no scenario: at the level ${level}, ${error.message}`);
   }
   const { outcome, problem } = scenarios?.replay(text ?? '', {}) ?? {};
