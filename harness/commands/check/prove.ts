@@ -1,7 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { type Command, Option } from 'commander';
 import type { SettingDefinitions } from '../../campaign/generation/settings.ts';
-import { settingOptionsOf } from '../../models/compile/settings.ts';
 import { campaignAt, type System } from '../../models/system.ts';
 import { wholeNumber } from '../keyValueArguments.ts';
 import { VERBOSE_OPTION } from '../output/brief.ts';
@@ -43,10 +42,15 @@ for wrong usage. After PARTIAL, 0 means that those parts hold.`;
 
 /** The options that a system adds. Only the lock and systems from `defineSystem` add any. */
 function settingsOf(system: System): SettingDefinitions {
-  // A proof covers all behaviours, so the options that restrict a campaign do not apply.
-  if (system.compiled) return settingOptionsOf(system.compiled);
-  if (!system.exploration || system.name !== 'lock') return {};
+  const { compiled } = system;
+  if (!compiled && !(system.exploration && system.name === 'lock')) return {};
   const { settings } = campaignAt(system, 'protocol');
+  if (compiled) {
+    // A proof covers all behaviours, so the options that restrict a campaign do not apply.
+    return Object.fromEntries(
+      Object.entries(settings).filter(([name]) => Object.hasOwn(compiled.settings, name)),
+    );
+  }
   // The lock's proof plants no bug and covers all faults, so `--wrong` and `--faults` do not apply.
   const { wrong: _wrong, faults: _faults, ...modes } = settings;
   return { ...modes, ...(system.hasOriginal && COMPATIBLE_SETTING) };
