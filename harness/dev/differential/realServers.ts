@@ -18,7 +18,7 @@ const CRASH_CYCLES = 2;
 export const servedSource = (seed: number): string =>
   generateWhole(
     seed,
-    ['hostBug', 'silent', 'eventually'],
+    ['hostBug', 'silent', 'eventually', 'watchdog', 'request'],
     ['safe', 'implementation', ...(seed % 2 === 0 ? (['restarts', 'register'] as const) : [])],
   ).source;
 
