@@ -200,10 +200,13 @@ test('the text of a short behaviour is not clipped', async () => {
   await page.evaluate(() => Object.assign(document.body.style, { letterSpacing: '0.8em' }));
   await page.setViewportSize({ width: 860, height: 600 });
   const texts = page.locator('.did');
-  const areClipped = () =>
-    texts.evaluateAll((all) => all.some((text) => text.scrollWidth > text.clientWidth));
-  await expect.poll(areClipped).toBe(false);
-  expect((await texts.first().boundingBox())?.height).toBeGreaterThan(31);
+  // A resize replaces the rows, so all is measured in one call, and polled.
+  const layout = () =>
+    texts.evaluateAll((all) => ({
+      isClipped: all.some((text) => text.scrollWidth > text.clientWidth),
+      isWrapped: all[0]?.getBoundingClientRect().height > 31,
+    }));
+  await expect.poll(layout).toEqual({ isClipped: false, isWrapped: true });
 });
 
 test('a phone shows the violation first, and marks the resulting state as unknown', async () => {
