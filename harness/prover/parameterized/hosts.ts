@@ -19,22 +19,28 @@ import {
   isBelow,
   ite,
   le,
+  lt,
   not,
   or,
   subtract,
   type Term,
+  type Unknown,
   variable,
 } from '../smt/terms.ts';
+import { mode } from '../symbolic/context.ts';
 import { split, unexpected } from '../symbolic/control.ts';
 import { lift } from '../symbolic/heap.ts';
-import type { Items } from '../symbolic/items.ts';
-import { knownLengths } from '../symbolic/unboundedHosts.ts';
+import { hostHooks } from '../symbolic/hooks.ts';
+import { elementAt, type Items, tabulate } from '../symbolic/items.ts';
+import { equalLists } from '../symbolic/listEquality.ts';
+import { indexedForms, sizes } from '../symbolic/unboundedHosts.ts';
 import {
   alternativesOf,
   Collection,
   isPrimitive,
   isString,
   itemOf,
+  NO_VALUE,
   RecordValue,
   type Value,
 } from '../symbolic/values.ts';
@@ -73,10 +79,9 @@ export class Hosts {
     const fixed = fixedHostCount(system);
     const least = ('least' in extent ? extent.least : extent.exactly) - fixed;
     const read = (inputs: ReadonlyMap<string, unknown>) => inputs.get(FLEXIBLE_COUNT);
-    const flexible =
-      'least' in extent
-        ? apply({ name: 'hosts', sort: 'number', isNatural: true, least, read })
-        : least;
+    const count: Unknown = { name: 'hosts', sort: 'number', isNatural: true, least, read };
+    const flexible = 'least' in extent ? apply(count) : least;
+    sizes.add(count);
     this.#fixed = fixed;
     this.roles = rolesOf(system, flexible);
     this.total = add(flexible, fixed);
@@ -97,6 +102,13 @@ export class Hosts {
         roles: new RecordValue(Object.fromEntries(byRole), { isOrdered: true }),
       }),
     });
+  }
+
+  /** Makes the interpreter treat the hosts as unbounded, until `resetInterpreter`. */
+  activate(): this {
+    mode.hasUnboundedHosts = true;
+    hostHooks.current = { equalLists };
+    return this;
   }
 
   has(id: Int): Bool {
@@ -122,10 +134,15 @@ export class Hosts {
         .map((item) => {
           const id = item.value as Int;
           const value = stringAt(id);
-          return { ...item, value, guard: and(item.guard, not(eq(id, me))), count: undefined };
+          const guard = and(item.guard, not(eq(id, me)));
+          return { ...item, value, guard, count: undefined, sortKey: item.variables };
         }),
     );
-    knownLengths.set(others.items, subtract(this.total, 1));
+    const names = (this.configuration.fields['hosts'] as Collection).items;
+    const own = add(role.start, subtract(me, role.firstId));
+    const otherAt = (index: Int): Value =>
+      elementAt(names, ite(lt(index, own), index, add(index, 1)), NO_VALUE);
+    indexedForms.set(others.items, tabulate(names, subtract(this.total, 1), otherAt));
     const isLast = eq(add(me, 1), add(role.firstId, role.count));
     const following = (this.roles[role.index + 1] ?? this.roles[0]) as Role;
     const next = stringAt(ite<Int>(isLast, following.firstId, add(me, 1)));

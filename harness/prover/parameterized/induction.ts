@@ -25,7 +25,6 @@ import { findMisspelling } from '../proof/vacuity.ts';
 import { withTerms } from '../proof/withTerms.ts';
 import { and, not } from '../smt/terms.ts';
 import { CapturedData, functionsIn, rejectDuplicateKeys } from '../symbolic/captures.ts';
-import { mode } from '../symbolic/context.ts';
 import { type FieldRead, fieldReads } from '../symbolic/fieldReads.ts';
 import type { Type } from '../symbolic/types.ts';
 import { RecordValue } from '../symbolic/values.ts';
@@ -250,9 +249,8 @@ async function prove(
   if (startless) return startless;
   const queries = new Queries(solver, effort);
   const reads = new Map<AnyNode, FieldRead>();
-  mode.hasUnboundedHosts = true;
   fieldReads.current = reads;
-  const hosts = new Hosts(compiled, settings, extent);
+  const hosts = new Hosts(compiled, settings, extent).activate();
   const prover = await establishTypes(guessTypes(runs), (types) => {
     const system = new ParameterizedSystem(compiled, hosts, types, subject);
     return new Prover(new Hypothesis(system), queries, effort);

@@ -7,9 +7,9 @@ import type { Sample } from '../proof/samples.ts';
 import { NAMES } from '../smt/erasure.ts';
 import type { Model } from '../smt/model.ts';
 import type { Constant } from '../smt/terms.ts';
-import { TIE } from '../symbolic/bestElement.ts';
 import { reject } from '../symbolic/context.ts';
 import { modelOf } from '../symbolic/inputs.ts';
+import { TIE, type TieBreak } from '../symbolic/ties.ts';
 import {
   type AnyPacket,
   type Choice,
@@ -68,9 +68,13 @@ export class RealInputs {
     return modelOf(this.#inputs, results, this.#isDense);
   }
 
+  breakTies(tieBreak: TieBreak): this {
+    this.#inputs.set(TIE, tieBreak);
+    return this;
+  }
+
   /** Adds a step from this state. */
-  addStep({ step }: Obligation, sample: Sample, tie: number): this {
-    this.#inputs.set(TIE, tie);
+  addStep({ step }: Obligation, sample: Sample): this {
     this.#inputs.set(INPUTS.me, this.#idOf(sample.step.host));
     this.#addPacket(this.#inputs, sample, 0);
     this.#addChoices(this.#inputs, step.choices, sample.step, () => this.model(sample.step));
@@ -165,7 +169,9 @@ export class RealInputs {
     real: Choices & { host?: number },
     model: () => Model,
   ): void {
-    const [picks, used, chose] = [[...real.picks], [...real.used], [...real.chose]];
+    const picks = [...real.picks];
+    const used = [...real.used];
+    const chose = [...real.chose];
     const dst = this.#run.subject.hosts[real.host ?? 0] as string;
     for (const { input, guard, size } of choices) {
       if (picks.length === 0 || (guard !== true && !model().holds(guard))) continue;

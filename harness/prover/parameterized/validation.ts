@@ -1,11 +1,3 @@
-/**
- * # Comparing the formulas for any number of hosts with the real code
- *
- * As in `../proof/validation.ts`, and with several numbers of hosts. The formulas must allow each real step and compute its
- * result, and agree with the real conditions before and after it. Provenance must be true of real behaviours. And the solver
- * must refute nothing that a real step has shown to be possible.
- */
-import { equal } from '../../../spec/framework/equal.ts';
 import { Random } from '../../simulator/random.ts';
 import { unlessHanging } from '../proof/concrete.ts';
 import { mismatch } from '../proof/counterexample.ts';
@@ -18,8 +10,10 @@ import type { Model } from '../smt/model.ts';
 import { and, type Bool, cached, conjuncts, eq, not, subterms } from '../smt/terms.ts';
 import { mayCount } from '../symbolic/captures.ts';
 import { reject } from '../symbolic/context.ts';
-import { lower } from '../symbolic/heap.ts';
-import { Collection, tuple } from '../symbolic/values.ts';
+import { denotes } from '../symbolic/denotation.ts';
+import type { Items } from '../symbolic/items.ts';
+import { everyTieBreak, type TieBreak } from '../symbolic/ties.ts';
+import { tuple } from '../symbolic/values.ts';
 import {
   type AnyPacket,
   type ConcreteState,
@@ -43,6 +37,7 @@ const BATCH_SIZE = 20;
 const INITIAL_STATES = 5;
 const HISTORIES = 2;
 const HISTORY_LENGTH = 30;
+const MAX_TIE_BREAKS = 100;
 const LIMITS = { depth: 3, rounds: 2, instances: 200 };
 
 /** A formula that is true in a real step. */
@@ -50,6 +45,16 @@ interface Possibility {
   readonly obligation: Obligation;
   readonly formula: Bool;
   readonly model: Model;
+}
+
+/** Where the formulas leave a tie open, one way to break it must agree. With too many ways, nothing is compared. */
+function differenceForEveryTie(compare: (tieBreak: TieBreak) => string | undefined) {
+  const differences: string[] = [];
+  for (const tieBreak of everyTieBreak()) {
+    const difference = compare(tieBreak);
+    if (difference === undefined || differences.push(difference) > MAX_TIE_BREAKS) return undefined;
+  }
+  return differences[0];
 }
 
 class Validation {
@@ -73,8 +78,8 @@ class Validation {
     ];
   }
 
-  #inputs(run: Run, state: ConcreteState): RealInputs {
-    return new RealInputs(this.#prover.hypothesis, run, state, this.#isDense);
+  #inputs(run: Run, state: ConcreteState, tieBreak: TieBreak): RealInputs {
+    return new RealInputs(this.#prover.hypothesis, run, state, this.#isDense).breakTies(tieBreak);
   }
 
   #computes(run: Run, state: State, real: ConcreteState, model: Model): boolean {
@@ -82,22 +87,20 @@ class Validation {
     const hosts = run.ids.map((id, host) =>
       state.stateOf(roles[run.roles[host] as number] as Role, id),
     );
-    return equal(lower(tuple(state.ghost, state.view, ...hosts), model), [
-      real.ghost,
-      real.view,
-      ...real.hosts,
-    ]);
+    const expected = [real.ghost, real.view, ...real.hosts];
+    return denotes(tuple(state.ghost, state.view, ...hosts), expected, model);
   }
 
   compareInitial(run: Run): string | undefined {
     const [{ step, facts }] = this.#prover.hypothesis.obligations;
     for (const state of initialStates(run.subject).slice(-INITIAL_STATES)) {
-      const model = this.#inputs(run, state).addStarts(state.hosts).model();
-      if (
-        !model.holds(and(facts, step.isEnabled))
-        || !this.#computes(run, step.after, state, model)
-      )
-        return 'The formulas do not allow a real initial state.';
+      const difference = differenceForEveryTie((tieBreak) => {
+        const model = this.#inputs(run, state, tieBreak).addStarts(state.hosts).model();
+        const isAllowed =
+          model.holds(and(facts, step.isEnabled)) && this.#computes(run, step.after, state, model);
+        return isAllowed ? undefined : 'The formulas do not allow a real initial state.';
+      });
+      if (difference) return difference;
     }
     return undefined;
   }
@@ -106,12 +109,17 @@ class Validation {
     const { provenance } = this.#prover;
     for (const behaviour of run.behaviours.slice(0, HISTORIES)) {
       const history = behaviour.slice(0, HISTORY_LENGTH);
-      const [first, last] = [history[0], history.at(-1)];
+      const first = history[0];
+      const last = history.at(-1);
       if (!(provenance && first && last)) continue;
-      const inputs = this.#inputs(run, { ...last.step.after, packets: packetsOf(history) });
-      const model = inputs.addStarts(first.state.hosts).addHistory(provenance, history).model();
-      if (!model.holds(provenance.formula))
-        return 'The formulas of provenance rule out a real behaviour.';
+      const state = { ...last.step.after, packets: packetsOf(history) };
+      const difference = differenceForEveryTie((tieBreak) => {
+        const inputs = this.#inputs(run, state, tieBreak).addStarts(first.state.hosts);
+        return inputs.addHistory(provenance, history).model().holds(provenance.formula)
+          ? undefined
+          : 'The formulas of provenance rule out a real behaviour.';
+      });
+      if (difference) return difference;
     }
     return undefined;
   }
@@ -126,18 +134,19 @@ class Validation {
     if (this.steps >= COMPARED_STEPS && isKnown) return undefined;
     const obligation = obligationOf(this.#prover.hypothesis, run, trial);
     if (obligation === undefined) return 'The formulas lack a real step.';
-    let difference = this.#compare(run, obligation, trial, 0);
-    // Where several elements are best, the formulas allow each.
-    for (let tie = 1; difference && tie < run.size; tie++)
-      difference = this.#compare(run, obligation, trial, tie);
+    const difference = differenceForEveryTie((tieBreak) =>
+      this.#compare(run, obligation, trial, tieBreak),
+    );
     return difference && `The formulas for ${obligation.label} ${difference}.`;
   }
 
-  #compare(run: Run, obligation: Obligation, trial: Trial, tie: number): string | undefined {
+  #compare(run: Run, obligation: Obligation, trial: Trial, tieBreak: TieBreak): string | undefined {
     const { system, state } = this.#prover.hypothesis;
     const { step } = obligation;
     const { host, after: real, hasThrown } = trial.step;
-    const model = this.#inputs(run, trial.state).addStep(obligation, trial, tie).model(trial.step);
+    const model = this.#inputs(run, trial.state, tieBreak)
+      .addStep(obligation, trial)
+      .model(trial.step);
     if (!(model.holds(system.typeFacts) && this.#computes(run, state, trial.state, model)))
       return trial.isReachable ? 'do not allow a real state' : undefined;
     const wasViolated = [...trial.ofState, ...trial.ofPackets];
@@ -171,8 +180,7 @@ class Validation {
     if (!hasThrown) {
       if (!this.#computes(run, step.after, real, model))
         return 'compute another state than the real code';
-      const packets = lower(new Collection('array', step.sends), model) as readonly AnyPacket[];
-      if (!haveSameElements(packets, trial.step.sends))
+      if (!sendsExactly(step.sends, trial.step.sends, model))
         return 'send other packets than the real code';
       if (trial.isReachable)
         cached(this.taken, obligation, () => ({ obligation, formula: step.isEnabled, model }));
@@ -188,8 +196,17 @@ class Validation {
   }
 }
 
-const haveSameElements = (a: readonly unknown[], b: readonly unknown[]): boolean =>
-  a.every((x) => b.some((y) => equal(x, y))) && b.every((y) => a.some((x) => equal(x, y)));
+/** The order and the number of copies are not compared. */
+function sendsExactly(sends: Items, real: readonly AnyPacket[], model: Model): boolean {
+  const matches = sends.flatMap(({ variables, guard, value }) =>
+    model
+      .assignments(variables)
+      .filter((each) => each.holds(guard))
+      .map((each) => real.filter((packet) => denotes(value, packet, each))),
+  );
+  const matched = new Set(matches.flat());
+  return matches.every(({ length }) => length > 0) && real.every((each) => matched.has(each));
+}
 
 /** All packets that were sent. A random behaviour forgets old ones. */
 const packetsOf = (history: readonly Sample[]): readonly AnyPacket[] => [

@@ -29,6 +29,7 @@ import { context, inRegion, relaxFailures, type Unsupported } from './context.ts
 import { stored, under, unsupported } from './control.ts';
 import { equalValues, isIdentical } from './items.ts';
 import { assign, type Cell, type Iteration, read, write } from './loopBody.ts';
+import { breakTie } from './ties.ts';
 import { defined } from './unknowns.ts';
 import {
   Collection,
@@ -40,13 +41,12 @@ import {
   type Value,
 } from './values.ts';
 
-/** The input that selects one of several best elements. */
-export const TIE = 'tie';
-
 /** Throws `rejection` if the loop is of another kind. */
 export function keepBest(item: Item, iteration: Iteration, rejection: Unsupported): void {
-  const [x, y] = [renamed(item), renamed(item)];
-  const [[a, other], [b]] = [x.variables, y.variables] as [[Term, Term?], [Term]];
+  const x = renamed(item);
+  const y = renamed(item);
+  const [a, other] = x.variables as [Term, Term?];
+  const [b] = y.variables as [Term];
   if (other) throw rejection;
   const initial = new Map<Cell, Value>();
   const observer = {
@@ -83,7 +83,8 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
     for (const [cell, value] of initial) write(cell, value);
   }
   relaxFailures(start, 'mayThrow');
-  const [ofX, afterY] = [tuple(...first), tuple(...second)];
+  const ofX = tuple(...first);
+  const afterY = tuple(...second);
   if (first.length !== second.length) throw rejection;
   const guards = conjuncts(and(x.guard, y.guard));
   const ifPresent = rewriting((term) => {
@@ -93,9 +94,8 @@ export function keepBest(item: Item, iteration: Iteration, rejection: Unsupporte
   const keyOfY = guessKey(substitute(ofX, ifPresent), substitute(afterY, ifPresent), a, b);
   if (keyOfY === undefined) throw rejection;
   const keyOfX = substitution([b], [a])(keyOfY);
-  const [stays, changes] = [ofX, substitute(ofX, substitution([a], [b]))].map((each) =>
-    equalValues(afterY, each),
-  ) as [Bool, Bool];
+  const stays = equalValues(afterY, ofX);
+  const changes = equalValues(afterY, substitute(ofX, substitution([a], [b])));
   const isConfirmed = or(and(le(keyOfY, keyOfX), stays), and(le(keyOfX, keyOfY), changes));
   unsupported(
     rejection.message,
@@ -134,14 +134,14 @@ function guessKey(before: Value, after: Value, old: Term, element: Term): Int | 
 function greatest({ variables, guard }: Item, key: Int): Term {
   const [variable] = variables as [Term];
   const outer = context.region.variables;
-  const readBest: Unknown['read'] = (inputs, args, model) => {
+  const readBest: NonNullable<Unknown['read']> = (inputs, args, model) => {
     const elements = model
       .where(outer, args)
       .assignments(variables)
       .filter((each) => each.holds(guard));
     const highest = Math.max(...elements.map((each) => each.evaluate(key) as number));
     const best = elements.filter((each) => each.evaluate(key) === highest);
-    return best[Number(inputs.get(TIE) ?? 0) % best.length]?.evaluate(variable);
+    return breakTie(inputs, readBest, args, best)?.evaluate(variable);
   };
   const axiomOf = (best: Term): Bool => {
     const atBest = substitution(variables, [best]);

@@ -39,7 +39,15 @@ import {
   read,
   write,
 } from './loopBody.ts';
-import { Collection, type Item, instantiate, NO_VALUE, renamed, type Value } from './values.ts';
+import {
+  Collection,
+  type Item,
+  instantiate,
+  NO_VALUE,
+  renamed,
+  sortKeyOf,
+  type Value,
+} from './values.ts';
 
 /** Runs a loop over an unbounded segment. Returns the exits, of which the first that applies is taken. */
 export function runExactLoop(segment: Segment, iteration: Iteration): readonly Exit[] {
@@ -229,6 +237,7 @@ class ExactLoop {
         key: entry.key,
         value: entry.value,
         order: entry.order,
+        sortKey: sortKeyOf(this.#current.item),
         variables: [...variables, ...entry.variables],
         count: isOneEach && !collection.isKeyed ? count : undefined,
       });

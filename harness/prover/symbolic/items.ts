@@ -28,7 +28,8 @@ import {
   type Term,
   variable,
 } from '../smt/terms.ts';
-import { reject } from './context.ts';
+import { mode, reject } from './context.ts';
+import { hostHooks } from './hooks.ts';
 import { isSealed } from './sealed.ts';
 import { fresh } from './unknowns.ts';
 import {
@@ -93,7 +94,7 @@ export function precedes(items: Items, i: number, j: number): Bool {
   return i < j ? le(a.rank, b.rank) : lt(a.rank, b.rank);
 }
 
-function groupsOf(items: Items): readonly Items[] {
+export function groupsOf(items: Items): readonly Items[] {
   const groups: Item[][] = [];
   for (const [index, item] of items.entries()) {
     if (continuesGroup(items, index)) groups.at(-1)?.push(item);
@@ -138,6 +139,7 @@ export const interleaved = (items: Items, isLockstep: boolean, group?: object): 
   return items.map((item) => ({
     ...item,
     count: undefined,
+    sortKey: undefined,
     order: { ...order, isLockstep: isLockstep && item.order === undefined },
   }));
 };
@@ -228,6 +230,14 @@ export const visitsOfSets = new WeakMap<Term, Items>();
 export function visitedItems({ kind, items }: Collection): Items {
   if (kind !== 'set' || isBounded(items)) return items;
   if (items.length === 1 && items.every(isKeyedByVariable)) return items;
+  const [sort, ...others] = new Set(
+    items.flatMap(({ key }) => alternativesOf(key).map(({ value }) => kindOf(value))),
+  );
+  if (mode.hasUnboundedHosts && others.length === 0 && (sort === 'string' || sort === 'number')) {
+    // The order is lost, but each element has one value of the variable, so they can be counted.
+    const key = variable(sort);
+    return [{ variables: [key], guard: hasKey(items, key), key, value: key }];
+  }
   const visited = items.map(renamed).map((item, index) => ({
     ...item,
     guard: and(item.guard, not(hasKey(items.slice(0, index), item.key))),
@@ -286,7 +296,7 @@ function keyedByName(entry: Item): Item {
   const [index, other] = entry.variables;
   const code = isString(entry.key) ? codeIn(entry.key) : undefined;
   const offset = index && !other && code !== undefined ? offsetIn(code, index) : undefined;
-  if (offset === undefined) return { ...entry, count: undefined };
+  if (offset === undefined) return { ...entry, count: undefined, sortKey: undefined };
   const name = variable('string');
   const { guard, value, order } = instantiate(entry, [withoutOffset(codeOf(name), offset)]);
   return {
@@ -363,6 +373,8 @@ export function equalValues(a: Value, b: Value): Bool {
       );
     }
     if (!(x instanceof Collection && y instanceof Collection)) return samePrimitive(x, y);
+    if (x.kind === 'array' && hostHooks.current && !hasLength([...x.items, ...y.items]))
+      return hostHooks.current.equalLists(x, y);
     if (!x.isKeyed)
       return and(eq(lengthOf(x.items), lengthOf(y.items)), isPrefix(x.items, y.items, equalValues));
     return and(

@@ -11,14 +11,14 @@ import { FLEXIBLE_COUNT, Hosts } from '../parameterized/hosts.ts';
 import { NAMES } from '../smt/erasure.ts';
 import { Model } from '../smt/model.ts';
 import { and, apply, cached, not, or } from '../smt/terms.ts';
-import { TIE } from './bestElement.ts';
-import { attempt, execute, mode, Unsupported } from './context.ts';
+import { attempt, execute, Unsupported } from './context.ts';
 import { stored } from './control.ts';
 import { FIRST_EXIT } from './exactLoops.ts';
 import { resetInterpreter } from './globalState.ts';
 import { interpret, lift } from './heap.ts';
 import { arbitrary } from './inputs.ts';
 import { equalValues } from './items.ts';
+import { everyTieBreak, TIE } from './ties.ts';
 import { RecordValue } from './values.ts';
 
 /** Set `TEST_PROGRAMS` for a longer run, and `TEST_SEED` for other programs. */
@@ -49,10 +49,10 @@ const STATE = {
 };
 
 function runSymbolically(handler, hasRoles: boolean) {
-  mode.hasUnboundedHosts = true;
   const hosts = hasRoles
     ? new Hosts(WITH_ROLES, {}, { least: 3 })
     : new Hosts(WITHOUT_ROLES, {}, { least: 1 });
+  hosts.activate();
   const me = apply({ name: 'me', sort: 'number', read: (inputs) => inputs.get('me') });
   const { fields } = hosts.contextOf(me, hosts.roles[Number(hasRoles)]);
   const turn = new RecordValue({ ...fields, state: arbitrary(STATE, 'state') });
@@ -80,6 +80,7 @@ function modelOf({ hosts, me, state, ids }, random: Random): Model {
     [FLEXIBLE_COUNT, ids.filter((id) => id >= 0).length],
     ['me', ids[hosts.indexOf(me)]],
     ['state', state],
+    [TIE, everyTieBreak((count) => random.below(count)).next().value],
   ]);
   const values = new Map();
   return new Model(
@@ -88,7 +89,7 @@ function modelOf({ hosts, me, state, ids }, random: Random): Model {
         cached(values, unknown, () => new Map()),
         `${args}`,
         () => {
-          inputs.set(TIE, random.below(NUMBERS.length)).set(FIRST_EXIT, random.below(4));
+          inputs.set(FIRST_EXIT, random.below(4));
           return unknown.read?.(inputs, args, model);
         },
       ),
